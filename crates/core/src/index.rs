@@ -117,9 +117,10 @@ pub fn owned_entry(key: &Key, item: &Item) -> Option<(KeyHash, OpenPosition)> {
 
 impl Task {
     /// Whether the task is served only after the tasks of other API keys. Such a task is assignable until its deadline
-    /// and all others for a shorter time, which is how the two are told apart.
+    /// and all others for a shorter time, which is how the two are told apart. For a task of a batch, `assignable_until`
+    /// is one millisecond after the deadline.
     pub fn is_surplus(&self) -> bool {
-        self.assignable_until == self.deadline
+        self.assignable_until == self.deadline || self.assignable_until == self.deadline.plus_ms(1)
     }
 
     /// The latest end of an open task: its deadline, or earlier once it has an accepted result.

@@ -5,6 +5,8 @@ pub mod assignment;
 pub mod check_in;
 pub mod handover;
 pub mod held_task;
+pub mod missing_results;
+pub mod overtaking;
 pub mod readiness;
 pub mod review;
 pub mod waiting;

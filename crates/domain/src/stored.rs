@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | [`Schedule::Queued`] | `deadline` and `first_result_due` hold the timeout and the last progress, plus two years |
 //! | [`Priority::Low`] | `assignable_until` equals `deadline` |
+//! | [`Priority::Batch`] | `assignable_until` is one millisecond after `deadline` |
 //! | [`Retention::Library`] | `kept.until` is one of two instants in the year 9999, one for each [`LibraryAdmission`] |
 //! | [`TaskMetadata`] | nothing: it is the record [`keys::metadata`] |
 //!
@@ -26,7 +27,7 @@ use crate::task::{LibraryAdmission, Notifications, Priority, Retention, Schedule
 
 pub fn decode(id: TaskId, item: Task, metadata: TaskMetadata) -> TaskModel {
     let schedule = Schedule::of(&item);
-    let priority = if item.is_surplus() { Priority::Low } else { Priority::Normal };
+    let priority = Priority::of(&item);
     let retention = Retention::of(&item);
     let extras = item.extras.map(|extras| *extras).unwrap_or_default();
     TaskModel {
@@ -102,6 +103,7 @@ fn encode_times(item: &mut Task, schedule: Schedule, priority: Priority) {
     }
     match priority {
         Priority::Low => item.assignable_until = item.deadline,
+        Priority::Batch => item.assignable_until = item.deadline.plus_ms(1),
         Priority::Normal if item.is_surplus() => {
             item.assignable_until = UnixMs(item.deadline.0.saturating_sub(1));
         }
@@ -131,6 +133,16 @@ impl Schedule {
                 deadline: item.deadline,
                 first_result_due: item.first_result_due,
             },
+        }
+    }
+}
+
+impl Priority {
+    pub fn of(item: &Task) -> Self {
+        match (item.is_surplus(), item.assignable_until > item.deadline) {
+            (false, _) => Self::Normal,
+            (true, false) => Self::Low,
+            (true, true) => Self::Batch,
         }
     }
 }

@@ -162,6 +162,7 @@ fn free_miner(
     status.failures.note_finished(request.task);
     if request.payload.is_some() {
         status.failures.note_object(kind_of(&assignment.prompt));
+        status.last_object = Some(tx.now);
     }
     tx.put(&key, &status)
 }

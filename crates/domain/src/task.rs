@@ -1,5 +1,7 @@
 //! The model of a client's task. [`crate::stored`] converts the model to and from the storage format.
 
+pub mod generated_image;
+pub mod inputs;
 pub mod mesh_variants;
 pub mod metadata;
 pub mod source_mesh;
@@ -48,16 +50,20 @@ pub enum Schedule {
     Queued {
         /// When the task stops waiting for a miner.
         timeout: UnixMs,
-        /// When a miner last took the task or a result was accepted. `None` while the task only waits.
+        /// When a miner last took the task or a result was accepted. `None` while the task only waits. The sweep reviews the task
+        /// from this time on, so a batch's task that waits for further miners has the time of its next review here.
         last_progress: Option<UnixMs>,
     },
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// Miners get the tasks in this order (TK-2).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Priority {
     Normal,
-    /// The API key exceeded `turn_tasks`, so the tasks of other keys come first (TK-2).
+    /// The API key exceeded `turn_tasks`, so the tasks of other keys come first.
     Low,
+    /// The task is a row of a batch. The task also waits longer for further results.
+    Batch,
 }
 
 /// How long a task and its files are stored after the task ends.

@@ -8,8 +8,8 @@ use sn17_core::spending::has_paid;
 use sn17_core::state::{Task, TaskState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
-use crate::task::TaskModel;
 use crate::task::metadata::{MeshGap, MinerWarning, TaskMetadata};
+use crate::task::{Priority, TaskModel};
 
 pub const RESULT_PENDING: &str = "result_pending";
 pub const SEED_IGNORED: &str = "seed_ignored";
@@ -18,6 +18,7 @@ pub const SOURCE_MESH_MISSING: &str = "source_mesh_missing";
 const SOURCE_MESH_DELAYED: &str = "source_mesh_delayed";
 const FEWER_RESULTS: &str = "fewer_results";
 const GENERATOR_FAILED: &str = "generator_failed";
+const RESULT_MISSING: &str = "result_missing";
 
 /// A source mesh usually follows its result within seconds, but its check shares the scoring queue.
 const MESH_DELAYED_SECS: u64 = 3600;
@@ -41,6 +42,29 @@ pub(crate) fn record(task: &mut TaskModel, warning: MinerWarning) {
     if is_relevant && !metadata.warnings.contains(&warning) {
         metadata.warnings.push(warning);
     }
+}
+
+/// Records why miners added no result to a task that is ending, if the client counted on their results.
+pub(crate) fn record_missing_results(task: &mut TaskModel, missing: Vec<(Hotkey, String)>, policy: &Policy) {
+    let requested = requested_results(task.work.copies, &task.metadata);
+    let lacks_requested = requested.is_some_and(|requested| {
+        task.work.results.len() < requested && !is_open_ended(requested, &task.metadata, policy)
+    });
+    // A batch's estimate counts a result from every generator.
+    if !lacks_requested && task.priority != Priority::Batch {
+        return;
+    }
+    for (hotkey, obstacle) in missing {
+        // A paid job has the warning `result_pending`.
+        if !has_paid(&task.metadata.charges, hotkey) {
+            let message = missing_result_message(&obstacle);
+            record(task, MinerWarning { hotkey, code: RESULT_MISSING.to_owned(), message });
+        }
+    }
+}
+
+fn missing_result_message(obstacle: &str) -> String {
+    format!("the task has no result from this generator, which {obstacle}")
 }
 
 /// The seed that a miner was given, unless its generator ignored the seed.
@@ -68,7 +92,10 @@ pub fn of_task(
 ) -> Vec<TaskWarning> {
     let mut warnings = shortfall_warnings(task, metadata, errors, policy);
     for MinerWarning { hotkey, code, message } in metadata.warnings.iter().cloned() {
-        warnings.push(TaskWarning { code, message, hotkey: Some(hotkey) });
+        let came_late = code == RESULT_MISSING && task.results.iter().any(|result| result.hotkey == hotkey);
+        if !came_late {
+            warnings.push(TaskWarning { code, message, hotkey: Some(hotkey) });
+        }
     }
     warnings.extend(doubts(task, metadata));
     warnings
@@ -128,10 +155,8 @@ fn shortfall_warnings(
 ) -> Vec<TaskWarning> {
     let Some(requested) = unmet_request(task, metadata) else { return Vec::new() };
     let failures = failed_miners(task).count();
-    // Clients send the maximum to mean "every generator", however few the network has.
-    let is_open_ended = metadata.allowed_miners.is_empty() && requested >= usize::from(policy.tasks.copies);
     let cause = match failures {
-        0 if is_open_ended => return Vec::new(),
+        0 if is_open_ended(requested, metadata, policy) => return Vec::new(),
         0 => "no other generator delivered before the task ended".to_owned(),
         1 => "1 generator failed or had its result refused".to_owned(),
         _ => format!("{failures} generators failed or had their results refused"),
@@ -139,21 +164,32 @@ fn shortfall_warnings(
     let message = format!("the task has {} of {requested} requested results: {cause}", task.results.len());
     let mut warnings = vec![TaskWarning { code: FEWER_RESULTS.to_owned(), message, hotkey: None }];
     for hotkey in failed_miners(task) {
-        if let Some(error) = errors.of(hotkey) {
-            let message = format!("the generator failed: {error}");
-            warnings.push(TaskWarning { code: GENERATOR_FAILED.to_owned(), message, hotkey: Some(hotkey) });
-        }
+        let (code, message) = match errors.of(hotkey) {
+            Some(error) => (GENERATOR_FAILED, format!("the generator failed: {error}")),
+            None => (RESULT_MISSING, missing_result_message("delivered no object that was accepted")),
+        };
+        warnings.push(TaskWarning { code: code.to_owned(), message, hotkey: Some(hotkey) });
     }
     warnings
 }
 
-/// The number of results that the client requested, by count or by naming miners, if the task succeeded with fewer.
-fn unmet_request(task: &Task, metadata: &TaskMetadata) -> Option<usize> {
+/// Clients send the maximum to mean "every generator", however few the network has.
+fn is_open_ended(requested: usize, metadata: &TaskMetadata, policy: &Policy) -> bool {
+    metadata.allowed_miners.is_empty() && requested >= usize::from(policy.tasks.copies)
+}
+
+/// The number of results that the client requested, by count or by naming miners.
+fn requested_results(copies: u8, metadata: &TaskMetadata) -> Option<usize> {
     let requested = match metadata.allowed_miners.len() {
         0 => usize::from(metadata.requested_results?),
         named => named,
     };
-    let requested = requested.min(usize::from(task.copies));
+    Some(requested.min(usize::from(copies)))
+}
+
+/// The number of requested results, if the task succeeded with fewer.
+fn unmet_request(task: &Task, metadata: &TaskMetadata) -> Option<usize> {
+    let requested = requested_results(task.copies, metadata)?;
     (matches!(task.state, TaskState::Success { .. }) && task.results.len() < requested).then_some(requested)
 }
 

@@ -1,18 +1,22 @@
 //! Reviews a task after a change, and ends the task if no miner can add a result.
 
 use futures_util::future::try_join;
-use sn17_core::TaskId;
 use sn17_core::ledger::{LoadSpec, View};
 use sn17_core::on_demand::chosen::ChosenMiners;
+use sn17_core::on_demand::uptime::Uptime;
 use sn17_core::policy::OnDemandRules;
-use sn17_core::state::{Key, TaskState};
+use sn17_core::state::{Key, Task, TaskState};
+use sn17_core::{TaskId, UnixMs};
+use sn17_domain::miner::status::MinerStatus;
+use sn17_domain::queue::missing_results::{Miners, is_half_finished};
 use sn17_domain::queue::review;
 
 use super::arrivals::Arrivals;
 use crate::App;
 use crate::ports::PortResult;
 use crate::queue::allowed_miners::load_allowed_miners;
-use crate::queue::miners::load_crowd;
+use crate::queue::miners::{crowd_at, miner_statuses};
+use crate::records::ONLY;
 use crate::transaction::{apply_rule, transact_at};
 
 /// Reviews a task that has just changed. Errors are only logged: the change is committed, and the sweep also reviews the task.
@@ -39,22 +43,42 @@ async fn try_to_review(app: &App, id: TaskId, is_new: bool) {
 
 async fn load_and_review(app: &App, id: TaskId, is_new: bool, rules: &OnDemandRules) -> PortResult<()> {
     let load = LoadSpec::keys([Key::Task(id)]);
-    let (view, crowd) =
-        try_join(app.ports.ledger.read(app.now(), load.clone()), load_crowd(app, rules)).await?;
+    let now = app.now();
+    let (view, statuses) = try_join(app.ports.ledger.read(now, load.clone()), miner_statuses(app)).await?;
     let Some((_, task)) = view.task(id).filter(|(_, task)| task.state == TaskState::Open) else {
         return Ok(());
     };
-    let mut allowed = ChosenMiners::default();
-    load_allowed_miners(app, vec![(id, task.owner)], &mut allowed).await?;
-    let crowd = crowd.with_chosen(allowed);
-    if is_new && crowd.is_hopeless(id, task) {
-        let now = crowd.now;
+    let miners = miners_for_review(app, statuses, &[(id, task)], now, rules).await?;
+    if is_new && miners.crowd.is_hopeless(id, task) {
         let policy = app.policy;
-        return apply_rule(app, now, load, move |view: &View| crowd.refuse(view, id, &policy)).await;
+        return apply_rule(app, now, load, move |view: &View| miners.crowd.refuse(view, id, &policy)).await;
     }
-    if crowd.places(id, task) > 0 {
+    if miners.crowd.places(id, task) > 0 {
         announce_place(app);
     }
     let task = task.clone();
-    transact_at(app, crowd.now, move |tx| review::review(tx, &crowd, id, &task)).await
+    transact_at(app, now, move |tx| review::review(tx, &miners, id, &task)).await.map(drop)
+}
+
+/// Loads what a review of these tasks needs besides the miners' statuses, which were read at `now`.
+pub(super) async fn miners_for_review(
+    app: &App,
+    statuses: Vec<MinerStatus>,
+    tasks: &[(TaskId, &Task)],
+    now: UnixMs,
+    rules: &OnDemandRules,
+) -> PortResult<Miners> {
+    let mut allowed = ChosenMiners::default();
+    let owners = tasks.iter().map(|(id, task)| (*id, task.owner)).collect();
+    load_allowed_miners(app, owners, &mut allowed).await?;
+    let crowd = crowd_at(app, &statuses, now, rules).await?.with_chosen(allowed.clone());
+    let has_half_finished = tasks.iter().any(|(_, task)| is_half_finished(task));
+    let has_just_started = has_half_finished && has_just_started(app, now, *rules).await?;
+    Ok(Miners { statuses, crowd, allowed, has_just_started })
+}
+
+async fn has_just_started(app: &App, now: UnixMs, mut rules: OnDemandRules) -> PortResult<bool> {
+    // A generator takes longer to start than its miner takes to pull.
+    rules.absent_secs = app.policy.tasks.first_result_secs;
+    Ok(app.record::<Uptime>(ONLY).await?.is_some_and(|uptime| uptime.is_starting(now, &rules)))
 }

@@ -3,15 +3,14 @@
 use std::sync::Arc;
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
-use sn17_core::TaskId;
 use sn17_core::ledger::LoadSpec;
-use sn17_core::on_demand::chosen::ChosenMiners;
 use sn17_core::on_demand::clockless;
 use sn17_core::on_demand::uptime::{RENEWED_FROM_SECS, Round, Uptime};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::pull::SEARCH_MAX;
 use sn17_core::state::{Key, Task, TaskState};
-use sn17_domain::queue::review;
+use sn17_core::{TaskId, UnixMs};
+use sn17_domain::queue::review::{self, POSTPONED_SECS_MAX, Reviewed};
 use sn17_domain::stored;
 use sn17_domain::task::Schedule;
 
@@ -19,10 +18,10 @@ use crate::App;
 use crate::files::renewal::renew;
 use crate::library::archive_round::{advance_archive_round, archive_all};
 use crate::ports::PortResult;
-use crate::queue::allowed_miners::load_allowed_miners;
 use crate::queue::handover::hand_over_to_competition;
-use crate::queue::miners::load_crowd;
+use crate::queue::miners::miner_statuses;
 use crate::queue::open_tasks::open_tasks_after;
+use crate::queue::review::miners_for_review;
 use crate::records::ONLY;
 use crate::transaction::{apply_rule, transact_at};
 
@@ -30,6 +29,9 @@ use crate::transaction::{apply_rule, transact_at};
 const PARALLEL: usize = 8;
 /// Maximum number of pages of open tasks that one sweep visits. The next sweep continues the round.
 const PAGES_MAX: usize = 4;
+/// A sweep starts no further page after this time. A task that has a result has several files to renew, and a sweep on AWS must
+/// end within two minutes.
+const VISITING_SECS_MAX: u64 = 40;
 /// Number of tasks that are read together.
 const TASKS_AT_ONCE: usize = 64;
 
@@ -72,7 +74,10 @@ pub(crate) async fn sweep_queue(app: &App, items_max: usize) -> PortResult<()> {
         return Ok(());
     }
     if let Some(rules) = rules {
-        return review_due_tasks(app, items_max, rules).await;
+        if review_due_tasks(app, now, items_max, rules).await? == Reviewed::GaveUpOnMiner {
+            review_due_tasks(app, now.plus_secs(POSTPONED_SECS_MAX), items_max, rules).await?;
+        }
+        return Ok(());
     }
     if !hand_over_to_competition(app).await? && !uptime.was_on_demand_lately(now) {
         // The record is left to expire, because a sweeper on AWS has no permission to delete it.
@@ -92,8 +97,9 @@ async fn advance_uptime(
         stored.or(first).map(&change).filter(|new| Some(*new) != stored)
     });
     let Some(mut uptime) = updated.await? else { return Ok(None) };
+    let until = app.now().plus_secs(VISITING_SECS_MAX);
     for _ in 0..PAGES_MAX {
-        let Some(round) = uptime.round else { break };
+        let Some(round) = uptime.round.filter(|_| app.now() < until) else { break };
         uptime.round = visit_page(app, round).await?;
         let advance = move |old: Option<Uptime>| {
             let mut stored = old.filter(|old| old.round == Some(round))?;
@@ -131,27 +137,34 @@ async fn visit(app: &App, id: TaskId, task: Task, round: Round) -> PortResult<()
     .await
 }
 
-/// Reviews the tasks that have made progress, have timed out, or still have a deadline.
-async fn review_due_tasks(app: &App, items_max: usize, rules: &OnDemandRules) -> PortResult<()> {
-    let due = app.ports.ledger.due(stored::queued_due_time(app.now()), items_max).await?;
+/// Reviews the tasks that have made progress or timed out by `horizon`, or that still have a deadline.
+async fn review_due_tasks(
+    app: &App,
+    horizon: UnixMs,
+    items_max: usize,
+    rules: &OnDemandRules,
+) -> PortResult<Reviewed> {
+    let due = app.ports.ledger.due(stored::queued_due_time(horizon.max(app.now())), items_max).await?;
     let task_of = |key: Key| if let Key::Task(id) = key { Some(id) } else { None };
     let ids: Vec<TaskId> = due.into_iter().filter_map(|due| task_of(due.key)).collect();
+    let mut outcome = Reviewed::Ordinary;
     for some in ids.chunks(TASKS_AT_ONCE) {
         let view =
             app.ports.ledger.read(app.now(), LoadSpec::keys(some.iter().copied().map(Key::Task))).await?;
-        let owners = some.iter().filter_map(|id| view.task(*id).map(|(_, task)| (*id, task.owner))).collect();
-        let mut allowed = ChosenMiners::default();
-        load_allowed_miners(app, owners, &mut allowed).await?;
-        // The crowd is loaded after the tasks, so that it includes the miners that hold them.
-        let crowd = Arc::new(load_crowd(app, rules).await?.with_chosen(allowed));
-        for id in some.iter().copied() {
-            let Some((_, task)) = view.task(id).filter(|(_, task)| task.state == TaskState::Open) else {
-                continue;
-            };
-            let crowd = Arc::clone(&crowd);
+        let mut tasks: Vec<_> = some.iter().filter_map(|id| Some((*id, view.task(*id)?.1))).collect();
+        tasks.retain(|(_, task)| task.state == TaskState::Open);
+        // The miners are loaded after the tasks, so that they include the miners that hold the tasks.
+        let now = app.now();
+        let statuses = miner_statuses(app).await?;
+        let miners = Arc::new(miners_for_review(app, statuses, &tasks, now, rules).await?);
+        for (id, task) in tasks {
+            let miners = Arc::clone(&miners);
             let task = task.clone();
-            transact_at(app, crowd.now, move |tx| review::adopt_or_review(tx, &crowd, id, &task)).await?;
+            let reviewed = transact_at(app, now, move |tx| review::adopt_or_review(tx, &miners, id, &task));
+            if reviewed.await? == Reviewed::GaveUpOnMiner {
+                outcome = Reviewed::GaveUpOnMiner;
+            }
         }
     }
-    Ok(())
+    Ok(outcome)
 }

@@ -18,6 +18,7 @@ pub struct QueueTimes {
     /// From when on it no longer waits for a miner.
     pub waits_until: UnixMs,
     /// When a miner last took it or a result was accepted. None while it has no result and nobody works on it.
+    /// A task of a batch that waits for further miners has the time of its next review here.
     pub progress: Option<UnixMs>,
 }
 
@@ -39,9 +40,11 @@ impl Task {
     #[doc(hidden)]
     pub fn set_queue_times(&mut self, times: QueueTimes) {
         let is_surplus = self.is_surplus();
+        let batch_marker_ms = self.assignable_until.ms_since(self.deadline);
         self.deadline = ahead(times.waits_until.max(self.created));
         let before_deadline = UnixMs(self.deadline.0 - 1);
-        self.assignable_until = if is_surplus { self.deadline } else { before_deadline };
+        self.assignable_until =
+            if is_surplus { self.deadline.plus_ms(batch_marker_ms) } else { before_deadline };
         // The deadline itself stands for no progress.
         let avoiding_deadline = |due| if due == self.deadline { before_deadline } else { due };
         self.first_result_due = Some(times.progress.map(ahead).map_or(self.deadline, avoiding_deadline));

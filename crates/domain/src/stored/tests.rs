@@ -26,15 +26,23 @@ fn time() -> impl Strategy<Value = UnixMs> {
     prop_oneof![1..5_u64, 1..YEAR_MS].prop_map(|ms| CREATED.plus_ms(ms))
 }
 
+fn priority() -> impl Strategy<Value = Priority> {
+    prop_oneof![Just(Priority::Normal), Just(Priority::Low), Just(Priority::Batch)]
+}
+
 prop_compose! {
-    fn schedule()(is_queued: bool, is_low: bool, end in time(), closes in time(), progress in prop::option::of(time())) -> (Schedule, Priority) {
-        let assignable_until = if is_low { end } else { closes.min(UnixMs(end.0 - 1)) };
+    fn schedule()(is_queued: bool, priority in priority(), end in time(), closes in time(), progress in prop::option::of(time())) -> (Schedule, Priority) {
+        let assignable_until = match priority {
+            Priority::Normal => closes.min(UnixMs(end.0 - 1)),
+            Priority::Low => end,
+            Priority::Batch => end.plus_ms(1),
+        };
         let schedule = if is_queued {
             Schedule::Queued { timeout: end, last_progress: progress.filter(|progress| *progress != end) }
         } else {
             Schedule::Deadline { assignable_until, deadline: end, first_result_due: progress }
         };
-        (schedule, if is_low { Priority::Low } else { Priority::Normal })
+        (schedule, priority)
     }
 }
 
