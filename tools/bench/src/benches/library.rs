@@ -137,8 +137,9 @@ async fn add_filed(app: &App, caller: &Caller, number: u64) -> anyhow::Result<()
     let id = samples::task_id(created, number);
     samples::add_task(&*app.ports().ledger, app.now(), id, task).await;
     app.timer(Effect::Timer { task: id, at: created }).await?;
-    let labels = LabelChange { name: Some(name), tags: Some(vec![format!("level {}", number / 40)]) };
-    Ok(app.relabel(caller, id, &labels).await?)
+    let tags = Some(vec![format!("level {}", number / 40)]);
+    let labels = LabelChange { name: Some(name), tags, ..LabelChange::default() };
+    Ok(app.relabel(caller, id, &labels).await??)
 }
 
 fn result(miner: u8) -> TaskResult {

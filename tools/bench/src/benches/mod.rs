@@ -1,6 +1,7 @@
 //! The measurements, one file each.
 
 mod add_task;
+mod batch;
 mod cluster;
 mod day;
 mod edge;
@@ -25,7 +26,7 @@ mod submit;
 use crate::contest::Benchmark;
 
 /// Every measurement, in the order in which they are made.
-pub(crate) const BENCHMARKS: [Benchmark; 33] = [
+pub(crate) const BENCHMARKS: [Benchmark; 34] = [
     // First, since they measure the memory of this process.
     mesh_import::GLB,
     mesh_import::PLY,
@@ -45,6 +46,7 @@ pub(crate) const BENCHMARKS: [Benchmark; 33] = [
     mesh_to_score::COMPETITION,
     pull::BENCHMARK,
     library::BENCHMARK,
+    batch::BENCHMARK,
     get_status::BENCHMARK,
     get_status::OVER_HTTP3,
     add_task::BENCHMARK,
