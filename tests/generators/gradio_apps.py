@@ -74,17 +74,31 @@ def triposplat(name: str) -> None:
         assert name != "crashing" and settings[-1] == "ply"
         if name == "refusing":
             raise gr.Error("no object in the picture")
+        if name == "spent":
+            raise gr.Error("You have exceeded your free GPU quota (60s requested vs. 3s left). Try again in 2:00:00")
         return image, "<p>a viewer</p>", gr.update(value=SPLATS, interactive=True)
 
     inputs = [gr.Image(type="pil"), seed(), *sliders(3), gr.Dropdown(["ply", "splat"], value="ply")]
     gr.Button().click(generate, inputs, [gr.Image(), gr.HTML(), gr.DownloadButton()])
 
 
+def hunyuan3d_2mv(_: str) -> None:
+    def generation_all(_caption: str, _image: None, front: Image, *rest: object) -> tuple[object, ...]:
+        back, left, right, steps, *_others, randomizes_seed = rest
+        assert front and (back, left, right, steps, randomizes_seed) == (None, None, None, 12, False)
+        return gr.update(value=SPLATS), gr.update(value=MESH)
+
+    images = [gr.Image(type="pil") for _view in range(5)]
+    settings = [*sliders(2), gr.Slider(0, 1e7, step=1), *sliders(1), gr.Checkbox(), *sliders(1), gr.Checkbox(True)]
+    gr.Button().click(generation_all, [gr.Textbox(), *images, *settings], [gr.File(), gr.File()])
+
+
 server = FastAPI()
 for build, names in [
     (trellis, "trellis trellis-text trellis2"),
     (triposr, "triposr"),
-    (triposplat, "triposplat crashing refusing"),
+    (triposplat, "triposplat crashing refusing spent"),
+    (hunyuan3d_2mv, "hunyuan3d-2mv"),
 ]:
     for name in names.split():
         with gr.Blocks(analytics_enabled=False) as app:

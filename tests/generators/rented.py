@@ -1,7 +1,9 @@
 """Stand-ins for rented generators. `makers_clients.py` proves all of them but that of Meshy."""
 
+import base64
 from collections.abc import Callable
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any, TypeVar
 
 from stand_in import Answer, Downloads, Request, StandIn, check_data_uri
@@ -70,17 +72,20 @@ class Fal(Rented):
     no_credit = (403, {"detail": "the balance is exhausted"})
 
     def routes(self) -> dict[str, Callable[..., Answer]]:
-        job = r"/tripo3d/triposplat/requests/(\d+)"
+        job = r"/[\w/-]+/requests/(\d+)"
         return {
-            "POST /tripo3d/triposplat": self.submit,
+            "POST /(tripo3d/triposplat|fal-ai/flux/schnell)": self.submit,
             f"GET {job}/status": self.status,
             f"GET {job}": self.result,
             f"PUT {job}/cancel": self.cancel,
         }
 
-    def submit(self, request: Request) -> Answer:
-        check_data_uri(request.json["image_url"])
-        url = f"{self.url}/tripo3d/triposplat/requests/{len(self.jobs)}"
+    def submit(self, request: Request, model: str) -> Answer:
+        if "flux" in model:
+            assert request.json["prompt"] and request.json.keys() <= {"prompt", "image_size", "seed"}
+        else:
+            check_data_uri(request.json["image_url"])
+        url = f"{self.url}/{model}/requests/{len(self.jobs)}"
         links = {"status_url": f"{url}/status", "response_url": url, "cancel_url": f"{url}/cancel"}
         return self.start(lambda number: (200, {"request_id": number, **links}))
 
@@ -88,8 +93,11 @@ class Fal(Rented):
         status = {"status": self.state(number), "queue_position": 0, "logs": None}
         return (200, {**status, "error": self.failure}) if status["status"] == "COMPLETED" else (202, status)
 
-    def result(self, _: Request, number: str) -> Answer:
+    def result(self, request: Request, number: str) -> Answer:
         assert self.state(number) == "COMPLETED" and not self.failure
+        if "flux" in request.line:
+            encoded = base64.b64encode(Path("picture.png").read_bytes()).decode()
+            return 200, {"images": [{"url": f"data:image/png;base64,{encoded}"}], "has_nsfw_concepts": [False]}
         return 200, {"model_mesh": {"url": self.downloads.link()}}
 
 

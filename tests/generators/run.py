@@ -23,7 +23,7 @@ HERE = Path(__file__).resolve().parent
 FAL = "fal:tripo3d/triposplat"
 # Each with its file, and its paid calls for one object.
 RENTED = [
-    (Fal, FAL, "splats.ply", 1),
+    (Fal, FAL, "splats.ply", 2),
     (Replicate, "replicate:firtoz/trellis", "splats.ply", 1),
     (Meshy, "meshy", "mesh.glb", 1),
     (Tripo, "tripo", "mesh.glb", 1),
@@ -44,11 +44,12 @@ def gradio(python: str) -> None:
     Path("session-ended").unlink(missing_ok=True)
     command = [python, str(HERE / "gradio_apps.py"), str(port), *map(os.path.abspath, ["splats.ply", "mesh.glb"])]
     with running(command, lambda: page(f"{url}/trellis/config")):
-        for name in ["triposplat", "trellis", "trellis-text", "trellis2", "triposr"]:
+        for name in ["triposplat", "trellis", "trellis-text", "trellis2", "triposr", "hunyuan3d-2mv"]:
             assert arrives_upright(f"{name}:{url}/{name}"), name
         until(Path("session-ended").exists)
         assert_fails(f"triposplat:{url}/crashing", "failed in `generate`", "see its log")
         assert_fails(f"triposplat:{url}/refusing", "no object in the picture")
+        assert_fails(f"triposplat:{url}/spent", "GPU quota is used up")
         assert_fails(f"trellis:{url}/trellis-text", "no function `image_to_3d`", "text_to_3d")
         # The preset of release 0.6.0 takes the splats.
         released = read_preset("trellis").replace("extract_glb", "extract_gaussian")
@@ -126,9 +127,9 @@ def rented_generators_make_an_object_or_say_why_not() -> None:
 def the_doctor_asks_on_a_terminal() -> None:
     keyboard, terminal = pty.openpty()
     with Fal(read("splats.ply")) as fal:
-        for typed, jobs in [(b"\n", 0), (b"y\n", 1)]:
+        for typed, code, jobs in [(b"\n", 1, 0), (b"y\n", 0, 2)]:
             os.write(keyboard, typed)
-            said = sn17(f"miner doctor --generator {FAL}@{fal.url}", code=1 - jobs, stdin=terminal)
+            said = sn17(f"miner doctor --generator {FAL}@{fal.url}", code=code, stdin=terminal)
             assert "Go on? [y/N]" in said and len(fal.jobs) == jobs
 
 

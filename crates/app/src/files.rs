@@ -1,5 +1,6 @@
 //! The files of results.
 
+pub(crate) mod attached_images;
 pub(crate) mod blobs;
 pub(crate) mod converted_splats;
 pub(crate) mod expiry;

@@ -33,7 +33,7 @@ pub fn pull(tx: &mut Transaction<'_>, request: &Pull, mode: PullMode) -> Decisio
     if let Some(Item::Session(Session { assignment: Some(new), .. })) = tx.staged(Key::Session(hotkey)) {
         tx.emit(Event::assigned(view, id, new.kind, hotkey, tx.now));
     }
-    Ok(Pulled { reply, seed, is_withdrawn: pull::is_withdrawn(view, id), takes_late_object: false })
+    Ok(Pulled { seed, is_withdrawn: pull::is_withdrawn(view, id), ..Pulled::without_task(reply) })
 }
 
 /// Creates the next duel, if one is due (DU-2).

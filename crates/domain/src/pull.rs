@@ -4,12 +4,16 @@ use sn17_core::TaskId;
 use sn17_core::on_demand::Abilities;
 use sn17_core::pull::PullReply;
 
+use crate::miner::capabilities::Capabilities;
 use crate::report::{PARKED_MAX, Report};
+use crate::task::inputs::TaskInputs;
 
 /// What a miner sends with a pull.
 #[derive(Clone, Debug, Default)]
 pub struct PullOptions {
     pub abilities: Abilities,
+    /// `None` keeps what the miner has reported before.
+    pub capabilities: Option<Capabilities>,
     /// A heartbeat gets no new task. The response repeats the held task without its prompt.
     pub is_heartbeat: bool,
     pub report: Report,
@@ -43,17 +47,25 @@ impl PullOptions {
 pub struct Pulled {
     pub reply: PullReply,
     pub seed: Option<u32>,
+    /// Empty in the reply to a heartbeat.
+    pub inputs: TaskInputs,
     pub is_withdrawn: bool,
     /// Whether the task is withdrawn, but still accepts a late result.
     pub takes_late_object: bool,
 }
 
 impl Pulled {
-    pub const fn without_task(reply: PullReply) -> Self {
-        Self { reply, seed: None, is_withdrawn: false, takes_late_object: false }
+    pub fn without_task(reply: PullReply) -> Self {
+        Self {
+            reply,
+            seed: None,
+            inputs: TaskInputs::default(),
+            is_withdrawn: false,
+            takes_late_object: false,
+        }
     }
 
-    pub const fn come_back_at(secs: u64) -> Self {
+    pub fn come_back_at(secs: u64) -> Self {
         Self::without_task(PullReply::OnCooldown { cooldown_until: secs, violations: 0 })
     }
 }

@@ -45,6 +45,9 @@ pub struct Report {
     /// Sent with each pull by a miner that uses a hosted generator.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub calls: Option<CallsPerTask>,
+    /// Sent with `calls`: the maximum number of paid calls per UTC day.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub daily_calls: Option<u32>,
     /// The paid calls for the miner's current or last task.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub spent: Option<Spent>,
@@ -114,8 +117,8 @@ impl Report {
     }
 }
 
-fn ascii_json(value: &impl Serialize) -> String {
-    let json = serde_json::to_string(value).expect("a report has no maps");
+pub(crate) fn ascii_json(value: &impl Serialize) -> String {
+    let json = serde_json::to_string(value).expect("the maps in a header have text keys");
     let mut ascii = String::with_capacity(json.len());
     for unit in json.encode_utf16() {
         match u8::try_from(unit) {

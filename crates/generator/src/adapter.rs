@@ -2,6 +2,7 @@
 
 use anyhow::Context as _;
 use serde_json::{Value, json};
+use sn17_domain::miner::capabilities::Capabilities;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use crate::answer::Answer;
@@ -9,6 +10,7 @@ use crate::comfyui::ComfyUi;
 use crate::command::Command;
 use crate::endpoint::Endpoint;
 use crate::gradio::Gradio;
+use crate::hold::Hold;
 use crate::job::{Job, JobOptions};
 use crate::key::Environment;
 use crate::order::Order;
@@ -35,15 +37,18 @@ impl Adapter {
     ) -> anyhow::Result<Self> {
         let service = Service::new(name, &preset, environment)?;
         let constants = preset.constants();
+        let parameters = preset.parameters();
         if let Some(steps) = preset.job {
-            return Job::new(service, steps, constants, options).map(Self::Job);
+            let mut job = Job::new(service, steps, constants, options)?;
+            job.parameters = parameters;
+            return Ok(Self::Job(job));
         }
         if let Some(steps) = preset.gradio {
-            return Ok(Self::Gradio(Gradio { service, steps }));
+            return Ok(Self::Gradio(Gradio { service, steps, parameters, hold: Hold::default() }));
         }
         let file =
             preset.comfyui.and_then(|comfyui| comfyui.workflow).context("the preset names no `workflow`")?;
-        ComfyUi::new(service, Workflow::read(&file)?, options, environment).map(Self::ComfyUi)
+        ComfyUi::new(service, Workflow::read(&file)?, parameters, options, environment).map(Self::ComfyUi)
     }
 
     /// The adapter of a superseded preset, if an earlier release has left open jobs in its journal.
@@ -55,17 +60,35 @@ impl Adapter {
     ) -> anyhow::Result<Option<Self>> {
         let service = Service::new(name, &preset, environment)?;
         let constants = preset.constants();
+        let parameters = preset.parameters();
         let Some(steps) = preset.job else { return Ok(None) };
         if options.journal_folder(&service, &steps, &constants).is_none_or(|folder| folder.files().is_empty())
         {
             return Ok(None);
         }
-        let job = Job::new(service, steps, constants, options)?;
+        let mut job = Job::new(service, steps, constants, options)?;
+        job.parameters = parameters;
         Ok(job.has_open_task("").then_some(Self::Job(job)))
     }
 
     pub(crate) fn advice(&self) -> Option<String> {
         if let Self::ComfyUi(comfyui) = self { comfyui.advice() } else { None }
+    }
+
+    pub(crate) fn capabilities(&self) -> Capabilities {
+        match self {
+            Self::Endpoint(_) | Self::Command(_) => Capabilities::default(),
+            Self::Job(Job { parameters, .. })
+            | Self::Gradio(Gradio { parameters, .. })
+            | Self::ComfyUi(ComfyUi { parameters, .. }) => parameters.capabilities(),
+        }
+    }
+
+    pub(crate) const fn hold(&self) -> Option<&Hold> {
+        match self {
+            Self::Command(Command { hold, .. }) | Self::Gradio(Gradio { hold, .. }) => Some(hold),
+            Self::Endpoint(_) | Self::Job(_) | Self::ComfyUi(_) => None,
+        }
     }
 
     /// `None` if only trying tells.
@@ -89,7 +112,7 @@ impl Adapter {
                 .of(kind)
                 .into_iter()
                 .flatten()
-                .any(|step| has_seed(&json!([step.request, step.json]))),
+                .any(|step| has_seed(&json!([step.request, step.json, step.form]))),
             Self::Gradio(gradio) => {
                 gradio.steps.of(kind).into_iter().flatten().flat_map(|call| &call.data).any(has_seed)
             }
@@ -129,14 +152,17 @@ impl Adapter {
     }
 
     pub(crate) async fn generate(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Answer> {
+        self.hold().map(Hold::check).transpose()?;
         match self {
             Self::Endpoint(endpoint) => {
                 order.unless_gone(endpoint.generate(task, order)).await.map(Answer::from)
             }
-            Self::Command(command) => order.unless_gone(command.generate(task)).await,
+            Self::Command(command) => order.unless_gone(command.generate(task, order)).await,
             // It knows itself which of its requests must be finished.
             Self::Job(job) => job.generate(task, order).await.map(Answer::from),
-            Self::Gradio(gradio) => order.unless_gone(gradio.generate(task)).await.map(Answer::from),
+            Self::Gradio(gradio) => {
+                order.unless_gone(gradio.generate(task, &order.inputs)).await.map(Answer::from)
+            }
             Self::ComfyUi(comfyui) => comfyui.generate(task, order).await.map(Answer::from),
         }
     }

@@ -27,7 +27,8 @@ pub struct GeneratorArgs {
     /// output is not rotated.
     #[arg(long, value_name = "DEG", allow_hyphen_values = true)]
     pub turn: Vec<Turn>,
-    /// The timeout for generating one object, in seconds [default: 280, or 570 for a hosted generator].
+    /// The timeout for generating one object, in seconds [default: the preset's timeout, such as 570 for a hosted generator; 1800
+    /// for a command on an on-demand network; otherwise 280].
     #[arg(long, value_name = "SECS", value_parser = clap::value_parser!(u64).range(1..=TIMEOUT_SECS_MAX))]
     pub timeout: Option<u64>,
     /// The URL of an OpenAI-compatible text-to-image server, which lets image-only generators handle text prompts. If

@@ -15,18 +15,24 @@ const FILE_BYTES_MAX: u64 = 64 << 20;
 /// Stands for a preset in a file.
 const OWN: &str = "preset";
 
+/// The model of `fal` without an argument. It is cheap, and makes a textured mesh.
+const FAL_MODEL: &str = "fal-ai/trellis";
+
 /// Each with its name, and what must follow that.
-const PRESETS: [(&str, &str, &str); 13] = [
+const PRESETS: [(&str, &str, &str); 16] = [
     ("triposplat", ":URL", include_str!("../presets/triposplat.json")),
     ("trellis", ":URL", include_str!("../presets/trellis.json")),
     ("trellis-text", ":URL", include_str!("../presets/trellis-text.json")),
     ("trellis2", ":URL", include_str!("../presets/trellis2.json")),
+    ("trellis-cpp", "", include_str!("../presets/trellis-cpp.json")),
     ("triposr", ":URL", include_str!("../presets/triposr.json")),
     ("hunyuan3d", ":URL", include_str!("../presets/hunyuan3d.json")),
+    ("hunyuan3d-2mv", ":URL", include_str!("../presets/hunyuan3d-2mv.json")),
     ("nim", ":URL", include_str!("../presets/nim.json")),
     ("cog", ":URL", include_str!("../presets/cog.json")),
     ("comfyui", ":WORKFLOW", include_str!("../presets/comfyui.json")),
     ("fal", ":MODEL", include_str!("../presets/fal.json")),
+    ("fal-hunyuan3d", "", include_str!("../presets/fal-hunyuan3d.json")),
     ("replicate", ":MODEL", include_str!("../presets/replicate.json")),
     ("meshy", "", include_str!("../presets/meshy.json")),
     ("tripo", "", include_str!("../presets/tripo.json")),
@@ -50,7 +56,8 @@ impl<'a> Spec<'a> {
         let is_argument = rest == ":" || rest.starts_with(":/") || rest.contains(".json@");
         let is_address =
             !is_argument && !text.contains("://") && Url::parse(&format!("http://{text}")).is_ok();
-        if is_address && !(rest.is_empty() && needs.is_empty()) {
+        let default_argument = (name == "fal").then_some(FAL_MODEL);
+        if is_address && !(rest.is_empty() && (needs.is_empty() || default_argument.is_some())) {
             return None;
         }
         let rest = rest.strip_prefix(':').unwrap_or(rest);
@@ -61,7 +68,7 @@ impl<'a> Spec<'a> {
             None => rest.split_once('@').filter(|_| !Path::new(rest).exists()).unwrap_or((rest, "")),
         };
         let [argument, url] = [argument, url].map(|part| Some(part).filter(|part| !part.is_empty()));
-        Some(Self { name, argument, url })
+        Some(Self { name, argument: argument.or(default_argument), url })
     }
 
     pub(crate) fn preset(&self) -> anyhow::Result<Preset> {
@@ -193,6 +200,8 @@ mod tests {
     fn a_name_takes_an_argument_and_an_address() {
         for (text, argument, url) in [
             ("meshy", None, None),
+            ("fal", Some(FAL_MODEL), None),
+            ("fal@http://127.0.0.1:1", Some(FAL_MODEL), Some("http://127.0.0.1:1")),
             ("meshy:http://127.0.0.1:1", None, Some("http://127.0.0.1:1")),
             ("meshy@http://127.0.0.1:1", None, Some("http://127.0.0.1:1")),
             ("cog:gpu:5000", None, Some("gpu:5000")),
@@ -206,7 +215,7 @@ mod tests {
             let spec = Spec::parse(text).unwrap();
             assert_eq!((spec.argument, spec.url), (argument, url), "{text}");
         }
-        for mistaken in ["meshy:localhost:1", "tripo:127.0.0.1:1", "fal:http://127.0.0.1:1"] {
+        for mistaken in ["meshy:localhost:1", "tripo:127.0.0.1:1", "replicate:http://127.0.0.1:1"] {
             assert!(
                 Spec::parse(mistaken).unwrap().preset().unwrap_err().to_string().contains("write"),
                 "{mistaken}"
@@ -222,6 +231,26 @@ mod tests {
             let printed = preset_text(&usage).unwrap();
             std::fs::write(&file, format!("\u{feff}{printed}")).unwrap();
             assert_eq!(read_own(file.path()).unwrap().about, about);
+        }
+    }
+
+    #[test]
+    fn a_mistake_in_views_or_options_is_named() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        for (preset, right, wrong, words) in [
+            ("meshy", "[\"front\", ", "[", "must include `front`"),
+            ("meshy", "\"left\"", "\"top\"", "unknown variant `top`"),
+            ("meshy", "\"default\": true", "\"default\": 1", "the option `pbr`: 1 is not of its `type`"),
+            ("meshy", "\"pbr\": {", "\"seed\": {", "{seed} is a built-in placeholder"),
+            ("meshy", "\"choices\": [\"triangle\", \"quad\"], ", "", "needs `choices`"),
+            ("meshy", "{polycount}", "{polygons}", "unknown placeholder {polygons}"),
+            ("meshy", "Generate PBR", &"long ".repeat(800), "shorten the descriptions"),
+            ("tripo", "\"view\": \"left\"", "\"view\": \"left\", \"paid\": true", "`view` needs"),
+            ("trellis-cpp", "\"upload\": \"image\", ", "", "`form` needs `upload`"),
+        ] {
+            std::fs::write(&file, preset_text(preset).unwrap().replace(right, wrong)).unwrap();
+            let said = format!("{:#}", read_own(file.path()).unwrap_err());
+            assert!(said.contains(words), "{said}");
         }
     }
 

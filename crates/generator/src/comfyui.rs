@@ -2,12 +2,14 @@
 
 mod outputs;
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, ensure};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::RequestBuilder;
 use serde_json::{Value, json};
+use sn17_domain::task::inputs::View;
 use sn17_program::host;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 use sn17_wire::v1::Warning;
@@ -18,10 +20,11 @@ use crate::download::{RETRY_SECS, download};
 use crate::failure::{OtherKindOnly, is_permanent, lost_response, unusable_file};
 use crate::job::{Attempt, Job, JobOptions};
 use crate::key::{ApiKey, Environment};
-use crate::order::Order;
+use crate::order::{Inputs, Order};
+use crate::parameters::Parameters;
 use crate::placeholders::{Values, descendants, plain};
 use crate::preset::{Key, Request};
-use crate::prompt::{png_or_jpeg, seed_of, short_hash};
+use crate::prompt::{seed_of, short_hash};
 use crate::service::{POLL_TIMEOUT, Reply, Service};
 use crate::workflow::Workflow;
 
@@ -35,6 +38,7 @@ const SIGNS_OF_3D: [&str; 6] = ["3d", "glb", "mesh", "splat", "gaussian", "ply"]
 pub(crate) struct ComfyUi {
     pub(crate) service: Service,
     pub(crate) workflow: Workflow,
+    pub(crate) parameters: Parameters,
     /// For partner nodes, which ComfyUI's own window pays with its user's login.
     partner_key: Option<ApiKey>,
     /// With a partner key every run may cost money, so it counts as a paid job.
@@ -45,6 +49,7 @@ impl ComfyUi {
     pub(crate) fn new(
         service: Service,
         workflow: Workflow,
+        parameters: Parameters,
         options: &JobOptions,
         environment: Environment<'_>,
     ) -> anyhow::Result<Self> {
@@ -67,7 +72,7 @@ impl ComfyUi {
             job.workflow_hash = Some(short_hash(workflow.graph.to_string()));
             paid_job = Some(Box::new(job));
         }
-        Ok(Self { service, workflow, partner_key, paid_job })
+        Ok(Self { service, parameters: workflow.supported(parameters), workflow, partner_key, paid_job })
     }
 
     pub(crate) fn advice(&self) -> Option<String> {
@@ -98,7 +103,7 @@ impl ComfyUi {
     }
 
     async fn run_free(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Vec<u8>> {
-        let reply = self.service.send(self.queue_request(task).await?).await?;
+        let reply = self.service.send(self.queue_request(task, &order.inputs).await?).await?;
         let id = self.queued_id(&reply)?;
         let cancel = self.cancel_on_drop(&id)?;
         for warning in self.check_dropped_outputs(&reply.json["node_errors"])? {
@@ -122,7 +127,7 @@ impl ComfyUi {
         }
         let id = match attempt.saved().0.get("id") {
             Some(id) => plain(id),
-            None => self.start_paid(&mut attempt, task).await?,
+            None => self.start_paid(&mut attempt, task, &order.inputs).await?,
         };
         let ended = order.unless_gone(self.wait_for(&id, Some(&attempt))).await;
         // The partner may have billed a job that ComfyUI has lost in a restart.
@@ -137,8 +142,13 @@ impl ComfyUi {
     }
 
     /// Returns the job's ID.
-    async fn start_paid(&self, attempt: &mut Attempt<'_, '_>, task: &ProtocolTask) -> anyhow::Result<String> {
-        let request = tokio::time::timeout(attempt.timeout, self.queue_request(task)).await;
+    async fn start_paid(
+        &self,
+        attempt: &mut Attempt<'_, '_>,
+        task: &ProtocolTask,
+        inputs: &Inputs,
+    ) -> anyhow::Result<String> {
+        let request = tokio::time::timeout(attempt.timeout, self.queue_request(task, inputs)).await;
         let request = request.with_context(|| format!("{} does not respond", self.service.name))??;
         let reply = attempt.pay(request).await?;
         let id = match self.queued_id(&reply) {
@@ -245,7 +255,7 @@ impl ComfyUi {
 
     /// The largest seed that all nodes take, as far as the server tells. It refuses a larger one, and Rodin's end at 65,535.
     async fn seed_max(&self) -> u64 {
-        let mut seed_max = u64::from(u32::MAX);
+        let mut seed_max = u64::from(self.parameters.seed_max.unwrap_or(u32::MAX));
         for (class, inputs) in self.workflow.seeds_by_class() {
             let route = format!("/object_info/{}", utf8_percent_encode(class, NON_ALPHANUMERIC));
             let Ok(described) = self.service.get(&route).await else { continue };
@@ -260,26 +270,36 @@ impl ComfyUi {
         seed_max
     }
 
-    async fn queue_request(&self, task: &ProtocolTask) -> anyhow::Result<RequestBuilder> {
-        let (service, mut values) = (&self.service, Values::of(task));
+    /// Returns the name under which a `LoadImage` node finds the image.
+    async fn upload(&self, image: &[u8]) -> anyhow::Result<Value> {
+        let service = &self.service;
+        let stored = service.json(service.upload(&Request::post("/upload/image"), "image", image)?).await?;
+        ensure!(
+            stored["name"].is_string(),
+            "{} has not stored the image: {}",
+            service.name,
+            service.quote(stored.to_string())
+        );
+        let parts = ["subfolder", "name"].map(|member| stored[member].as_str().unwrap_or_default());
+        Ok(parts.join("/").trim_start_matches('/').into())
+    }
+
+    async fn queue_request(&self, task: &ProtocolTask, inputs: &Inputs) -> anyhow::Result<RequestBuilder> {
+        let (service, mut values) = (&self.service, self.parameters.values(task, &inputs.options));
         let seed_max = self.seed_max().await;
         values.set("seed", u64::from(seed_of(task)) % (seed_max + 1));
         if task.kind == PromptKind::Image {
-            let stored = service
-                .json(service.upload(&Request::post("/upload/image"), "image", &png_or_jpeg(task)?)?)
-                .await?;
-            ensure!(
-                stored["name"].is_string(),
-                "{} has not stored the image: {}",
-                service.name,
-                service.quote(stored.to_string())
-            );
-            let parts = ["subfolder", "name"].map(|member| stored[member].as_str().unwrap_or_default());
-            values.set("image", parts.join("/").trim_start_matches('/'));
+            let mut names = BTreeMap::new();
+            for (view, image) in inputs.images(task)? {
+                names.insert(view, self.upload(&image).await?);
+            }
+            self.parameters.set_views(&mut values, &names);
+            values.set(View::Front.name(), names.remove(&View::Front));
         }
+        let graph = self.workflow.graph_for(&self.parameters, inputs);
         // Some versions list cached outputs only for a request with a client's id.
         let client_id = format!("{:032x}", host::random());
-        let mut body = json!({ "prompt": values.fill(&self.workflow.graph), "client_id": client_id });
+        let mut body = json!({ "prompt": values.fill(&graph), "client_id": client_id });
         if let Some(key) = &self.partner_key {
             body["extra_data"] = json!({ "api_key_comfy_org": key.value.to_str()? });
         }

@@ -6,18 +6,22 @@ use std::ffi::OsString;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use rustix::process::{Pid, Signal, kill_process_group};
 use sn17_cleanup::Scratch;
+use sn17_domain::category::Category;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 
 use super::answer::Answer;
 use super::formats::{ANSWER_BYTES_MAX, EXTENSIONS};
 use super::line::{Line, WITH_A_SHELL};
-use crate::failure::OtherKindOnly;
+use crate::failure::{Diagnosis, OtherKindOnly};
+use crate::hold::Hold;
+use crate::order::Order;
 use crate::prompt::{decode_picture, extension_of, random_seed};
 use crate::secrets::without_secrets;
 use crate::written;
@@ -34,12 +38,21 @@ const LAST_WORDS_BYTES: usize = 400;
 const OUTPUT_ENDS_WITHIN: Duration = Duration::from_secs(2);
 /// How long a killed command is waited for. Its graphics driver may keep it longer.
 const KILLED_WITHIN: Duration = Duration::from_secs(2);
+/// The default timeout on an on-demand network, where no competition sets the pace. Local engines can take a quarter of an hour.
+pub(crate) const ON_DEMAND_TIMEOUT: Duration = Duration::from_secs(1800);
+/// One timeout may be a hang. A command that times out this often without ever finishing needs a longer `--timeout`.
+const TIMEOUTS_MAX: u32 = 2;
+const TOO_SLOW_PAUSE: Duration = Duration::from_secs(3600);
 
 #[derive(Debug)]
 pub(crate) struct Command {
     /// With its placeholders.
     line: Line,
     within: Duration,
+    pub(crate) within_on_demand: Duration,
+    has_finished: AtomicBool,
+    timeouts: AtomicU32,
+    pub(crate) hold: Hold,
 }
 
 impl Command {
@@ -50,7 +63,14 @@ impl Command {
 
     /// Splits a line into words as a shell would. A run takes `within` at most.
     pub(super) fn new(line: &str, within: Duration) -> anyhow::Result<Self> {
-        let command = Self { line: Line::read(line, std::env::home_dir().as_deref())?, within };
+        let command = Self {
+            line: Line::read(line, std::env::home_dir().as_deref())?,
+            within,
+            within_on_demand: within,
+            has_finished: AtomicBool::new(false),
+            timeouts: AtomicU32::new(0),
+            hold: Hold::default(),
+        };
         anyhow::ensure!(
             command.takes(PromptKind::Text) || command.takes(PromptKind::Image),
             "the generator's command must have {PROMPT} or {IMAGE} among its arguments, as in \"python make.py {PROMPT} {OUT}\""
@@ -125,11 +145,24 @@ impl Command {
     }
 
     /// Runs the command. Returns its file, or without [`OUT`] what it prints; empty if it has nothing to offer.
-    pub(super) async fn generate(&self, task: &ProtocolTask) -> anyhow::Result<Answer> {
-        self.answer(task).await.map_err(|error| self.advised(error))
+    pub(super) async fn generate(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Answer> {
+        self.answer(task, order.is_on_demand()).await.map_err(|error| self.advised(error))
     }
 
-    async fn answer(&self, task: &ProtocolTask) -> anyhow::Result<Answer> {
+    fn timed_out(&self, within: Duration, is_on_demand: bool) -> anyhow::Error {
+        let secs = within.as_secs();
+        let timeouts = self.timeouts.fetch_add(1, Ordering::Relaxed) + 1;
+        if is_on_demand && timeouts >= TIMEOUTS_MAX && !self.has_finished.load(Ordering::Relaxed) {
+            let cause = format!(
+                "the command has never ended within {secs} s; restart the miner with a longer --timeout"
+            );
+            self.hold.begin(Category::Timeout, cause, TOO_SLOW_PAUSE);
+        }
+        let message = format!("`{}` has not ended within {secs} s; --timeout allows more", self.line.program);
+        Diagnosis::new(message).in_category(Category::Timeout).into()
+    }
+
+    async fn answer(&self, task: &ProtocolTask, is_on_demand: bool) -> anyhow::Result<Answer> {
         if !self.takes(task.kind) {
             return Err(OtherKindOnly(task.kind).into());
         }
@@ -138,9 +171,10 @@ impl Command {
         std::fs::create_dir(folder.path().join(written::SUBFOLDER))
             .context("cannot make a temporary folder; set TMPDIR")?;
         let run = self.run(self.prepared(task, folder.path())?, &folder);
-        let printed = tokio::time::timeout(self.within, run).await.map_err(|_elapsed| {
-            anyhow::anyhow!("`{}` has not ended within {} s", self.line.program, self.within.as_secs())
-        })??;
+        let within = if is_on_demand { self.within_on_demand } else { self.within };
+        let printed =
+            tokio::time::timeout(within, run).await.map_err(|_| self.timed_out(within, is_on_demand))??;
+        self.has_finished.store(true, Ordering::Relaxed);
         if !self.writes_file() {
             return Ok(printed.into());
         }
@@ -291,7 +325,9 @@ mod tests {
 
     async fn answer(line: &str, kind: PromptKind, prompt: &str) -> anyhow::Result<String> {
         let task = ProtocolTask { seed: Some(7), kind, id: "1".to_owned(), prompt: prompt.to_owned() };
-        Ok(String::from_utf8(Command::new(line, LONG)?.generate(&task).await?.file.into())?)
+        Ok(String::from_utf8(
+            Command::new(line, LONG)?.generate(&task, &Order::default()).await?.file.into(),
+        )?)
     }
 
     async fn failure(line: &str) -> String {

@@ -3,9 +3,12 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow};
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
 use sn17_core::on_demand::paid_job::JobState;
 use sn17_domain::category::Category;
 use sn17_domain::failure::{Failure, is_error_page};
+use sn17_domain::miner::capabilities::Capabilities;
 use sn17_domain::miner::pause::Pause;
 use sn17_domain::warnings::SEED_UNSUPPORTED;
 use sn17_splat_file::{BadMesh, UpAxes};
@@ -16,9 +19,10 @@ use crate::adapter::Adapter;
 use crate::answer::{Answer, Made, shown};
 use crate::args::GeneratorArgs;
 use crate::catalogue::{self, Spec};
-use crate::command::Command;
+use crate::command::{self, Command};
 use crate::endpoint::Endpoint;
 use crate::failure::{Diagnosis, OtherKindOnly};
+use crate::hold::Hold;
 use crate::job::{Job, JobOptions};
 use crate::key::Environment;
 use crate::order::Order;
@@ -48,6 +52,8 @@ pub struct External {
     superseded: Option<Adapter>,
     /// Only if the generator may need it.
     picture_server: Option<Job>,
+    /// Whether `picture_server` is the preset's `text_to_image`, and so the generator's own service.
+    draws_itself: bool,
     may_refuse_texts: bool,
     pub(crate) up: UpAxes,
     pub(crate) timeout: Duration,
@@ -66,7 +72,7 @@ impl External {
         environment: Environment<'_>,
     ) -> anyhow::Result<Self> {
         let spec = Spec::parse(name);
-        let preset = spec.as_ref().map(Spec::preset).transpose()?.unwrap_or_default();
+        let mut preset = spec.as_ref().map(Spec::preset).transpose()?.unwrap_or_default();
         let timeout = args.timeout.or(preset.timeout_secs).map_or(GENERATED_WITHIN, Duration::from_secs);
         let up = args.axes_or(preset.up);
         let (may_refuse_texts, mut advice) = (preset.may_refuse_texts, None);
@@ -78,9 +84,15 @@ impl External {
         {
             superseded = Adapter::with_open_jobs(spec.name, earlier, &options, environment)?;
         }
-        let adapter = match spec {
+        let text_to_image = std::mem::take(&mut preset.text_to_image);
+        let mut adapter = match spec {
             Some(spec) => Adapter::of_preset(spec.name, preset, &options, environment)?,
-            None if Command::is_meant(name) => Adapter::Command(Command::new(name, timeout)?),
+            None if Command::is_meant(name) => {
+                let mut command = Command::new(name, timeout)?;
+                command.within_on_demand =
+                    args.timeout.map_or(command::ON_DEMAND_TIMEOUT, Duration::from_secs);
+                Adapter::Command(command)
+            }
             None => {
                 advice = catalogue::advice(name);
                 let unknown =
@@ -91,10 +103,17 @@ impl External {
         remarks.extend(adapter.advice());
         let may_need_pictures = may_refuse_texts || adapter.takes(PromptKind::Text) != Some(true);
         let url = args.picture_server.as_ref().filter(|_| may_need_pictures);
-        let picture_server = url.map(|url| pictures::server(url, args, &options, environment)).transpose()?;
+        let picture_server = match (url, &mut adapter) {
+            (Some(url), _) => Some(pictures::server(url, args, &options, environment)?),
+            (None, Adapter::Job(job)) if !text_to_image.is_empty() => {
+                Some(job.add_text_to_image(text_to_image, &options)?)
+            }
+            (None, _) => None,
+        };
         Ok(Self {
             adapter,
             superseded,
+            draws_itself: url.is_none() && picture_server.is_some(),
             picture_server,
             may_refuse_texts,
             up,
@@ -122,6 +141,10 @@ impl External {
 
     pub(crate) fn has_job(&self, prefix: &str) -> bool {
         self.adapters().filter_map(Adapter::job).any(|job| job.has_open_task(prefix))
+    }
+
+    pub(crate) fn capabilities(&self) -> Capabilities {
+        self.adapter.capabilities()
     }
 
     pub(crate) fn is_hosted(&self) -> bool {
@@ -163,12 +186,15 @@ impl External {
         }
     }
 
-    /// Why the day's limit allows no object for a prompt of this kind, if it does not.
+    /// Why a limit allows no object for a prompt of this kind, if it does not.
     pub(crate) fn shortage(&self, kind: PromptKind) -> Option<Pause> {
+        if let Some(pause) = self.adapter.hold().and_then(Hold::pause) {
+            return Some(pause);
+        }
         let own = |kind| self.adapter.job()?.shortage(kind);
         match &self.picture_server {
             Some(server) if kind == PromptKind::Text => {
-                own(PromptKind::Image).or_else(|| server.shortage(kind))
+                own(kind).or_else(|| own(PromptKind::Image)).or_else(|| server.shortage(kind))
             }
             Some(_) | None => own(kind),
         }
@@ -177,14 +203,15 @@ impl External {
     pub(crate) async fn check(&self, limits: Limits) -> anyhow::Result<()> {
         if limits == Limits::Heeded {
             self.jobs().try_for_each(Job::check_limit)?;
+            self.adapter.hold().map(Hold::check).transpose()?;
         }
         self.adapter.check().await.map_err(|error| match &self.advice {
             Some(advice) => anyhow!("{error:#} ({advice})"),
             None => error,
         })?;
         match &self.picture_server {
-            Some(server) => server.check().await,
-            None => Ok(()),
+            Some(server) if !self.draws_itself => server.check().await,
+            Some(_) | None => Ok(()),
         }
     }
 
@@ -259,13 +286,24 @@ impl External {
         }
         // No picture is paid for that the generator's own limit would leave unused.
         let own_job = self.adapter.job();
+        // A free server draws a new picture for each attempt, which a resumed job has never seen.
+        let is_picture_used = server.is_paid() || !self.has_job(&task.id);
         own_job.map(|job| job.reserve(task, PromptKind::Image)).transpose()?;
         let drawn =
             self.in_time(&server.service, server.is_paid(), order, pictures::draw(server, task, order)).await;
         if let (Err(_), Some(job)) = (&drawn, own_job) {
             job.drop_reservation(task);
         }
-        self.generate(&drawn?, order).await
+        let picture = drawn?;
+        let task = ProtocolTask {
+            kind: PromptKind::Image,
+            prompt: BASE64_STANDARD.encode(&picture),
+            ..task.clone()
+        };
+        if is_picture_used {
+            *order.generated_image.lock() = Some(picture);
+        }
+        self.generate(&task, order).await
     }
 
     async fn generate(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Answer> {

@@ -100,11 +100,13 @@ pub(crate) fn permanent(error: impl fmt::Display) -> anyhow::Error {
     Diagnosis::new(error).permanent().into()
 }
 
-pub(crate) fn invalid_task(error: impl fmt::Display) -> anyhow::Error {
+/// The task is known to be the cause, so no retry follows.
+pub fn invalid_task(error: impl fmt::Display) -> anyhow::Error {
     Diagnosis::new(error).with(Failure::InvalidTask).permanent().into()
 }
 
-pub(crate) fn not_started(category: Category, message: String) -> anyhow::Error {
+/// The generator has not been asked, so neither the generator nor the task is blamed.
+pub fn not_started(category: Category, message: String) -> anyhow::Error {
     Diagnosis::new(message).with(Failure::NotStarted).in_category(category).permanent().into()
 }
 

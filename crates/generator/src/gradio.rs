@@ -1,19 +1,25 @@
 //! The adapter for Gradio apps, versions 4 to 6. It calls an app's functions as its web page would, in one session.
 
 mod login;
+mod quota;
+
+use std::collections::BTreeMap;
 
 use anyhow::{Context as _, ensure};
 use reqwest::StatusCode;
 use serde::Deserialize;
 use serde_json::{Value, json};
+use sn17_domain::category::Category;
 use sn17_program::host;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use crate::cancel::CancelOnDrop;
 use crate::download;
-use crate::placeholders::Values;
+use crate::hold::Hold;
+use crate::order::Inputs;
+use crate::parameters::Parameters;
+use crate::placeholders::{Values, plain};
 use crate::preset::{Call, Request, Steps};
-use crate::prompt::png_or_jpeg;
 use crate::service::{POLL_TIMEOUT, Service};
 
 /// TRELLIS.2 sends its previews within an event.
@@ -23,6 +29,9 @@ const EVENT_BYTES_MAX: usize = 128 << 20;
 pub(crate) struct Gradio {
     pub(crate) service: Service,
     pub(crate) steps: Steps<Call>,
+    pub(crate) parameters: Parameters,
+    /// Lasts until a Space has GPU time again.
+    pub(crate) hold: Hold,
 }
 
 /// An app's description of itself.
@@ -40,11 +49,7 @@ impl Gradio {
     /// Fails unless the app runs and has the preset's functions.
     pub(crate) async fn check(&self) -> anyhow::Result<()> {
         let config = self.config().await?;
-        self.steps
-            .text
-            .iter()
-            .chain(&self.steps.picture)
-            .try_for_each(|call| self.function(&config, call).map(drop))
+        self.steps.lists().into_iter().flatten().try_for_each(|call| self.function(&config, call).map(drop))
     }
 
     async fn config(&self) -> anyhow::Result<Config> {
@@ -84,8 +89,8 @@ impl Gradio {
         Ok((function["id"].as_u64().unwrap_or(place), defaults))
     }
 
-    pub(crate) async fn generate(&self, task: &ProtocolTask) -> anyhow::Result<Vec<u8>> {
-        let calls = self.steps.of(task.kind)?;
+    pub(crate) async fn generate(&self, task: &ProtocolTask, inputs: &Inputs) -> anyhow::Result<Vec<u8>> {
+        let calls = self.steps.for_task(task.kind, inputs)?;
         let config = self.config().await?;
         let session = format!("{:032x}", host::random());
         let heartbeat =
@@ -98,25 +103,30 @@ impl Gradio {
         tokio::select! {
             biased;
             never = keep_session => never,
-            file = self.run(task, calls, &config, &session) => file,
+            file = self.run(task, inputs, calls, &config, &session) => file,
         }
     }
 
     async fn run(
         &self,
         task: &ProtocolTask,
+        inputs: &Inputs,
         calls: &[Call],
         config: &Config,
         session: &str,
     ) -> anyhow::Result<Vec<u8>> {
         let service = &self.service;
         let prefix = &config.api_prefix;
-        let mut values = Values::of(task);
+        let mut values = self.parameters.values(task, &inputs.options);
         if task.kind == PromptKind::Image {
-            let upload =
-                service.upload(&Request::post(format!("{prefix}/upload")), "files", &png_or_jpeg(task)?)?;
-            let paths = service.json(upload).await?;
-            values.set("image", json!({ "path": paths[0], "meta": { "_type": "gradio.FileData" } }));
+            let mut files = BTreeMap::new();
+            for (view, image) in inputs.images(task)? {
+                let paths = service
+                    .json(service.upload(&Request::post(format!("{prefix}/upload")), "files", &image)?)
+                    .await?;
+                files.insert(view, json!({ "path": paths[0], "meta": { "_type": "gradio.FileData" } }));
+            }
+            self.parameters.set_views(&mut values, &files);
         }
         let mut outputs = Value::Null;
         for call in calls {
@@ -145,8 +155,10 @@ impl Gradio {
     ) -> anyhow::Result<Value> {
         let (service, prefix) = (&self.service, &config.api_prefix);
         let (index, mut data) = self.function(config, call)?;
-        for (input, given) in data.iter_mut().zip(&call.data).filter(|(_, given)| !given.is_null()) {
-            *input = values.fill(given);
+        for (input, given) in data.iter_mut().zip(&call.data) {
+            if !given.is_null() && !values.is_unset(given) {
+                *input = values.fill(given);
+            }
         }
         let post = |route: &str, member: &str, value: &Value| {
             let body = json!({ "fn_index": index, "session_hash": session, member: value });
@@ -157,11 +169,24 @@ impl Gradio {
         let mut ended = self.last_event(&format!("{prefix}/queue/data?session_hash={session}")).await?;
         cancel.disarm();
         if ended["success"] != true {
+            self.check_quota(&ended, values)?;
             let cause = service.stated_error(&ended["output"]).or_else(|| service.stated_error(&ended));
             let cause = cause.as_deref().unwrap_or("the app tells no cause; see its log");
             return Err(service.failure(&format!("has failed in `{}`: {cause}", call.call)));
         }
         Ok(ended.pointer_mut("/output/data").map(Value::take).unwrap_or_default())
+    }
+
+    /// Pauses the generator, and fails, if a failed call's last event says that the Space's GPU quota is used up.
+    fn check_quota(&self, ended: &Value, values: &Values) -> anyhow::Result<()> {
+        let error =
+            json!([ended["output"]["error"], ended["output"]["title"], ended["title"], ended["message"]]);
+        let prompt = values.0.get("prompt").map(plain).unwrap_or_default();
+        if let Some(wait) = quota::wait_for_quota(&error.to_string(), &prompt) {
+            let cause = "the Space's GPU quota is used up; a Hugging Face token in a preset's `key` has a larger quota";
+            self.hold.begin(Category::OutOfCredit, cause.to_owned(), wait);
+        }
+        self.hold.check()
     }
 
     /// Reads server-sent events, each of which Gradio writes as one line of JSON.

@@ -72,7 +72,7 @@ fn hosted_preset(definition: &Definition) -> anyhow::Result<Preset> {
     let preset = Spec::parse(&definition.generator).with_context(not_hosted)?.preset()?;
     let steps = preset.job.as_ref().with_context(not_hosted)?;
     let is_paid = |steps: &[crate::preset::Step]| steps.is_empty() || steps.iter().any(|step| step.paid);
-    ensure!(is_paid(&steps.text) && is_paid(&steps.picture), not_hosted());
+    ensure!(steps.lists().into_iter().all(is_paid), not_hosted());
     preset.url.as_deref().map(check_has_no_secret).transpose()?;
     Ok(preset)
 }

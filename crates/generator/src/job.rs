@@ -24,6 +24,7 @@ use crate::failure::{Diagnosis, Unreachable, unusable_file};
 use crate::kept;
 use crate::key::Environment;
 use crate::order::Order;
+use crate::parameters::Parameters;
 use crate::placeholders::{Values, plain};
 use crate::preset::{Request, Step, Steps};
 use crate::prompt::short_hash;
@@ -49,6 +50,9 @@ pub(crate) struct Job {
     pub(crate) steps: Steps<Step>,
     /// The placeholders that are the same for all tasks.
     constants: Values,
+    pub(crate) parameters: Parameters,
+    /// The paid calls of the preset's `text_to_image` steps, which count against this job's daily limit.
+    text_to_image_calls: u32,
     journal: Option<Journal>,
     timeout: Duration,
     /// Whether its files are only the input of another generator, and so worthless without their tasks.
@@ -127,12 +131,14 @@ impl Job {
             Journal::open(folder, options.calls_per_day)
         };
         let needs_journal =
-            steps.text.iter().chain(&steps.picture).any(|step| step.paid || step.cancel.is_some());
+            steps.lists().into_iter().flatten().any(|step| step.paid || step.cancel.is_some());
         let journal = needs_journal.then(open_journal).transpose()?;
         Ok(Self {
             service,
             steps,
             constants,
+            parameters: Parameters::default(),
+            text_to_image_calls: 0,
             journal,
             timeout: options.timeout,
             is_intermediate: false,
@@ -141,8 +147,34 @@ impl Job {
         })
     }
 
+    /// The job that makes this job's image from a text, at the same service. It has its own journal, so that neither job is
+    /// paid for again when the other fails.
+    pub(crate) fn add_text_to_image(
+        &mut self,
+        text: Vec<Step>,
+        options: &JobOptions,
+    ) -> anyhow::Result<Self> {
+        let steps = Steps { check: None, text, picture: Vec::new(), views: Vec::new() };
+        let mut job = Self::new(self.service.clone(), steps, self.constants.clone(), options)?;
+        job.is_intermediate = true;
+        if let Some((journal, own)) = job.journal.as_mut().zip(self.journal.as_ref()) {
+            journal.calls_folder.clone_from(&own.calls_folder);
+            self.text_to_image_calls = paid_calls(&job.steps.text);
+        }
+        Ok(job)
+    }
+
     pub(crate) fn paid_calls(&self, kind: PromptKind) -> u32 {
-        self.steps.of(kind).map_or(0, paid_calls)
+        let with_views = if kind == PromptKind::Image { paid_calls(&self.steps.views) } else { 0 };
+        self.steps.of(kind).map_or(0, paid_calls).max(with_views)
+    }
+
+    /// The calls that an object takes from this job's daily limit.
+    fn counted_calls(&self, kind: PromptKind) -> u32 {
+        if kind == PromptKind::Text && self.text_to_image_calls > 0 {
+            return self.text_to_image_calls + self.paid_calls(PromptKind::Image);
+        }
+        self.paid_calls(kind)
     }
 
     pub(crate) fn is_paid(&self) -> bool {
@@ -154,9 +186,14 @@ impl Job {
         self.journal.as_ref().map(|journal| journal.calls_left().unwrap_or(0))
     }
 
+    /// `None` if the service has no limit.
+    pub(crate) fn calls_per_day(&self) -> Option<u32> {
+        self.journal.as_ref().map(|journal| journal.calls_per_day)
+    }
+
     /// Why the day's limit allows no job of this kind, if it does not.
     pub(crate) fn shortage(&self, kind: PromptKind) -> Option<Pause> {
-        let needed = Some(self.paid_calls(kind)).filter(|needed| *needed > 0)?;
+        let needed = Some(self.counted_calls(kind)).filter(|needed| *needed > 0)?;
         self.journal.as_ref()?.shortage(needed)
     }
 
@@ -216,7 +253,7 @@ impl Job {
             bail!("{trouble}");
         }
         let Some(journal) = &self.journal else { return Ok(()) };
-        let needed = self.paid_calls(PromptKind::Text).max(self.paid_calls(PromptKind::Image));
+        let needed = self.counted_calls(PromptKind::Text).max(self.counted_calls(PromptKind::Image));
         journal.check_calls_left(needed.min(journal.calls_per_day.max(1))).context(self.service.name.clone())
     }
 
@@ -252,7 +289,7 @@ impl Job {
     /// Goes on with the job for this task and seed if there is one, and starts one otherwise.
     pub(crate) async fn generate(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Vec<u8>> {
         let attempt = self.begin(task, order)?;
-        let finished = async { Run::new(attempt, &self.constants, task)?.finish().await };
+        let finished = async { Run::new(attempt, &self.constants, &self.parameters, task)?.finish().await };
         finished.await.inspect_err(|error| self.note_failure(task, error))
     }
 
@@ -261,7 +298,7 @@ impl Job {
         task: &ProtocolTask,
         order: &'a Order<'o>,
     ) -> anyhow::Result<Attempt<'a, 'o>> {
-        let steps = self.steps.of(task.kind)?;
+        let steps = self.steps.for_task(task.kind, &order.inputs)?;
         let mut progress = self.resumed_or_reserved(task, task.kind)?;
         let has_paid_stage = steps.iter().take(progress.step).any(|step| step.paid);
         let restarts = progress.state == JobState::Running
@@ -274,7 +311,11 @@ impl Job {
             progress.saved = Values::default();
             progress.warnings.clear();
         }
-        let kind = if task.kind == PromptKind::Text { "text" } else { "image" };
+        let kind = match task.kind {
+            PromptKind::Text => "text",
+            PromptKind::Image if order.inputs.views.is_empty() => "image",
+            PromptKind::Image => "views",
+        };
         self.workflow_hash.as_deref().unwrap_or(kind).clone_into(&mut progress.pipeline);
         Ok(Attempt {
             service: &self.service,
@@ -305,7 +346,7 @@ impl Job {
     ) -> anyhow::Error {
         let Some((journal, mut job)) = self.stored(task).filter(|_| self.is_paid()) else { return error };
         job.bad_downloads = job.bad_downloads.saturating_add(1);
-        let last_steps = [self.steps.text.last(), self.steps.picture.last()];
+        let last_steps = self.steps.lists().map(<[Step]>::last);
         let can_download = job.file_url.is_some() || last_steps.into_iter().flatten().all(|step| !step.paid);
         let retries = can_download && job.bad_downloads < downloads_max(file);
         if order.is_on_demand() && retries && is_error_page(file) {

@@ -26,6 +26,7 @@ mod failure;
 mod folder;
 mod formats;
 mod gradio;
+mod hold;
 pub mod hosted;
 mod job;
 mod kept;
@@ -34,6 +35,7 @@ mod line;
 mod naming;
 mod nearest;
 mod order;
+mod parameters;
 mod pictures;
 mod placeholders;
 mod pool;
@@ -54,6 +56,7 @@ use anyhow::Context as _;
 use sn17_core::Hotkey;
 use sn17_core::on_demand::paid_job::JobState;
 use sn17_core::spending::CallsPerTask;
+use sn17_domain::miner::capabilities::Capabilities;
 use sn17_domain::miner::pause::Pause;
 use sn17_splat::procedural::Quality;
 use sn17_splat::{Damage, Splats};
@@ -72,12 +75,12 @@ pub use args::GeneratorArgs;
 pub use catalogue::{Listed, list_presets, preset_text};
 pub use consent::ConsentArgs;
 pub use external::GENERATED_WITHIN;
-pub use failure::{Diagnosis, OtherKindOnly, StillRunning};
+pub use failure::{Diagnosis, OtherKindOnly, StillRunning, invalid_task, not_started};
 pub use job::{JobOwner, SentCalls};
 pub use kept::KEPT_FOLDER;
 pub use key::Environment;
 pub use naming::{PublicName, plain_spelling};
-pub use order::{Ask, Order};
+pub use order::{Ask, Inputs, Order};
 pub use preset::Checked;
 pub use prompt::random_seed;
 pub use secrets::{without_public_addresses, words_for_clients};
@@ -186,6 +189,18 @@ impl Generator {
         }
     }
 
+    /// The views and options that a task may have. Any member of a pool may get a task, so a pool has only those of all members.
+    pub fn capabilities(&self) -> Capabilities {
+        match self {
+            Self::External(external) => external.capabilities(),
+            Self::Several(pool) => {
+                let members = pool.generators().map(Self::capabilities);
+                members.reduce(|shared, member| shared.shared_with(&member)).unwrap_or_default()
+            }
+            Self::Folder(..) | Self::Procedural(_) | Self::Own(..) => Capabilities::default(),
+        }
+    }
+
     /// Whether a task of this kind is worth giving to it.
     pub fn wants(&self, kind: PromptKind) -> bool {
         let passes =
@@ -212,6 +227,11 @@ impl Generator {
 
     pub fn is_paid(&self) -> bool {
         self.paid_calls(PromptKind::Text) + self.paid_calls(PromptKind::Image) > 0
+    }
+
+    /// The lowest daily limit on paid calls among the generator's services. `None` if the generator is free.
+    pub fn calls_per_day(&self) -> Option<u32> {
+        self.jobs().into_iter().filter(|job| job.is_paid()).filter_map(Job::calls_per_day).min()
     }
 
     /// The paid calls that today's limit still allows to the service that has the fewest left.
@@ -310,7 +330,7 @@ impl Generator {
         }
     }
 
-    /// Why the day's limit allows no object for a prompt of this kind, if it does not. Asks no server.
+    /// Why the day's limit, a quota or repeated timeouts allow no object for a prompt of this kind, if it does not. Asks no server.
     pub fn shortage(&self, kind: PromptKind) -> Option<Pause> {
         match self {
             Self::External(external) => external.shortage(kind),

@@ -1,17 +1,42 @@
 //! The context of one attempt at a task: whether the object is still wanted, and the warnings for its client.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use sn17_core::on_demand::paid_job::Demand;
+use sn17_core::policy::TaskRules;
 use sn17_domain::category::Category;
+use sn17_domain::task::inputs::{OptionValues, View};
 use sn17_domain::warnings::SEED_IGNORED;
+use sn17_picture::{Frame, Picture};
+use sn17_wire::synapse::ProtocolTask;
 use sn17_wire::v1::Warning;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
 use crate::failure::{not_started, withdrawn};
+use crate::prompt::{decode_picture, png_or_jpeg};
+
+/// Enough to decode an image of 4096 by 4096 pixels.
+const IMAGE_MEMORY_BYTES: u64 = 256 << 20;
+
+/// What a task has in addition to its prompt and its seed.
+#[derive(Clone, Debug, Default)]
+pub struct Inputs {
+    /// The views other than the front.
+    pub views: BTreeMap<View, Vec<u8>>,
+    pub options: OptionValues,
+}
+
+impl Inputs {
+    /// All images of an image task, including the front, as PNG or JPEG.
+    pub(crate) fn images(&self, task: &ProtocolTask) -> anyhow::Result<BTreeMap<View, Vec<u8>>> {
+        let images = self.views.clone().into_iter().chain([(View::Front, decode_picture(task)?)]);
+        images.map(|(view, image)| Ok((view, png_or_jpeg(image)?))).collect()
+    }
+}
 
 /// Asks the network now. None if that does not answer.
 pub type Ask<'a> = &'a (dyn Fn() -> BoxFuture<'a, Option<Demand>> + Sync);
@@ -33,9 +58,22 @@ pub struct Order<'a> {
     /// The `Retry-After` of the response that has ended a stepwise attempt.
     pub retry_after: Mutex<Duration>,
     pub warnings: Mutex<Vec<Warning>>,
+    pub inputs: Inputs,
+    /// The image that was generated from the text prompt, and passed to the 3D generator.
+    pub generated_image: Mutex<Option<Vec<u8>>>,
 }
 
 impl Order<'_> {
+    /// The generated image, no larger than an input image, and without its metadata.
+    pub async fn take_generated_image(&self) -> Option<Vec<u8>> {
+        let image = self.generated_image.lock().take()?;
+        let rules = TaskRules::default();
+        let frame = Frame { side_max: rules.image_pixels_max, bytes_max: rules.image_bytes_max };
+        let fit =
+            move || Some(Picture::new(&image).ok()?.fitted(frame, IMAGE_MEMORY_BYTES).ok()?.into_owned());
+        tokio::task::spawn_blocking(fit).await.ok()?
+    }
+
     pub(crate) const fn is_on_demand(&self) -> bool {
         self.parks_at.is_some()
     }
@@ -76,4 +114,10 @@ impl Order<'_> {
 
 pub(crate) fn seed_ignored() -> Warning {
     Warning::new(SEED_IGNORED, "the generator rejects the seed, so the object was generated without it")
+}
+
+pub(crate) fn option_ignored(name: &str) -> Warning {
+    let message =
+        format!("the generator rejects the option `{name}`, so the object was generated without it");
+    Warning::new("option_ignored", message)
 }

@@ -1,10 +1,8 @@
 //! Makes a picture of a text, by any server with OpenAI's route for images.
 
-use base64::Engine as _;
-use base64::prelude::BASE64_STANDARD;
 use reqwest::Url;
 use serde_json::json;
-use sn17_wire::synapse::{PromptKind, ProtocolTask};
+use sn17_wire::synapse::ProtocolTask;
 
 use crate::args::GeneratorArgs;
 use crate::job::{Job, JobOptions};
@@ -69,12 +67,8 @@ pub(crate) fn key_variable(
     Ok(own.or((host_of(url) == OPENAI.0).then_some(OPENAI.1)))
 }
 
-/// The same task with a picture in place of its text.
-pub(crate) async fn draw(
-    server: &Job,
-    task: &ProtocolTask,
-    order: &Order<'_>,
-) -> anyhow::Result<ProtocolTask> {
+/// The picture for a task's text.
+pub(crate) async fn draw(server: &Job, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Vec<u8>> {
     let picture = server.generate(task, order).await?;
     if sn17_picture::Picture::new(&picture).and_then(|picture| picture.decode()).is_err() {
         let start = server.service.quote(&picture);
@@ -83,5 +77,5 @@ pub(crate) async fn draw(
         return Err(server.reject_file(task, &picture, order, error));
     }
     server.accept_file(task);
-    Ok(ProtocolTask { kind: PromptKind::Image, prompt: BASE64_STANDARD.encode(picture), ..task.clone() })
+    Ok(picture)
 }

@@ -31,7 +31,7 @@ impl Values {
         self.0.insert(name.to_owned(), value.into());
     }
 
-    /// A string that is one placeholder becomes its value, with that value's type.
+    /// A string that is one placeholder becomes its value, with that value's type. An object loses a member whose placeholder is `null`.
     pub(crate) fn fill(&self, template: &Value) -> Value {
         match template {
             Value::String(text) => {
@@ -39,7 +39,8 @@ impl Values {
             }
             Value::Array(items) => items.iter().map(|item| self.fill(item)).collect(),
             Value::Object(members) => {
-                members.iter().map(|(name, value)| (name.clone(), self.fill(value))).collect()
+                let set = members.iter().filter(|(_, value)| !self.is_unset(value));
+                set.map(|(name, value)| (name.clone(), self.fill(value))).collect()
             }
             Value::Null | Value::Bool(_) | Value::Number(_) => template.clone(),
         }
@@ -70,6 +71,11 @@ impl Values {
             Ok((name.clone(), places.iter().find_map(find).ok_or(places.first().unwrap_or(name).as_str())?))
         });
         found.collect::<Result<_, _>>().map(Self)
+    }
+
+    /// Whether a template is the placeholder of a view or an option that the task lacks.
+    pub(crate) fn is_unset(&self, template: &Value) -> bool {
+        template.as_str().and_then(|text| self.whole(text)).is_some_and(Value::is_null)
     }
 
     fn whole(&self, text: &str) -> Option<&Value> {

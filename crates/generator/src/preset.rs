@@ -7,10 +7,13 @@ use anyhow::{Context as _, bail, ensure};
 use reqwest::Method;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use sn17_domain::task::inputs::View;
 use sn17_splat_file::UpAxes;
 use sn17_wire::synapse::PromptKind;
 
 use crate::failure::OtherKindOnly;
+use crate::order::Inputs;
+use crate::parameters::{Parameters, PresetOption};
 use crate::placeholders::{Saves, Values, is_pointer, names_in};
 
 pub(crate) const TIMEOUT_SECS_MAX: u64 = 86_400;
@@ -34,6 +37,12 @@ pub(crate) struct Preset {
     pub(crate) errors: Vec<String>,
     /// Error codes with which the service refuses one task, whatever the state of the account.
     pub(crate) task_refusals: Vec<String>,
+    /// The largest seed that the service takes.
+    pub(crate) seed_max: Option<u32>,
+    pub(crate) views: Vec<View>,
+    pub(crate) options: BTreeMap<String, PresetOption>,
+    /// Turn a text into the image for `job`'s steps, unless the user names an image server.
+    pub(crate) text_to_image: Vec<Step>,
     pub(crate) job: Option<Steps<Step>>,
     pub(crate) gradio: Option<Steps<Call>>,
     pub(crate) comfyui: Option<WorkflowFile>,
@@ -71,6 +80,9 @@ pub(crate) struct Steps<T> {
     pub(crate) text: Vec<T>,
     #[serde(default = "Vec::new")]
     pub(crate) picture: Vec<T>,
+    /// Replace `picture` for a task with more than one view.
+    #[serde(default = "Vec::new")]
+    pub(crate) views: Vec<T>,
 }
 
 /// One request of a JSON job.
@@ -81,6 +93,11 @@ pub(crate) struct Step {
     pub(crate) json: Option<Value>,
     /// The field of a form that takes the picture.
     pub(crate) upload: Option<String>,
+    /// The view to upload instead of the front. The step is skipped if the task lacks that view.
+    pub(crate) view: Option<View>,
+    /// The form's other fields.
+    #[serde(default)]
+    pub(crate) form: BTreeMap<String, Value>,
     /// Pointers to the members of `json` that are left out if a refusal names them.
     #[serde(default)]
     pub(crate) optional: Vec<String>,
@@ -135,20 +152,42 @@ impl Preset {
         );
         let is_in_range = self.timeout_secs.is_none_or(|secs| (1..=TIMEOUT_SECS_MAX).contains(&secs));
         ensure!(is_in_range, "`timeout_secs` must be from 1 to {TIMEOUT_SECS_MAX}");
+        let parameters = self.parameters();
+        parameters.validate()?;
+        let options: Vec<&str> = parameters.option_placeholders().collect();
+        let views: Vec<&str> = parameters.view_placeholders().collect();
         if let Some(job) = &self.job {
             ensure!(!job.check.as_ref().is_some_and(|check| check.paid), "`check` cannot be `paid`");
             let model: Vec<&str> = self.model_parts().map(|(name, _)| name).collect();
-            job.validate(&model, &["image", "image_base64"], Step::validate)?;
+            let images = [&["image", "image_base64"], &views[..]].concat();
+            job.validate(&[model, options.clone()].concat(), &images, Step::validate)?;
         }
         if let Some(gradio) = &self.gradio {
             ensure!(gradio.check.is_none(), "`gradio` takes no `check`");
-            gradio.validate(&[], &["image"], |call, known| {
+            gradio.validate(&options, &[&["image"], &views[..]].concat(), |call, known| {
                 check_names(&json!([call.data, call.save]), known)?;
                 known.extend(call.save.keys().map(String::as_str));
                 check_pointers(&call.file)
             })?;
         }
+        self.validate_text_to_image()?;
         check_pointers(&self.errors)
+    }
+
+    fn validate_text_to_image(&self) -> anyhow::Result<()> {
+        ensure!(
+            self.text_to_image.is_empty() || self.job.as_ref().is_some_and(|job| job.text.is_empty()),
+            "`text_to_image` needs a `job` without steps for `text`"
+        );
+        let mut known = vec!["prompt", "seed"];
+        for (number, step) in (1..).zip(&self.text_to_image) {
+            step.validate(&mut known).with_context(|| format!("step {number} of `text_to_image`"))?;
+        }
+        Ok(())
+    }
+
+    pub(crate) fn parameters(&self) -> Parameters {
+        Parameters { views: self.views.clone(), options: self.options.clone(), seed_max: self.seed_max }
     }
 
     /// The placeholders that are the same for all tasks.
@@ -168,6 +207,14 @@ impl<T> Steps<T> {
         if steps.is_empty() { Err(OtherKindOnly(kind)) } else { Ok(steps) }
     }
 
+    pub(crate) fn for_task(&self, kind: PromptKind, inputs: &Inputs) -> Result<&[T], OtherKindOnly> {
+        if inputs.views.is_empty() || self.views.is_empty() { self.of(kind) } else { Ok(&self.views) }
+    }
+
+    pub(crate) fn lists(&self) -> [&[T]; 3] {
+        [&self.text, &self.picture, &self.views]
+    }
+
     /// `validate` gets each step with the placeholders that are known there.
     fn validate<'a>(
         &'a self,
@@ -176,9 +223,15 @@ impl<T> Steps<T> {
         validate: impl Fn(&'a T, &mut Vec<&'a str>) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
         ensure!(self.text.len() + self.picture.len() > 0, "it has steps for neither `text` nor `picture`");
-        for (name, steps, own) in
-            [("text", &self.text, &["prompt"][..]), ("picture", &self.picture, of_pictures)]
-        {
+        ensure!(
+            self.views.is_empty() || !self.picture.is_empty() && of_pictures.contains(&View::Front.name()),
+            "steps for `views` need steps for `picture`, and the preset's list of `views`"
+        );
+        for (name, steps, own) in [
+            ("text", &self.text, &["prompt"][..]),
+            ("picture", &self.picture, of_pictures),
+            ("views", &self.views, of_pictures),
+        ] {
             let mut known = [own, &["seed"], of_both].concat();
             for (number, step) in (1..).zip(steps) {
                 validate(step, &mut known).with_context(|| format!("step {number} of `{name}`"))?;
@@ -199,7 +252,12 @@ impl Step {
             self.upload.is_none() || may_upload,
             "`upload` needs a picture, and takes the place of `json`"
         );
-        check_names(&json!([self.request.address, self.json, self.save]), known)?;
+        ensure!(self.form.is_empty() || self.upload.is_some(), "`form` needs `upload`");
+        ensure!(
+            self.view.is_none_or(|view| self.upload.is_some() && !self.paid && known.contains(&view.name())),
+            "`view` needs an `upload` that is not `paid`, and must be one of the preset's `views`"
+        );
+        check_names(&json!([self.request.address, self.json, self.form, self.save]), known)?;
         known.extend(self.save.keys().map(String::as_str));
         check_names(&json!(self.cancel), known)?;
         let conditions = self

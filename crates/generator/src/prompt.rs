@@ -35,9 +35,8 @@ pub(crate) fn decode_picture(task: &ProtocolTask) -> anyhow::Result<Vec<u8>> {
     BASE64_STANDARD.decode(&task.prompt).context("the picture is not valid base64").map_err(invalid_task)
 }
 
-/// The task's picture as PNG or JPEG, since not every service takes WebP.
-pub(crate) fn png_or_jpeg(task: &ProtocolTask) -> anyhow::Result<Vec<u8>> {
-    let picture = decode_picture(task)?;
+/// Converts WebP, since not every service takes it.
+pub(crate) fn png_or_jpeg(picture: Vec<u8>) -> anyhow::Result<Vec<u8>> {
     if extension_of(&picture) != "webp" {
         return Ok(picture);
     }

@@ -172,12 +172,7 @@ impl Service {
         field: &str,
         picture: &[u8],
     ) -> anyhow::Result<RequestBuilder> {
-        let extension = extension_of(picture);
-        let part =
-            Part::bytes(picture.to_vec()).file_name(format!("sn17-{}.{extension}", short_hash(picture)));
-        Ok(self
-            .request(request)?
-            .multipart(Form::new().part(field.to_owned(), part.mime_str(&format!("image/{extension}"))?)))
+        Ok(self.request(request)?.multipart(form_with(field, picture)?))
     }
 
     /// Returns as soon as the answer begins.
@@ -312,6 +307,12 @@ impl Service {
     pub(crate) fn redact(&self, text: &str) -> String {
         address::shown_in(&self.key.as_ref().map_or_else(|| text.to_owned(), |key| key.redact(text)))
     }
+}
+
+pub(crate) fn form_with(field: &str, picture: &[u8]) -> anyhow::Result<Form> {
+    let extension = extension_of(picture);
+    let part = Part::bytes(picture.to_vec()).file_name(format!("sn17-{}.{extension}", short_hash(picture)));
+    Ok(Form::new().part(field.to_owned(), part.mime_str(&format!("image/{extension}"))?))
 }
 
 /// `http://` may be left out.

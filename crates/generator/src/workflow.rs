@@ -1,14 +1,21 @@
 //! A user's workflow for ComfyUI, and the places in it that take a prompt.
 
+mod graph;
+mod views;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use anyhow::{Context as _, bail, ensure};
 use serde_json::Value;
+use sn17_domain::task::inputs::View;
 use sn17_wire::synapse::PromptKind;
 
 use crate::catalogue::read_json;
+use crate::order::Inputs;
+use crate::parameters::Parameters;
 use crate::placeholders::names_in;
+use graph::{inputs_of, nodes_of, source_of, upstream_of};
 
 /// A seed may come through reroutes and switches.
 const LINKS_MAX: usize = 16;
@@ -46,7 +53,7 @@ impl Workflow {
         ensure!(is_api_format, "it is not in API format: save it in ComfyUI with Export (API)");
         let [has_text, has_picture, has_seed] =
             ["prompt", "image", "seed"].map(|name| names_in(&graph).any(|one| one == name));
-        let takes = if has_picture {
+        let takes = if has_picture || views::has_placeholder(&graph, View::Front) {
             PromptKind::Image
         } else if has_text {
             PromptKind::Text
@@ -80,13 +87,37 @@ impl Workflow {
 
     /// The number of nodes that this one needs, directly or not.
     pub(crate) fn nodes_before(&self, id: &str) -> usize {
-        let mut found = BTreeSet::new();
-        let mut next = vec![id];
-        while let Some(id) = next.pop() {
-            let sources = inputs_of(&self.graph[id]).filter_map(|(_, value)| source_of(value));
-            next.extend(sources.filter(|source| found.insert(*source)));
+        upstream_of(&self.graph, id).len()
+    }
+
+    /// A preset's parameters, with this workflow's views, and with only the options that the workflow has a place for.
+    pub(crate) fn supported(&self, mut parameters: Parameters) -> Parameters {
+        parameters.views = views::in_graph(&self.graph);
+        parameters.options.retain(|name, option| {
+            if option.inputs.is_empty() {
+                return names_in(&self.graph).any(|placeholder| placeholder == name);
+            }
+            !literal_inputs(&self.graph, &option.inputs).is_empty()
+        });
+        parameters
+    }
+
+    /// The graph without the views that a task lacks, and with its options. The placeholders are not filled in yet.
+    pub(crate) fn graph_for(&self, parameters: &Parameters, inputs: &Inputs) -> Value {
+        let mut graph = self.graph.clone();
+        let missing: Vec<View> =
+            View::EXTRA.into_iter().filter(|view| !inputs.views.contains_key(view)).collect();
+        if !parameters.views.is_empty() {
+            views::remove(&mut graph, &missing);
         }
-        found.len()
+        for (name, option) in &parameters.options {
+            let value = option.value(name, &inputs.options);
+            for (id, input) in literal_inputs(&graph, &option.inputs).into_iter().filter(|_| !value.is_null())
+            {
+                graph[&id]["inputs"][&input] = value.clone();
+            }
+        }
+        graph
     }
 }
 
@@ -101,6 +132,9 @@ fn place_prompt(graph: &mut Value) -> anyhow::Result<PromptKind> {
         if loaders.iter().any(|id| used.contains(id.as_str())) {
             loaders.retain(|id| used.contains(id.as_str()));
         }
+    }
+    if loaders.len() > 1 && views::place(graph) {
+        return Ok(PromptKind::Image);
     }
     let mut prompted = nodes_with_input(graph, "prompt");
     prompted.retain(|id| graph[id]["inputs"]["prompt"].is_string());
@@ -128,22 +162,20 @@ fn nodes_with_input(graph: &Value, input: &str) -> Vec<String> {
         .collect()
 }
 
-fn nodes_of(graph: &Value) -> impl Iterator<Item = (&String, &Value)> {
-    graph.as_object().into_iter().flatten()
+/// The node and the name of each input that has one of these names, and a value instead of a link.
+fn literal_inputs(graph: &Value, names: &[String]) -> Vec<(String, String)> {
+    let mut found = Vec::new();
+    for (id, node) in nodes_of(graph) {
+        let literal =
+            inputs_of(node).filter(|(name, value)| names.contains(name) && source_of(value).is_none());
+        found.extend(literal.map(|(name, _)| (id.clone(), name.clone())));
+    }
+    found
 }
 
 fn is_seed(input: &str) -> bool {
     let name = input.to_ascii_lowercase();
     name == "seed" || name.ends_with("_seed")
-}
-
-fn inputs_of(node: &Value) -> impl Iterator<Item = (&String, &Value)> {
-    node["inputs"].as_object().into_iter().flatten()
-}
-
-/// A link is a list that begins with the id of the node that it comes from.
-fn source_of(input: &Value) -> Option<&str> {
-    input.as_array()?.first()?.as_str()
 }
 
 /// The node and the input of each number that is a seed.

@@ -2,6 +2,7 @@
 
 mod connection;
 mod error;
+mod images;
 mod pull;
 mod setup;
 mod signing;

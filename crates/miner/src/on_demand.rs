@@ -1,6 +1,7 @@
 //! A miner's rounds in a network on demand. It says why it cannot work, and hands back a task that it cannot begin.
 
 mod attempt;
+mod images;
 pub(crate) mod network;
 mod readiness;
 mod shift;
@@ -104,7 +105,7 @@ impl<N: Network> Shift<'_, N> {
             memory.setbacks.note(id, Failure::NotStarted, pause);
             return Ok(Round::AFTER_WORK);
         }
-        match self.attempt(id, task, demand, memory).await {
+        match self.attempt(id, task, &pulled.inputs, demand, memory).await {
             Outcome::Submit(ending, notes) => {
                 drop(turn);
                 return self.hand_in(id, task, ending, notes, memory, rules).await;

@@ -2,6 +2,9 @@
 
 pub mod chain_node;
 pub mod fixtures;
+pub mod hosted_generators;
 pub mod judge_server;
+pub mod local_generators;
 pub mod mock_server;
 pub mod steady_clock;
+pub mod strict;

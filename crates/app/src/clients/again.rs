@@ -1,8 +1,12 @@
 //! Builds a request that repeats a task with the same settings.
 
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
 use sn17_core::TaskId;
 use sn17_core::state::{Extras, Prompt, Task};
 use sn17_domain::asset::versions::Predecessor;
+use sn17_domain::task::inputs::View;
 use sn17_domain::task::metadata::TaskMetadata;
 use sn17_domain::warnings;
 use sn17_wire::ss58;
@@ -36,7 +40,7 @@ pub enum AgainError {
 }
 
 impl App {
-    /// A request with the task's prompt, number of results, labels and allowed miners. The webhook and the deliveries are
+    /// A request with the task's prompt, views, options, number of results, labels and allowed miners. The webhook and the deliveries are
     /// omitted: they may belong to another API key, and the deliveries would overwrite the first task's files.
     pub async fn request_like(
         &self,
@@ -53,16 +57,17 @@ impl App {
         };
         let prompt = match &task.prompt {
             Prompt::Text(text) => LoadedPrompt::Text(text.clone()),
-            Prompt::Image { blob, .. } => {
-                let picture = self.prompt_picture(&task).await?.ok_or(AgainError::NoPicture)?;
-                LoadedPrompt::Image(
-                    whole(picture, blob, self.policy.tasks.image_bytes_max as u64, |_| true).await?,
-                )
-            }
+            Prompt::Image { .. } => LoadedPrompt::Image(load_view(self, &task, View::Front).await?),
         };
+        let mut views = BTreeMap::new();
+        for view in metadata.inputs.views.keys().copied() {
+            views.insert(view, load_view(self, &task, view).await?);
+        }
         let has_default_count =
             metadata.requested_results.is_none() && task.copies == self.policy.tasks.copies;
         let mut request = AddTask {
+            views,
+            generator_options: metadata.inputs.options.clone(),
             results: (!has_default_count).then_some(task.copies),
             extras: Extras { seed, ..Extras::default() },
             ..AddTask::new(prompt, task.origin)
@@ -75,6 +80,21 @@ impl App {
         }
         Ok(request)
     }
+
+    /// The most memory that the images of [`Self::request_like`] take.
+    pub async fn image_bytes_like(&self, caller: &Caller, id: TaskId) -> Result<usize, AgainError> {
+        let task = self.task_of(caller, id).await?.ok_or(AgainError::NoTask)?;
+        let images = match task.prompt {
+            Prompt::Text(_) => 0,
+            Prompt::Image { .. } => 1 + metadata_of(self, id, &task).await?.inputs.views.len(),
+        };
+        Ok(images * self.policy.tasks.image_bytes_max)
+    }
+}
+
+async fn load_view(app: &App, task: &Task, view: View) -> Result<Bytes, AgainError> {
+    let image = app.view_image(task, view).await?.ok_or(AgainError::NoPicture)?;
+    Ok(whole(image, view.name(), app.policy.tasks.image_bytes_max as u64, |_| true).await?)
 }
 
 pub(super) fn used_seed(id: TaskId, task: &Task, metadata: &TaskMetadata) -> Result<Option<u32>, AgainError> {

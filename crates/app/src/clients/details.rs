@@ -205,7 +205,9 @@ pub(crate) async fn name_miners(app: &App, tasks: &mut [TaskDetails]) -> PortRes
     for details in tasks {
         let former = details.metadata.makers.iter().map(|maker| (maker.hotkey, maker.name.clone()));
         let holders = details.task.holders.iter().map(|holder| holder.hotkey);
-        let present = holders.filter_map(|hotkey| Some((hotkey, names.get(&hotkey)?.clone())));
+        // A warning can name a miner that never took the task.
+        let hotkeys = holders.chain(details.metadata.warnings.iter().map(|warning| warning.hotkey));
+        let present = hotkeys.filter_map(|hotkey| Some((hotkey, names.get(&hotkey)?.clone())));
         details.miner_names = former.chain(present).collect();
     }
     Ok(())

@@ -36,6 +36,10 @@ impl App {
             generator.median_secs = ranked.and_then(|ranked| ranked.work.as_ref()?.median_secs);
             generator.text_calls = miner.attendance(Audience::Anyone).calls_for(PromptKind::Text, &bill);
             generator.image_calls = miner.attendance(Audience::Anyone).calls_for(PromptKind::Image, &bill);
+            generator.daily_calls = miner.daily_calls;
+            let capabilities = miner.capabilities.clone().unwrap_or_default();
+            generator.views = capabilities.views;
+            generator.options = capabilities.options;
             generator.usd_per_call = bill.price.map(MicroUsd::usd);
             generator.hotkey = address;
             by_priority

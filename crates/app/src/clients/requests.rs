@@ -1,5 +1,10 @@
 //! Validates a client's request and creates its task.
 
+mod inputs;
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
 use futures_util::future::{self, try_join};
 use sn17_core::library::{Asker, Fullness, Maker};
 use sn17_core::on_demand::attendance::kind_of;
@@ -11,10 +16,12 @@ use sn17_domain::asset::versions::{self, Predecessor};
 use sn17_domain::lifecycle::creation::{self, AcceptedRequest};
 use sn17_domain::queue::allowed_miners;
 use sn17_domain::task::Priority;
+use sn17_domain::task::inputs::{OptionValues, TaskInputs, View};
 use sn17_domain::task::metadata::TaskMetadata;
-use sn17_wire::v1::{LibraryState, TaskOptions};
+use sn17_wire::v1::{LibraryState, TaskOptions, WrongField};
 
-use crate::files::blobs::put;
+use crate::files::attached_images::view_key;
+use crate::files::blobs::{delete_blobs, put};
 use crate::files::input_images::prompt_key;
 use crate::library::metadata::metadata_of;
 use crate::library::quota::library_for_new_task;
@@ -31,6 +38,9 @@ use crate::{App, Caller, LoadedPrompt, PromptRefusal};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AddTask {
     pub prompt: LoadedPrompt,
+    /// The views other than the front, which is the prompt.
+    pub views: BTreeMap<View, Bytes>,
+    pub generator_options: OptionValues,
     /// The program that the client uses.
     pub origin: Origin,
     /// The number of results to generate. `None` selects the policy's number, which is also the maximum.
@@ -56,6 +66,8 @@ impl AddTask {
     pub fn new(prompt: LoadedPrompt, origin: Origin) -> Self {
         Self {
             prompt,
+            views: BTreeMap::new(),
+            generator_options: OptionValues::new(),
             origin,
             results: None,
             idempotency_key: None,
@@ -71,6 +83,11 @@ impl AddTask {
     /// Replaces the text or the images of a repeated task.
     pub fn correct_prompt(&mut self, prompt: String) {
         self.prompt = LoadedPrompt::Text(prompt);
+        self.views.clear();
+    }
+
+    fn inputs(&self) -> TaskInputs {
+        TaskInputs::new(&self.views, self.generator_options.clone())
     }
 }
 
@@ -98,6 +115,9 @@ pub enum AddTaskError {
     /// The request's allowed miners are invalid. No quota was charged.
     #[error("{0}")]
     WrongMiners(String),
+    /// No generator that may take the task supports the request's views or options. No quota was charged.
+    #[error("{}", .0.detail)]
+    Unsupported(WrongField),
     /// The library has reached its storage quota. The key's quota was not charged.
     #[error("{0}")]
     LibraryFull(String),
@@ -133,6 +153,7 @@ impl App {
         let results = request.results;
         let extras = request.extras.clone();
         let miners = request.options.miners.clone();
+        let inputs = request.inputs();
         let made = match earlier {
             Some(earlier) => earlier,
             None => take_task(self, caller, new.clone(), request, name, now).await?,
@@ -151,7 +172,7 @@ impl App {
             return Err(AddTaskError::InFormerTeam);
         }
         let is_same = creation::is_same_request(&first, &new, results, &extras, &self.policy)
-            && Box::pin(has_same_allowed_miners(self, &miners, made, &first)).await?;
+            && Box::pin(has_same_metadata(self, &miners, &inputs, made, &first)).await?;
         if is_same { Ok(made) } else { Err(AddTaskError::OtherRequest) }
     }
 }
@@ -160,7 +181,10 @@ fn check_regime(app: &App, request: &AddTask) -> Result<(), AddTaskError> {
     if request.options.queue_secs.is_some() && app.regime.queue_secs(&app.policy).is_none() {
         return Err(AddTaskError::HasClock);
     }
-    match request.options.field_for_entry().filter(|_| !app.regime.has_entries()) {
+    if app.regime.has_entries() {
+        return Ok(());
+    }
+    match request.options.field_for_entry().or_else(|| request.inputs().field()) {
         Some(field) => Err(AddTaskError::OnlyOnDemand(field)),
         None => Ok(()),
     }
@@ -216,14 +240,16 @@ pub(crate) async fn accept_request(
     admit(app, caller, new_task(app, caller, &request, now), request, now).await
 }
 
-/// Checks the queue, the quotas and the operator's rules, and stores the input image.
+/// Checks the queue, the quotas and the operator's rules, and stores the input images.
 async fn admit(
     app: &App,
     caller: &Caller,
     new: NewTask,
-    AddTask { prompt, extras, has_mesh_mode, options, results, is_bulk, .. }: AddTask,
+    request: AddTask,
     now: UnixMs,
 ) -> Result<AcceptedRequest, AddTaskError> {
+    let inputs = request.inputs();
+    let AddTask { prompt, views, extras, has_mesh_mode, options, results, is_bulk, .. } = request;
     let rules = &app.policy.tasks;
     if app.ports.ledger.open_tasks().await? >= rules.open_max {
         return Err(AddTaskError::QueueFull { retry_after_secs: rules.retry_after_secs });
@@ -233,15 +259,21 @@ async fn admit(
         return Err(AddTaskError::QuotaExceeded { retry_after_secs });
     }
     let allowed_miners = Box::pin(resolve_allowed_miners(app, &options.miners, kind_of(&new.prompt))).await?;
+    if let Some(fault) =
+        Box::pin(inputs::lack_of_support(app, &inputs, prompt.kind(), &allowed_miners)).await?
+    {
+        return Err(AddTaskError::Unsupported(fault));
+    }
     let library = library_for_new_task(app, caller).await?;
     if let Some(full) = library.filter(|library| library.fullness() == Fullness::Full) {
         return Err(AddTaskError::LibraryFull(LibraryState::new(&full).warning.unwrap_or_default()));
     }
 
-    app.prompt_check.check(&prompt).await?;
+    try_join(app.prompt_check.check(&prompt), inputs::moderate_views(app, &views)).await?;
     check_not_moved(app, caller).await?;
     if let (Prompt::Image { blob, .. }, LoadedPrompt::Image(bytes)) = (&new.prompt, prompt) {
         put(&*app.ports.blobs, &BlobKey(blob.clone()), bytes).await?;
+        inputs::store_views(app, blob, views).await?;
     }
     // Charged after the image is stored, so that a failed upload costs no quota.
     let (charged, priority) =
@@ -250,6 +282,7 @@ async fn admit(
         labels: options.labels,
         requester: Some(Asker { owner: caller.key.owner.clone(), account: Some(caller.account) }),
         allowed_miners,
+        inputs,
         ..TaskMetadata::default()
     };
     let accepted = AcceptedRequest {
@@ -273,14 +306,18 @@ async fn admit(
 
 /// A batch's tasks use none of the key's turns, so the same key's next single task still comes first (TK-2).
 async fn priority_of(app: &App, caller: &Caller, is_bulk: bool, now: UnixMs) -> PortResult<Priority> {
-    let is_in_turn = !is_bulk && take_turn(app, caller, now).await?;
-    Ok(if is_in_turn { Priority::Normal } else { Priority::Low })
+    if is_bulk {
+        return Ok(Priority::Batch);
+    }
+    Ok(if take_turn(app, caller, now).await? { Priority::Normal } else { Priority::Low })
 }
 
-/// Deletes the input image of a task that was not created.
+/// Deletes the input images of a task that was not created.
 pub(crate) async fn discard(app: &App, request: &AcceptedRequest) {
     let Prompt::Image { blob, .. } = &request.task.prompt else { return };
-    if let Err(error) = app.ports.blobs.delete(&BlobKey(blob.clone())).await {
+    let views = request.metadata.inputs.views.keys().copied().chain([View::Front]);
+    let blobs: Vec<BlobKey> = views.map(|view| view_key(blob, view)).collect();
+    if let Err(error) = delete_blobs(app, &blobs).await {
         // The sweep of old blobs removes what is left behind.
         tracing::warn!(blob, %error, "cannot remove a picture that was not taken");
     }
@@ -311,11 +348,21 @@ async fn resolve_allowed_miners(
     allowed_miners::resolve(names, kind, &miners, &statuses).map_err(AddTaskError::WrongMiners)
 }
 
-/// Whether a repeated request names exactly the task's allowed miners, by their former or current names.
-async fn has_same_allowed_miners(app: &App, names: &[String], id: TaskId, task: &Task) -> PortResult<bool> {
-    let first = metadata_of(app, id, task).await?.allowed_miners;
+/// Whether a repeated request has the task's inputs, and names exactly its allowed miners, by their former or current names.
+async fn has_same_metadata(
+    app: &App,
+    names: &[String],
+    inputs: &TaskInputs,
+    id: TaskId,
+    task: &Task,
+) -> PortResult<bool> {
+    let metadata = metadata_of(app, id, task).await?;
+    if metadata.inputs != *inputs {
+        return Ok(false);
+    }
+    let first = metadata.requested_miners();
     if names.is_empty() {
         return Ok(first.is_empty());
     }
-    Ok(allowed_miners::are_same(names, &first, &named_miners(app).await?))
+    Ok(allowed_miners::are_same(names, first, &named_miners(app).await?))
 }

@@ -7,6 +7,7 @@ use sn17_core::state::{Key, Prompt, SubmissionState, Task};
 use sn17_core::{TaskId, UnixMs};
 
 use crate::App;
+use crate::files::attached_images::{uploaded_attachments, uploaded_image_key};
 use crate::files::blobs::{blob_if_any, copy};
 use crate::files::pictures::bundle_key;
 use crate::files::source_meshes::renew_source_meshes;
@@ -15,7 +16,7 @@ use crate::transaction::apply_rule;
 
 /// Restarts the lifetime of an open task's files and submissions (BL-1).
 pub(crate) async fn renew(app: &App, id: TaskId, task: &Task, as_of: UnixMs) -> PortResult<()> {
-    let mut blobs = Vec::new();
+    let mut blobs = uploaded_attachments(id, task);
     if let Prompt::Image { blob, .. } = &task.prompt {
         blobs.push(BlobKey(blob.clone()));
     }
@@ -46,7 +47,8 @@ pub(crate) async fn renew_late_results(app: &App, id: TaskId, task: &Task) -> Po
             Some(_) | None => Step::Reply(Vec::new()),
         };
         let splats = apply_rule(app, ended, LoadSpec::keys([Key::Submission(id, hotkey)]), decide).await?;
-        renew_blobs(app, splats.into_iter().map(BlobKey).collect()).await?;
+        let image = (!splats.is_empty()).then(|| uploaded_image_key(id, hotkey));
+        renew_blobs(app, splats.into_iter().map(BlobKey).chain(image).collect()).await?;
     }
     Ok(())
 }

@@ -11,6 +11,7 @@ use sn17_core::lending::{self, ReturnReply, Returned};
 use sn17_core::state::{Key, Prompt};
 use sn17_core::{Hotkey, TaskId};
 use sn17_domain::competition;
+use sn17_domain::task::inputs::TaskInputs;
 
 use crate::files::input_images::prompt_text_within;
 use crate::files::upload::SplatUpload;
@@ -187,6 +188,7 @@ async fn fill(
                     id,
                     is_image: false,
                     prompt,
+                    inputs: TaskInputs::default(),
                     is_withdrawn: false,
                     takes_late_object: false,
                 });
@@ -228,6 +230,7 @@ async fn lend_pictures(
                     id,
                     is_image: true,
                     prompt,
+                    inputs: TaskInputs::default(),
                     is_withdrawn: false,
                     takes_late_object: false,
                 });

@@ -5,6 +5,7 @@ use sn17_core::state::Prompt;
 use sn17_core::{Hotkey, TaskId};
 use sn17_domain::competition::{self, PullMode};
 use sn17_domain::pull::{PullOptions, Pulled};
+use sn17_domain::task::inputs::TaskInputs;
 use sn17_wire::dendrite::VerifiedDendrite;
 
 use crate::App;
@@ -25,6 +26,7 @@ pub struct AssignedTask {
     pub is_image: bool,
     /// The text, or the picture in base64. The consent signature covers exactly this string.
     pub prompt: String,
+    pub inputs: TaskInputs,
     /// Whether no client waits for it any more. A result still earns.
     pub is_withdrawn: bool,
     /// Whether it is withdrawn, but an object would still be added to it.
@@ -88,12 +90,14 @@ impl App {
     ) -> PortResult<PullAnswer> {
         let mut lost = None;
         loop {
-            let Pulled { reply, seed, is_withdrawn, takes_late_object } = match self.regime.presence_rules() {
-                Some(rules) => Box::pin(pull_on_demand(self, hotkey, &options, lost, rules)).await?,
-                None => {
-                    decide_pull(self, hotkey, lost, options.may_lose_results && !options.is_heartbeat).await?
-                }
-            };
+            let Pulled { reply, seed, inputs, is_withdrawn, takes_late_object } =
+                match self.regime.presence_rules() {
+                    Some(rules) => Box::pin(pull_on_demand(self, hotkey, &options, lost, rules)).await?,
+                    None => {
+                        decide_pull(self, hotkey, lost, options.may_lose_results && !options.is_heartbeat)
+                            .await?
+                    }
+                };
             let (id, prompt) = match reply {
                 PullReply::Unregistered { cooldown_until } => {
                     return Ok(PullAnswer::Wait { cooldown_until, violations: 0, is_withdrawn });
@@ -113,6 +117,7 @@ impl App {
                         id,
                         is_image,
                         prompt,
+                        inputs,
                         is_withdrawn,
                         takes_late_object,
                     }));

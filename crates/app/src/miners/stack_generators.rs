@@ -16,9 +16,9 @@ use sn17_domain::stored::keys;
 
 use crate::files::input_images::prompt_text;
 use crate::files::upload::SplatUpload;
-use crate::library::metadata::metadata_of;
 use crate::miners::pull::AssignedTask;
 use crate::miners::submissions::committing::{SubmitNotes, commit_submission};
+use crate::library::metadata::metadata_of;
 use crate::ports::PortResult;
 use crate::queue::open_tasks::open_tasks_after;
 use crate::transaction::transact;
@@ -70,6 +70,7 @@ impl App {
             id,
             is_image: matches!(task.prompt, Prompt::Image { .. }),
             prompt: prompt_text(self, &task.prompt).await?,
+            inputs: metadata_of(self, id, task).await?.inputs,
             is_withdrawn: false,
             takes_late_object: false,
         }))

@@ -1,4 +1,4 @@
-//! Loads the miners to which clients have restricted their queued tasks.
+//! Loads the miners that may take queued tasks.
 
 use std::collections::BTreeMap;
 
@@ -6,12 +6,14 @@ use futures_util::future::try_join_all;
 use sn17_core::TaskId;
 use sn17_core::on_demand::chosen::ChosenMiners;
 use sn17_core::state::KeyHash;
+use sn17_domain::queue::allowed_miners;
 use sn17_domain::stored::keys;
 use sn17_domain::task::metadata::TaskMetadata;
 
 use crate::App;
 use crate::library::metadata::metadata_of_tasks;
 use crate::ports::PortResult;
+use crate::queue::miners::miner_statuses;
 
 /// Adds the allowed miners of `tasks` to `allowed`. Each task is paired with its owner.
 pub(super) async fn load_allowed_miners(
@@ -27,8 +29,11 @@ pub(super) async fn load_allowed_miners(
         }
     }
     let reads = owners.into_iter().map(|(owner, ids)| read_metadata(app, owner, ids));
-    for (id, metadata) in try_join_all(reads).await?.into_iter().flatten() {
-        allowed.insert(id, metadata.allowed_miners);
+    let tasks: Vec<(TaskId, TaskMetadata)> = try_join_all(reads).await?.into_iter().flatten().collect();
+    let has_inputs = tasks.iter().any(|(_, metadata)| !metadata.inputs.is_empty());
+    let statuses = if has_inputs { miner_statuses(app).await? } else { Vec::new() };
+    for (id, metadata) in tasks {
+        allowed.insert(id, allowed_miners::current(&metadata, &statuses));
     }
     Ok(())
 }

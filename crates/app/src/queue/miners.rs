@@ -12,6 +12,7 @@ use sn17_core::state::{Task, TaskState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_domain::audience::Audience;
 use sn17_domain::miner::status::{MinerStatus, crowd_of};
+use sn17_domain::queue::allowed_miners;
 use sn17_domain::queue::waiting::Explainer;
 use sn17_domain::stored::keys;
 use sn17_domain::task::Schedule;
@@ -57,8 +58,17 @@ impl Lineup {
 
 pub(super) async fn load_crowd(app: &App, rules: &OnDemandRules) -> PortResult<Crowd> {
     let now = app.now();
-    let miners = miner_statuses(app).await?;
-    let crowd = crowd_of(&miners, now, rules, &app.policy);
+    crowd_at(app, &miner_statuses(app).await?, now, rules).await
+}
+
+/// `miners` were read at `now`.
+pub(super) async fn crowd_at(
+    app: &App,
+    miners: &[MinerStatus],
+    now: UnixMs,
+    rules: &OnDemandRules,
+) -> PortResult<Crowd> {
+    let crowd = crowd_of(miners, now, rules, &app.policy);
     if !crowd.misses_a_holder() {
         return Ok(crowd);
     }
@@ -93,11 +103,9 @@ pub(crate) async fn waiting_of(
     tasks: &[(TaskId, &Task, &TaskMetadata)],
 ) -> PortResult<BTreeMap<TaskId, Waiting>> {
     let mut open = Vec::new();
-    let mut allowed = ChosenMiners::default();
-    for &(id, task, metadata) in tasks {
+    for &(id, task, _) in tasks {
         if task.state == TaskState::Open {
             open.push((id, task));
-            allowed.insert(id, metadata.allowed_miners.clone());
         }
     }
     let lineup = if open.is_empty() { None } else { load_lineup(app).await? };
@@ -105,6 +113,10 @@ pub(crate) async fn waiting_of(
         open.retain(|(_, task)| Schedule::of(task).is_queued());
         return Ok(open.into_iter().map(|(id, _)| (id, Waiting::for_competition())).collect());
     };
+    let mut allowed = ChosenMiners::default();
+    for (id, _, metadata) in tasks.iter().filter(|(_, task, _)| task.state == TaskState::Open) {
+        allowed.insert(*id, allowed_miners::current(metadata, &lineup.miners));
+    }
     let crowd = crowd_of(&lineup.miners, lineup.now, rules, &app.policy).with_chosen(allowed);
     let crowd = with_vote_ratings(app, crowd, &open).await?;
     let owned: Vec<TaskId> = tasks.iter().map(|(id, ..)| *id).collect();

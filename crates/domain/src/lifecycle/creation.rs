@@ -48,9 +48,10 @@ pub fn create(tx: &mut Transaction<'_>, request: &AcceptedRequest) -> Decision<T
         return Ok(existing);
     }
 
-    let item = Task::new(&request.task, request.priority == Priority::Low, tx.now, &rules);
+    let item = Task::new(&request.task, request.priority != Priority::Normal, tx.now, &rules);
     let timer = Effect::Timer { task: id, at: item.closes() };
     let mut task = stored::decode(id, item, request.metadata.clone());
+    task.priority = request.priority;
     task.seed = request.seed;
     task.notifications.deliveries.clone_from(&request.deliveries);
     if let Some(secs) = queue_secs {

@@ -2,7 +2,6 @@
 
 use serde::{Deserialize, Serialize};
 use sn17_core::on_demand::attendance::Attendance;
-use sn17_core::on_demand::cursor::Cursors;
 use sn17_core::on_demand::{Crowd, Performance, Presence};
 use sn17_core::policy::{OnDemandRules, Policy};
 use sn17_core::spending::CallsPerTask;
@@ -10,9 +9,12 @@ use sn17_core::{Hotkey, TaskId, UnixMs};
 
 use crate::audience::Audience;
 use crate::category::Category;
+use crate::miner::capabilities::Capabilities;
 use crate::miner::failures::FailureHistory;
 use crate::miner::pause::Pause;
+use crate::queue::overtaking::Cursors;
 use crate::report::Report;
+use crate::task::inputs::TaskInputs;
 
 /// A miner's last known state. The rules of `sn17-core` read this record as an [`Attendance`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -35,6 +37,15 @@ pub struct MinerStatus {
     /// The paid calls that the miner needs for a task, if the miner reports them.
     #[serde(default)]
     pub calls: Option<CallsPerTask>,
+    /// The miner's limit on paid calls per UTC day, if the miner reports a limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub daily_calls: Option<u32>,
+    /// When the miner last submitted an object.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_object: Option<UnixMs>,
+    /// `None` if the miner has never reported a view or an option, and so cannot hold a task that has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub capabilities: Option<Capabilities>,
     /// Where the next search for a task starts.
     #[serde(default)]
     pub cursors: Cursors,
@@ -50,6 +61,9 @@ impl MinerStatus {
             failures: FailureHistory::default(),
             parked: Vec::new(),
             calls: None,
+            daily_calls: None,
+            last_object: None,
+            capabilities: None,
             cursors: Cursors::default(),
         }
     }
@@ -77,7 +91,22 @@ impl MinerStatus {
         let released_pause = pause.clone().map(Pause::into_released);
         let Attendance { presence, seen, .. } =
             self.attendance(Audience::Anyone).after_pull(presence, released_pause, now);
-        Self { presence, seen, pause, calls: report.calls, ..self.clone() }
+        Self { presence, seen, pause, calls: report.calls, daily_calls: report.daily_calls, ..self.clone() }
+    }
+
+    pub fn set_capabilities(&mut self, reported: &Capabilities) {
+        if self.capabilities.as_ref().map_or(reported.is_empty(), |known| known == reported) {
+            return;
+        }
+        self.capabilities = Some(reported.clone());
+        // The cursors may have passed tasks that the miner supports now.
+        self.cursors = Cursors::default();
+    }
+
+    /// Whether the miner's generator supports a task's views and options.
+    pub fn supports(&self, inputs: &TaskInputs) -> bool {
+        inputs.is_empty()
+            || self.capabilities.as_ref().is_some_and(|capabilities| capabilities.supports(inputs))
     }
 
     /// The status after the miner is assigned this task.
@@ -117,6 +146,8 @@ impl MinerStatus {
     pub fn replaces(&self, stored: &Self, rules: &OnDemandRules) -> bool {
         self.pause != stored.pause
             || self.parked != stored.parked
+            || self.capabilities != stored.capabilities
+            || self.daily_calls != stored.daily_calls
             || self.attendance(Audience::Anyone).replaces(&stored.attendance(Audience::Anyone), rules)
     }
 

@@ -1,4 +1,4 @@
-//! Resolves the names of the miners to which a client restricts a task.
+//! Decides which miners may take a task: those that the client names, and that support the task's views and options.
 
 use std::collections::BTreeSet;
 
@@ -11,9 +11,35 @@ use sn17_wire::ss58;
 
 use crate::audience::Audience;
 use crate::miner::status::MinerStatus;
+use crate::task::metadata::TaskMetadata;
 
 /// Maximum number of miners that an error message suggests.
 const LISTED_MAX: usize = 20;
+
+/// Stands in for the miners of a task that no miner supports at present, because an empty list would allow every miner.
+const NO_MINER: Hotkey = Hotkey([0; 32]);
+
+/// The miners that may take a task now. Empty if any miner may.
+///
+/// Support for views and options is decided anew each time, so that a generator which joins later can take a waiting task.
+pub fn current(metadata: &TaskMetadata, statuses: &[MinerStatus]) -> Vec<Maker> {
+    let named = &metadata.allowed_miners;
+    if metadata.inputs.is_empty() {
+        return named.clone();
+    }
+    let mut allowed = Vec::new();
+    for status in statuses.iter().filter(|status| status.supports(&metadata.inputs)) {
+        let hotkey = status.presence.hotkey;
+        if named.is_empty() {
+            allowed.push(Maker { hotkey, name: ss58::encode(&hotkey) });
+        }
+        allowed.extend(named.iter().find(|miner| miner.hotkey == hotkey).cloned());
+    }
+    if allowed.is_empty() {
+        allowed.push(Maker { hotkey: NO_MINER, name: "one that supports its views and options".to_owned() });
+    }
+    allowed
+}
 
 /// The miner with this name or SS58 address. Case matters only if two names differ in nothing else.
 pub fn find_miner<'a>(miners: &'a [Maker], wanted: &str) -> Option<&'a Maker> {

@@ -1,7 +1,6 @@
 //! Gives a free miner a new task or a parked task.
 
 use sn17_core::on_demand::Crowd;
-use sn17_core::on_demand::cursor::Cursors;
 use sn17_core::on_demand::parking::{self, Resumption};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::state::{Key, KeyHash, TaskKind};
@@ -10,6 +9,7 @@ use sn17_core::{Hotkey, TaskId};
 use crate::event::Event;
 use crate::miner::MinerModel;
 use crate::queue::check_in::status_of;
+use crate::queue::overtaking::Cursors;
 use crate::stored::keys;
 use crate::transaction::{Decision, Transaction};
 

@@ -29,7 +29,10 @@ pub fn check_in(
     let presence = Presence::of(view, hotkey, options.abilities, &performance, tx.now, rules);
     let Some((presence, (_, session))) = presence.zip(view.session(&hotkey)) else { return Ok(None) };
 
-    let status = stored.after_pull(presence, &options.report, tx.now);
+    let mut status = stored.after_pull(presence, &options.report, tx.now);
+    if let Some(capabilities) = &options.capabilities {
+        status.set_capabilities(capabilities);
+    }
     let mut miner = MinerModel { hotkey, session: session.clone(), status, performance };
     // Tasks leave the list only in the commit that resumes or abandons them.
     for id in options.parked() {

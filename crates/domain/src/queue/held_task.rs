@@ -17,6 +17,7 @@ use crate::pull::{PullOptions, Pulled};
 use crate::queue::check_in::status_of;
 use crate::ratings;
 use crate::stored::keys;
+use crate::task::inputs::TaskInputs;
 use crate::transaction::{Decision, Transaction};
 
 /// The generator's error, if the miner pauses because the generator failed on the task.
@@ -78,15 +79,31 @@ pub fn repeat_or_release(
         tx.apply(parking::refresh_prompt(tx.load_keys([Key::Session(hotkey)])?, id, hotkey))?;
     }
     let has_prompt = !is_lost || moved_prompt.is_some();
-    let can_continue = continues && has_prompt;
+    let inputs = inputs_of(tx, miner, options, id)?;
+    // The miner may have been restarted with another generator. A job that is already paid for is still finished.
+    let is_supported = options.keeps(id) || miner.status.supports(&inputs);
+    let can_continue = continues && has_prompt && is_supported;
     if options.is_heartbeat || can_continue {
         let reply = PullReply::Task { id, prompt: moved_prompt.unwrap_or(&held.prompt).clone() };
         let seed = task.and_then(|task| task.seed_for(id, &hotkey));
-        return Ok(Some(Pulled { reply, seed, is_withdrawn: !is_wanted, takes_late_object }));
+        return Ok(Some(Pulled { reply, seed, inputs, is_withdrawn: !is_wanted, takes_late_object }));
     }
     tx.apply(on_demand::release(tx.load_keys([Key::Session(hotkey)])?, id, hotkey, tx.now, tx.policy))?;
     tx.emit(Event::TaskNeedsReview(id));
     Ok(None)
+}
+
+/// Reads the task's metadata only if the miner could have been assigned a task with inputs.
+fn inputs_of(
+    tx: &Transaction<'_>,
+    miner: &MinerModel,
+    options: &PullOptions,
+    id: TaskId,
+) -> Decision<TaskInputs> {
+    if options.is_heartbeat || miner.status.capabilities.is_none() {
+        return Ok(TaskInputs::default());
+    }
+    Ok(tx.task(id)?.map(|task| task.metadata.inputs).unwrap_or_default())
 }
 
 fn park(

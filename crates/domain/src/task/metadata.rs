@@ -9,6 +9,7 @@ use sn17_core::{Hotkey, UnixMs};
 
 use crate::asset::id::AssetId;
 use crate::ranking::Rankings;
+use crate::task::inputs::TaskInputs;
 
 /// Stored as one JSON record beside the task. A new field needs `#[serde(default)]`, so that older records stay readable.
 ///
@@ -28,6 +29,12 @@ pub struct TaskMetadata {
     /// keeps the client's own restriction for a retry.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub miners_before_stop: Option<Vec<Maker>>,
+    /// The further views and the generator options in the request.
+    #[serde(default, skip_serializing_if = "TaskInputs::is_empty")]
+    pub inputs: TaskInputs,
+    /// The miners that have stored an image which they generated from the text prompt.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub generated_images: Vec<Hotkey>,
     /// The assets in which the task is a version. The asset that requested the task comes first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub versions: Vec<VersionLink>,
@@ -43,6 +50,9 @@ pub struct TaskMetadata {
     /// `None` while nobody has voted.
     #[serde(default, rename = "choices", skip_serializing_if = "Option::is_none")]
     pub votes: Option<Choices>,
+    /// Why the task had failed, while a vote for one of its results makes the task count as succeeded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub overruled_failure: Option<String>,
     /// The number of results in the request, if the client requested more than one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requested_results: Option<u8>,

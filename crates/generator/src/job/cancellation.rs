@@ -21,7 +21,7 @@ pub(super) async fn cancel(
     let Ok(request) = service.request(cancellation) else { return Ok(()) };
     // At Meshy, the request that cancels a waiting job also erases a finished job and its files, without a refund.
     let may_erase =
-        cancellation.method == Method::DELETE && paid_calls(&steps.text) + paid_calls(&steps.picture) > 0;
+        cancellation.method == Method::DELETE && steps.lists().into_iter().any(|steps| paid_calls(steps) > 0);
     let values = Values(constants.0.clone().into_iter().chain(job.saved.0.clone()).collect());
     if may_erase && !is_still_running(service, next_poll(steps, job, &values, cancellation), &values).await? {
         tracing::info!(
@@ -49,7 +49,7 @@ fn next_poll<'a>(
     values: &Values,
     cancellation: &Request,
 ) -> Option<&'a Step> {
-    [&steps.text, &steps.picture].into_iter().find_map(|steps| {
+    steps.lists().into_iter().find_map(|steps| {
         let (done, remaining) = steps.split_at_checked(job.step)?;
         let template = done.iter().rev().find_map(|step| step.cancel.as_ref())?;
         let is_same_job = filled(template, values).address == cancellation.address;

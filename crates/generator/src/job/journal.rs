@@ -31,6 +31,8 @@ const CALLS: &str = "calls.json";
 #[derive(Debug)]
 pub(crate) struct Journal {
     pub(super) folder: StateFolder,
+    /// Where the day's calls are counted. Two journals of one account share this folder, and so the limit.
+    pub(super) calls_folder: PathBuf,
     pub(super) calls_per_day: u32,
     /// The jobs that could not be written, by their files. A full disk must not lose what is paid for.
     unsaved: Mutex<BTreeMap<PathBuf, Progress>>,
@@ -44,7 +46,8 @@ pub(super) struct Entry {
 
 impl Journal {
     pub(super) fn open(folder: StateFolder, calls_per_day: u32) -> anyhow::Result<Self> {
-        let journal = Self { folder, calls_per_day, unsaved: Mutex::default() };
+        let journal =
+            Self { calls_folder: folder.path.clone(), folder, calls_per_day, unsaved: Mutex::default() };
         journal.lock().with_context(|| {
             format!(
                 "cannot keep track of paid jobs in {}; name another folder with --paid-jobs",
@@ -254,15 +257,15 @@ impl Journal {
     }
 
     fn lock(&self) -> std::io::Result<Option<File>> {
-        self.folder.storage.lock(&self.folder.path)
+        self.folder.storage.lock(&self.calls_folder)
     }
 
     fn calls(&self) -> anyhow::Result<Calls> {
-        Ok(self.read::<Calls>(&self.folder.path.join(CALLS))?.unwrap_or_default().of_today())
+        Ok(self.read::<Calls>(&self.calls_folder.join(CALLS))?.unwrap_or_default().of_today())
     }
 
     fn write_calls(&self, calls: Calls) -> anyhow::Result<()> {
-        self.folder.storage.write(&self.folder.path.join(CALLS), &serde_json::to_vec(&calls)?)
+        self.folder.storage.write(&self.calls_folder.join(CALLS), &serde_json::to_vec(&calls)?)
     }
 
     fn save(&self, job: &Progress) -> anyhow::Result<()> {

@@ -1,5 +1,6 @@
 //! One job, from its first request or from where it was interrupted, to its file.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow};
@@ -9,17 +10,19 @@ use reqwest::{Method, RequestBuilder, StatusCode};
 use serde_json::Value;
 use sn17_core::on_demand::paid_job::{Action, JobState};
 use sn17_domain::failure::{BAD_DOWNLOADS_MAX, Failure, is_failed_status};
+use sn17_domain::task::inputs::View;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 use tokio::time::Instant;
 
 use super::attempt::Attempt;
 use crate::backoff::Backoff;
 use crate::failure::{Diagnosis, invalid_task, is_permanent, lost_response, unusable_file};
-use crate::order::seed_ignored;
-use crate::placeholders::{Values, descendants, plain};
+use crate::order::{option_ignored, seed_ignored};
+use crate::parameters::Parameters;
+use crate::placeholders::{Values, descendants, names_in, plain};
 use crate::preset::{Request, Step};
-use crate::prompt::{extension_of, png_or_jpeg};
-use crate::service::{POLL_TIMEOUT, Reply, Service};
+use crate::prompt::extension_of;
+use crate::service::{POLL_TIMEOUT, Reply, Service, form_with};
 use crate::{download, kept};
 
 /// Polls that have failed for so long are reported as a failure. The job can still be resumed.
@@ -35,24 +38,27 @@ pub(super) struct Run<'a, 'o> {
     service: &'a Service,
     attempt: Attempt<'a, 'o>,
     values: Values,
-    picture: Vec<u8>,
+    images: BTreeMap<View, Vec<u8>>,
 }
 
 impl<'a, 'o> Run<'a, 'o> {
     pub(super) fn new(
         attempt: Attempt<'a, 'o>,
         constants: &Values,
+        parameters: &Parameters,
         task: &ProtocolTask,
     ) -> anyhow::Result<Self> {
-        let (mut values, mut picture) = (Values::of(task), Vec::new());
+        let inputs = &attempt.order.inputs;
+        let mut values = parameters.values(task, &inputs.options);
+        let mut images = BTreeMap::new();
         if task.kind == PromptKind::Image {
-            picture = png_or_jpeg(task)?;
-            let encoded = BASE64_STANDARD.encode(&picture);
-            values.set("image", format!("data:image/{};base64,{encoded}", extension_of(&picture)));
-            values.set("image_base64", encoded);
+            images = inputs.images(task)?;
+            let urls = images.iter().map(|(view, image)| (*view, data_url(image).into())).collect();
+            parameters.set_views(&mut values, &urls);
+            values.set("image_base64", BASE64_STANDARD.encode(&images[&View::Front]));
         }
         values.0.extend(constants.0.clone().into_iter().chain(attempt.saved().0.clone()));
-        Ok(Self { service: attempt.service, attempt, values, picture })
+        Ok(Self { service: attempt.service, attempt, values, images })
     }
 
     pub(super) async fn finish(mut self) -> anyhow::Result<Vec<u8>> {
@@ -83,6 +89,11 @@ impl<'a, 'o> Run<'a, 'o> {
 
     /// Returns the values that the step saves.
     async fn run_step(&mut self, step: &Step) -> anyhow::Result<Values> {
+        if step.view.is_some_and(|view| !self.images.contains_key(&view)) {
+            let unset = Values(step.save.keys().map(|name| (name.clone(), Value::Null)).collect());
+            self.values.0.extend(unset.0.clone());
+            return Ok(unset);
+        }
         let reply = self.ask(step).await?;
         let found = match self.values.found_in(&reply.json, &step.save) {
             Ok(found) => found,
@@ -191,11 +202,20 @@ impl<'a, 'o> Run<'a, 'o> {
                 continue;
             }
             match body.as_mut().and_then(|body| remove_named(body, step, &self.service.message(&reply))) {
-                Some(removed) if self.values.0.get("seed") == Some(&removed) => {
-                    self.attempt.warn(seed_ignored());
-                }
-                Some(_) => {}
+                Some(pointer) => self.warn_of_removal(step, pointer),
                 None => return Err(self.classify(step, &reply, error)),
+            }
+        }
+    }
+
+    /// Tells the client if the removed field of the body had the seed or one of the task's options.
+    fn warn_of_removal(&mut self, step: &Step, pointer: &str) {
+        let template = step.json.as_ref().and_then(|body| body.pointer(pointer));
+        for name in template.into_iter().flat_map(names_in) {
+            if name == "seed" {
+                self.attempt.warn(seed_ignored());
+            } else if self.attempt.order.inputs.options.contains_key(name) {
+                self.attempt.warn(option_ignored(name));
             }
         }
     }
@@ -238,7 +258,16 @@ impl<'a, 'o> Run<'a, 'o> {
     fn request(&self, step: &Step, body: Option<&Value>) -> anyhow::Result<RequestBuilder> {
         let request = filled(&step.request, &self.values);
         match (&step.upload, body) {
-            (Some(field), _) => self.service.upload(&request, field, &self.picture),
+            (Some(field), _) => {
+                let image = self.images.get(&step.view.unwrap_or(View::Front));
+                let mut form = form_with(field, image.context("the task lacks the view to upload")?)?;
+                for (name, template) in
+                    step.form.iter().filter(|(_, template)| !self.values.is_unset(template))
+                {
+                    form = form.text(name.clone(), plain(&self.values.fill(template)));
+                }
+                Ok(self.service.request(&request)?.multipart(form))
+            }
             (None, Some(body)) => Ok(self.service.request(&request)?.json(body)),
             (None, None) => self.service.request(&request),
         }
@@ -304,6 +333,10 @@ impl<'a, 'o> Run<'a, 'o> {
     }
 }
 
+fn data_url(image: &[u8]) -> String {
+    format!("data:image/{};base64,{}", extension_of(image), BASE64_STANDARD.encode(image))
+}
+
 fn is_poll(step: &Step) -> bool {
     step.repeat_while.is_some() || step.request.method == Method::GET && !step.paid
 }
@@ -350,15 +383,15 @@ pub(super) fn check_reply(service: &Service, step: &Step, reply: &Reply) -> anyh
     Err(service.failure(&format!("reports {member} `{found}`{}", cause.unwrap_or_default())))
 }
 
-/// Removes the optional field that a refusal names first.
-fn remove_named(body: &mut Value, step: &Step, refusal: &str) -> Option<Value> {
+/// Removes the optional field that a refusal names first. Returns the field's pointer.
+fn remove_named<'a>(body: &mut Value, step: &'a Step, refusal: &str) -> Option<&'a str> {
     let refusal = refusal.replace(['"', '`'], "'");
     let named = step.optional.iter().filter_map(|pointer| {
         let (parent, name) = pointer.rsplit_once('/')?;
-        Some((first_mention(&refusal, name, body.pointer(pointer)?)?, parent, name))
+        Some((first_mention(&refusal, name, body.pointer(pointer)?)?, parent, name, pointer))
     });
-    let (_, parent, name) = named.min()?;
-    body.pointer_mut(parent)?.as_object_mut()?.remove(name)
+    let (_, parent, name, pointer) = named.min()?;
+    body.pointer_mut(parent)?.as_object_mut()?.remove(name).map(|_| pointer.as_str())
 }
 
 /// Where a refusal names a field, in quotes or as a "property". A switch such as `enable_pbr` needs no quotes, because its name

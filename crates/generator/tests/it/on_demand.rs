@@ -202,21 +202,17 @@ async fn an_update_finishes_the_jobs_of_the_earlier_preset() {
 /// If this fails, an update would abandon open jobs: add the old preset to `Spec::superseded_preset`. No request is sent.
 #[test]
 fn the_built_in_presets_keep_their_journal_folders() {
-    let folders = ["meshy", "tripo", "fal:a/b", "replicate:a/b"].map(|name| {
+    for (name, folder) in [
+        ("meshy", "api.meshy.ai-47ff15239f5ea856371690d4"),
+        ("tripo", "openapi.tripo3d.ai-1841c058d6b1a56c723a3f86"),
+        ("fal:a/b", "queue.fal.run-4a4232a9c0409a46f14a25f7"),
+        ("replicate:a/b", "api.replicate.com-b2c0af5cb8832442a78d6e8c"),
+    ] {
         let jobs = tempfile::tempdir().unwrap();
         let args = GeneratorArgs { paid_jobs: Some(jobs.path().into()), ..GeneratorArgs::default() };
         Generator::named_in(name, &args, &|_| Some("made-up".to_owned())).unwrap();
-        std::fs::read_dir(&jobs).unwrap().next().unwrap().unwrap().file_name()
-    });
-    assert_eq!(
-        folders,
-        [
-            "api.meshy.ai-47ff15239f5ea856371690d4",
-            "openapi.tripo3d.ai-1841c058d6b1a56c723a3f86",
-            "queue.fal.run-4a4232a9c0409a46f14a25f7",
-            "api.replicate.com-b2c0af5cb8832442a78d6e8c"
-        ]
-    );
+        assert!(jobs.path().join(folder).is_dir(), "{name}");
+    }
 }
 
 #[tokio::test]

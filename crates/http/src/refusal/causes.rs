@@ -151,6 +151,7 @@ impl From<AddTaskError> for Refusal {
                 Self::field(sn17_wire::v1::WrongField::new(field, error.to_string()))
             }
             AddTaskError::WrongMiners(fault) => Self::field(sn17_wire::v1::WrongField::new("miners", fault)),
+            AddTaskError::Unsupported(field) => Self::field(field),
             AddTaskError::LibraryFull(sentence) => Self::new(StatusCode::FORBIDDEN, "library_full", sentence),
             AddTaskError::OtherRequest => Self {
                 kind: ProblemKind::KeyReused,

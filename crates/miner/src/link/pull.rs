@@ -3,16 +3,19 @@
 use std::sync::atomic::Ordering;
 
 use reqwest::header::HeaderValue;
+use sn17_domain::miner::capabilities::CAPABILITIES_HEADER;
 use sn17_domain::report::Report;
+use sn17_domain::task::inputs::{INPUTS_HEADER, TaskInputs};
 use sn17_generator::Generator;
 use sn17_wire::report::{LATE_HEADER, REPORT_HEADER};
-use sn17_wire::synapse::{self, PromptKind, PullTaskReply, Signing};
+use sn17_wire::synapse::{self, AnswerError, PromptKind, PullTaskReply, Signing};
 
 use super::connection::{Link, PULL_TIMEOUT, parse_offline_after};
 use super::error::LinkError;
 
 pub(crate) struct Pulled {
     pub(crate) reply: PullTaskReply,
+    pub(crate) inputs: TaskInputs,
     /// Whether the task was withdrawn; `None` if the validator does not report withdrawals.
     pub(crate) is_withdrawn: Option<bool>,
     /// Whether the withdrawn task still accepts a late result.
@@ -35,8 +38,13 @@ impl Link {
         let kinds = kinds.into_iter().filter(|(kind, _)| generator.wants(*kind)).map(|(_, name)| name);
         let paid = generator.is_hosted().then_some("paid,");
         let mut headers = vec![("x-sn17-abilities", kinds.chain(paid).chain(["heartbeat"]).collect())];
-        let report = Report { calls: generator.calls_per_task(), ..report.clone() };
+        let report = Report {
+            calls: generator.calls_per_task(),
+            daily_calls: generator.calls_per_day(),
+            ..report.clone()
+        };
         headers.extend(report.to_header().map(|report| (REPORT_HEADER, report)));
+        headers.extend(generator.capabilities().to_header().map(|header| (CAPABILITIES_HEADER, header)));
         headers.extend(is_heartbeat.then(|| ("x-sn17-heartbeat", "1".to_owned())));
         self.pull_with(&headers).await
     }
@@ -57,6 +65,13 @@ impl Link {
         let is_withdrawn = lookup("x-sn17-task").map(|state| state == b"withdrawn");
         let reply = synapse::parse_pull_task(status, lookup, &body)?.0;
         self.offline_after_secs.store(parse_offline_after(&headers).unwrap_or(0), Ordering::Relaxed);
-        Ok(Pulled { reply, is_withdrawn, takes_late_object: headers.contains_key(LATE_HEADER) })
+        let inputs = lookup(INPUTS_HEADER).map(serde_json::from_slice).transpose();
+        let inputs = inputs.map_err(|error| AnswerError::Malformed(format!("{INPUTS_HEADER}: {error}")))?;
+        Ok(Pulled {
+            reply,
+            inputs: inputs.unwrap_or_default(),
+            is_withdrawn,
+            takes_late_object: headers.contains_key(LATE_HEADER),
+        })
     }
 }

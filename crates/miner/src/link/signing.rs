@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use reqwest::header::CONTENT_TYPE;
 use sn17_domain::miner::IDENTITY_HEADER;
+use sn17_domain::task::inputs::PULL_VIEW_PATH;
 use sn17_program::host;
 use sn17_wire::dendrite::proof_to_query;
 use sn17_wire::ss58;
@@ -12,6 +13,9 @@ use sn17_wire::synapse::{DendriteRequest, Signing};
 
 use super::connection::{BufferedResponse, Link, RETRY_AFTER_MAX};
 use super::error::LinkError;
+
+/// The media type of an image in a request or a response.
+pub(super) const BINARY: &str = "application/octet-stream";
 
 impl Link {
     /// Whether a proxy in front of the validator drops the headers with the signature. Known after the first request.
@@ -71,7 +75,8 @@ impl Link {
         let mut response = builder.send().await.map_err(|error| self.transport_error(error))?;
         let (status, headers, body) = self.read_response(&mut response).await?;
         let media_type = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
-        if !media_type.contains("json") {
+        let is_view = request.path == PULL_VIEW_PATH && media_type == BINARY;
+        if !media_type.contains("json") && !is_view {
             return Err(self.foreign_response_error(status, &body));
         }
         let identity = headers.get(IDENTITY_HEADER).and_then(|value| ss58::decode(value.to_str().ok()?).ok());

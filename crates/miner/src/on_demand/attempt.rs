@@ -14,6 +14,7 @@ use sn17_domain::failure::{Failure, Reaction, react};
 use sn17_domain::miner::pause::Pause;
 use sn17_domain::report::Report;
 use sn17_domain::stack_generator::schedule::poll_delay;
+use sn17_domain::task::inputs::TaskInputs;
 use sn17_generator::{Diagnosis, Made, Order, StillRunning, without_public_addresses, words_for_clients};
 use sn17_wire::synapse::ProtocolTask;
 use sn17_wire::v1::Warning;
@@ -50,6 +51,7 @@ impl<N: Network> Shift<'_, N> {
         &self,
         id: TaskId,
         task: &ProtocolTask,
+        inputs: &TaskInputs,
         demand: Demand,
         memory: &mut Memory,
     ) -> Outcome {
@@ -84,7 +86,7 @@ impl<N: Network> Shift<'_, N> {
         // A parked job is polled once, since other tasks are waiting.
         let patience = if memory.parked.contains(id) { Duration::ZERO } else { self.within };
         let parks_at = Some(Instant::now() + patience);
-        let order = Order {
+        let mut order = Order {
             latest: Some(receiver),
             ask: Some(&ask),
             parks_at,
@@ -92,7 +94,7 @@ impl<N: Network> Shift<'_, N> {
             ..Order::default()
         };
         let made = tokio::select! {
-            made = self.generator.make_for(&task, &order) => made,
+            made = Box::pin(self.generate(id, &task, inputs, &mut order)) => made,
             never = heartbeats => never,
         };
         let failing_since = memory.failing_since.take().unwrap_or_else(Moment::now);
@@ -125,6 +127,23 @@ impl<N: Network> Shift<'_, N> {
             Outcome::Withdrawn if !is_assigned.load(Ordering::Relaxed) => Outcome::Unfinished,
             Outcome::Submit(..) | Outcome::Running(_) | Outcome::Unfinished | Outcome::Withdrawn => outcome,
         }
+    }
+
+    async fn generate(
+        &self,
+        id: TaskId,
+        task: &ProtocolTask,
+        inputs: &TaskInputs,
+        order: &mut Order<'_>,
+    ) -> anyhow::Result<Option<Made>> {
+        order.inputs = self.load_inputs(id, inputs).await?;
+        let had_paid_job = self.has_paid_job(id);
+        let made = self.generator.make_for(task, order).await;
+        // The attempt that finishes a paid job may no longer have the image from which the job was started.
+        if matches!(made, Ok(Some(_))) || !had_paid_job && self.has_paid_job(id) {
+            self.submit_generated_image(id, order).await;
+        }
+        made
     }
 
     /// What a heartbeat says. It leaves out a call that is under way, since the service may still refuse that.

@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
+use sn17_core::TaskId;
 use sn17_core::policy::SubmissionRules;
 use sn17_domain::report::Report;
+use sn17_domain::task::inputs::View;
 use sn17_generator::Generator;
 use sn17_wire::synapse::ProtocolTask;
 use tokio::sync::{Semaphore, SemaphorePermit};
@@ -47,6 +49,12 @@ pub(crate) trait Network: Sync {
         reporter: Reporter<'_>,
     ) -> Result<(Option<SemaphorePermit<'a>>, Pulled), LinkError>;
 
+    /// `None` if the network does not have the view.
+    async fn pull_view(&self, task: TaskId, view: View) -> Result<Option<Vec<u8>>, LinkError>;
+
+    /// Stores the image that was generated from the task's text prompt.
+    async fn submit_image(&self, task: TaskId, image: &[u8]) -> Result<(), LinkError>;
+
     async fn deliver(
         &self,
         delivery: Delivery<'_>,
@@ -75,6 +83,14 @@ impl Network for Link {
         reporter: Reporter<'_>,
     ) -> Result<(Option<SemaphorePermit<'a>>, Pulled), LinkError> {
         requests::pull_in_turn(turns, self, generator, is_heartbeat, report, &reporter).await
+    }
+
+    async fn pull_view(&self, task: TaskId, view: View) -> Result<Option<Vec<u8>>, LinkError> {
+        Self::pull_view(self, task, view).await
+    }
+
+    async fn submit_image(&self, task: TaskId, image: &[u8]) -> Result<(), LinkError> {
+        Self::submit_image(self, task, image).await
     }
 
     async fn deliver(

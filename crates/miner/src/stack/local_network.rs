@@ -6,10 +6,11 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use sn17_app::ports::PortError;
 use sn17_app::{App, AssignedTask, Mode, PullAnswer, PullOptions};
-use sn17_core::Hotkey;
 use sn17_core::on_demand::Abilities;
 use sn17_core::submit::SubmitReply;
+use sn17_core::{Hotkey, TaskId};
 use sn17_domain::report::Report;
+use sn17_domain::task::inputs::{TaskInputs, View};
 use sn17_generator::Generator;
 use sn17_wire::synapse::{AnswerError, PromptKind, ProtocolTask, PullTaskReply, SUCCESS};
 use tokio::sync::{Semaphore, SemaphorePermit};
@@ -42,16 +43,20 @@ impl LocalNetwork<'_> {
         abilities.heartbeats = false;
         abilities.paid = true;
         let calls = generator.and_then(Generator::calls_per_task);
-        let report = Report { calls, ..report.clone() }.with_plain_texts();
-        let options = PullOptions { abilities, is_heartbeat, report, ..PullOptions::default() };
+        let daily_calls = generator.and_then(Generator::calls_per_day);
+        let report = Report { calls, daily_calls, ..report.clone() }.with_plain_texts();
+        let capabilities = generator.map(Generator::capabilities);
+        let options = PullOptions { abilities, capabilities, is_heartbeat, report, ..PullOptions::default() };
         let answer = Box::pin(self.app.pull_within(self.hotkey, options, |_| true)).await;
         Ok(match answer.map_err(unavailable)? {
             PullAnswer::Wait { cooldown_until, is_withdrawn, .. } => Pulled {
                 reply: PullTaskReply { cooldown_until, ..PullTaskReply::default() },
+                inputs: TaskInputs::default(),
                 is_withdrawn: is_withdrawn.then_some(true),
                 takes_late_object: false,
             },
             PullAnswer::Task(task) => Pulled {
+                inputs: task.inputs.clone(),
                 is_withdrawn: Some(task.is_withdrawn),
                 takes_late_object: task.takes_late_object,
                 reply: PullTaskReply { task: Some(protocol_task(task)), ..PullTaskReply::default() },
@@ -94,6 +99,21 @@ impl Network for LocalNetwork<'_> {
         _reporter: Reporter<'_>,
     ) -> Result<(Option<SemaphorePermit<'a>>, Pulled), LinkError> {
         Ok((None, self.pull(Some(generator), is_heartbeat, report).await?))
+    }
+
+    async fn pull_view(&self, task: TaskId, view: View) -> Result<Option<Vec<u8>>, LinkError> {
+        let image = self.app.view_for_miner(self.hotkey, task, view, |_| true).await.map_err(unavailable)?;
+        Ok(image.map(Vec::from))
+    }
+
+    async fn submit_image(&self, task: TaskId, image: &[u8]) -> Result<(), LinkError> {
+        if !self.app.expects_generated_image(self.hotkey, task).await.map_err(unavailable)? {
+            return Ok(());
+        }
+        self.app
+            .store_generated_image(self.hotkey, task, Bytes::copy_from_slice(image))
+            .await
+            .map_err(unavailable)
     }
 
     async fn deliver(

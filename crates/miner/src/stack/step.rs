@@ -16,7 +16,7 @@ use sn17_domain::miner::pause::Pause;
 use sn17_domain::report::Report;
 use sn17_domain::stack_generator::schedule::{INTERRUPTIONS_MAX, Message, Outlook, next_phase};
 use sn17_domain::stack_generator::{Definition, GeneratorState, Phase};
-use sn17_generator::{Generator, Order, StateFolder, without_public_addresses, words_for_clients};
+use sn17_generator::{Generator, Inputs, Order, StateFolder, without_public_addresses, words_for_clients};
 use sn17_program::terminal::printable;
 use sn17_wire::synapse::ProtocolTask;
 use tokio::sync::Semaphore;
@@ -376,11 +376,15 @@ async fn fetch_paid_files(app: &App, generator: &Generator) -> anyhow::Result<()
     for own_id in generator.unfetched_tasks(TASK_PREFIX) {
         let Some(id) = task_of(&own_id) else { continue };
         let Some(task) = app.task_without_pull(id).await? else { continue };
+        // No image is sent, but the names of the views select the job's steps.
+        let views = task.inputs.views.keys().map(|view| (*view, Vec::new())).collect();
+        let inputs = Inputs { views, options: task.inputs.options.clone() };
         let task = ProtocolTask { id: own_id, ..protocol_task(task) };
         // A paid request needs the network's confirmation, which this never gives.
         let never_confirms = || -> BoxFuture<'_, Option<Demand>> { std::future::ready(None).boxed() };
         let parks_at = Some(Instant::now());
-        let order = Order { ask: Some(&never_confirms), parks_at, is_stepwise: true, ..Order::default() };
+        let order =
+            Order { ask: Some(&never_confirms), parks_at, is_stepwise: true, inputs, ..Order::default() };
         // The journal has the file or the failure, for the first step after the pause.
         let _ = generator.make_for(&task, &order).await;
     }

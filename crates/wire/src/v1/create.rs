@@ -19,7 +19,7 @@ const BASE64: GeneralPurpose = GeneralPurpose::new(
 const FILE_NAME_BYTES_MAX: usize = 1 << 10;
 
 /// The fields, and what callers take for them.
-const FIELDS: [Name; 10] = [
+const FIELDS: [Name; 12] = [
     ("prompt", &["text", "textprompt", "input", "description", "query"]),
     ("image", &["img", "picture", "photo", "file", "imagebase64", "base64", "imageurl"]),
     ("webhook", &["webhookurl", "callback", "callbackurl", "notifyurl"]),
@@ -29,6 +29,8 @@ const FIELDS: [Name; 10] = [
     ("name", &["title"]),
     ("tags", &["tag", "labels"]),
     ("miners", &["miner", "generator", "generators"]),
+    ("views", &["images", "multiview", "front", "left", "back", "right"]),
+    ("options", &["params", "parameters", "modelparams", "settings", "pbr", "polycount"]),
     ("deliver", &["delivery", "deliveries", "deliverto", "upload", "uploadurl", "output", "outputurl"]),
 ];
 
@@ -100,7 +102,7 @@ impl CreateTask {
                     let detail = match meant(other, &FIELDS) {
                         Some(right) => format!("there is no such field: did you mean `{right}`?"),
                         None => {
-                            "there is no such field; there are `prompt`, `image`, `results`, `seed`, `name`, `tags`, `miners`, `queue_secs`, `deliver` and `webhook`"
+                            "there is no such field; there are `prompt`, `image`, `results`, `seed`, `name`, `tags`, `miners`, `views`, `options`, `queue_secs`, `deliver` and `webhook`"
                                 .to_owned()
                         }
                     };

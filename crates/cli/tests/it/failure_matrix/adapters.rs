@@ -2,7 +2,7 @@
 
 mod comfyui;
 mod common;
-mod fal;
+pub(super) mod fal;
 mod gradio;
 pub(super) mod meshy;
 mod replicate;
@@ -25,5 +25,6 @@ pub(super) const ALL: &[Adapter] = &[
     meshy::TWO_STAGE,
     tripo::TRIPO,
     fal::FAL,
+    fal::FAL_TEXT,
     replicate::REPLICATE,
 ];

@@ -32,7 +32,7 @@ const REPORT_LINES: usize = 40;
 
 const PAID_JOBS: &str = ".local/state/sn17/paid-jobs";
 /// The adapters that a stack's function can run.
-const HOSTED: [&str; 5] = ["meshy", "two-stage", "tripo", "fal", "replicate"];
+const HOSTED: [&str; 6] = ["meshy", "two-stage", "tripo", "fal", "fal-text", "replicate"];
 
 /// What runs the generator.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -225,13 +225,32 @@ impl Rig {
     }
 
     pub(super) fn add_task(&mut self) -> Result<Subject> {
-        let subject = Subject(u8::try_from(self.tasks.len() + 1)?);
+        let subject = self.next_subject()?;
         let body = if self.adapter.takes_images {
             json!({ "image": BASE64_STANDARD.encode(subject.image()), "results": 1 })
         } else {
             json!({ "prompt": subject.text(), "results": 1 })
         };
-        let task = self.network.post("/v1/tasks", &body)?;
+        self.create_task(subject, &body)
+    }
+
+    /// Only the back view shows the subject.
+    pub(super) fn add_task_with_views(&mut self, options: &Value) -> Result<Subject> {
+        let subject = self.next_subject()?;
+        let [front, back] = [Subject::CONTROL, subject].map(|shown| BASE64_STANDARD.encode(shown.image()));
+        self.create_task(subject, &json!({ "views": { "front": front, "back": back }, "options": options }))
+    }
+
+    pub(super) fn download(&self, path: &str) -> Result<Vec<u8>> {
+        self.network.download(path).map(Vec::from)
+    }
+
+    fn next_subject(&self) -> Result<Subject> {
+        Ok(Subject(u8::try_from(self.tasks.len() + 1)?))
+    }
+
+    fn create_task(&mut self, subject: Subject, body: &Value) -> Result<Subject> {
+        let task = self.network.post("/v1/tasks", body)?;
         self.tasks
             .insert(subject, format!("/v1/tasks/{}", task["id"].as_str().context("the task has no id")?));
         self.function.iter().for_each(Function::wake);

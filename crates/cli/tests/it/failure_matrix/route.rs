@@ -21,13 +21,15 @@ pub(crate) struct Adapter {
     /// The environment variable that gets [`KEY`].
     pub(super) key_variable: Option<&'static str>,
     pub(super) takes_images: bool,
+    /// Whether the default sample of the table has rows of this adapter.
+    pub(super) is_sampled: bool,
     /// In the order of a job's steps. The last route that matches a request handles it.
     pub(super) routes: &'static [Route],
 }
 
 impl Adapter {
     pub(super) const fn new(name: &'static str, options: &'static str, routes: &'static [Route]) -> Self {
-        Self { name, options, file: None, key_variable: None, takes_images: false, routes }
+        Self { name, options, file: None, key_variable: None, takes_images: false, is_sampled: true, routes }
     }
 
     pub(super) const fn with_file(self, name: &'static str, content: &'static str) -> Self {
@@ -36,6 +38,10 @@ impl Adapter {
 
     pub(super) const fn with_key(self, variable: &'static str) -> Self {
         Self { key_variable: Some(variable), ..self }
+    }
+
+    pub(super) const fn not_sampled(self) -> Self {
+        Self { is_sampled: false, ..self }
     }
 
     pub(super) const fn for_images(self) -> Self {

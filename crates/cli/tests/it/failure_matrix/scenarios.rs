@@ -3,8 +3,10 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
+use serde_json::json;
 
-use super::adapters::meshy::MESHY;
+use super::adapters::fal::FAL_TEXT;
+use super::adapters::meshy::{MESHY, MESHY_VIEWS};
 use super::adapters::synchronous::{ENDPOINT, PAID_IMAGE};
 use super::fault::UNKNOWN_ERROR;
 use super::rig::{Host, Rig};
@@ -31,6 +33,8 @@ pub(super) fn all(host: Host) -> Vec<Case> {
         scenario("cancel-while-downloading", &MESHY, cancelling_during_a_failing_download_deletes_no_job),
         scenario("cancel-while-parked", &MESHY, cancelling_a_parked_task_deletes_no_finished_job),
         scenario("unusable-files", &MESHY, unusable_files_are_kept_and_stop_the_payments),
+        scenario("views", &MESHY_VIEWS, views_and_options_reach_the_service),
+        scenario("generated-image", &FAL_TEXT, a_generated_image_is_paid_once_and_stored),
         scenario("refused-seed", &ENDPOINT, a_server_that_refuses_a_seed_works),
     ];
     all.into_iter().filter(|case| host.runs(case.adapter)).collect()
@@ -132,6 +136,26 @@ fn unusable_files_are_kept_and_stop_the_payments(rig: &mut Rig) -> Result<()> {
         ensure!(rig.task(subject)?["status"] == "queued", "{subject:?} is not queued");
         rig.expect_bill(subject, 0)?;
     }
+    Ok(())
+}
+
+fn views_and_options_reach_the_service(rig: &mut Rig) -> Result<()> {
+    rig.start_miner()?;
+    rig.wait_until("the generator reports its views", |rig| Ok(rig.generator()?["views"].is_array()))?;
+    let subject = rig.add_task_with_views(&json!({ "polycount": 5000 }))?;
+    rig.expect_delivery(subject)?;
+    ensure!(rig.service().backend.jobs[0].label == "5000", "the option has not arrived");
+    Ok(())
+}
+
+fn a_generated_image_is_paid_once_and_stored(rig: &mut Rig) -> Result<()> {
+    let subject = rig.add_task()?;
+    rig.start_miner()?;
+    rig.expect_delivery(subject)?;
+    let task = rig.task(subject)?;
+    let hotkey = task["results"][0]["hotkey"].as_str().context("the task has no result")?;
+    let url = task["generated_images"][hotkey].as_str().context("the task has no generated image")?;
+    ensure!(Subject::of_image(&rig.download(url)?) == Some(subject), "the image shows something else");
     Ok(())
 }
 

@@ -37,9 +37,10 @@ pub(super) fn rows(host: Host) -> Vec<Row> {
     rows
 }
 
-/// Random rows that cover every step of every adapter, and every fault.
+/// Random rows that cover every step of every sampled adapter, and every fault.
 pub(super) fn sample(host: Host, seed: u64) -> Vec<Row> {
     let (mut shuffled, mut random) = (rows(host), SplitMix(seed));
+    shuffled.retain(|row| row.adapter.is_sampled);
     shuffled.sort_by_cached_key(|_| random.bits());
     let mut sample: Vec<Row> = Vec::new();
     for row in shuffled {

@@ -1,5 +1,7 @@
 //! The prompt of an `add_task`, from JSON or a form.
 
+use std::collections::BTreeMap;
+
 use axum::body::Body;
 use axum::http::header::{CONTENT_ENCODING, CONTENT_LENGTH, CONTENT_TYPE};
 use axum::http::request::Parts;
@@ -11,6 +13,7 @@ use sn17_app::{AddTask, LoadedPrompt};
 use sn17_core::policy::TaskRules;
 use sn17_core::scoring::PromptKind;
 use sn17_core::state::Extras;
+use sn17_domain::task::inputs::View;
 use sn17_wire::client::{
     AddTaskJson, ClientError, FormField, check_model, choose_prompt, chosen_seed_of, read_chosen_seed,
     read_origin, read_prompt,
@@ -20,10 +23,11 @@ use sn17_wire::v1::{
     CreateTask, FieldError, ImageSource, TaskOptions, WrongField, read_deliveries, read_results,
 };
 
+use super::extra_fields::{ExtraFields, about_view};
 use super::{CLIENT_ORIGIN, image};
 
 use crate::body::{BodyError, BodyRoom};
-use crate::refusal::Refusal;
+use crate::refusal::{Refusal, Words};
 use crate::{Holder, Reserved, Server, body};
 
 /// Largest JSON body, the original gateway's limit for this route: 2 MiB.
@@ -70,26 +74,23 @@ pub(in crate::routes) async fn read(
     let content_type = headers.get(CONTENT_TYPE).ok_or(ClientError::MissingContentType)?;
     let content_type = content_type.to_str().unwrap_or_default();
     let media_type = content_type.split(';').next().unwrap_or_default().trim();
-    let mut options = TaskOptions::default();
+    let mut extra = ExtraFields::default();
     let (task, mut share) = if media_type.eq_ignore_ascii_case("application/json") {
         match fields {
             Fields::Original => server.read_original_json(headers, body, sender, model).await?,
-            Fields::V1 => server.read_v1_json(headers, body, sender, &mut options).await?,
+            Fields::V1 => server.read_v1_json(headers, body, sender, &mut extra).await?,
         }
     } else if media_type.eq_ignore_ascii_case("multipart/form-data") {
         let boundary = multer::parse_boundary(content_type).map_err(|_| ClientError::MissingBoundary)?;
         let image_bytes_max = image::bytes_max(&server.options, rules);
         let form_bytes_max = image_bytes_max as u64 + FORM_EXTRA_BYTES;
         let mut room = FormRoom::take(server, headers, form_bytes_max, sender)?;
-        (
-            read_form(boundary, body, &mut room, image_bytes_max, fields, model, &mut options).await?,
-            room.share,
-        )
+        (read_form(boundary, body, &mut room, image_bytes_max, fields, model, &mut extra).await?, room.share)
     } else {
         return Err(unsupported("content-type must be application/json or multipart/form-data"));
     };
-    let task = server.check_request(headers, task, &mut share, sender).await?;
-    Ok((AddTask { options, ..task }, share))
+    let task = server.check_request(headers, task, extra, &mut share, sender).await?;
+    Ok((task, share))
 }
 
 /// Memory for a form: as much as it announces. A form that does not say its length has at first the memory that a prompt's
@@ -100,6 +101,8 @@ struct FormRoom {
     bytes: u64,
     /// Maximum size of the form in bytes.
     bytes_max: u64,
+    /// Size of the images that have been read, in bytes.
+    used_bytes: usize,
 }
 
 impl FormRoom {
@@ -109,7 +112,12 @@ impl FormRoom {
         let first_bytes = if is_announced { bytes_max } else { small_bytes };
         let room = body::room(headers, first_bytes, FORM_COPIES, &server.prompts, sender);
         let BodyRoom { bytes_max: bytes, share } = room.map_err(body_error)?;
-        Ok(Self { share, bytes, bytes_max: if is_announced { bytes } else { bytes_max } })
+        Ok(Self { share, bytes, bytes_max: if is_announced { bytes } else { bytes_max }, used_bytes: 0 })
+    }
+
+    /// The largest image that the reserved memory still has room for.
+    fn free_bytes(&self) -> usize {
+        usize::try_from(self.bytes).unwrap_or(usize::MAX).saturating_sub(self.used_bytes)
     }
 
     fn grow(&mut self) -> Result<(), Refusal> {
@@ -127,7 +135,7 @@ async fn read_form(
     image_bytes_max: usize,
     fields: Fields,
     model: &mut Option<String>,
-    options: &mut TaskOptions,
+    extra: &mut ExtraFields,
 ) -> Result<CreateTask, Refusal> {
     let constraints = Constraints::new().size_limit(SizeLimit::new().whole_stream(room.bytes_max));
     let mut form = Multipart::with_constraints(body.into_data_stream(), boundary, constraints);
@@ -140,7 +148,16 @@ async fn read_form(
         }
         let option = TaskOptions::FIELDS.into_iter().find(|name| field.name() == Some(name));
         if let Some(name) = option.filter(|_| fields == Fields::V1) {
-            options.add(name, &read_text(field).await?).map_err(Refusal::field)?;
+            extra.options.add(name, &read_text(field).await?).map_err(Refusal::field)?;
+            continue;
+        }
+        if let Some(view) = field.name().and_then(View::named).filter(|_| fields == Fields::V1) {
+            extra.add_view(view, read_view(view, field, room, image_bytes_max).await?)?;
+            continue;
+        }
+        if fields == Fields::V1 && field.name() == Some("options") {
+            let text = read_text(field).await?;
+            extra.set_generator_options(&serde_json::from_str(&text).unwrap_or_else(|_| text.into()))?;
             continue;
         }
         if fields == Fields::V1 && field.name() == Some("webhook") {
@@ -203,7 +220,7 @@ impl Server {
         headers: &HeaderMap,
         body: Body,
         sender: Holder,
-        options: &mut TaskOptions,
+        extra: &mut ExtraFields,
     ) -> Result<(CreateTask, Reserved), Refusal> {
         let image_bytes_max = image::bytes_max(&self.options, &self.app.policy().tasks) as u64;
         let bytes_max = image_bytes_max.div_ceil(3) * 4 + FORM_EXTRA_BYTES;
@@ -214,7 +231,7 @@ impl Server {
             .grow(body.bytes.len().saturating_mul(JSON_COPIES))
             .map_err(|shortage| body_error(BodyError::NoMemory(shortage)))?;
         let mut json = sn17_wire::client::read_json(&body.bytes).map_err(FieldError::Body)?;
-        *options = TaskOptions::take(&mut json).map_err(Refusal::field)?;
+        *extra = ExtraFields::take(&mut json)?;
         Ok((CreateTask::of(json)?, body.share))
     }
 
@@ -222,23 +239,60 @@ impl Server {
     pub(in crate::routes) async fn check_request(
         &self,
         headers: &HeaderMap,
-        task: CreateTask,
+        mut task: CreateTask,
+        mut extra: ExtraFields,
         memory: &mut Reserved,
         sender: Holder,
     ) -> Result<AddTask, Refusal> {
+        let is_front_named = extra.move_front(&mut task)?;
         let CreateTask { prompt, image, results, webhook, extras } = task;
-        let image = match image {
-            Some(ImageSource::Bytes(bytes)) => Some(Bytes::from(bytes)),
-            Some(ImageSource::Url(url)) => {
-                let bytes_max = image::bytes_max(&self.options, &self.app.policy().tasks);
-                memory.grow(bytes_max).map_err(|shortage| body_error(BodyError::NoMemory(shortage)))?;
-                Some(self.fetch_picture(url, bytes_max).await?)
-            }
-            None => None,
+        // A fetched image is scaled down before the next one is fetched.
+        let held_bytes = extra.views.len() * self.app.policy().tasks.image_bytes_max;
+        let front = async {
+            let image = match image {
+                Some(source) => Some(self.load_image(source, held_bytes, memory).await?),
+                None => None,
+            };
+            self.read_prompt(prompt, image, sender).await
         };
-        let prompt = self.read_prompt(prompt, image, sender).await?;
+        let prompt = front
+            .await
+            .map_err(|refusal| if is_front_named { about_view(View::Front, refusal) } else { refusal })?;
+        let mut views = BTreeMap::new();
+        for (view, source) in extra.views {
+            let image =
+                async { self.fit_image(self.load_image(source, held_bytes, memory).await?, sender).await };
+            views.insert(view, image.await.map_err(|refusal| about_view(view, refusal))?);
+        }
         let origin = read_origin(headers.get(CLIENT_ORIGIN).map(HeaderValue::as_bytes));
-        Ok(AddTask { results, webhook, extras, ..AddTask::new(prompt, origin) })
+        Ok(AddTask {
+            views,
+            generator_options: extra.generator_options.unwrap_or_default(),
+            options: extra.options,
+            results,
+            webhook,
+            extras,
+            ..AddTask::new(prompt, origin)
+        })
+    }
+
+    /// `held_bytes` is the memory that the request's other images take meanwhile.
+    async fn load_image(
+        &self,
+        source: ImageSource,
+        held_bytes: usize,
+        memory: &mut Reserved,
+    ) -> Result<Bytes, Refusal> {
+        match source {
+            ImageSource::Bytes(bytes) => Ok(Bytes::from(bytes)),
+            ImageSource::Url(url) => {
+                let bytes_max = image::bytes_max(&self.options, &self.app.policy().tasks);
+                memory
+                    .grow(bytes_max + held_bytes)
+                    .map_err(|shortage| body_error(BodyError::NoMemory(shortage)))?;
+                self.fetch_picture(url, bytes_max).await
+            }
+        }
     }
 
     /// Fetches a picture that the client has on the web.
@@ -292,7 +346,7 @@ async fn read_text(mut field: Field<'_>) -> Result<String, Refusal> {
 async fn read_image(mut field: Field<'_>, room: &mut FormRoom, bytes_max: usize) -> Result<Vec<u8>, Refusal> {
     // Allocated once for each size of the room, as a growing vector would take up to twice as much. No larger than the
     // form, because the memory reserved for the form has to suffice.
-    let mut image = Vec::with_capacity(bytes_max.min(usize::try_from(room.bytes).unwrap_or(usize::MAX)));
+    let mut image = Vec::with_capacity(bytes_max.min(room.free_bytes()));
     while let Some(chunk) = field.next().await {
         let chunk = chunk.map_err(form_error)?;
         let bytes = image.len() + chunk.len();
@@ -302,11 +356,26 @@ async fn read_image(mut field: Field<'_>, room: &mut FormRoom, bytes_max: usize)
         }
         if bytes > image.capacity() && room.bytes < room.bytes_max {
             room.grow()?;
-            image.reserve_exact(bytes_max - image.len());
+            image.reserve_exact(bytes_max.min(room.free_bytes()).saturating_sub(image.len()));
         }
         image.extend_from_slice(&chunk);
     }
+    // The rest of the room is for the form's other images.
+    image.shrink_to_fit();
+    room.used_bytes += image.len();
     Ok(image)
+}
+
+async fn read_view(
+    view: View,
+    field: Field<'_>,
+    room: &mut FormRoom,
+    bytes_max: usize,
+) -> Result<Vec<u8>, Refusal> {
+    read_image(field, room, bytes_max).await.map_err(|refusal| {
+        let is_about_image = matches!(refusal.words, Words::Client(ClientError::ImageTooLarge { .. }));
+        if is_about_image { about_view(view, refusal) } else { refusal }
+    })
 }
 
 fn once<T>(place: &mut Option<T>, value: T, name: &str) -> Result<(), ClientError> {

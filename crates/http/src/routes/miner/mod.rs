@@ -1,5 +1,6 @@
 //! The miners' routes: bittensor synapses on plain paths.
 
+mod images;
 mod submit;
 
 use std::sync::Arc;
@@ -12,7 +13,10 @@ use axum::response::Response;
 use sn17_app::{PullAnswer, PullOptions, Sender};
 use sn17_core::Hotkey;
 use sn17_core::policy::Policy;
+use sn17_domain::miner::capabilities::{CAPABILITIES_HEADER, Capabilities};
 use sn17_domain::report::Report;
+use sn17_domain::task::generated_image::SUBMIT_IMAGE_PATH;
+use sn17_domain::task::inputs::{INPUTS_HEADER, PULL_VIEW_PATH};
 use sn17_wire::dendrite::{HeaderError, VerifiedDendrite};
 use sn17_wire::report::{ABSENT_AFTER_HEADER, LATE_HEADER, REPORT_HEADER};
 use sn17_wire::synapse::{
@@ -42,6 +46,9 @@ pub(super) fn routes(policy: &Policy) -> Vec<Route> {
         Route::hotkey("/SubmitResults", post(submit::submit_results))
             .with_body(policy.submissions.body_bytes_max),
         Route::hotkey("/GetVersion", post(get_version)).with_body(SMALL_BODY_BYTES_MAX),
+        Route::hotkey(PULL_VIEW_PATH, post(images::pull_view)).with_body(SMALL_BODY_BYTES_MAX),
+        Route::hotkey(SUBMIT_IMAGE_PATH, post(images::submit_image))
+            .with_body(policy.tasks.image_bytes_max as u64),
     ]
 }
 
@@ -77,6 +84,7 @@ async fn pull_task(
         PullAnswer::Wait { is_withdrawn, .. } => *is_withdrawn,
     };
     let takes_late_object = matches!(&answer, PullAnswer::Task(task) if task.takes_late_object);
+    let inputs = if let PullAnswer::Task(task) = &answer { task.inputs.to_header() } else { None };
     let reply = match answer {
         PullAnswer::Wait { cooldown_until, violations, .. } => PullTaskReply {
             cooldown_until,
@@ -104,6 +112,10 @@ async fn pull_task(
         let state = HeaderValue::from_static(if is_withdrawn { "withdrawn" } else { "wanted" });
         response.headers_mut().insert("x-sn17-task", state);
     }
+    if let Some(inputs) = inputs {
+        let inputs = HeaderValue::try_from(inputs).map_err(|_| Refusal::internal("task_inputs"))?;
+        response.headers_mut().insert(INPUTS_HEADER, inputs);
+    }
     if takes_late_object {
         response.headers_mut().insert(LATE_HEADER, HeaderValue::from_static("1"));
     }
@@ -120,6 +132,7 @@ fn pull_options(caller: &VerifiedDendrite, headers: &HeaderMap) -> Result<PullOp
         is_heartbeat,
         timeout_secs: timeout.as_secs(),
         report: report_of(headers)?,
+        capabilities: Some(capabilities_of(headers)?),
         ..PullOptions::default()
     };
     if let Some(list) = headers.get("x-sn17-abilities").and_then(|list| list.to_str().ok()) {
@@ -130,6 +143,16 @@ fn pull_options(caller: &VerifiedDendrite, headers: &HeaderMap) -> Result<PullOp
         abilities.paid = has("paid");
     }
     Ok(options)
+}
+
+fn capabilities_of(headers: &HeaderMap) -> Result<Capabilities, Refusal> {
+    let Some(header) = headers.get(CAPABILITIES_HEADER) else { return Ok(Capabilities::default()) };
+    Capabilities::parse(header.as_bytes()).map_err(|error| {
+        Refusal::bad_request(
+            "miner_report",
+            format!("the header {CAPABILITIES_HEADER} is unreadable: {error}"),
+        )
+    })
 }
 
 fn report_of(headers: &HeaderMap) -> Result<Report, Refusal> {
@@ -165,18 +188,23 @@ impl Server {
     /// name of each. Returns the miner's identity, or `None` for a stranger.
     async fn admit(&self, caller: &VerifiedDendrite, request: Request) -> Result<Option<Hotkey>, Refusal> {
         let (parts, body) = request.into_parts();
-        let sender = self.app.admit(caller).await?;
-        if sender == Sender::Replay {
-            return Err(HeaderError::Replayed.into());
-        }
-        self.count_synapse(caller.hotkey());
-        let Sender::Miner(identity) = sender else {
+        let Some(identity) = self.identify(caller).await? else {
             body::discard(&parts, body).await?;
             return Ok(None);
         };
         let body = body::read(&parts, body, &self.bodies, Holder::Miner(identity)).await?;
         check_body(&body.bytes, caller)?;
         Ok(Some(identity))
+    }
+
+    /// The part of [`Self::admit`] that needs no body.
+    async fn identify(&self, caller: &VerifiedDendrite) -> Result<Option<Hotkey>, Refusal> {
+        let sender = self.app.admit(caller).await?;
+        if sender == Sender::Replay {
+            return Err(HeaderError::Replayed.into());
+        }
+        self.count_synapse(caller.hotkey());
+        Ok(if let Sender::Miner(identity) = sender { Some(identity) } else { None })
     }
 }
 

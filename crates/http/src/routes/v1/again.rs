@@ -29,7 +29,7 @@ struct AgainRequest {
     /// Whether the miners get the seed of the task's best result. Otherwise they get new ones.
     #[serde(default)]
     same_seed: bool,
-    /// A corrected text prompt, which replaces the task's prompt or image.
+    /// A corrected text prompt, which replaces the task's prompt or images.
     prompt: Option<String>,
     /// The asset that gets the new version, if several batches share the task.
     #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
@@ -38,7 +38,7 @@ struct AgainRequest {
 
 /// Ask again
 ///
-/// A new task with the prompt or picture, number of results, name, tags and miners of this one, but without its webhook and
+/// A new task with the prompt or images, options, number of results, name, tags and miners of this one, but without its webhook and
 /// deliveries. In a library, the new task becomes the next version of this task's asset.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = super::paths::AGAIN, tag = "tasks", operation_id = "again",
@@ -60,8 +60,8 @@ pub(super) async fn again(
     let wanted = wanted.unwrap_or_default();
     let seed = if wanted.same_seed { AgainSeed::Same } else { AgainSeed::New };
 
-    // The task's picture is in memory until the new task is stored.
-    body.share.grow(server.app.policy().tasks.image_bytes_max).map_err(BodyError::NoMemory)?;
+    // The task's images are in memory until the new task is stored.
+    body.share.grow(server.app.image_bytes_like(&caller, first).await?).map_err(BodyError::NoMemory)?;
     let mut task = server.app.request_like(&caller, first, seed).await?;
     if let Some(prompt) = &wanted.prompt {
         let rules = &server.app.policy().tasks;

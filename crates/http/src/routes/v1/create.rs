@@ -10,7 +10,7 @@ use axum::response::Response;
 use serde_json::Value;
 use sn17_app::{AddTask, Caller, FileKind};
 use sn17_core::TaskId;
-use sn17_wire::v1::{CreateTask, TaskOptions, WrongField};
+use sn17_wire::v1::{CreateTask, WrongField};
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::{CreateTaskBody, CreateTaskForm, TaskBody};
 
@@ -18,6 +18,7 @@ use super::task_response::body_of;
 use super::{answer, applied, follow, manage, preferred_wait, unknown_task};
 use crate::access::Known;
 use crate::refusal::Refusal;
+use crate::routes::client::extra_fields::ExtraFields;
 use crate::routes::client::prompt::{self, Fields};
 use crate::{Holder, Reserved, Server};
 
@@ -98,9 +99,8 @@ pub(super) async fn read_task(
     memory: &mut Reserved,
     sender: Holder,
 ) -> Result<AddTask, Refusal> {
-    let options = TaskOptions::take(&mut task).map_err(Refusal::field)?;
-    let task = server.check_request(headers, CreateTask::of(task)?, memory, sender).await?;
-    Ok(AddTask { options, ..task })
+    let extra = ExtraFields::take(&mut task)?;
+    server.check_request(headers, CreateTask::of(task)?, extra, memory, sender).await
 }
 
 /// Adds the task that a client wishes for, if its addresses may be called.

@@ -22,6 +22,34 @@ struct OfRequest {
 }
 
 #[derive(ToSchema)]
+struct OfBody {
+    /// Images of the object by view: `front`, `left`, `back` or `right`. Each is like `image`, which may stand for the front.
+    /// Only an on-demand network takes more than the front.
+    views: BTreeMap<String, String>,
+    /// Generator options, as `GET /v1/generators` lists them. Only an on-demand network takes them.
+    #[schema(value_type = Object)]
+    options: (),
+}
+
+#[derive(ToSchema)]
+struct OfForm {
+    /// The front view, instead of `image`.
+    #[schema(format = Binary)]
+    front: String,
+    /// The left view. Only an on-demand network takes it.
+    #[schema(format = Binary)]
+    left: String,
+    /// The back view. Only an on-demand network takes it.
+    #[schema(format = Binary)]
+    back: String,
+    /// The right view. Only an on-demand network takes it.
+    #[schema(format = Binary)]
+    right: String,
+    /// Generator options, as a JSON object. Only an on-demand network takes them.
+    options: String,
+}
+
+#[derive(ToSchema)]
 struct OfPage {
     /// The query parameters that were ignored.
     warnings: Vec<Warning>,
@@ -42,6 +70,8 @@ pub(super) fn add_to(schemas: &mut BTreeMap<String, RefOr<Schema>>) {
     let additions = [
         ("CreateTaskBody", OfRequest::schema()),
         ("CreateTaskForm", OfRequest::schema()),
+        ("CreateTaskBody", OfBody::schema()),
+        ("CreateTaskForm", OfForm::schema()),
         ("TaskPage", OfPage::schema()),
         ("Usage", OfUsage::schema()),
     ];

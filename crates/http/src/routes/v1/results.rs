@@ -52,14 +52,24 @@ pub(super) async fn image(
     let Some(picture) = server.app.prompt_picture(&task).await? else {
         return Err(Refusal::not_found("no_image", "the task was made from a text"));
     };
-    let (picture, start) = peek(picture, 2).await?;
+    send_image(&server, &parts, &caller, picture, tag).await
+}
+
+pub(super) async fn send_image(
+    server: &Arc<Server>,
+    parts: &Parts,
+    caller: &Caller,
+    image: BlobRead,
+    tag: String,
+) -> Result<Response, Refusal> {
+    let (image, start) = peek(image, 2).await?;
     let media_type = match &*start {
         [0x89, b'P', ..] => "image/png",
         [b'R', b'I', ..] => "image/webp",
         _ => "image/jpeg",
     };
     let about = About { media_type, tag, filename: None };
-    server.send_file(&parts, Content::Blob(picture), about, Holder::Key(caller.hash))
+    server.send_file(parts, Content::Blob(image), about, Holder::Key(caller.hash))
 }
 
 /// Fetch a picture, a splat or a mesh of a result

@@ -1,7 +1,10 @@
 //! Builds the response for a task. [`TaskReply`] defines its JSON and its `OpenAPI` schema.
 
 use sn17_app::TaskDetails;
+use sn17_domain::library::trash::purge_time;
+use sn17_domain::results::as_judged;
 use sn17_domain::task::Retention;
+use sn17_domain::task::inputs::View;
 use sn17_domain::task::metadata::TaskMetadata;
 use sn17_wire::ss58;
 use sn17_wire::v1::{ChoiceBody, Original, TaskBody, TaskReply};
@@ -14,6 +17,7 @@ pub(super) fn body_of(details: &TaskDetails) -> TaskReply {
     order_results(&mut reply, details);
     add_metadata(&mut reply, &details.metadata);
     add_files(&mut reply, details);
+    add_inputs(&mut reply, details);
     add_miners(&mut reply, details);
     add_votes(&mut reply, details);
     reply
@@ -34,6 +38,11 @@ fn add_metadata(reply: &mut TaskReply, metadata: &TaskMetadata) {
     reply.asked_by = metadata.requester.as_ref().map(|requester| requester.owner.clone());
     reply.cost = sn17_app::cost_of_task(&metadata.charges);
     reply.miners = metadata.requested_miners().iter().map(|miner| miner.name.clone()).collect();
+    if let Some(trashed) = &metadata.trashed {
+        reply.trashed_at = Some(sn17_wire::v1::timestamp(trashed.at));
+        reply.trashed_by = Some(trashed.by.clone());
+        reply.purge_at = Some(sn17_wire::v1::timestamp(purge_time(trashed)));
+    }
     if let Some(link) = metadata.versions.first() {
         reply.asset = Some(link.asset.to_string());
         reply.version = Some(link.number);
@@ -61,6 +70,21 @@ fn add_files(reply: &mut TaskReply, details: &TaskDetails) {
     }
 }
 
+fn add_inputs(reply: &mut TaskReply, details: &TaskDetails) {
+    let TaskMetadata { inputs, generated_images, .. } = &details.metadata;
+    reply.options.clone_from(&inputs.options);
+    let front = (!inputs.views.is_empty()).then_some(View::Front);
+    for view in inputs.views.keys().copied().chain(front) {
+        reply.views.insert(view.name().to_owned(), format!("{}/views/{view}", reply.body.url));
+    }
+    let results = details.task.results.iter().chain(details.rejected.iter().map(|rejected| &rejected.result));
+    for result in results.filter(|result| generated_images.contains(&result.hotkey)) {
+        let hotkey = ss58::encode(&result.hotkey);
+        let url = format!("{}/generated-images/{hotkey}", reply.body.url);
+        reply.generated_images.insert(hotkey, url);
+    }
+}
+
 fn add_miners(reply: &mut TaskReply, details: &TaskDetails) {
     reply.miner_names =
         details.miner_names.iter().map(|(hotkey, name)| (ss58::encode(hotkey), name.clone())).collect();
@@ -76,8 +100,9 @@ fn add_miners(reply: &mut TaskReply, details: &TaskDetails) {
 fn add_votes(reply: &mut TaskReply, details: &TaskDetails) {
     reply.too_close = details.is_too_close;
     let Some(votes) = &details.metadata.votes else { return };
-    reply.choices =
-        votes.made.iter().map(|vote| ChoiceBody::new(vote, &details.task, details.viewer)).collect();
+    let judged = as_judged(&details.task);
+    reply.choices = votes.made.iter().map(|vote| ChoiceBody::new(vote, &judged, details.viewer)).collect();
     reply.preferred = votes.preferred().as_ref().map(ss58::encode);
-    reply.judges_best = Some(ss58::encode(&votes.judges_best));
+    let has_judges_best = judged.results.iter().any(|result| result.hotkey == votes.judges_best);
+    reply.judges_best = has_judges_best.then(|| ss58::encode(&votes.judges_best));
 }

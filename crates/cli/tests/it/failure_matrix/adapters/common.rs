@@ -36,3 +36,7 @@ pub(super) fn file_url(job: &Job, request: &Request) -> Option<String> {
 pub(super) fn error_of(job: &Job) -> Option<&'static str> {
     (job.status == Status::Failed).then_some(UNKNOWN_ERROR)
 }
+
+pub(super) fn download_image(backend: &mut Backend, request: &Request) -> Option<Response> {
+    Some(Response::ok(backend.download(&request.line)?.image()))
+}

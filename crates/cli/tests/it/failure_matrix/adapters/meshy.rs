@@ -10,6 +10,9 @@ use crate::failure_matrix::subject::Subject;
 
 pub(crate) const MESHY: Adapter =
     Adapter::new("meshy", "--generator meshy@{url}", ROUTES).with_key("MESHY_API_KEY");
+/// Only for scenarios, because a task with views needs a generator that has already reported them.
+pub(crate) const MESHY_VIEWS: Adapter =
+    Adapter::new("meshy", "--generator meshy@{url}", VIEW_ROUTES).with_key("MESHY_API_KEY").for_images();
 pub(super) const TWO_STAGE: Adapter =
     Adapter::new("two-stage", "--generator preset:meshy.json@{url}", TWO_STAGE_ROUTES)
         .with_file("meshy.json", include_str!("../../../../../generator/presets/superseded/meshy-v1.json"))
@@ -21,6 +24,12 @@ const ROUTES: &[Route] = &[
     Route::new("poll", Role::Poll, "GET /openapi/v2/tasks/*", poll).auth("bearer").reporting_failure(),
     DOWNLOAD,
     Route::new("cancel", Role::Auxiliary, "DELETE /openapi/v2/tasks/*", delete).auth("bearer"),
+];
+const VIEW_ROUTES: &[Route] = &[
+    Route::new("check", Role::Check, "GET /openapi/v2/balance", acknowledge).auth("bearer"),
+    Route::new("start", Role::Paid, "POST /openapi/v2/multi-image-to-3d", start_from_views).auth("bearer"),
+    Route::new("poll", Role::Poll, "GET /openapi/v2/tasks/*", poll).auth("bearer"),
+    DOWNLOAD,
 ];
 const TWO_STAGE_ROUTES: &[Route] = &[
     Route::new("check", Role::Check, "GET /openapi/v1/balance", acknowledge).auth("bearer"),
@@ -43,6 +52,13 @@ const TEXTURE_MODE: &str = "refine";
 
 fn start(backend: &mut Backend, request: &Request) -> Option<Response> {
     let job = backend.start(Subject::of_text(request.json["prompt"].as_str()?));
+    Some(Response::json(json!({ "id": job.id })))
+}
+
+/// The object follows the second view, and its job's label is the polygon count.
+fn start_from_views(backend: &mut Backend, request: &Request) -> Option<Response> {
+    let job = backend.start(Subject::of_encoded_image(&request.json["image_urls"][1])?);
+    job.label = request.json["target_polycount"].to_string();
     Some(Response::json(json!({ "id": job.id })))
 }
 

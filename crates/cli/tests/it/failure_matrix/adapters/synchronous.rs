@@ -4,7 +4,7 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::json;
 
-use super::common::acknowledge;
+use super::common::{acknowledge, download_image};
 use crate::failure_matrix::backend::Backend;
 use crate::failure_matrix::fault::UNKNOWN_ERROR;
 use crate::failure_matrix::http::{Request, Response};
@@ -94,8 +94,4 @@ fn hunyuan3d_generate(backend: &mut Backend, request: &Request) -> Option<Respon
 fn draw(backend: &mut Backend, request: &Request) -> Option<Response> {
     let job = backend.run(Subject::of_text(request.json["prompt"].as_str()?))?;
     Some(Response::json(json!({ "data": [{ "url": request.url(&format!("/images/{}.png", job.id)) }] })))
-}
-
-fn download_image(backend: &mut Backend, request: &Request) -> Option<Response> {
-    Some(Response::ok(backend.download(&request.line)?.image()))
 }
