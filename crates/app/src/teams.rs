@@ -7,4 +7,5 @@ pub(crate) mod links;
 pub(crate) mod listing;
 pub(crate) mod moving;
 pub(crate) mod names;
+pub(crate) mod removing;
 pub(crate) mod revoking;

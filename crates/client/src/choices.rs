@@ -18,7 +18,7 @@ use decision::Decision;
 pub enum ChoicesCommand {
     /// Vote on tasks interactively, with generator names and scores hidden until you vote.
     Blind(blind::BlindArgs),
-    /// Vote for one result of a task. Your team then downloads that result by default.
+    /// Vote for one result of a task. Your team then downloads that result by default, even if the scorer rejected it.
     Prefer {
         #[command(flatten)]
         task: TaskArgs,
@@ -27,7 +27,7 @@ pub enum ChoicesCommand {
     },
     /// Vote that a task's results are equally good.
     Equal(TaskArgs),
-    /// Vote that none of a task's results is good.
+    /// Reject a task: vote that none of its results is good. `sn17 objects list --rejected` finds such tasks.
     Neither(TaskArgs),
     /// Withdraw your vote on a task.
     Withdraw(TaskArgs),

@@ -1,22 +1,21 @@
 //! `sn17 objects`: finds, names, tags and deletes the objects of a key or its team.
 
-use std::collections::BTreeSet;
+mod deletion;
+mod table;
 
-use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use serde::Deserialize;
 use serde_json::json;
 use sn17_core::library::labels::{is_same_tag, read_tags};
 use sn17_program::runtime;
-use sn17_program::terminal::{print, print_json, printable};
+use sn17_program::terminal::{print, print_json};
 use sn17_wire::v1::{TaskReply, read_day};
 
 use crate::api::library::Found;
-use crate::api::{Api, task_id, tell_warning};
-use crate::choices::remarks;
+use crate::api::{Api, tell_warning};
+use crate::library_export::{self, ExportArgs};
 use crate::login::AccessArgs;
-use crate::warnings;
-use crate::wording::{self, shortened, table};
+pub(crate) use table::{described, warning_lines};
 
 /// Number of objects in a list unless the user asks for another.
 const LISTED: usize = 20;
@@ -58,11 +57,45 @@ pub enum ObjectsCommand {
         #[command(flatten)]
         access: AccessArgs,
     },
-    /// Permanently delete objects from the network, for the whole team.
+    /// Download the team's whole library as named files, with a manifest in JSON and CSV.
+    Export {
+        #[command(flatten)]
+        export: ExportArgs,
+        #[command(flatten)]
+        access: AccessArgs,
+    },
+    /// Move objects to the team's trash, which keeps them for 30 days. `list --trash` shows the trash.
+    Trash {
+        /// The task IDs of the objects. Queued tasks are cancelled, and running jobs finish.
+        #[arg(required = true)]
+        ids: Vec<String>,
+        #[command(flatten)]
+        access: AccessArgs,
+    },
+    /// Restore objects from the trash.
+    Restore {
+        /// The task IDs of the objects.
+        #[arg(required = true)]
+        ids: Vec<String>,
+        #[command(flatten)]
+        access: AccessArgs,
+    },
+    /// Permanently delete all objects in the team's trash.
+    EmptyTrash {
+        /// Do not ask for confirmation.
+        #[arg(long, short = 'y')]
+        yes: bool,
+        #[command(flatten)]
+        access: AccessArgs,
+    },
+    /// Permanently delete objects from the network, for the whole team. Unlike `trash`, this cannot be undone.
     Delete {
         /// The task IDs of the objects to delete. Unfinished tasks are cancelled.
         #[arg(required = true)]
         ids: Vec<String>,
+        /// Do not ask before deleting a colleague's object. Without a terminal, the command never asks.
+        #[arg(long, short = 'y')]
+        yes: bool,
         #[command(flatten)]
         access: AccessArgs,
     },
@@ -84,6 +117,14 @@ pub struct Search {
     #[arg(long)]
     #[serde(default)]
     undecided: bool,
+    /// Only list objects whose latest vote is "neither".
+    #[arg(long, conflicts_with = "undecided")]
+    #[serde(default)]
+    rejected: bool,
+    /// List the objects in the trash instead.
+    #[arg(long)]
+    #[serde(default)]
+    trash: bool,
     /// Only list objects requested on or after this UTC date, such as 2027-01-31.
     #[arg(long, value_name = "DAY", value_parser = day)]
     since: Option<String>,
@@ -103,6 +144,10 @@ pub fn run(command: &ObjectsCommand) -> anyhow::Result<()> {
     let (ObjectsCommand::List { access, .. }
     | ObjectsCommand::Name { access, .. }
     | ObjectsCommand::Tag { access, .. }
+    | ObjectsCommand::Export { access, .. }
+    | ObjectsCommand::Trash { access, .. }
+    | ObjectsCommand::Restore { access, .. }
+    | ObjectsCommand::EmptyTrash { access, .. }
     | ObjectsCommand::Delete { access, .. }) = command;
     runtime()?.block_on(async {
         let api = access.api()?;
@@ -116,7 +161,11 @@ pub fn run(command: &ObjectsCommand) -> anyhow::Result<()> {
                 let change = Relabelling { name: None, added: tags, removed: remove };
                 print(&described(&[change.apply_to(&api, id).await?]))
             }
-            ObjectsCommand::Delete { ids, .. } => delete(&api, ids).await,
+            ObjectsCommand::Export { export, .. } => Box::pin(library_export::run(&api, export)).await,
+            ObjectsCommand::Trash { ids, .. } => deletion::trash(&api, ids).await,
+            ObjectsCommand::Restore { ids, .. } => deletion::restore(&api, ids).await,
+            ObjectsCommand::EmptyTrash { yes, .. } => deletion::empty_trash(&api, *yes).await,
+            ObjectsCommand::Delete { ids, yes, .. } => deletion::delete(&api, ids, *yes).await,
         }
     })
 }
@@ -133,17 +182,6 @@ async fn list(api: &Api, words: &[String], search: &Search, as_json: bool) -> an
     }
     if has_more {
         eprintln!("there are more: narrow the search, or raise --limit");
-    }
-    Ok(())
-}
-
-async fn delete(api: &Api, ids: &[String]) -> anyhow::Result<()> {
-    // Nothing is deleted if one of them is mistyped.
-    ids.iter().try_for_each(|id| task_id(id).map(drop))?;
-    api.account().await?;
-    for id in ids {
-        api.delete(id).await.with_context(|| format!("cannot delete {id}"))?;
-        println!("deleted {}", printable(id));
     }
     Ok(())
 }
@@ -171,6 +209,21 @@ impl Search {
             api.ensure_choices().await?;
             filters.push(("choice", "undecided".to_owned()));
         }
+        if self.rejected {
+            anyhow::ensure!(
+                !self.undecided,
+                "a rejected object is not undecided: ask for only one of the two"
+            );
+            anyhow::ensure!(
+                api.knows_vote_filter("rejected").await?,
+                "this network is an older release, and cannot list rejected objects: ask its operator to upgrade it"
+            );
+            filters.push(("choice", "rejected".to_owned()));
+        }
+        if self.trash {
+            api.ensure_trash().await?;
+            filters.push(("trash", "only".to_owned()));
+        }
         api.find(&filters, self.limit.map_or(LISTED, |limit| limit as usize)).await
     }
 }
@@ -195,60 +248,13 @@ impl Relabelling<'_> {
     pub(crate) async fn apply(self, api: &Api, task: &TaskReply) -> anyhow::Result<TaskReply> {
         let wrong = |error| anyhow::anyhow!("the object {error}");
         let removed = read_tags(self.removed.iter().map(String::as_str)).map_err(wrong)?;
+        let added = read_tags(self.added.iter().map(String::as_str)).map_err(wrong)?;
+        if let Some(task) = api.change_tags(&task.id, self.name, &added, &removed).await? {
+            return Ok(task);
+        }
+        // An older release only replaces all tags, which loses a tag that a colleague has just added.
         let kept = task.tags.iter().filter(|tag| !removed.iter().any(|other| is_same_tag(tag, other)));
-        let tags = read_tags(kept.chain(self.added).map(String::as_str)).map_err(wrong)?;
+        let tags = read_tags(kept.chain(&added).map(String::as_str)).map_err(wrong)?;
         api.label(&task.id, self.name, (tags != task.tags).then_some(tags.as_slice())).await
     }
-}
-
-pub(crate) fn described(tasks: &[TaskReply]) -> String {
-    if tasks.is_empty() {
-        return "no object found\n".to_owned();
-    }
-    let row = |task: &TaskReply| {
-        let best = task.results.first();
-        let cost = task.cost.map(|cost| cost.usd.map_or_else(|| wording::cost(cost), wording::dollars));
-        let codes: BTreeSet<&str> = task.warnings.iter().map(|warning| warning.code.as_str()).collect();
-        [
-            task.id.clone(),
-            shortened(task.name.as_deref().or(task.prompt.as_deref()).unwrap_or("(a picture)")),
-            json!(task.status).as_str().unwrap_or_default().to_owned(),
-            task.created_at.split('T').next().unwrap_or_default().to_owned(),
-            task.asked_by.clone().unwrap_or_default(),
-            best.map(|best| wording::maker(task, &best.hotkey)).unwrap_or_default(),
-            best.map(|best| wording::score(best.score, best.synthetic)).unwrap_or_default(),
-            cost.unwrap_or_default(),
-            task.tags.join(", "),
-            remarks::label(task),
-            Vec::from_iter(codes).join(", "),
-        ]
-    };
-    let rows: Vec<_> = tasks.iter().map(row).collect();
-    table(
-        [
-            "id",
-            "name",
-            "status",
-            "day",
-            "asked by",
-            "generator",
-            "score",
-            "cost",
-            "tags",
-            "choice",
-            "warnings",
-        ],
-        &rows,
-    )
-}
-
-/// The messages for the codes in the table's last column.
-pub(crate) fn warning_lines(tasks: &[TaskReply]) -> Vec<String> {
-    let mut lines = Vec::new();
-    for task in tasks {
-        for warning in &task.warnings {
-            lines.push(warnings::line(&format!("task {}: {}", task.id, warnings::attributed(task, warning))));
-        }
-    }
-    lines
 }

@@ -5,6 +5,7 @@ mod invite;
 mod limits;
 mod list;
 mod moving;
+mod remove;
 
 use std::io::{self, Write};
 use std::path::PathBuf;
@@ -57,12 +58,14 @@ enum Action {
     List(list::ListArgs),
     /// Move an API key into a team, or remove the key from its team.
     Move(moving::MoveArgs),
+    /// Remove a person: revoke all their keys and login links, cancel their queued tasks, and end their public links.
+    Remove(remove::RemoveArgs),
     /// Rotate a key: revoke it and create a key with the same owner, limits, team and objects.
     Replace {
         /// The API key to replace, or its first eight characters. A revoked key is accepted too.
         key: String,
     },
-    /// Revoke an API key or a login link.
+    /// Revoke one API key or login link. Its tasks continue; to remove a person, use `remove`.
     Revoke {
         /// The API key or its first eight characters, or the login link or its ID.
         key: String,
@@ -86,6 +89,7 @@ pub fn run(args: KeysArgs) -> anyhow::Result<()> {
             Action::Invite(args) => invite::run(&admin, args, url.as_deref(), &advice).await,
             Action::List(args) => list::run(&admin, args, &advice).await,
             Action::Move(args) => moving::run(&admin, args, &advice).await,
+            Action::Remove(args) => remove::run(&admin, args, &advice).await,
             Action::Replace { key } => replace(&admin, &key, &advice).await,
             Action::Revoke { key } => revoke(&admin, key, &advice).await,
         }
@@ -117,6 +121,14 @@ async fn revoke(admin: &Admin, key: String, advice: &Advice) -> anyhow::Result<(
         Some((_, token)) => link_id(token.trim()),
         None => key,
     };
+    let could_be_key = named.len() >= PREFIX_CHARS
+        && named.chars().all(|letter| letter.is_ascii_hexdigit() || letter == '-');
+    if !could_be_key && !named.starts_with(LINK_ID_START) && is_owner(admin, &named).await? {
+        anyhow::bail!(
+            "{named} is a person, not a key. To revoke all their keys and cancel their queued tasks, run `{}`",
+            advice.command(&["remove", &named])
+        );
+    }
     anyhow::ensure!(named.len() >= PREFIX_CHARS, "give the key or its first {PREFIX_CHARS} characters");
     if named.starts_with(LINK_ID_START) {
         anyhow::ensure!(
@@ -131,6 +143,12 @@ async fn revoke(admin: &Admin, key: String, advice: &Advice) -> anyhow::Result<(
         eprintln!("{}", advice.to_reach(tasks));
     }
     Ok(())
+}
+
+async fn is_owner(admin: &Admin, name: &str) -> anyhow::Result<bool> {
+    let invited = admin.teams().await?.links.into_iter().map(|link| link.owner);
+    let mut owners = admin.keys().await?.into_iter().map(|key| key.owner).chain(invited);
+    Ok(owners.any(|owner| owner.to_lowercase() == name.trim().to_lowercase()))
 }
 
 /// Prints a new key, or takes it back if that fails: nobody could ever use it.

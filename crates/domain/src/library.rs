@@ -4,3 +4,5 @@ pub mod archive;
 pub mod labels;
 pub mod quota;
 pub mod retention;
+pub mod search;
+pub mod trash;

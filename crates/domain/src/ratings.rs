@@ -15,6 +15,7 @@ use sn17_core::{Hotkey, TaskId, UnixMs};
 
 use crate::event::{Event, Judging, Stage};
 use crate::miner::status::MinerStatus;
+use crate::results::as_judged;
 use crate::stored::keys;
 use crate::transaction::{Decision, Transaction, empty_commit};
 
@@ -52,7 +53,7 @@ pub(crate) fn finish_attempt(
     mut performance: Performance,
 ) -> Decision<()> {
     if let Some(Item::Task(task)) = tx.staged(Key::Task(id)) {
-        performance.note_forfeits(task, id, hotkey);
+        performance.note_forfeits(&as_judged(task), id, hotkey);
     }
     if performance.has_forfeits() {
         tx.emit(Event::ForfeitsPending(hotkey));
@@ -103,6 +104,7 @@ fn take_next_winner(view: &View, miner: &mut MinerStatus, now: UnixMs) -> Option
             return true;
         }
         let Some((_, task)) = view.task(loss.task) else { return false };
+        let task = &*as_judged(task);
         let ended = match task.state {
             TaskState::Open => return true,
             TaskState::Cancelled { .. } => return false,

@@ -1,11 +1,17 @@
 //! Which results a client may download.
 
+use std::borrow::Cow;
+
 use sn17_core::ledger::{LoadSpec, View};
 use sn17_core::regime::Regime;
 use sn17_core::state::{Holder, Key, SubmissionState, Task, TaskRank, TaskResult, TaskState, Verdict};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
 use crate::task::Retention;
+
+/// Marks a result that a vote has accepted after the scorer rejected it, because the frozen [`TaskResult`] has no field for that.
+/// Clients never see the rating of a result without a uid.
+const OVERRULED_RATING: f64 = -1.0;
 
 /// A result that was rejected or could not be scored. On demand, the client gets the files anyway: somebody paid for them.
 #[derive(Clone, Debug)]
@@ -17,6 +23,28 @@ pub struct RejectedResult {
     pub verdict: Option<Verdict>,
     /// The form that the download functions take.
     pub result: TaskResult,
+}
+
+impl RejectedResult {
+    /// The result that a vote adds to the task. `None` if the splat could not be rendered, because only the scorer may open such a file.
+    pub(crate) fn overruled(&self) -> Option<TaskResult> {
+        self.verdict.map(|_| TaskResult { rating: OVERRULED_RATING, ..self.result.clone() })
+    }
+}
+
+/// Whether a result is among its task's results only because of a vote.
+pub fn is_overruled(result: &TaskResult) -> bool {
+    result.uid == TaskResult::NO_UID && result.rating.total_cmp(&OVERRULED_RATING).is_eq()
+}
+
+/// The task with only the results that the scorer accepted. All ratings are computed from this task (CH-2).
+pub fn as_judged(task: &Task) -> Cow<'_, Task> {
+    if !task.results.iter().any(is_overruled) {
+        return Cow::Borrowed(task);
+    }
+    let mut judged = task.clone();
+    judged.results.retain(|result| !is_overruled(result));
+    Cow::Owned(judged)
 }
 
 /// A competition withholds the files of an open task, so that no miner can submit a copy.

@@ -1,5 +1,7 @@
 //! Creates, revokes, replaces and moves API keys, and moves a key's tasks to its team.
 
+pub mod removal;
+
 use sn17_core::TaskId;
 use sn17_core::library::Asker;
 use sn17_core::state::{ApiKey, Item, Key, KeyHash};

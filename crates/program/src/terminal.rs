@@ -17,6 +17,14 @@ pub fn print(text: &str) -> anyhow::Result<()> {
     }
 }
 
+/// Asks a question on standard error. Any answer but `y` or `yes` means no.
+pub fn confirm(question: &str) -> anyhow::Result<bool> {
+    write!(io::stderr(), "{question} [y/N] ").context("cannot write to standard error")?;
+    let answer =
+        io::stdin().lines().next().transpose().context("cannot read the answer")?.unwrap_or_default();
+    Ok(["y", "yes"].contains(&&*answer.trim().to_lowercase()))
+}
+
 /// Prints a value as one line of JSON.
 pub fn print_json(value: &impl Serialize) -> anyhow::Result<()> {
     print(&(printable_json(serde_json::to_string(value)?) + "\n"))

@@ -35,12 +35,12 @@ pub(crate) async fn measure() -> [Operation; 3] {
     }
     let object = Operation { name: team::OBJECT, ..network.measure("").await };
 
-    let found = app.find_tasks(&caller, &Filter::default(), None, 20).await.expect("a page");
+    let found = app.find_tasks(&caller, &Filter::default().into(), None, 20).await.expect("a page");
     assert_eq!(found.tasks.iter().filter(|details| details.task.library_bytes() > 0).count(), 20);
     let page = network.measure(team::PAGE).await;
 
     let filter = Filter { words: vec!["astrolabe".to_owned()], ..Filter::default() };
-    let found = app.find_tasks(&caller, &filter, None, 20).await.expect("a search");
+    let found = app.find_tasks(&caller, &filter.into(), None, 20).await.expect("a search");
     assert!(found.tasks.is_empty() && found.next.is_none());
     [object, page, network.measure(team::SEARCH).await]
 }

@@ -10,6 +10,7 @@ use sn17_domain::lifecycle::deletion;
 use sn17_domain::task::Retention;
 
 use crate::App;
+use crate::files::attached_images::uploaded_attachments;
 use crate::files::blobs::delete_blobs;
 use crate::files::input_images::prompt_key;
 use crate::files::meshes::variants::mesh_blobs;
@@ -39,8 +40,18 @@ impl App {
     ///
     /// Fails if a port fails. The blobs are deleted before the task, so a failed call can be retried.
     pub async fn delete_task(&self, caller: &Caller, id: TaskId) -> PortResult<bool> {
-        Ok(self.task_of(caller, id).await?.is_some() && delete_any_task(self, id).await?)
+        let was_there = self.task_of(caller, id).await?.is_some() && delete_any_task(self, id).await?;
+        if was_there {
+            log_change(caller, id, "a task was deleted");
+        }
+        Ok(was_there)
     }
+}
+
+/// Records who removed or restored a task. The log never contains a task's prompt or name.
+pub(super) fn log_change(caller: &Caller, id: TaskId, message: &str) {
+    let team = caller.team.as_deref();
+    tracing::info!(task.id = %id, key = caller.key.prefix, owner = caller.key.owner, team, "{message}");
 }
 
 async fn cancel_any_task(app: &App, id: TaskId) -> PortResult<()> {
@@ -75,6 +86,7 @@ pub(crate) async fn delete_any_task(app: &App, id: TaskId) -> PortResult<bool> {
     blobs.extend(blobs_of(&task));
     blobs.extend(archived_blobs(id, &task));
     blobs.push(prompt_key(id));
+    blobs.extend(uploaded_attachments(id, &task));
     blobs.sort_by(|one, other| one.0.cmp(&other.0));
     blobs.dedup();
     delete_blobs(app, &blobs).await?;

@@ -3,11 +3,13 @@
 use std::collections::BTreeMap;
 
 use futures_util::future::try_join_all;
+use sn17_core::choices::Opinion;
 use sn17_core::index::OpenPosition;
 use sn17_core::ledger::{LoadSpec, Stored};
-use sn17_core::library::{Filter, MinerFilter, Shelving, fold};
+use sn17_core::library::{MinerFilter, Shelving, fold};
 use sn17_core::state::{Item, Key, KeyHash};
 use sn17_core::{TaskId, UnixMs};
+use sn17_domain::library::search::{TaskFilter, VoteFilter};
 use sn17_domain::record;
 use sn17_domain::stored::{keys, may_have_metadata};
 use sn17_domain::task::metadata::TaskMetadata;
@@ -27,6 +29,9 @@ const EXAMINED: [usize; 12] = [100, 400, 1500, 2000, 2000, 2000, 2000, 2000, 200
 const TASKS_READ_MAX: usize = 1000;
 /// Minimum batch size for reading tasks.
 const TASKS_AT_ONCE: usize = 20;
+/// Maximum number of further reads with which a list replaces the tasks that are in the trash, and the size of those reads.
+const REFILLS_MAX: usize = 10;
+const REFILL_TASKS: usize = 100;
 /// The bit offset of the timestamp in a task id.
 const TIME_SHIFT: u32 = 80;
 
@@ -44,6 +49,13 @@ struct Hit {
     metadata: TaskMetadata,
 }
 
+impl Hit {
+    const fn position(&self) -> Option<OpenPosition> {
+        let Item::Task(task) = &self.stored.item else { return None };
+        Some(OpenPosition { created: task.created, task: self.id })
+    }
+}
+
 #[derive(Default)]
 struct Hits {
     hits: Vec<Hit>,
@@ -53,7 +65,7 @@ struct Hits {
 #[derive(Clone, Copy)]
 struct Query<'a> {
     owner: KeyHash,
-    filter: &'a Filter,
+    filter: &'a TaskFilter,
     before: Option<OpenPosition>,
     limit: usize,
 }
@@ -63,16 +75,19 @@ impl App {
     pub async fn find_tasks(
         &self,
         caller: &Caller,
-        filter: &Filter,
+        filter: &TaskFilter,
         before: Option<OpenPosition>,
         limit: usize,
     ) -> PortResult<FoundTasks> {
         let query = Query { owner: caller.task_owner, filter, before, limit };
-        // Every task has search text in its metadata only if the library keeps all tasks.
-        let has_index =
-            *filter != Filter::default() && self.active_library().await?.is_some_and(|library| library.keeps);
-        let Hits { hits, next } =
-            if has_index { search_metadata(self, query).await? } else { walk_tasks(self, query).await? };
+        // Every task has search text in its metadata only if the library keeps all tasks. The trash has only tasks of the library.
+        let Hits { hits, next } = if *filter == TaskFilter::default() {
+            list_tasks(self, query).await?
+        } else if filter.is_trash || self.active_library().await?.is_some_and(|library| library.keeps) {
+            search_metadata(self, query).await?
+        } else {
+            walk_tasks(self, query).await?
+        };
 
         let details = hits.into_iter().map(|hit| details_of(self, caller, hit.id, hit.stored, hit.metadata));
         let mut tasks: Vec<TaskDetails> = try_join_all(details).await?.into_iter().flatten().collect();
@@ -93,6 +108,24 @@ impl App {
         let hotkey = named.map(|(hotkey, _)| hotkey).or_else(|| ss58::decode(name).ok());
         Ok(MinerFilter { name: name.to_owned(), hotkey })
     }
+}
+
+/// Lists tasks without a filter. Released clients expect a full page, so tasks in the trash are replaced by older tasks.
+async fn list_tasks(app: &App, query: Query<'_>) -> PortResult<Hits> {
+    let mut page = walk_tasks(app, query).await?;
+    for _ in 0..REFILLS_MAX {
+        if page.next.is_none() || page.hits.len() >= query.limit {
+            break;
+        }
+        let more = walk_tasks(app, Query { before: page.next, limit: REFILL_TASKS, ..query }).await?;
+        page.hits.extend(more.hits);
+        page.next = more.next;
+    }
+    if page.hits.len() > query.limit {
+        page.hits.truncate(query.limit);
+        page.next = page.hits.last().and_then(Hit::position);
+    }
+    Ok(page)
 }
 
 /// Reads one page of tasks, and returns the tasks that match the filter.
@@ -146,17 +179,17 @@ async fn search_metadata(app: &App, query: Query<'_>) -> PortResult<Hits> {
     Ok(Hits { hits, next: keys::task_of_metadata(&range.after).map(position_of) })
 }
 
-fn if_found(app: &App, filter: &Filter, mut hit: Hit) -> Option<Hit> {
+fn if_found(app: &App, filter: &TaskFilter, mut hit: Hit) -> Option<Hit> {
     let Item::Task(task) = &mut hit.stored.item else { return None };
     task.state = task.state_at(app.now());
-    filter.finds(task, &hit.metadata.search_entry()).then_some(hit)
+    filter.finds(task, &hit.metadata).then_some(hit)
 }
 
 impl Query<'_> {
     /// The metadata records in the filter's period, and the strings that they must contain. An unarchived task passes the
     /// status and miner conditions, because its metadata may not have those fields yet.
     fn range(&self) -> RecordRange {
-        let filter = self.filter;
+        let filter = &self.filter.basic;
         let first_id_at = |time: UnixMs| TaskId(u128::from(time.0) << TIME_SHIFT);
         let upper_bounds = [self.before.map(|position| position.task), filter.before.map(first_id_at)];
         let below = upper_bounds.into_iter().flatten().min().unwrap_or(TaskId(u128::MAX));
@@ -168,8 +201,13 @@ impl Query<'_> {
         if let Some(progress) = &filter.progress {
             containing.push(vec![as_stored(progress), unfiled.clone()]);
         }
-        if filter.is_decided == Some(true) {
-            containing.push(vec![as_stored(&"choices")]);
+        match self.filter.votes {
+            Some(VoteFilter::Decided) => containing.push(vec![as_stored(&"choices")]),
+            Some(VoteFilter::Rejected) => containing.push(vec![as_stored(&Opinion::Neither)]),
+            Some(VoteFilter::Undecided | VoteFilter::UndecidedBy(_)) | None => {}
+        }
+        if self.filter.is_trash {
+            containing.push(vec![as_stored(&"trashed")]);
         }
         if let Some(miner) = &filter.miner {
             let mut signs = vec![as_stored(&miner.name), unfiled];
@@ -189,7 +227,7 @@ impl Query<'_> {
 /// Parses metadata records until `wanted` of them may match the filter.
 fn take_candidates<'a>(
     unparsed: &mut impl Iterator<Item = (&'a String, &'a String)>,
-    filter: &Filter,
+    filter: &TaskFilter,
     wanted: usize,
 ) -> PortResult<BTreeMap<TaskId, TaskMetadata>> {
     let mut candidates = BTreeMap::new();
@@ -197,7 +235,7 @@ fn take_candidates<'a>(
         && let Some((name, json)) = unparsed.next()
     {
         let metadata: TaskMetadata = record::parse(name, json)?;
-        if let Some(id) = keys::task_of_metadata(name).filter(|_| filter.may_find(&metadata.search_entry())) {
+        if let Some(id) = keys::task_of_metadata(name).filter(|_| filter.may_find(&metadata)) {
             candidates.insert(id, metadata);
         }
     }

@@ -6,6 +6,7 @@ use sn17_core::{TaskId, UnixMs, sharing};
 use sn17_domain::task::Retention;
 
 use crate::App;
+use crate::library::metadata::metadata_of;
 use crate::ports::PortResult;
 use crate::transaction::change_task;
 
@@ -32,8 +33,15 @@ impl App {
         change_task(self, id, move |view| sharing::unshare(view, id)).await
     }
 
-    /// The public result of this name.
+    /// The public result of this name. `None` while its task is in the trash.
     pub async fn shared(&self, name: ShareName) -> PortResult<Option<SharedResult>> {
+        let Some(shared) = self.shared_or_trashed(name).await? else { return Ok(None) };
+        let is_trashed = Retention::of(&shared.task).is_library()
+            && metadata_of(self, shared.id, &shared.task).await?.trashed.is_some();
+        Ok((!is_trashed).then_some(shared))
+    }
+
+    pub(super) async fn shared_or_trashed(&self, name: ShareName) -> PortResult<Option<SharedResult>> {
         let read = |key| self.ports.ledger.read(self.now(), LoadSpec::keys([key]));
         let Some(id) = read(Key::Share(name)).await?.shared_task(name) else { return Ok(None) };
         Ok(read(Key::Task(id)).await?.task(id).and_then(|(stored, task)| {

@@ -55,7 +55,7 @@ impl App {
     pub async fn take_down(&self, named: TaskOrPage) -> PortResult<Option<TakenDown>> {
         let id = match named {
             TaskOrPage::Task(id) => Some(id),
-            TaskOrPage::Page(name) => self.shared(name).await?.map(|shared| shared.id),
+            TaskOrPage::Page(name) => self.shared_or_trashed(name).await?.map(|shared| shared.id),
         };
         let Some(id) = id else { return Ok(None) };
         let was_there = delete_any_task(self, id).await?;

@@ -12,6 +12,7 @@ use sn17_wire::v1::LibraryState;
 
 use crate::App;
 use crate::assets::refresh_versions;
+use crate::files::attached_images::{archive_attachments, kept_image_key, view_keys};
 use crate::files::blobs::{blob_if_any, copy_if_any, delete_blobs};
 use crate::files::pictures::{PICTURES, kept_key, picture_beside};
 use crate::files::source_meshes::{checked_key, kept_source_mesh_key, source_meshes_as_of};
@@ -26,16 +27,18 @@ pub(crate) fn archived_blobs(id: TaskId, task: &Task) -> Vec<BlobKey> {
         return blobs;
     }
     blobs.push(BlobKey(filing::prompt_blob(id)));
+    blobs.extend(view_keys(&filing::prompt_blob(id)));
     for hotkey in filing::makers(task) {
         blobs.extend(blobs_beside(&filing::splat_blob(id, &hotkey)));
     }
     blobs
 }
 
-/// The blobs of a kept or archived splat, its preview images and its source mesh.
+/// The blobs of a kept or archived splat, its preview images, its source mesh and its generated image.
 fn blobs_beside(splat: &str) -> Vec<BlobKey> {
     let pictures = PICTURES.into_iter().filter_map(|picture| kept_key(splat, picture));
-    pictures.chain(kept_source_mesh_key(splat)).chain([BlobKey(splat.to_owned())]).collect()
+    let others = kept_source_mesh_key(splat).into_iter().chain(kept_image_key(splat));
+    pictures.chain(others).chain([BlobKey(splat.to_owned())]).collect()
 }
 
 /// Does nothing unless the task is in the library and has ended.
@@ -53,7 +56,8 @@ async fn try_to_archive(app: &App, id: TaskId) -> PortResult<Attempt<()>> {
     // Data that expired during a long outage is still stored, so it is read as of the task's end.
     let plan = apply_rule(app, ended, LoadSpec::keys([Key::Task(id)]), move |view| Plan::of(view, id));
     let Some(plan) = plan.await? else { return Ok(Attempt::Done(())) };
-    let copies = copy_into_library(app, &plan, ended).await?;
+    let mut copies = copy_into_library(app, &plan, ended).await?;
+    copies.bytes += archive_attachments(app, &plan, &task.metadata).await?;
     let has_grown = copies.bytes > 0;
     let planned = plan.clone();
     let now = app.now();
@@ -111,6 +115,7 @@ async fn delete_kept_copies(app: &App, plan: &Plan) -> PortResult<()> {
     let mut former: Vec<BlobKey> =
         plan.objects.iter().flat_map(|object| blobs_beside(&object.blob)).collect();
     former.extend(plan.picture.clone().map(BlobKey));
+    former.extend(plan.picture.iter().flat_map(|front| view_keys(front)));
     former.retain(|blob| blob.0.starts_with(sn17_core::keeping::FOLDER));
     delete_blobs(app, &former).await
 }

@@ -8,10 +8,12 @@ use sn17_domain::library::retention::{self, KeepOutcome, KeptCopies};
 use sn17_domain::task::Retention;
 use sn17_wire::v1::Storage;
 
+use crate::files::attached_images::{keep_attachments, kept_image_key, view_keys};
 use crate::files::blobs::{blob_if_any, copy_if_any, delete_blobs};
 use crate::files::pictures::{PICTURES, kept_key};
 use crate::files::source_meshes::{kept_source_mesh_key, source_mesh_blobs, store_mesh_gaps};
 use crate::library::archive::archive_task;
+use crate::library::metadata::metadata_of;
 use crate::ports::{BlobKey, PortResult};
 use crate::retry::{self, ATTEMPTS_MAX, Attempt};
 use crate::transaction::transact_at;
@@ -114,7 +116,7 @@ async fn copy_files(
     kept: &Task,
     source_meshes: &[Hotkey],
 ) -> PortResult<u64> {
-    let mut bytes = 0;
+    let mut bytes = keep_attachments(app, id, task, kept, &metadata_of(app, id, task).await?).await?;
     for (result, kept) in task.results.iter().zip(&kept.results) {
         let splat = blob_if_any(app, &BlobKey(result.blob.clone())).await?;
         bytes += copy_if_any(app, splat, Some(BlobKey(kept.blob.clone()))).await?;
@@ -133,9 +135,11 @@ async fn copy_files(
 /// The blobs of a task's input image and splats. A kept or archived task also has preview images and source meshes.
 pub(crate) fn blobs_of(task: &Task) -> Vec<BlobKey> {
     let mut blobs = Vec::from_iter(prompt_blob(task));
+    blobs.extend(prompt_blob(task).into_iter().flat_map(|front| view_keys(&front.0)));
     for result in &task.results {
         blobs.push(BlobKey(result.blob.clone()));
         blobs.extend(kept_source_mesh_key(&result.blob));
+        blobs.extend(kept_image_key(&result.blob));
         blobs.extend(PICTURES.into_iter().filter_map(|picture| kept_key(&result.blob, picture)));
     }
     blobs

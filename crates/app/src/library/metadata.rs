@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use futures_util::future::try_join_all;
 use sn17_core::TaskId;
+use sn17_core::library::LabelError;
 use sn17_core::state::{KeyHash, Task};
 use sn17_domain::library::labels::{self, LabelChange};
 use sn17_domain::record;
@@ -30,7 +31,12 @@ impl App {
     }
 
     /// Changes the name or tags of a task that [takes labels](Self::takes_labels). Does nothing if the caller cannot see the task.
-    pub async fn relabel(&self, caller: &Caller, id: TaskId, change: &LabelChange) -> PortResult<()> {
+    pub async fn relabel(
+        &self,
+        caller: &Caller,
+        id: TaskId,
+        change: &LabelChange,
+    ) -> PortResult<Result<(), LabelError>> {
         let caller = caller.clone();
         let change = change.clone();
         transact(self, move |tx| labels::relabel(tx, &caller, id, &change)).await

@@ -9,6 +9,7 @@ use sn17_core::{Hotkey, TaskId};
 use sn17_domain::submissions;
 
 use crate::App;
+use crate::clients::trash::purge_due_tasks;
 use crate::clients::webhooks::notify;
 use crate::competition::duels::look_after_duel;
 use crate::library::keeping::keep_late_results;
@@ -86,6 +87,9 @@ impl App {
         }
         if let Err(error) = Box::pin(sweep_queue(self, items_max)).await {
             tracing::error!(%error, "the waiting tasks could not be looked after");
+        }
+        if let Err(error) = Box::pin(purge_due_tasks(self)).await {
+            tracing::error!(%error, "the trash could not be read; the next sweep retries");
         }
         match failed.pop() {
             Some(error) if count > 1 && failed.len() + 1 == count => Err(error),

@@ -20,6 +20,12 @@ pub enum KeyError {
         "no team is called {0}, and tasks never leave a team again: take a name from `sn17 keys list`, or add --new-team"
     )]
     UnknownTeam(String),
+    #[error("no such key or login link belongs to {0}: take the owner's name and team from `sn17 keys list`")]
+    UnknownPerson(String),
+    #[error(
+        "there is a {owner} {places}, and they may be different people: add --team TEAM, --no-team or --all-teams"
+    )]
+    SeveralTeams { owner: String, places: String },
     #[error(transparent)]
     Port(#[from] PortError),
 }

@@ -3,6 +3,8 @@
 use std::cmp::Reverse;
 
 use serde::{Deserialize, Serialize};
+use sn17_core::state::ApiKey;
+use sn17_core::teams::Team;
 use sn17_wire::v1::Cost;
 
 use super::links::OpenLink;
@@ -39,6 +41,9 @@ pub struct TeamList {
     pub teams: Vec<ListedTeam>,
     pub links: Vec<OpenLink>,
     pub unreachable: Vec<Unreachable>,
+    /// The revoked keys that have a cost, most recently revoked first. A replaced key's cost belongs to its successor.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub revoked: Vec<ListedKey>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -46,6 +51,20 @@ pub struct ListedTeam {
     pub name: String,
     /// Number of valid keys in the team.
     pub keys: usize,
+}
+
+impl ListedKey {
+    fn new(key: ApiKey, team: Option<Team>, cost: Option<Cost>) -> Self {
+        Self {
+            owner: key.owner,
+            prefix: key.prefix,
+            created: key.created.secs(),
+            hourly: key.hourly,
+            daily: key.daily,
+            team: team.map(|team| team.name),
+            cost,
+        }
+    }
 }
 
 impl App {
@@ -59,15 +78,7 @@ impl App {
         let mut listed = Vec::with_capacity(rows.len());
         for (KeyRow { hash, key }, cost) in rows.into_iter().zip(costs) {
             let team = memberships.remove(&hash).and_then(|membership| membership.team);
-            listed.push(ListedKey {
-                owner: key.owner,
-                prefix: key.prefix,
-                created: key.created.secs(),
-                hourly: key.hourly,
-                daily: key.daily,
-                team: team.map(|team| team.name),
-                cost,
-            });
+            listed.push(ListedKey::new(key, team, cost));
         }
         Ok(listed)
     }
@@ -80,7 +91,7 @@ impl App {
             match membership.revoked {
                 None => owners_of_valid_keys.push(membership.library()),
                 Some(revocation) if revocation.replaced_by.is_none() => {
-                    unreplaced.push((membership.account, revocation));
+                    unreplaced.push((membership.account, membership.team, revocation));
                 }
                 Some(_) => {}
             }
@@ -94,9 +105,16 @@ impl App {
             list.teams.push(ListedTeam { name: team.name, keys });
         }
 
-        unreplaced.sort_by_key(|(_, revocation)| Reverse(revocation.at));
+        unreplaced.sort_by_key(|(.., revocation)| Reverse(revocation.at));
+        let accounts = Vec::from_iter(unreplaced.iter().map(|(account, ..)| *account));
+        for ((_, team, revocation), cost) in unreplaced.iter().zip(costs_of_accounts(self, &accounts).await?)
+        {
+            if cost.is_some() {
+                list.revoked.push(ListedKey::new(revocation.key.clone(), team.clone(), cost));
+            }
+        }
         unreplaced.truncate(REVOKED_KEYS_MAX);
-        for (account, revocation) in unreplaced {
+        for (account, _, revocation) in unreplaced {
             if has_tasks(self, account).await? {
                 let key = revocation.key;
                 list.unreachable.push(Unreachable::Key { prefix: key.prefix, owner: key.owner });

@@ -25,6 +25,8 @@ use crate::transaction::transact;
 const PAGE_TASKS: usize = 20;
 /// Time for the last private task to be committed, and to appear in the index of its owner.
 const LAST_TASK_MS: u64 = 2_000;
+/// How long after a key has been moved or revoked its last tasks can be listed.
+pub(super) const PROPAGATION_MS: u64 = CACHE_MS + LAST_TASK_MS;
 
 /// The body of `POST /admin/keys/move`.
 #[derive(Serialize, Deserialize)]
@@ -102,7 +104,7 @@ impl App {
             team: moved.team.map(|team| team.name),
             left: left.map(|team| team.name),
             unreachable,
-            wait_ms: CACHE_MS + LAST_TASK_MS,
+            wait_ms: PROPAGATION_MS,
         })
     }
 

@@ -37,6 +37,6 @@ pub(super) async fn find_or_make_team(app: &App, name: &str) -> Result<Team, Key
     Ok(transact(app, move |tx| teams::find_or_create_team(tx, &new)).await?)
 }
 
-pub(super) async fn all_teams(app: &App) -> PortResult<Vec<Team>> {
+pub(crate) async fn all_teams(app: &App) -> PortResult<Vec<Team>> {
     Ok(records::list(&*app.ports.ledger, app.now()).await?.into_values().collect())
 }

@@ -1,8 +1,8 @@
 //! Casts and withdraws votes. The task's best result, its metadata and the tally change in one commit (CH-1).
 
 use sn17_core::TaskId;
-use sn17_core::choices::{NotChosen, Opinion};
-use sn17_domain::votes::{self, Ballot};
+use sn17_core::choices::Opinion;
+use sn17_domain::votes::{self, Ballot, VoteRejection};
 
 use crate::assets::refresh_versions_of;
 use crate::ports::PortResult;
@@ -18,7 +18,7 @@ impl App {
         opinion: Opinion,
         is_blind: bool,
         results_seen: Option<usize>,
-    ) -> PortResult<Result<(), NotChosen>> {
+    ) -> PortResult<Result<(), VoteRejection>> {
         let caller = caller.clone();
         let ballot = Ballot { opinion, is_blind, results_seen };
         let outcome = transact(self, move |tx| votes::cast(tx, &caller, id, ballot)).await?;

@@ -9,6 +9,7 @@ use sn17_app::{AddTask, App, Caller, KeyLimits, KeyMove, LabelChange, LoadedProm
 use sn17_core::TaskId;
 use sn17_core::policy::{OnDemandRules, Policy};
 use sn17_core::state::Origin;
+use sn17_domain::library::trash::TrashRejection;
 use sn17_domain::task::metadata::TaskMetadata;
 use sn17_store::Options;
 use sn17_store::conformance::{ManualClock, samples};
@@ -25,7 +26,7 @@ fn a_task_that_moves_to_a_team_keeps_its_first_name() {
         let (moved, named) =
             race(&mut writer, order, app.move_tasks(&request), app.relabel(&caller, task, &naming()));
         assert_eq!(moved.unwrap().tasks, 1, "{order:?}");
-        named.unwrap();
+        named.unwrap().unwrap();
         let details = finish(&mut writer, app.task_details(&caller, task)).unwrap().unwrap();
         assert_eq!(details.metadata.labels.name, naming().name, "{order:?}");
         assert_eq!(metadata_records(&app, &mut writer), 1, "{order:?}");
@@ -39,14 +40,14 @@ fn a_deleted_task_leaves_no_name_behind() {
         let (deleted, named) =
             race(&mut writer, order, app.delete_task(&caller, task), app.relabel(&caller, task, &naming()));
         assert!(deleted.unwrap(), "{order:?}");
-        named.unwrap();
+        named.unwrap().unwrap();
         assert_eq!(metadata_records(&app, &mut writer), 0, "{order:?}");
     }
 }
 
 #[test]
 fn concurrent_changes_of_one_record_are_both_kept() {
-    let tagging = LabelChange { name: None, tags: Some(vec!["tavern".to_owned()]) };
+    let tagging = LabelChange { tags: Some(vec!["tavern".to_owned()]), ..LabelChange::default() };
     for order in orders() {
         let Network { app, mut writer, caller, task, .. } = Network::with_old_task();
         let (tagged, named) = race(
@@ -55,10 +56,50 @@ fn concurrent_changes_of_one_record_are_both_kept() {
             app.relabel(&caller, task, &tagging),
             app.relabel(&caller, task, &naming()),
         );
-        tagged.and(named).unwrap();
+        tagged.unwrap().and(named.unwrap()).unwrap();
         let labels = finish(&mut writer, app.task_details(&caller, task)).unwrap().unwrap().metadata.labels;
         assert_eq!((labels.name, Some(labels.tags)), (naming().name, tagging.tags.clone()), "{order:?}");
     }
+}
+
+#[test]
+fn tags_that_colleagues_add_at_once_are_both_kept() {
+    let adding = |tag: &str| LabelChange { added_tags: vec![tag.to_owned()], ..LabelChange::default() };
+    for order in orders() {
+        let Network { app, mut writer, caller, task, .. } = Network::with_old_task();
+        let (approved, level) = race(
+            &mut writer,
+            order,
+            app.relabel(&caller, task, &adding("approved")),
+            app.relabel(&caller, task, &adding("level2")),
+        );
+        approved.unwrap().and(level.unwrap()).unwrap();
+        let labels = finish(&mut writer, app.task_details(&caller, task)).unwrap().unwrap().metadata.labels;
+        assert_eq!(labels.tags.len(), 2, "{order:?}");
+    }
+}
+
+#[test]
+fn lb_4_a_task_is_either_restored_or_purged() {
+    let mut outcomes = Vec::new();
+    for order in orders() {
+        let Network { app, mut writer, caller, task, .. } = Network::with_old_task();
+        let mut cursor = finish(&mut writer, app.adopt_tasks(None)).unwrap().next;
+        while cursor.is_some() {
+            cursor = finish(&mut writer, app.adopt_tasks(cursor)).unwrap().next;
+        }
+        finish(&mut writer, app.trash_task(&caller, task)).unwrap().unwrap();
+        let (restored, purged) =
+            race(&mut writer, order, app.restore_task(&caller, task), app.purge_task(&caller, task));
+        let restored = restored.unwrap();
+        let exists = finish(&mut writer, app.task_of(&caller, task)).unwrap().is_some();
+        assert_eq!((restored.is_ok(), purged.unwrap().is_err()), (exists, exists), "{order:?}");
+        outcomes.push(restored);
+    }
+    assert!(
+        outcomes.contains(&Ok(())) && outcomes.contains(&Err(TrashRejection::DeletionBegun)),
+        "{outcomes:?}"
+    );
 }
 
 #[test]
@@ -170,7 +211,7 @@ fn finish<T>(writer: &mut Writer, work: impl Future<Output = T>) -> T {
 }
 
 fn naming() -> LabelChange {
-    LabelChange { name: Some("chair".to_owned()), tags: None }
+    LabelChange { name: Some("chair".to_owned()), ..LabelChange::default() }
 }
 
 fn metadata_records(app: &App, writer: &mut Writer) -> usize {

@@ -33,6 +33,11 @@ impl Api {
         Ok(())
     }
 
+    /// Whether the network knows this value of the filter `choice`.
+    pub(crate) async fn knows_vote_filter(&self, value: &str) -> anyhow::Result<bool> {
+        self.accepts_search(&format!("choice={value}")).await
+    }
+
     /// Replaces the key's earlier choice for this task.
     pub(crate) async fn choose(&self, id: &str, choice: &ChoiceRequest) -> anyhow::Result<TaskReply> {
         self.call(self.about(Method::POST, id, "/choice")?.json(choice)).await

@@ -3,7 +3,6 @@
 use reqwest::{Method, Url};
 use serde::Deserialize;
 use serde_json::json;
-use sn17_program::host;
 use sn17_wire::v1::{GeneratorList, TaskReply, UsageReply};
 
 use super::Api;
@@ -110,14 +109,62 @@ impl Api {
         self.call(self.about(Method::PATCH, id, "")?.json(&json!({ "name": name, "tags": tags }))).await
     }
 
-    /// Adds a task with the settings of another.
-    pub(crate) async fn again(&self, id: &str, same_seed: bool) -> anyhow::Result<TaskReply> {
+    /// Adds and removes tags in one step. Returns `None`, and changes nothing, if the network is an older release.
+    pub(crate) async fn change_tags(
+        &self,
+        id: &str,
+        name: Option<&str>,
+        added: &[String],
+        removed: &[String],
+    ) -> anyhow::Result<Option<TaskReply>> {
+        let change = json!({ "name": name, "add_tags": added, "remove_tags": removed });
+        match self.call(self.about(Method::PATCH, id, "")?.json(&change)).await {
+            Err(error) if CallError::of(&error).is_some_and(|call| call.status == Some(400)) => Ok(None),
+            response => response.map(Some),
+        }
+    }
+
+    /// An older release ignores the parameter `trash`, and would list all tasks. A current release rejects an unknown value.
+    pub(crate) async fn ensure_trash(&self) -> anyhow::Result<()> {
         anyhow::ensure!(
-            self.generators().await?.is_some(),
-            "this network is an older release, and cannot repeat a task: give its prompt or picture again"
+            !self.accepts_search("trash=probe").await?,
+            "this network is an older release, and has no trash; `sn17 objects delete` deletes permanently"
         );
-        let request = self.about(Method::POST, id, "/again")?.json(&json!({ "same_seed": same_seed }));
-        self.call(request.header("idempotency-key", format!("{:x}", host::random()))).await
+        Ok(())
+    }
+
+    /// Whether the network takes this query for `GET /v1/tasks`.
+    pub(super) async fn accepts_search(&self, query: &str) -> anyhow::Result<bool> {
+        let is_refusal = |call: &CallError| matches!(call.status, Some(400 | 422));
+        match self.send_often(self.request(Method::GET, &format!("/v1/tasks?{query}&limit=1"))?, 0).await {
+            Err(error) if CallError::of(&error).is_some_and(is_refusal) => Ok(false),
+            response => response.map(|_| true),
+        }
+    }
+
+    pub(crate) async fn trash(&self, id: &str) -> anyhow::Result<TaskReply> {
+        self.change_trash(id, "/trash").await
+    }
+
+    pub(crate) async fn restore(&self, id: &str) -> anyhow::Result<TaskReply> {
+        self.change_trash(id, "/restore").await
+    }
+
+    async fn change_trash(&self, id: &str, action: &str) -> anyhow::Result<TaskReply> {
+        let response = self.call(self.about(Method::POST, id, action)?).await;
+        // An older release responds with 404 too.
+        if response
+            .as_ref()
+            .is_err_and(|error| CallError::of(error).is_some_and(|call| call.status == Some(404)))
+        {
+            self.ensure_trash().await?;
+        }
+        response
+    }
+
+    /// Deletes a task only if the task is still in the trash.
+    pub(crate) async fn purge(&self, id: &str) -> anyhow::Result<()> {
+        self.send_often(self.about(Method::POST, id, "/purge")?, 0).await.map(drop)
     }
 
     pub(crate) async fn delete(&self, id: &str) -> anyhow::Result<()> {

@@ -24,7 +24,7 @@ use crate::wording::counted;
 
 #[derive(Args, Debug)]
 pub struct BlindArgs {
-    /// The tasks to vote on, even if they already have votes [default: tasks without a vote, newest first].
+    /// The tasks to vote on, even if they already have votes [default: tasks without your vote, newest first].
     #[arg(value_name = "TASK", conflicts_with_all = ["tags", "limit"])]
     tasks: Vec<String>,
     /// Only include tasks with this tag. May be repeated.
@@ -134,7 +134,10 @@ async fn tasks_to_show(args: &BlindArgs, api: &Api) -> anyhow::Result<Vec<String
     if !args.tasks.is_empty() {
         return args.tasks.iter().map(|text| Ok(task_id(text)?.to_string())).collect();
     }
-    let mut filters = vec![("choice", "undecided".to_owned())];
+    // An older release can list only the tasks on which nobody has voted.
+    let undecided =
+        if api.knows_vote_filter("undecided-by-me").await? { "undecided-by-me" } else { "undecided" };
+    let mut filters = vec![("choice", undecided.to_owned())];
     filters.extend(tag_filter(&args.tags)?);
     let found = api.find(&filters, usize::from(args.limit)).await?;
     if found.has_more {
@@ -157,8 +160,8 @@ impl Session<'_> {
         }
         let subject = task.prompt.as_deref().unwrap_or("made from the picture without a number");
         print(&format!("{counter} {}\n", printable(subject)))?;
-        if self.args.tasks.is_empty() && !task.choices.is_empty() {
-            return print("somebody has chosen in the meantime\n\n");
+        if self.args.tasks.is_empty() && task.choices.iter().any(|vote| vote.mine) {
+            return print("you have chosen in the meantime\n\n");
         }
         let mut results = task.results.clone();
         results.sort_by_cached_key(|_| host::random());

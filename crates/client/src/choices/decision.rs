@@ -2,6 +2,7 @@
 
 use sn17_wire::v1::{ChoiceRequest, ChoiceVerdict, TaskReply, TaskResult};
 
+use super::remarks::is_rejected;
 use crate::api::Api;
 use crate::api::error::CallError;
 use crate::wording::maker;
@@ -33,10 +34,20 @@ impl<'a> Decision<'a> {
         match self {
             Self::Prefer(generator) => prefer(api, id, generator.trim()).await,
             Self::Equal => api.choose(id, &ChoiceRequest::new(ChoiceVerdict::Equal, None, false)).await,
-            Self::Neither => api.choose(id, &ChoiceRequest::new(ChoiceVerdict::Neither, None, false)).await,
+            Self::Neither => reject(api, id).await,
             Self::Withdraw => api.withdraw(id).await,
         }
     }
+}
+
+async fn reject(api: &Api, id: &str) -> anyhow::Result<TaskReply> {
+    let task = api.task_now(id).await?;
+    // The network ignores a repeated vote, but this person means to overrule a colleague.
+    let is_repeated = task.choices.iter().any(|vote| vote.mine && vote.verdict == ChoiceVerdict::Neither);
+    if is_repeated && !is_rejected(&task) {
+        api.withdraw(id).await?;
+    }
+    api.choose(id, &ChoiceRequest::new(ChoiceVerdict::Neither, None, false)).await
 }
 
 async fn prefer(api: &Api, id: &str, generator: &str) -> anyhow::Result<TaskReply> {
@@ -45,14 +56,13 @@ async fn prefer(api: &Api, id: &str, generator: &str) -> anyhow::Result<TaskRepl
     // The network takes a repeated choice for a request that was sent twice, but this person means to overrule a colleague.
     let own = task.choices.iter().find(|choice| choice.mine).and_then(|choice| choice.hotkey.as_ref());
     let is_repeated = own.is_some() && own == choice.miner.as_ref();
-    if is_repeated && own != task.preferred.as_ref() {
+    if is_repeated && (own != task.preferred.as_ref() || is_rejected(&task)) {
         api.withdraw(id).await?;
     }
-    let is_unknown = |call: &CallError| call.is("invalid-field") && !task.results.is_empty();
+    let is_unknown = |call: &CallError| call.is("invalid-field") && hotkeys(&task).next().is_some();
     match api.choose(id, &choice).await {
         Err(error) if CallError::of(&error).is_some_and(is_unknown) => {
-            let makers: Vec<String> =
-                task.results.iter().map(|result| maker(&task, &result.hotkey)).collect();
+            let makers: Vec<String> = hotkeys(&task).map(|hotkey| maker(&task, hotkey)).collect();
             anyhow::bail!("the task has no result of `{generator}`: choose among {}", makers.join(", "))
         }
         answer => answer,
@@ -66,9 +76,15 @@ fn miner_called(task: &TaskReply, called: &str) -> String {
         let is_named = task.miner_names.contains_key(&result.hotkey);
         !is_named && result.uid.is_some_and(|uid| uid.to_string() == called)
     };
-    let by_name = task.results.iter().find(|result| maker(task, &result.hotkey) == called);
-    let found = by_name.or_else(|| task.results.iter().find(has_uid));
-    found.map_or(called, |result| &result.hotkey).to_owned()
+    let by_name = hotkeys(task).find(|hotkey| maker(task, hotkey) == called);
+    let by_uid = task.results.iter().find(has_uid).map(|result| result.hotkey.as_str());
+    by_name.or(by_uid).unwrap_or(called).to_owned()
+}
+
+/// The miners of the accepted and the rejected results.
+fn hotkeys(task: &TaskReply) -> impl Iterator<Item = &str> {
+    let rejected = task.refused.iter().map(|result| result.hotkey.as_str());
+    task.results.iter().map(|result| result.hotkey.as_str()).chain(rejected)
 }
 
 #[cfg(test)]

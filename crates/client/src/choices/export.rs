@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use clap::{Args, ValueHint};
 use serde_json::{Value, json};
+use sn17_domain::file_name::stem_of_prompt;
 use sn17_program::output::{Output, check_file, check_folder};
 use sn17_program::terminal::{printable, printable_json};
 use sn17_program::whole_file::write_whole;
@@ -12,7 +13,6 @@ use sn17_wire::v1::ChoiceBody;
 
 use super::dataset::{Candidate, Dataset, DecidedTask, INDEX};
 use crate::api::{Api, task_id};
-use crate::file_name::stem_of;
 use crate::login::AccessArgs;
 use crate::spreadsheet::csv_of;
 use crate::wording::counted;
@@ -186,7 +186,8 @@ async fn save_files(api: &Api, task: &mut DecidedTask, folder: &Path) -> anyhow:
     }
     for result in &mut task.results {
         // Not by rank, which changes with the choices. Two generators' names may give the same stem.
-        let stem = format!("{id}/{}-{:.8}", stem_of(&result.generator), stem_of(&result.hotkey));
+        let stem =
+            format!("{id}/{}-{:.8}", stem_of_prompt(&result.generator), stem_of_prompt(&result.hotkey));
         result.views = save_once(api, &result.views, folder, format!("{stem}.png")).await?;
         if let Some(address) = &result.splats {
             result.splats = Some(save_once(api, address, folder, format!("{stem}.spz")).await?);

@@ -15,8 +15,16 @@ pub(crate) fn needs_a_choice(task: &TaskReply) -> bool {
     task.too_close && task.choices.is_empty()
 }
 
-/// The latest preference, which makes the best result; else the latest choice.
+/// Whether the latest vote is "neither".
+pub(crate) fn is_rejected(task: &TaskReply) -> bool {
+    task.choices.last().is_some_and(|vote| vote.verdict == ChoiceVerdict::Neither)
+}
+
+/// The vote that rejects the task, or else the latest preference, which makes the best result; else the latest choice.
 fn deciding_choice(task: &TaskReply) -> Option<&ChoiceBody> {
+    if is_rejected(task) {
+        return task.choices.last();
+    }
     task.choices.iter().rfind(|choice| choice.hotkey == task.preferred)
 }
 
@@ -45,8 +53,11 @@ pub(crate) fn about_best(task: &TaskReply, how_to_choose: &str) -> Option<String
         return Some(format!("the best results are too close to call; {how_to_choose}"));
     }
     let said = statement(task, deciding_choice(task)?);
-    let judges_best = maker(task, task.judges_best.as_ref()?);
-    if task.preferred == task.judges_best {
+    let Some(judges_best) = &task.judges_best else {
+        return Some(format!("{said}; the scorer accepted no result"));
+    };
+    let judges_best = maker(task, judges_best);
+    if task.preferred == task.judges_best && !is_rejected(task) {
         return Some(format!("{said}, as the judge does"));
     }
     Some(format!("{said}; the judge's best is that of {judges_best}"))
@@ -55,14 +66,14 @@ pub(crate) fn about_best(task: &TaskReply, how_to_choose: &str) -> Option<String
 /// What a user is told after choosing: the results in the given order, everybody's choices, and what follows.
 pub(crate) fn receipt(task: &TaskReply, results: &[TaskResult]) -> String {
     let Some(best) = task.results.first() else { return "the task has no result\n".to_owned() };
-    let judges_best = task.judges_best.as_ref().unwrap_or(&best.hotkey);
+    let judges_best = if task.choices.is_empty() { Some(&best.hotkey) } else { task.judges_best.as_ref() };
     let mark = if task.too_close { "best, but too close to call" } else { "best" };
     let row = |(number, result): (usize, &TaskResult)| {
         [
             number.to_string(),
             maker(task, &result.hotkey),
             score(result.score, result.synthetic),
-            if result.hotkey == *judges_best { mark.to_owned() } else { String::new() },
+            if Some(&result.hotkey) == judges_best { mark.to_owned() } else { String::new() },
         ]
     };
     let rows: Vec<_> = (1..).zip(results).map(row).collect();

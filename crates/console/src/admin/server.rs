@@ -9,8 +9,8 @@ use serde::de::{DeserializeOwned, IgnoredAny};
 use serde::{Deserialize, Serialize};
 use sn17_app::{
     Adopted, AdoptionCursor, Invitation, KeyLimits, KeyMove, LibraryChange, LinkRequest, ListedKey,
-    MinerList, MovedKey, MovedTasks, NewLink, PaidJobs, Replacement, RestoreMode, Revoked, TakenDown,
-    TaskMove, TaskOrPage, TeamList,
+    MinerList, MovedKey, MovedTasks, NewLink, PaidJobs, PersonRemoval, RemovedPerson, RemovedTasks,
+    Replacement, RestoreMode, Revoked, TakenDown, TaskMove, TaskOrPage, TaskRemoval, TeamList,
 };
 use sn17_core::standings::Snapshot;
 use sn17_outbound::address;
@@ -119,6 +119,14 @@ impl AdminClient {
         self.change_keys("move-tasks", request).await
     }
 
+    pub(crate) async fn remove_person(&self, request: &PersonRemoval) -> anyhow::Result<RemovedPerson> {
+        self.change_keys("remove", request).await
+    }
+
+    pub(crate) async fn remove_tasks(&self, request: &TaskRemoval) -> anyhow::Result<RemovedTasks> {
+        self.change_keys("remove-tasks", request).await
+    }
+
     pub(crate) async fn add_login_link(&self, request: &LinkRequest) -> anyhow::Result<NewLink> {
         self.change_keys("invite", request).await
     }
@@ -133,7 +141,7 @@ impl AdminClient {
         // An earlier release takes the action for a key's prefix, which it can only delete.
         anyhow::ensure!(
             response.status() != StatusCode::METHOD_NOT_ALLOWED,
-            "the network runs a release without teams and replacements of keys: upgrade it first"
+            "the network runs a release without `keys {action}`: upgrade it first"
         );
         Self::read(response).await
     }

@@ -24,7 +24,8 @@ pub(super) async fn run(admin: &Admin, args: ListArgs, advice: &Advice) -> anyho
         return if args.teams { print_json(&admin.teams().await?) } else { print_json(&admin.keys().await?) };
     }
     let keys = admin.keys().await?;
-    let team_lines = team_lines(&keys, &admin.teams().await?, advice);
+    let teams = admin.teams().await?;
+    let team_lines = team_lines(&keys, &teams, advice);
     if args.teams {
         for line in team_lines {
             println!("{line}");
@@ -33,7 +34,7 @@ pub(super) async fn run(admin: &Admin, args: ListArgs, advice: &Advice) -> anyho
     }
     print_table(&keys);
     // Scripts read the table, whose last column takes the rest of each line. So nothing else goes to standard output.
-    for lines in [cost_lines(&keys), team_lines] {
+    for lines in [cost_lines(&keys, &teams.revoked), team_lines] {
         if !lines.is_empty() {
             eprintln!("\n{}", lines.join("\n"));
         }
@@ -58,7 +59,7 @@ fn limit_cell(limit: Option<u32>) -> String {
     limit.map_or_else(|| "-".to_owned(), |limit| limit.to_string())
 }
 
-fn cost_lines(keys: &[ListedKey]) -> Vec<String> {
+fn cost_lines(valid: &[ListedKey], revoked: &[ListedKey]) -> Vec<String> {
     let columns = [
         Column::left("KEY", 10).gap(1),
         Column::right("PAID CALLS", 10).gap(1),
@@ -66,10 +67,11 @@ fn cost_lines(keys: &[ListedKey]) -> Vec<String> {
         Column::auto("OWNER"),
     ];
     let mut rows = Vec::new();
-    for key in keys {
+    for (key, note) in valid.iter().map(|key| (key, "")).chain(revoked.iter().map(|key| (key, " (revoked)")))
+    {
         let Some(Cost { calls, usd, .. }) = key.cost else { continue };
         let usd = usd.map_or_else(|| "-".to_owned(), |usd| format!("${usd:.2}"));
-        rows.push([key.prefix.clone(), calls.to_string(), usd, key.owner.clone()]);
+        rows.push([key.prefix.clone(), calls.to_string(), usd, format!("{}{note}", key.owner)]);
     }
     if rows.is_empty() { Vec::new() } else { table_lines(columns, rows) }
 }
@@ -112,7 +114,7 @@ mod tests {
             "aaaaaaaa            3     $1.20  ann",
             "bbbbbbbb            1         -  bo",
         ];
-        assert_eq!(cost_lines(&keys), table);
-        assert!(cost_lines(&keys[2..]).is_empty());
+        assert_eq!(cost_lines(&keys, &[]), table);
+        assert!(cost_lines(&keys[2..], &[]).is_empty());
     }
 }

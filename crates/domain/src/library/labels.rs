@@ -1,8 +1,11 @@
 //! Changes the name and the tags of a task.
 
 use sn17_core::TaskId;
+use sn17_core::library::LabelError;
+use sn17_core::library::labels::read_tags;
 
 use crate::access::Caller;
+use crate::asset::changes::has_tag;
 use crate::transaction::{Decision, Transaction};
 
 /// A client's change of a task's labels.
@@ -12,17 +15,30 @@ pub struct LabelChange {
     pub name: Option<String>,
     /// `None` leaves the tags unchanged.
     pub tags: Option<Vec<String>>,
+    /// Added after the removals. Other tags stay, even if a colleague has just added them.
+    pub added_tags: Vec<String>,
+    pub removed_tags: Vec<String>,
 }
 
 /// Does nothing if the caller cannot see the task.
-pub fn relabel(tx: &mut Transaction<'_>, caller: &Caller, id: TaskId, change: &LabelChange) -> Decision<()> {
-    let Some(mut task) = tx.task(id)?.filter(|task| caller.sees_tasks_of(task.owner)) else { return Ok(()) };
+pub fn relabel(
+    tx: &mut Transaction<'_>,
+    caller: &Caller,
+    id: TaskId,
+    change: &LabelChange,
+) -> Decision<Result<(), LabelError>> {
+    let Some(mut task) = tx.task(id)?.filter(|task| caller.sees_tasks_of(task.owner)) else {
+        return Ok(Ok(()));
+    };
     if let Some(name) = &change.name {
         task.metadata.labels.name = Some(name.clone()).filter(|name| !name.is_empty());
     }
-    if let Some(tags) = &change.tags {
-        task.metadata.labels.tags.clone_from(tags);
-    }
+    let tags = change.tags.as_ref().unwrap_or(&task.metadata.labels.tags);
+    let kept = tags.iter().filter(|tag| !has_tag(&change.removed_tags, tag));
+    task.metadata.labels.tags = match read_tags(kept.chain(&change.added_tags).map(String::as_str)) {
+        Ok(tags) => tags,
+        Err(error) => return Ok(Err(error)),
+    };
     task.metadata.index(&task.prompt);
-    tx.put_task(task)
+    tx.put_task(task).map(Ok)
 }

@@ -197,14 +197,13 @@ async fn a_choice_that_cannot_count_is_refused_with_its_reason() {
     let open = ask(&world, 2).await;
 
     for (id, choice, status, words) in [
-        (&with_refused, prefer("m3"), 409, "was refused"),
         (&with_refused, prefer("m9"), 422, "no result of this task"),
         (&with_refused, prefer(&hotkey(9)), 422, "no result of this task"),
         (&with_refused, json!({ "verdict": "prefer" }), 422, "is missing"),
         (&with_refused, json!({ "verdict": "equal", "miner": "m1" }), 422, "leave it out"),
         (&with_refused, json!({ "verdict": "equal", "seen": 2.5 }), 400, "`seen` must be a whole number"),
         (&with_refused, json!({ "verdict": "equal", "seen": -1 }), 400, "`seen` must be a whole number"),
-        (&single, prefer("m1"), 409, "only one accepted result"),
+        (&single, json!({ "verdict": "equal" }), 409, "only one accepted result"),
         (&failed, json!({ "verdict": "neither" }), 409, "has not succeeded"),
         (&deleted, prefer("m1"), 404, "no such task"),
         (&open, prefer("m1"), 409, "still open"),

@@ -30,6 +30,8 @@ pub(in crate::routes) fn routes() -> Vec<Route> {
         Route::operator("/admin/keys/invite", post(invite)).with_body(BODY_BYTES_MAX),
         Route::operator("/admin/keys/move", post(move_key)).with_body(BODY_BYTES_MAX),
         Route::operator("/admin/keys/move-tasks", post(move_tasks)).with_body(BODY_BYTES_MAX),
+        Route::operator("/admin/keys/remove", post(remove_person)).with_body(BODY_BYTES_MAX),
+        Route::operator("/admin/keys/remove-tasks", post(remove_tasks)).with_body(BODY_BYTES_MAX),
     ]
 }
 
@@ -64,6 +66,18 @@ async fn move_tasks(State(server): State<Arc<Server>>, request: Request) -> Resu
     Ok(json(&server.app.move_tasks(&request).await?))
 }
 
+/// `POST /admin/keys/remove`: revokes all keys and login links of a person.
+async fn remove_person(State(server): State<Arc<Server>>, request: Request) -> Result<Response, Refusal> {
+    let request = read(&server, request).await?;
+    Ok(json(&server.app.remove_person(&request).await?))
+}
+
+/// `POST /admin/keys/remove-tasks`: stops a person's tasks and public links in one page of tasks.
+async fn remove_tasks(State(server): State<Arc<Server>>, request: Request) -> Result<Response, Refusal> {
+    let request = read(&server, request).await?;
+    Ok(json(&Box::pin(server.app.remove_tasks(&request)).await?))
+}
+
 /// `POST /admin/keys/replace`: the new key's text is in this answer and nowhere else.
 async fn replace(State(server): State<Arc<Server>>, request: Request) -> Result<Response, Refusal> {
     let ReplaceRequest { key } = read(&server, request).await?;
@@ -75,11 +89,12 @@ impl From<KeyError> for Refusal {
         let (status, reason) = match error {
             KeyError::Port(error) => return error.into(),
             KeyError::Invalid(_) => (StatusCode::BAD_REQUEST, "malformed_body"),
-            KeyError::Unknown => (StatusCode::NOT_FOUND, "unknown_key"),
+            KeyError::Unknown | KeyError::UnknownPerson(_) => (StatusCode::NOT_FOUND, "unknown_key"),
             KeyError::UnknownTeam(_) => (StatusCode::NOT_FOUND, "unknown_team"),
-            KeyError::Ambiguous(_) | KeyError::Revoked(_) | KeyError::Replaced(_) => {
-                (StatusCode::CONFLICT, "unknown_key")
-            }
+            KeyError::Ambiguous(_)
+            | KeyError::Revoked(_)
+            | KeyError::Replaced(_)
+            | KeyError::SeveralTeams { .. } => (StatusCode::CONFLICT, "unknown_key"),
         };
         Self::new(status, reason, error.to_string())
     }

@@ -7,6 +7,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use sn17_app::{Caller, TaskDetails};
 use sn17_core::choices::{NotChosen, Opinion};
+use sn17_domain::votes::VoteRejection;
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::TaskBody;
 use sn17_wire::v1::{ChoiceRequest, ChoiceVerdict, WrongField};
@@ -20,8 +21,9 @@ use crate::{Holder, Server, body};
 
 /// Choose among the results
 ///
-/// A key has one choice in a task that has succeeded with several results. The latest preference of the team makes its result the
-/// best one. On demand, choices also rate the generators.
+/// A key has one choice in each ended task. The latest preference of the team makes its result the best one. In the library, a
+/// preference for a refused result moves that result into `results`, even if the task had failed. On demand, choices also rate the
+/// generators.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = super::paths::CHOICE, tag = "results", operation_id = "choose",
     request_body(content = ChoiceRequest, example = json!({"verdict": "prefer", "miner": "meshy"})),
@@ -67,8 +69,8 @@ fn read_opinion(request: &ChoiceRequest, details: &TaskDetails) -> Result<Opinio
         (ChoiceVerdict::Prefer, Some(name)) => match details.miner_called(name.trim()) {
             Some(miner) => Ok(Opinion::Prefer(miner)),
             // An open task may not show that name yet.
-            None if details.task.state.ended().is_none() => Err(refusal_of(NotChosen::Open)),
-            None => Err(refusal_of(NotChosen::UnknownMiner)),
+            None if details.task.state.ended().is_none() => Err(refusal_of(NotChosen::Open.into())),
+            None => Err(refusal_of(NotChosen::UnknownMiner.into())),
         },
         (_, None) => {
             Err(wrong_miner("is missing: give the preferred result's `hotkey`, or its generator's name"))
@@ -77,8 +79,8 @@ fn read_opinion(request: &ChoiceRequest, details: &TaskDetails) -> Result<Opinio
     }
 }
 
-fn refusal_of(reason: NotChosen) -> Refusal {
-    if reason == NotChosen::UnknownMiner {
+fn refusal_of(reason: VoteRejection) -> Refusal {
+    if reason == VoteRejection::NotChosen(NotChosen::UnknownMiner) {
         return wrong_miner(&reason.to_string());
     }
     Refusal::new(StatusCode::CONFLICT, "not_chosen", reason.to_string())

@@ -44,6 +44,9 @@ pub(super) async fn share(
     let body = body::read(&parts, body, &server.prompts, Holder::Key(caller.hash)).await?.bytes;
     let wanted: Option<ShareRequest> = if body.is_empty() { None } else { body::parse(&body)? };
     let index = wanted.and_then(|wanted| wanted.result).map(|number| number.wrapping_sub(1));
+    if task(&server, &caller, id).await?.trashed_at.is_some() {
+        return Err(conflict(&"the task is in the trash: restore the task before you share it"));
+    }
     let is_shared = server.app.share(id, index).await?;
     let task = task(&server, &caller, id).await?;
     let Some(shared) = task.share.clone().filter(|_| is_shared) else {

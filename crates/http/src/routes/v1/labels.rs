@@ -19,7 +19,7 @@ use crate::reply::json;
 use crate::{Holder, Server, body};
 
 /// The longest name and tags fit, even if each character is written as an escape.
-pub(super) const BODY_BYTES_MAX: u64 = 32 << 10;
+pub(super) const BODY_BYTES_MAX: u64 = 64 << 10;
 
 /// A task's new name or tags. What is left out stays as it is.
 #[derive(Deserialize)]
@@ -32,6 +32,12 @@ struct LabelRequest {
     /// They replace all its tags.
     #[cfg_attr(feature = "openapi", schema(max_items = 32))]
     tags: Option<Vec<String>>,
+    /// The tags to add, instead of `tags`. The task's other tags stay, even if a colleague has just added them.
+    #[cfg_attr(feature = "openapi", schema(max_items = 32))]
+    add_tags: Option<Vec<String>>,
+    /// The tags to remove, instead of `tags`. They are removed before `add_tags` are added.
+    #[cfg_attr(feature = "openapi", schema(max_items = 32))]
+    remove_tags: Option<Vec<String>>,
 }
 
 /// Name and tag a task
@@ -54,9 +60,9 @@ pub(super) async fn label(
     let change = read_change(body::parse(&body.bytes)?)?;
     let task = server.app.task_of(&caller, id).await?.ok_or_else(unknown_task)?;
     if !server.app.takes_labels(&task) {
-        return Err(AddTaskError::OnlyOnDemand(if change.tags.is_some() { "tags" } else { "name" }).into());
+        return Err(AddTaskError::OnlyOnDemand(first_field(&change)).into());
     }
-    server.app.relabel(&caller, id, &change).await?;
+    server.app.relabel(&caller, id, &change).await?.map_err(|_| too_many_tags())?;
     let details = server.app.task_details(&caller, id).await?.ok_or_else(unknown_task)?;
     Ok(json(&body_of(&details)))
 }
@@ -67,8 +73,36 @@ fn read_change(request: LabelRequest) -> Result<LabelChange, Refusal> {
     if let Some(name) = request.name {
         change.name = Some(labels::read_name(&name).map_err(wrong("name"))?.unwrap_or_default());
     }
+    if let Some(tags) = request.add_tags {
+        change.added_tags = labels::read_tags(tags.iter().map(String::as_str)).map_err(wrong("add_tags"))?;
+    }
+    if let Some(tags) = request.remove_tags {
+        change.removed_tags =
+            labels::read_tags(tags.iter().map(String::as_str)).map_err(wrong("remove_tags"))?;
+    }
     if let Some(tags) = request.tags {
+        if !change.added_tags.is_empty() || !change.removed_tags.is_empty() {
+            let detail = "replaces all tags: send either `tags`, or `add_tags` and `remove_tags`";
+            return Err(Refusal::field(WrongField::new("tags", detail)));
+        }
         change.tags = Some(labels::read_tags(tags.iter().map(String::as_str)).map_err(wrong("tags"))?);
     }
     Ok(change)
+}
+
+const fn first_field(change: &LabelChange) -> &'static str {
+    if change.tags.is_some() {
+        "tags"
+    } else if !change.added_tags.is_empty() {
+        "add_tags"
+    } else if !change.removed_tags.is_empty() {
+        "remove_tags"
+    } else {
+        "name"
+    }
+}
+
+fn too_many_tags() -> Refusal {
+    let detail = format!("would give the task more than {} tags: remove some first", labels::TAGS_MAX);
+    Refusal::field(WrongField::new("add_tags", detail))
 }

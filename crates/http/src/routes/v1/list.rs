@@ -10,6 +10,7 @@ use sn17_app::Caller;
 use sn17_core::UnixMs;
 use sn17_core::index::OpenPosition;
 use sn17_core::library::{Filter, Progress, fold, labels};
+use sn17_domain::library::search::{TaskFilter, VoteFilter};
 use sn17_wire::names::{Name, meant};
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::TaskPage;
@@ -32,12 +33,13 @@ const UNKNOWN_MAX: usize = 8;
 const DAY_SECS: u64 = 24 * 3600;
 
 /// The parameters, and what callers take for them.
-const PARAMETERS: [Name; 9] = [
+const PARAMETERS: [Name; 10] = [
     ("q", &["query", "search", "text", "words", "name", "prompt"]),
     ("tag", &["tags", "label"]),
     ("miner", &["miners", "generator", "model"]),
     ("status", &["state"]),
     ("choice", &["choices", "decided", "undecided"]),
+    ("trash", &["trashed", "deleted", "bin"]),
     ("since", &["from", "after", "date"]),
     ("until", &["to", "before"]),
     ("limit", &["count", "perpage", "pagesize"]),
@@ -66,7 +68,8 @@ struct Page {
         ("q" = Option<String>, Query, description = "Words, or parts of words, that are all in its prompt, name, tags or asker"),
         ("tag" = Option<String>, Query, description = "Tags that it all has, separated by commas"),
         ("miner" = Option<String>, Query, description = "The name or the address of a miner that has had it"),
-        ("choice" = Option<String>, Query, pattern = "^(un)?decided$", description = "`decided` for tasks with a choice, `undecided` for those that have results to choose from and no choice"),
+        ("choice" = Option<String>, Query, pattern = "^(decided|undecided|undecided-by-me|rejected)$", description = "`decided` for tasks with a choice, `undecided` for those that have results to choose from and no choice, `undecided-by-me` for those without a choice of this key, `rejected` for those whose latest choice is `neither`"),
+        ("trash" = Option<String>, Query, pattern = "^only$", description = "`only` lists the tasks in the trash, which are otherwise left out"),
         ("since" = Option<String>, Query, format = Date, description = "The first day on which it may have been asked for, in UTC"),
         ("until" = Option<String>, Query, format = Date, description = "The last such day"),
     ),
@@ -86,9 +89,13 @@ pub(super) async fn list(
         None => PAGE_TASKS,
     };
     let before = parameter(&parts, "cursor").map(|text| read_cursor(&text)).transpose()?;
-    let mut filter = read_filter(&parts)?;
+    let mut filter = TaskFilter {
+        basic: read_filter(&parts)?,
+        votes: parameter(&parts, "choice").map(|text| read_vote_filter(&text, &caller)).transpose()?,
+        is_trash: read_is_trash(&parts)?,
+    };
     if let Some(name) = parameter(&parts, "miner").filter(|name| !name.is_empty()) {
-        filter.miner = Some(server.app.miner_filter(name.trim()).await?);
+        filter.basic.miner = Some(server.app.miner_filter(name.trim()).await?);
     }
     let warnings = unknown_parameters(&parts);
 
@@ -128,17 +135,29 @@ fn read_filter(parts: &Parts) -> Result<Filter, Refusal> {
         tags: tags.map_err(|error| wrong("tag", error.to_string()))?,
         miner: None,
         progress: parameter(parts, "status").map(|text| read_progress(&text)).transpose()?,
-        is_decided: parameter(parts, "choice").map(|text| read_is_decided(&text)).transpose()?,
+        is_decided: None,
         since: day("since")?,
         before: day("until")?.map(|start| start.plus_secs(DAY_SECS)),
     })
 }
 
-fn read_is_decided(text: &str) -> Result<bool, Refusal> {
+fn read_vote_filter(text: &str, caller: &Caller) -> Result<VoteFilter, Refusal> {
     match text {
-        "decided" => Ok(true),
-        "undecided" => Ok(false),
-        _ => Err(wrong("choice", "must be `decided` or `undecided`")),
+        "decided" => Ok(VoteFilter::Decided),
+        "undecided" => Ok(VoteFilter::Undecided),
+        "undecided-by-me" => Ok(VoteFilter::UndecidedBy(caller.account)),
+        "rejected" => Ok(VoteFilter::Rejected),
+        _ => Err(wrong("choice", "must be `decided`, `undecided`, `undecided-by-me` or `rejected`")),
+    }
+}
+
+fn read_is_trash(parts: &Parts) -> Result<bool, Refusal> {
+    match parameter(parts, "trash").as_deref() {
+        None => Ok(false),
+        Some("only") => Ok(true),
+        Some(_) => {
+            Err(wrong("trash", "must be `only`; leave it out to list the tasks that are not in the trash"))
+        }
     }
 }
 
@@ -164,7 +183,9 @@ fn unknown_parameters(parts: &Parts) -> Vec<Warning> {
 fn unknown_parameter(name: &str) -> Warning {
     let advice = match meant(name, &PARAMETERS) {
         Some(right) => format!("did you mean `{right}`?"),
-        None => "the filters are `q`, `tag`, `miner`, `status`, `choice`, `since` and `until`".to_owned(),
+        None => {
+            "the filters are `q`, `tag`, `miner`, `status`, `choice`, `trash`, `since` and `until`".to_owned()
+        }
     };
     Warning::new("unknown_parameter", format!("the parameter {name:?} was ignored; {advice}"))
 }

@@ -1,0 +1,77 @@
+//! The commands that undo mistakes and remove people: `objects trash`, `objects restore` and `keys remove`.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot go on fails there")]
+
+use sn17_test_support::mock_server::{Mock, answer};
+use tokio::runtime::Runtime;
+
+use crate::lists::{forwarded, found, url_of};
+use crate::own_network::{printed_json, saved_key, serve_with};
+use crate::user::User;
+
+const NETWORK: &str = "--generator builtin:procedural --simulate";
+
+fn make(user: &User, prompt: &str) -> String {
+    printed_json(user, &format!("make '{prompt}' --to network --json"))["id"].as_str().unwrap().to_owned()
+}
+
+#[test]
+fn an_object_is_rejected_trashed_restored_and_finally_deleted() {
+    let user = User::new();
+    let _server = serve_with(&user, NETWORK);
+    let id = make(&user, "a red robot");
+    let kept = make(&user, "a blue robot");
+    user.is_told(&format!("votes neither {id}"), 0, &["finds no result good"]);
+    assert_eq!(found(&user, "--rejected").len(), 1);
+
+    user.is_told(&format!("objects trash {id}"), 0, &["to be deleted on", "objects restore"]);
+    assert_eq!(found(&user, "").len(), 1);
+    user.is_told("objects list --trash", 0, &[&id, "trashed by", "operator"]);
+    user.is_told(&format!("objects restore {id}"), 0, &["restored"]);
+    user.is_told("objects empty-trash", 0, &["the trash is empty"]);
+
+    user.is_told(&format!("objects trash {id}"), 0, &[]);
+    user.is_told("objects empty-trash", 1, &["nothing was deleted", "--yes"]);
+    user.is_told("objects empty-trash --yes", 0, &[&format!("deleted {id}")]);
+    user.is_told(&format!("objects restore {id}"), 1, &["no such task"]);
+    assert_eq!(found(&user, "")[0]["id"], kept);
+
+    // Release 0.6.0 ignores the parameter `trash`, and rejects the field `add_tags`.
+    let url = url_of(&user);
+    let runtime = Runtime::new().unwrap();
+    let older = runtime.block_on(Mock::start(move |asked| {
+        if asked.line.contains("trash=") {
+            answer(200, "", br#"{"tasks": [], "next_cursor": null}"#)
+        } else if String::from_utf8_lossy(&asked.body).contains("add_tags") {
+            answer(400, "", b"")
+        } else {
+            forwarded(asked, &url)
+        }
+    }));
+    let access = format!("--url {} --key {}", older.url(), saved_key(&user));
+    user.is_told(&format!("objects empty-trash --yes {access}"), 1, &["has no trash"]);
+    user.is_told(&format!("objects tag {kept} hall draft"), 0, &["hall, draft"]);
+    user.is_told(&format!("objects tag {kept} final --remove draft {access}"), 0, &["hall, final"]);
+}
+
+#[test]
+fn a_person_is_removed_only_after_a_preview_and_consent() {
+    let operator = User::new();
+    drop(serve_with(&operator, NETWORK));
+    for team in ["props", "props", "sets"] {
+        operator.is_told(&format!("keys add --owner Bo --team {team}"), 0, &[]);
+    }
+    operator.is_told("keys invite Cy --team props --address studio.example", 0, &[]);
+    let key_count = || printed_json(&operator, "keys list --json").as_array().unwrap().len();
+
+    operator.is_told("keys revoke Bo", 1, &["sn17 keys remove Bo"]);
+    operator.is_told("keys remove Bo --yes", 1, &["in the team props and in the team sets", "--team"]);
+    operator.is_told("keys remove Bo --team props --dry-run", 0, &["(team props)", "What remains"]);
+    operator.is_told("keys remove Bo --team props", 1, &["nothing was removed", "--yes"]);
+    assert_eq!(key_count(), 4);
+
+    operator.is_told("keys remove Bo --team props --yes", 0, &["revoked 2 keys"]);
+    operator.is_told("keys remove Bo --team props --yes", 0, &["revoked 0 keys"]);
+    operator.is_told("keys remove Cy --yes", 0, &["0 keys and 1 login link"]);
+    assert_eq!(key_count(), 2);
+}
