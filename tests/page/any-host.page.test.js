@@ -14,6 +14,19 @@ import { before, describe, test } from "node:test";
 import { openPage, saved, startBrowser } from "./browser.js";
 import { glbOf, paint, sphere } from "./glb-files.js";
 import { describeImage, quarters, withOrientation } from "./photos.js";
+import {
+    acceptPlan,
+    awaitCounts,
+    cancelBatch,
+    chooseGenerators,
+    correctPrompt,
+    deleteAsset,
+    downloadBatch,
+    openView,
+    restoreFromTrash,
+    uploadList,
+    workbook,
+} from "./second-day.js";
 import { startStudio } from "./studio.js";
 import { ends, PROGRAM, skip, until } from "./two-miners.js";
 import { unzip } from "./unzip.js";
@@ -39,6 +52,8 @@ describe("a team on any host", { skip }, () => {
     const foreign = [];
     /** @type {Task} */
     let barrel;
+    /** @type {Record<string, () => unknown>} */
+    const stopGenerators = {};
 
     /** @type {(method: string, path: string, body?: object) => Promise<Response>} */
     async function call(method, path, body) {
@@ -85,10 +100,9 @@ describe("a team on any host", { skip }, () => {
             stdio: "ignore",
         });
         const exit = once(miner, "exit");
-        ends.push(
-            () => call("DELETE", `/admin/miners/${name}`),
-            () => miner.kill("SIGKILL") && exit,
-        );
+        const stop = () => miner.kill("SIGKILL") && exit;
+        stopGenerators[name] = stop;
+        ends.push(() => call("DELETE", `/admin/miners/${name}`), stop);
     }
 
     /** The task that a search finds, once its results and their source meshes are there. @type {(words: string, results: number) => Promise<Task>} */
@@ -191,9 +205,8 @@ describe("a team on any host", { skip }, () => {
         await page
             .locator("#picture")
             .setInputFiles([file("above.jpg", smaller, 4_800_000), file("within.jpg", smaller, 4_603_904)]);
-        await button("Make 2 objects").click();
-        await button("Make them").click();
-        await expectText(/[12] of 2 accepted/);
+        await button("Review 2 pictures").click();
+        await acceptPlan(page);
         for (const name of ["phone", "above", "within"]) {
             const { image } = await finished(name, 1);
             const received = await (await call("GET", image ?? "")).arrayBuffer();
@@ -203,10 +216,11 @@ describe("a team on any host", { skip }, () => {
     });
 
     test("sends a list, and finds one of its objects", async () => {
-        await page.getByRole("checkbox", { name: LARGE }).check();
+        await chooseGenerators(page, [LARGE, SMALL]);
         await page.getByLabel("What should it be?").fill("an oak barrel\na brass lantern");
-        await button("Make 2 objects").click();
-        await button("Make them").click();
+        await button("Review the list").click();
+        await acceptPlan(page);
+        await openView(page, "/");
         barrel = await finished("barrel", 2);
         await finished("lantern", 2);
         await page.getByLabel("Search").fill("barrel");
@@ -248,6 +262,42 @@ describe("a team on any host", { skip }, () => {
         await button("Download ZIP").click();
         const zip = await savedFromBucket(() => button("Download").click());
         assert.ok(unzip(zip.content).get("an-oak-barrel.glb")?.equals(untouched.content));
+    });
+
+    test("sends a workbook, corrects a prompt, restores a deletion and downloads the batch", async () => {
+        await chooseGenerators(page, [SMALL]);
+        const rows = [
+            ["name", "prompt", "triangles"],
+            ["SM_Stool_A", "a red stool", 300],
+            ["Mug 2", "a clay mug"],
+        ];
+        const props = await workbook("props.xlsx", { Props: rows });
+        const { batch } = await uploadList(page, props);
+        await awaitCounts(page, batch, "2 of 2 done");
+        await correctPrompt(page, batch, "SM_Stool_A", "a green stool");
+        await finished("green", 1);
+        await finished("mug", 1);
+        await deleteAsset(page, batch, "Mug 2");
+        assert.match(await restoreFromTrash(page, "Mug 2"), /Deleted by Ann/);
+
+        const again = await uploadList(page, props);
+        assert.ok(again.batch === batch && again.plan.includes("Nothing needs to be generated."), again.plan);
+        const { files, manifest } = await downloadBatch(page, batch);
+        assert.deepEqual([...files.keys()], ["SM_Stool_A.glb", "Mug 2.glb"]);
+        assert.deepEqual([manifest.objects[0].prompt, manifest.objects[0].warnings], ["a green stool", []]);
+        const stool = await finished("green", 1);
+        const reduced = await call("GET", `${stool.url}/results/1/original.glb?triangles=300&direct=1`);
+        assert.ok(files.get("SM_Stool_A.glb")?.equals(Buffer.from(await reduced.arrayBuffer())));
+    });
+
+    test("cancels a wrong batch", async () => {
+        await stopGenerators[SMALL]?.();
+        const wrong = await workbook("wrong.xlsx", {
+            Props: [["prompt"], ["a wrong crate"], ["a wrong chest"]],
+        });
+        const { batch } = await uploadList(page, wrong);
+        await cancelBatch(page, batch, { running: true });
+        await awaitCounts(page, batch, "0 of 2 done, 2 cancelled");
     });
 
     test("shares it, and the visitor gets the file also behind a firewall", async () => {

@@ -260,7 +260,9 @@ describe("choices", { skip }, () => {
             await until(async () => (await studio.call(ann, "/leaderboard")).people.choices === 2);
             await page.getByRole("link", { name: "See the ratings" }).click();
             await page.getByRole("row", { name: /^wax 1 : 0 1 tie/ }).waitFor();
-            await page.getByRole("row", { name: /^clay \d+ ± \d+ ?level with wax \d+ ± \d+/ }).waitFor();
+            await page
+                .getByRole("row", { name: /^clay \$0.00 \d+ ± \d+ ?level with wax \d+ ± \d+/ })
+                .waitFor();
             await expectSoundView(page, "the leaderboard");
             const file = await saved(page, () => button(page, "Export choices").click());
             assert.deepEqual(
@@ -311,12 +313,21 @@ describe("choices", { skip }, () => {
     test("a task that a colleague decides after it was loaded ahead is left out", async () => {
         const page = await open("/");
         const ahead = page.waitForResponse(`**${tasks[1].url}`);
-        await page.getByRole("link", { name: "Choose blind" }).click();
+        await page.goto(`${address}/#/blind?unvoted=1`);
         await offered(page, "a ball");
         await ahead;
         await studio.call(ben, `${tasks[1].url}/choice`, { verdict: "neither" });
         await page.keyboard.press("e");
         await offered(page, "a marble");
+    });
+
+    test("a blind run asks for a second opinion, unless colleagues' tasks are skipped", async () => {
+        await studio.call(ben, `${tasks[0].url}/choice`, { verdict: "prefer", miner: "wax" });
+        const page = await open("/blind");
+        await offered(page, "a ball");
+        assert.doesNotMatch(await page.locator("main").innerText(), /Ben|wax/);
+        await page.getByRole("link", { name: "Skip tasks that colleagues have voted on" }).click();
+        await offered(page, "a globe");
     });
 
     test("who was overruled by a colleague can prefer the same result again", async () => {
@@ -355,7 +366,7 @@ describe("choices", { skip }, () => {
 
     // The last one, since it deletes a task.
     test("lost requests, a deleted task and a colleague's choice are said, and the run goes on", async () => {
-        const page = await open("/blind", DESKTOP, (page) =>
+        const page = await open("/blind?unvoted=1", DESKTOP, (page) =>
             page.route(`**${tasks[0].url}`, (route) => route.abort(), { times: 1 }),
         );
         await page.getByText("The next task did not load.").waitFor();

@@ -1,50 +1,89 @@
-// Pasted lists, names of files and ZIP archives, without a browser.
+// A list's images, names of files and ZIP archives, without a browser.
 
 import assert from "node:assert/strict";
+import { createHash, randomBytes } from "node:crypto";
 import { test } from "node:test";
-import { distinctNames, fileName } from "../../crates/page/assets/file-name.js";
-import { readList, writeList } from "../../crates/page/assets/list.js";
+import { distinctNames, stemOfName, stemOfPrompt } from "../../crates/page/assets/file-name.js";
+import { digest } from "../../crates/page/assets/sha256.js";
 import { ZIP_BYTES_MAX, ZIP_FILES_MAX, Zip } from "../../crates/page/assets/zip.js";
 import { unzip } from "./unzip.js";
 
-test("what spreadsheets copy gives the clean list's rows", () => {
-    const rows = [
-        { name: "chair", prompt: 'a 20" chair, green' },
-        { name: "=1+1", prompt: "an oak table" },
-    ];
-    for (const text of [
-        'chair\ta 20" chair, green\n=1+1\tan oak table',
-        'a 20" chair, green\tchair\t\ran oak table\t=1+1\t\r',
-        '\ufeffProps\t\r\n\t\r\nName\tPrompt\r\nchair\t"a 20"" chair,\ngreen"\r\n\t\r\n=1+1\tan oak table\r\n',
-        writeList(rows),
-    ]) {
-        assert.deepEqual(readList(text), rows, text);
+const document = { querySelector: () => null };
+Object.assign(globalThis, { document, window: globalThis, addEventListener() {} });
+const { attachImages } = await import("../../crates/page/assets/list-source.js");
+
+test("SHA-256 is right on both sides of each block's end", () => {
+    for (const length of [0, 1, 55, 56, 63, 64, 65, 119, 120, 100_000]) {
+        const bytes = randomBytes(length);
+        assert.deepEqual(
+            Buffer.from(digest(bytes)),
+            createHash("sha256").update(bytes).digest(),
+            `${length} bytes`,
+        );
     }
-    assert.equal(readList("one\ttwo\tthree"), null);
-    assert.deepEqual(readList(" \n\t\n"), []);
 });
 
-test("lines stay whole, whatever their punctuation", () => {
-    const prompts = ['"Open" on a sign', "text", "a chair; green, old"];
-    const rows = prompts.map((prompt) => ({ name: "", prompt }));
-    assert.deepEqual(readList(prompts.join("\n")), rows);
-    assert.deepEqual(readList(writeList(rows)), rows);
+test("a row never gets another folder's image of the same name", () => {
+    const rows = ["cup/front.png", "jug/front.png", "./Refs/Pot.png", "https://example.com/a.png"].map(
+        (image, index) => ({ line: index + 1, image }),
+    );
+    const loose = [new File([], "front.png"), new File([], "pot.png")];
+    const found = attachImages(rows, loose);
+    assert.deepEqual(
+        found.problems.map(({ line }) => line),
+        [1, 2],
+    );
+    assert.deepEqual(
+        found.items.map(({ file, row }) => file?.name ?? row.image),
+        ["pot.png", rows[3]?.image],
+    );
+
+    const paths = ["art/jug/front.png", "art/teacup/front.png", "art/cup/front.png"];
+    const folder = paths.map((webkitRelativePath) =>
+        Object.assign(new File([], "front.png"), { webkitRelativePath }),
+    );
+    const { items } = attachImages(rows.slice(0, 2), folder);
+    assert.deepEqual(
+        items.map(({ file }) => file?.webkitRelativePath),
+        [paths[2], paths[0]],
+    );
 });
 
-test("names of files are safe and distinct", () => {
-    const names = ["../x", "X", "x 2", "CON", "com¹", "…", "绿色 椅子", "cafe\u0301", "Café"];
-    assert.deepEqual(names.map(fileName).map(distinctNames()), [
+test("an image in a cell becomes a file, so that it has the hash that `sn17 make` sends", async () => {
+    const { items } = attachImages([{ line: 1, image: `data:image/png;base64,${btoa("pixels")}` }], []);
+    assert.equal(await items[0]?.file?.text(), "pixels");
+});
+
+test("a safe name stays as typed, and an unsafe name loses only the unsafe characters", () => {
+    for (const name of [
+        "SM_Kitchen_Knife_01",
+        "SM_Crate_A",
+        "Green chair (old)",
+        "椅子",
+        "v1.2 Café",
+        "Bob's mug",
+    ]) {
+        assert.equal(stemOfName(name), name);
+    }
+    const unsafe = ["../x", "Kitchen/Pot: large", "CON", "com¹", "nul.old", ".hidden.", "a\u202eblg", "???"];
+    const safe = [
         "x",
-        "x-2",
-        "x-2-2",
-        "con-object",
-        "com1-object",
+        "Kitchen-Pot-large",
+        "CON-object",
+        "com¹-object",
+        "nul-object.old",
+        "hidden",
+        "a-blg",
         "object",
-        "绿色-椅子",
-        "café",
-        "café-2",
-    ]);
-    assert.equal(Buffer.byteLength(fileName("𠮷".repeat(200))), 200);
+    ];
+    assert.deepEqual(unsafe.map(stemOfName), safe);
+    assert.equal(stemOfName(`a${"𠮷".repeat(200)}`), `a${"𠮷".repeat(49)}`);
+    assert.equal(stemOfPrompt("Bob's Green Chair!"), "bobs-green-chair");
+});
+
+test("names of files are distinct on every disk", () => {
+    const names = ["../x", "X", "x-2", "cafe\u0301", "Café"];
+    assert.deepEqual(names.map(stemOfName).map(distinctNames()), ["x", "X-2", "x-2-2", "café", "Café-2"]);
 });
 
 test("a ZIP has limits, and Python reads a full one", async () => {

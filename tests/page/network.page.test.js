@@ -136,7 +136,7 @@ describe("the page of a running network", { skip }, () => {
         assert.equal((await loaded).suggestedFilename(), "a-blue-boat.spz");
 
         await page.getByRole("button", { name: "Delete" }).click();
-        await page.getByRole("button", { name: "Delete it" }).click();
+        await page.getByRole("button", { name: "Delete forever" }).click();
         await page.getByRole("heading", { name: "Your objects" }).waitFor();
         await page.getByText(PROMPT).waitFor();
         assert.equal(await page.getByText("a blue boat").count(), 0);

@@ -12,11 +12,12 @@ const COMPETITION_WORDS = /miner|hotkey|validator|duel|reward|cooldown|\b5\w{5}â
 /**
  * @param {string} folder for its data, and as its home, where it saves a login
  * @param {Record<string, string>} generators by name
+ * @param {object} [policy] by default, every object is accepted
  */
-export async function startStudio(folder, generators) {
+export async function startStudio(folder, generators, policy = { submissions: { threshold: 0 } }) {
     const program = process.env.SN17 ?? "sn17";
     const env = { ...process.env, HOME: folder, XDG_CONFIG_HOME: folder, XDG_STATE_HOME: folder };
-    await writeFile(join(folder, "policy.json"), JSON.stringify({ submissions: { threshold: 0 } }));
+    await writeFile(join(folder, "policy.json"), JSON.stringify(policy));
     const options = ["--listen", "127.0.0.1:0", "--models", "synthetic", "--policy", "policy.json"];
     const words = [
         "serve",

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { afterEach, before, describe, test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { colors, DESKTOP, expectNoBarriers, openPage, PHONE, saved, startBrowser } from "./browser.js";
+import { acceptPlan } from "./second-day.js";
 import { serveAssets } from "./serve-assets.js";
 import { expectSoundView, startStudio } from "./studio.js";
 import { ends, skip, until } from "./two-miners.js";
@@ -117,14 +118,17 @@ describe("the workspace", { skip }, () => {
         const original = await fetch(`${studio.url}${made.url}/results/1/original.glb?texture_format=auto`, {
             headers: { "x-api-key": ann },
         });
-        assert.equal(file.name, "img-src-x-b-ball-b.glb");
+        assert.equal(file.name, "img src=x-b-ball-b.glb");
         assert.ok(file.content.equals(Buffer.from(await original.arrayBuffer())));
 
         await page.getByRole("link", { name: "<i>set</i>" }).click();
         await button(page, "Download ZIP").click();
         const zip = await saved(page, () => button(page, "Download").click());
         assert.equal(zip.name, "i-set-i.zip");
-        assert.deepEqual([...unzip(zip.content)], [[file.name, file.content]]);
+        const files = unzip(zip.content);
+        assert.deepEqual([...files.keys()], [file.name, "manifest.json"]);
+        assert.deepEqual(files.get(file.name), file.content);
+        assert.equal(JSON.parse(String(files.get("manifest.json"))).objects[0].seed, 4711);
         await page.getByRole("row", { name: "broken It has no result." }).waitFor();
         await expectNoBarriers(page, "the ZIP's dialog");
 
@@ -176,34 +180,42 @@ describe("the workspace", { skip }, () => {
         assert.deepEqual(shown.sort(), described.sort());
     });
 
-    test("a list says its cost, keeps what the quota refuses, and makes nothing twice", async () => {
+    test("without batches, a list says its cost, keeps what the quota refuses, and makes nothing twice", async () => {
         const key = newKey("--daily", "3");
         const page = await open(key);
+        await page.route("**/v1/usage", async (route) =>
+            route.fulfill({ json: { ...(await studio.call(key, "/v1/usage")), library: undefined } }),
+        );
         const idle = { name: "idle", state: "away", text_calls: 2, image_calls: 1, usd_per_call: 0.25 };
         await page.route("**/v1/generators", (route) => route.fulfill({ json: { generators: [idle] } }));
+        await page.reload();
         await button(page, "Options").click();
         await page.getByRole("checkbox", { name: "idle" }).check();
         const words = page.getByLabel("What should it be?");
         // In one step, as a paste does it.
         await words.evaluate((area) => void Object.assign(area, { value: "a cup\n".repeat(1001) }));
         await words.press("Enter");
-        await page.getByText("A batch may have 1,000 objects.").waitFor();
-        await words.fill(
-            "../x\ta green chair\n../x\ta green chair\n\nshort\ta\nCON\tan oak table\nlamp\ta brass lamp",
-        );
+        await page.getByText("A list may have 1,000 rows").waitFor();
+        await button(page, "Back").click();
+        const list =
+            "name\tprompt\n../x\ta green chair\n../x\ta green chair\n\nshort\ta\nCON\tan oak table\nlamp\ta brass lamp";
+        await words.fill(list);
         await words.press("Enter");
-        await page.getByRole("dialog").getByText("Up to 10 paid calls, about $2.50.").waitFor();
-        await page.getByText("Your quota has room for 3 now.").waitFor();
+        await page.getByRole("dialog").getByText("Up to 8 paid calls, about $2.00.").waitFor();
+        await page.getByRole("row", { name: /^5 Problem short/ }).waitFor();
+        await page.getByText("Your quota allows 3 tasks now.").waitFor();
         await expectNoBarriers(page, "the list's dialog");
 
         // The first task is made, but its answer is lost.
         await page.route("**/v1/tasks", (route) => route.fetch().then(() => route.abort()), { times: 1 });
-        await button(page, "Make them").click();
-        await page.getByText("0 of 5 accepted.").waitFor();
-        await button(page, "Make 5 objects").click();
-        await button(page, "Make them").click();
-        await page.getByText("3 of 5 accepted. The rest").waitFor();
-        assert.equal(await words.inputValue(), "name\tprompt\nshort\ta\nlamp\ta brass lamp");
+        await button(page, "Generate 4 objects").click();
+        await page.getByRole("alert").getByText("The network does not answer.").waitFor();
+        await button(page, "Generate 4 objects").click();
+        await page.getByText("3 of 4 accepted.").waitFor();
+        await button(page, "Generate 1 object").waitFor();
+        await button(page, "Back").click();
+        await page.waitForURL(/tag=/);
+        assert.equal(await words.inputValue(), list);
         assert.match(page.url(), /#\/\?tag=batch/);
         await expectTiles(page, ["CON", "../x", "../x"]);
     });
@@ -217,15 +229,15 @@ describe("the workspace", { skip }, () => {
                 const dataTransfer = new DataTransfer();
                 dataTransfer.items.add(new File([png], "cup.png", { type: "image/png" }));
                 dataTransfer.items.add(new File([png], "jug.png", { type: "image/png" }));
-                dataTransfer.items.add(new File(["a"], "notes.txt"));
+                dataTransfer.items.add(new File(["a"], "logo.svg", { type: "image/svg+xml" }));
                 document.dispatchEvent(new DragEvent("drop", { dataTransfer }));
             },
             new Uint8Array(await page.screenshot()),
         );
-        await page.getByText("notes.txt is no PNG").waitFor();
-        await button(page, "Make 2 objects").click();
-        await button(page, "Make them").click();
-        await expectTiles(page, ["jug", "cup"]);
+        await page.getByText("logo.svg is no PNG").waitFor();
+        await button(page, "Review 2 pictures").click();
+        await acceptPlan(page);
+        await expectTiles(page, ["cup", "jug"]);
     });
 
     test("the library has pages and filters, and news take no focus", async () => {
@@ -337,11 +349,11 @@ describe("the workspace", { skip }, () => {
         await use(button(page, "Other formats"), "Enter");
         assert.equal(
             (await saved(page, () => use(button(page, /^SPZ ?small/), "Enter"))).name,
-            "green-ball.spz",
+            "Green Ball.spz",
         );
         await use(button(page, "Same seed"), "Enter");
         await page.waitForURL((url) => !url.hash.includes(made.id));
-        const again = await studio.call(ann, `/v1${new URL(page.url()).hash.slice(1)}`);
+        const again = await studio.call(ann, `/v1${new URL(page.url()).hash.slice(1).split("?")[0]}`);
         assert.deepEqual([again.name, again.seed, again.tags], ["Green Ball", 4711, made.tags]);
     });
 

@@ -2,6 +2,7 @@
 
 import { json } from "./api.js";
 import { key } from "./key.js";
+import { IS_ON_DEMAND } from "./network.js";
 
 /** @typedef {{ name: string, limit: number | null, used: number, resets_in_secs: number }} Limit */
 /**
@@ -13,8 +14,14 @@ import { key } from "./key.js";
 /**
  * @typedef {{
  *     name: string, state: string, cause: string | null, median_secs: number | null,
- *     text_calls: number | null, image_calls: number | null, usd_per_call: number | null
+ *     text_calls: number | null, image_calls: number | null, usd_per_call: number | null,
+ *     views?: string[], options?: Record<string, GeneratorOption>
  * }} Generator
+ */
+/**
+ * @typedef {{
+ *     type: string, description?: string, minimum?: number, maximum?: number, choices?: (string | number | boolean)[]
+ * }} GeneratorOption
  */
 
 const FRESH_MS = 30_000;
@@ -23,6 +30,11 @@ const FRESH_MS = 30_000;
 export const loadUsage = cached("/v1/usage");
 /** @type {(options?: { fresh: boolean }) => Promise<{ generators: Generator[] }>} */
 export const loadGenerators = cached("/v1/generators");
+
+/** Only a network with a library has batches, versions and a trash. */
+export async function hasLibrary() {
+    return IS_ON_DEMAND && Boolean((await loadUsage()).library);
+}
 
 /** @param {string} path */
 function cached(path) {

@@ -34,7 +34,9 @@ import { reworded } from "./network.js";
  *     name?: string, tags?: string[], asked_by?: string, miners?: string[], seeds?: Record<string, number>, cost?: Cost,
  *     waiting?: { reason: string, blocked: boolean, fails_at: string | null },
  *     choices?: Choice[], preferred?: string, judges_best?: string, too_close?: boolean,
- *     warnings?: { code: string, message: string, hotkey?: string }[]
+ *     warnings?: { code: string, message: string, hotkey?: string }[], wanted_results: number,
+ *     asset?: string, version?: number, batch?: string, trashed_at?: string, trashed_by?: string, purge_at?: string,
+ *     views?: Record<string, string>, options?: Record<string, unknown>, generated_images?: Record<string, string>
  * }} Task
  */
 /**
@@ -86,9 +88,9 @@ export async function call(path, { body, ...options } = {}) {
         headers.set("authorization", `Bearer ${key.get()}`);
     }
     if (body && !(body instanceof FormData)) {
-        headers.set("content-type", "application/json");
+        headers.set("content-type", body instanceof Blob ? "application/octet-stream" : "application/json");
     }
-    const sent = body instanceof FormData ? body : JSON.stringify(body);
+    const sent = body instanceof FormData || body instanceof Blob ? body : JSON.stringify(body);
     const response = await fetch(path, { ...options, headers, body: sent }).catch((error) => {
         throw options.signal?.aborted
             ? error

@@ -14,6 +14,8 @@ import { failure } from "./parts.js";
 /** The other views by the first part of their address. @type {Map<string, () => Promise<{ show: View }>>} */
 const VIEWS = new Map([
     ["tasks", () => import("./task.js")],
+    ["batches", () => import("./batches.js")],
+    ["trash", () => import("./trash.js")],
     ["blind", () => import("./blind.js")],
     ["duels", () => (IS_ON_DEMAND ? home() : import("./duels.js"))],
     ["login", () => import("./login.js")],
@@ -47,7 +49,8 @@ async function navigate(isFirst = false) {
         history.replaceState(null, "", "#/login");
     }
     for (const link of header.querySelectorAll("nav a")) {
-        const isCurrent = link.getAttribute("href") === `#/${["tasks", "blind"].includes(area) ? "" : area}`;
+        const isCurrent =
+            link.getAttribute("href") === `#/${["tasks", "blind", "trash"].includes(area) ? "" : area}`;
         link.setAttribute("aria-current", isCurrent ? "page" : "false");
     }
     const place = block("view");
@@ -78,7 +81,9 @@ const skip = (/** @type {Event} */ event) => {
 };
 const icon = new URL("icon.svg", import.meta.url).href;
 const logo = element("img", { src: icon, alt: "", width: 28, height: 28 });
-const start = IS_ON_DEMAND ? [link("#/", "Library")] : [link("#/", "Create"), link("#/duels", "Duels")];
+const start = IS_ON_DEMAND
+    ? [link("#/", "Library"), link("#/batches", "Batches")]
+    : [link("#/", "Create"), link("#/duels", "Duels")];
 const places = [...start, link(`#/${MAKER}s`, `${MAKER_TITLE}s`), link("#/api", "API")];
 fill(
     header,
@@ -98,4 +103,6 @@ addEventListener("hashchange", () => {
 });
 // An object belongs to a key: another key, or none, must not see it.
 changes.addEventListener("change", () => navigate());
+// The library and the batches return to the last task themselves.
+history.scrollRestoration = "manual";
 navigate(true);

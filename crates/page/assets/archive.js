@@ -1,30 +1,55 @@
-// Downloads what a filter finds as one ZIP, which is made in the browser.
+// Downloads several objects as a ZIP with a manifest. The browser builds the archive.
 
-import { json, Problem, withPatience } from "./api.js";
+import { json, Problem, statusOf, withPatience } from "./api.js";
+import { currentVersion, loadAsset } from "./batch-api.js";
+import { isRejected } from "./choice.js";
 import { openDialog } from "./dialog.js";
 import { aside, block, button, element, field, fill } from "./dom.js";
-import { fetchSourceGlb, save, stemOf, withWarnings } from "./downloads.js";
-import { distinctNames, fileName } from "./file-name.js";
-import { transferFile } from "./file-transfer.js";
+import { fetchBest, save, stemOf } from "./downloads.js";
+import { distinctNames, stemOfName } from "./file-name.js";
 import { count, counted, size } from "./format.js";
 import { titleOf } from "./labels.js";
 import { Listing } from "./listing.js";
 import { attempts, table, wordsOf } from "./parts.js";
-import { sourceFile } from "./source-mesh.js";
 import { warningsOf } from "./warnings.js";
-import { ZIP_BYTES_MAX, ZIP_FILES_MAX, Zip } from "./zip.js";
+import { ZIP_BYTES_MAX, Zip } from "./zip.js";
 
 /** @typedef {import("./api.js").Task} Task */
+/** @typedef {import("./batch-api.js").Asset} Asset */
+/** An object for the archive, or with `omission` the reason why it is left out. @typedef {{ title: string, task?: string, asset?: Asset, omission?: string }} Entry */
 
 const FORMATS = {
     glb: "GLB meshes",
     stl: "STL meshes, for printing",
     spz: "SPZ splats",
 };
-const LIMITS = `A ZIP holds up to ${count(ZIP_FILES_MAX)} objects and ${size(ZIP_BYTES_MAX)}.`;
+const OBJECTS_MAX = 10_000;
+const MANIFEST = "manifest.json";
+const REJECTED = "A vote has rejected its results.";
+/** @type {Record<string, string>} */
+const OMISSIONS = { open: "It is not made yet.", rejected: REJECTED, deleted: "It is deleted." };
 
-/** @param {URLSearchParams} filter */
-export function offerArchive(filter) {
+/** Everything that a filter finds. @param {URLSearchParams} filter */
+export function offerLibraryArchive(filter) {
+    const which = filter.size > 0 ? "that matches" : "in the library";
+    const name = filter.get("tag") ?? filter.get("q") ?? "library";
+    offerArchive(name, `every object ${which}`, async (signal) =>
+        entriesOf(await findAll(filter, signal), signal),
+    );
+}
+
+/** @param {Task[]} tasks the latest first */
+export function offerTaskArchive(tasks) {
+    offerArchive("selection", "each selected object", (signal) => entriesOf(tasks, signal));
+}
+
+/** @type {(name: string, loadAssets: () => Promise<Asset[]>) => void} */
+export function offerBatchArchive(name, loadAssets) {
+    offerArchive(name, "each asset's current version", async () => (await loadAssets()).map(entryOfAsset));
+}
+
+/** @type {(name: string, scope: string, findEntries: (signal: AbortSignal) => Promise<Entry[]>) => void} */
+function offerArchive(name, scope, findEntries) {
     const closed = new AbortController();
     const { signal } = closed;
     const format = element(
@@ -33,27 +58,33 @@ export function offerArchive(filter) {
         Object.entries(FORMATS).map(([value, words]) => new Option(words, value)),
     );
     const status = element("p", { role: "status" });
-    const omissions = block("stack");
+    const report = block("stack");
     const { error, attempt } = attempts();
     const download = attempt(async () => {
-        fill(omissions);
-        const tasks = await findAll(filter, signal);
-        const { zip, missing, warnings } = await pack(tasks, format.value, signal, (words) =>
-            fill(status, words),
-        );
-        if (zip.files > 0) {
-            save(zip.finish(), `${fileName(filter.get("tag") ?? filter.get("q") ?? "library")}.zip`);
+        fill(report);
+        fill(status, "Finding the objects…");
+        const entries = await findEntries(signal);
+        const archive = new Archive(stemOfName(name), format.value, signal);
+        for (const [index, entry] of entries.entries()) {
+            fill(status, `Fetching ${count(index + 1)} of ${count(entries.length)}…`);
+            await archive.add(entry);
         }
-        fill(status, `Saved ${count(zip.files)} of ${counted(tasks.length, "object")}, ${size(zip.bytes)}.`);
+        await archive.finish();
+        const { objects, omissions, warnings, bytes, parts } = archive;
+        const files = parts > 1 ? `, in ${parts} ZIP files` : "";
         fill(
-            omissions,
-            missing.length > 0 && table("Left out", ["Left out", "Why"], missing, 5),
+            status,
+            `Saved ${count(objects.length)} of ${counted(entries.length, "object")}, ${size(bytes)}${files}.`,
+        );
+        fill(
+            report,
+            omissions.length > 0 && table("Left out", ["Left out", "Why"], omissions, 5),
             warnings.length > 0 && table("Warnings", ["Object", "Warning"], warnings, 5),
         );
     });
-    const which = filter.size > 0 ? "that matches" : "in the library";
     const about = aside(
-        `The preferred or else the best result of every object ${which}, under its name. ${LIMITS}`,
+        `The preferred or else the best result of ${scope}, and a manifest with prompts, tags and seeds. `,
+        `More than ${size(ZIP_BYTES_MAX)} is saved as several ZIP files.`,
     );
     const start = block("row end", button("Download", download, "main"));
     const dialog = openDialog(
@@ -62,7 +93,7 @@ export function offerArchive(filter) {
         field("Format", format),
         status,
         error,
-        omissions,
+        report,
         start,
     );
     dialog.addEventListener("close", () => closed.abort());
@@ -73,76 +104,163 @@ async function findAll(filter, signal) {
     const listing = new Listing(filter, signal);
     while (listing.cursor !== null) {
         await listing.more(100);
-        if (listing.tasks.length > ZIP_FILES_MAX) {
-            throw new Problem(0, "These are too many objects for one ZIP. Choose a tag or some days.");
+        if (listing.tasks.length > OBJECTS_MAX) {
+            throw new Problem(
+                0,
+                `These are more than ${count(OBJECTS_MAX)} objects. Choose a tag or some days.`,
+            );
         }
     }
-    // The oldest first, so that a later object of the same name renames no file.
-    return listing.tasks.reverse();
+    return listing.tasks;
 }
 
-/**
- * @param {Task[]} tasks
- * @param {string} format
- * @param {AbortSignal} signal
- * @param {(progress: string) => void} report
- */
-async function pack(tasks, format, signal, report) {
-    const zip = new Zip();
-    const distinct = distinctNames();
+/** An asset's current version stands for its other versions. @type {(tasks: Task[], signal: AbortSignal) => Promise<Entry[]>} */
+async function entriesOf(tasks, signal) {
+    /** @type {Map<string | undefined, Asset | undefined>} */
+    const assets = new Map();
+    for (const id of new Set(tasks.flatMap((task) => task.asset ?? []))) {
+        const asset = await loadAsset(id, signal).catch((error) =>
+            statusOf(error) === 404 ? undefined : Promise.reject(error),
+        );
+        assets.set(id, asset);
+    }
+    const ids = new Set(tasks.map((task) => task.id));
+    // The oldest first, so that a later object of the same name renames no file.
+    return tasks.toReversed().flatMap((task) => {
+        const asset = assets.get(task.asset);
+        const current = asset && currentVersion(asset)?.task;
+        const isReplaced = current !== undefined && current !== task.id && ids.has(current);
+        return isReplaced ? [] : [{ title: titleOf(task), task: task.id, asset }];
+    });
+}
+
+/** @type {(asset: Asset) => Entry} */
+function entryOfAsset(asset) {
+    const task = currentVersion(asset)?.task;
+    return {
+        title: asset.name,
+        task,
+        asset,
+        omission: task ? undefined : (OMISSIONS[asset.status] ?? "It has no result."),
+    };
+}
+
+class Archive {
+    /** @type {object[]} The manifest's entries. */
+    objects = [];
     /** @type {string[][]} */
-    const missing = [];
+    omissions = [];
     /** @type {string[][]} */
-    const warnings = [];
-    for (const [index, listed] of tasks.entries()) {
-        let task = listed;
-        report(`Fetching ${count(index + 1)} of ${count(tasks.length)}…`);
+    warnings = [];
+    bytes = 0;
+    parts = 0;
+    #zip = new Zip();
+    #distinct = distinctNames();
+    #stem;
+    #format;
+    #signal;
+
+    /**
+     * @param {string} stem
+     * @param {string} format
+     * @param {AbortSignal} signal
+     */
+    constructor(stem, format, signal) {
+        this.#stem = stem;
+        this.#format = format;
+        this.#signal = signal;
+    }
+
+    /** @param {Entry} entry */
+    async add(entry) {
         try {
-            if (format !== "spz" && task.results.length > 0) {
-                // Lists leave out the source meshes.
-                task = await withPatience(() => json(listed.url, { signal }));
-            }
-            const { response: answer, warnings: ofFile } = await fetchBest(task, format, signal);
-            const content = zip.fits(Number(answer.headers.get("content-length"))) && (await answer.blob());
-            if (!content || !zip.fits(content.size)) {
-                const why = "The ZIP is full. Choose a tag or some days.";
-                missing.push(...tasks.slice(index).map((left) => [titleOf(left), why]));
-                break;
-            }
-            await zip.add(`${distinct(stemOf(task))}.${format}`, content, new Date(task.created_at));
-            warnings.push(...ofFile.map((message) => [titleOf(task), message]));
-            if (format !== "spz" && originalOf(task)?.ready === false) {
-                const message = "The mesh is rebuilt from splats: the source mesh has not arrived yet.";
-                warnings.push([titleOf(task), message]);
-            }
+            await this.#addObject(entry);
         } catch (error) {
-            signal.throwIfAborted();
-            missing.push([
-                titleOf(task),
+            this.#signal.throwIfAborted();
+            this.omissions.push([
+                entry.title,
                 error instanceof Problem ? wordsOf(error) : "Its download broke off.",
             ]);
         }
-        warnings.push(...warningsOf(task).map((message) => [titleOf(task), message]));
     }
-    signal.throwIfAborted();
-    return { zip, missing, warnings };
+
+    async finish() {
+        if (this.objects.length > 0) {
+            const left_out = this.omissions.map(([name, reason]) => ({ name, reason }));
+            const manifest = JSON.stringify({ objects: this.objects, left_out }, null, 2);
+            await this.#addFile(MANIFEST, new Blob([manifest]), new Date());
+            this.#savePart();
+        }
+    }
+
+    /** @param {Entry} entry */
+    async #addObject({ title, task: id, asset, omission }) {
+        if (omission) {
+            throw new Problem(0, omission);
+        }
+        /** @type {Task} Lists leave out the source meshes. */
+        const task = await withPatience(() => json(`/v1/tasks/${id}`, { signal: this.#signal }));
+        if (isRejected(task)) {
+            throw new Problem(0, REJECTED);
+        }
+        const download = await fetchBest(task, this.#format, asset?.mesh ?? {}, this.#signal);
+        const file = `${this.#distinct(stemOf(task, asset))}.${this.#format}`;
+        await this.#addFile(file, await download.response.blob(), new Date(task.created_at));
+        const warnings = [...download.warnings, ...warningsOf(task), ...versionWarnings(task, asset)];
+        this.warnings.push(...warnings.map((message) => [title, message]));
+        this.objects.push({ file, ...describeObject(task, asset), warnings });
+    }
+
+    /** @type {(name: string, content: Blob, changed: Date) => Promise<void>} */
+    async #addFile(name, content, changed) {
+        if (!this.#zip.fits(content.size)) {
+            this.#savePart();
+        }
+        await this.#zip.add(name, content, changed);
+    }
+
+    #savePart() {
+        this.#signal.throwIfAborted();
+        this.parts++;
+        this.bytes += this.#zip.bytes;
+        save(this.#zip.finish(), `${this.#stem}${this.parts > 1 ? `-${this.parts}` : ""}.zip`);
+        this.#zip = new Zip();
+    }
 }
 
-/** The source mesh of the best result. @param {Task} task */
-const originalOf = (task) => task.originals?.[task.results[0]?.hotkey ?? ""];
+/** @type {(task: Task, asset: Asset | undefined) => Task["version"]} */
+function versionOf(task, asset) {
+    return asset?.versions.findLast((version) => version.task === task.id)?.number;
+}
 
-/** @type {(task: Task, format: string, signal: AbortSignal) => Promise<import("./downloads.js").Download>} */
-async function fetchBest(task, format, signal) {
-    const best = task.results[0];
-    if (!best?.splats || !best.meshes) {
-        throw new Problem(0, task.ended_at ? "It has no result." : "It is not made yet.");
+/** A correction that is still being generated, or has failed, must not pass unnoticed. @type {(task: Task, asset: Asset | undefined) => string[]} */
+function versionWarnings(task, asset) {
+    const version = versionOf(task, asset);
+    if (!asset || (version === asset.current && asset.status === "done")) {
+        return [];
     }
-    const source = originalOf(task);
-    if (format === "glb" && source?.ready) {
-        return fetchSourceGlb(source, signal);
-    }
-    const mesh = source?.ready
-        ? sourceFile(source, "original.stl")
-        : best.meshes[format === "stl" ? "stl" : "glb"];
-    return withWarnings(await transferFile(format === "spz" ? best.splats.spz_v2 : mesh, {}, signal));
+    const later = asset.status === "open" ? "is still being generated" : "has no result";
+    return [
+        `This is version ${version}. ${version === asset.current ? `A later version ${later}.` : "It is not the current version."}`,
+    ];
+}
+
+/** @type {(task: Task, asset: Asset | undefined) => object} */
+function describeObject(task, asset) {
+    const hotkey = task.results[0]?.hotkey ?? "";
+    return {
+        name: asset?.name ?? task.name ?? null,
+        prompt: task.prompt,
+        tags: task.tags ?? [],
+        seed: task.seeds?.[hotkey] ?? task.seed,
+        generator: task.miner_names?.[hotkey] ?? hotkey,
+        options: task.options,
+        mesh: asset?.mesh,
+        task: task.id,
+        asset: asset?.id,
+        version: versionOf(task, asset),
+        cost: task.cost,
+        created_at: task.created_at,
+        created_by: task.asked_by,
+    };
 }

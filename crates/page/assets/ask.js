@@ -1,21 +1,30 @@
-// The form that asks for objects: by words, a list, or pictures.
+// The form that requests objects: from a prompt, a list, images, or several views of one object.
 
 import { askForKey } from "./access.js";
+import { hasLibrary } from "./account.js";
 import { Problem } from "./api.js";
-import { batchTag, confirmBatch, fieldsOf, ROWS_MAX, sendBatch, sendRow } from "./batch.js";
-import { block, button, element, field, span, toggleFor } from "./dom.js";
+import { block, element, field, span, toggleFor } from "./dom.js";
 import { count, counted } from "./format.js";
-import { GeneratorChoice } from "./generator-choice.js";
+import { describeCost, GeneratorChoice } from "./generator-choice.js";
+import { stored } from "./key.js";
 import { labelFields } from "./labels.js";
-import { readList, writeList } from "./list.js";
+import { nameOf } from "./list-source.js";
+import { SentRows, TaskSender } from "./list-tasks.js";
 import { IS_ON_DEMAND, RESULTS_MAX } from "./network.js";
+import { OptionFields } from "./option-fields.js";
 import { attempts, commandBox, quoted } from "./parts.js";
 import { PictureChoice } from "./picture-choice.js";
+import { createTask, fieldsOf, formValue } from "./send.js";
+import { ViewChoice } from "./view-choice.js";
 
-/** @typedef {import("./list.js").Row} Row */
+/** @typedef {import("./send.js").Input} Input */
+/** @typedef {import("./send.js").Settings} Settings */
 
-const HINT = "Describe an object, paste a list, or drop pictures";
-const EXAMPLE = { name: "", prompt: "a red wooden robot" };
+const HINT = "Describe an object, paste a list, or drop a spreadsheet or pictures";
+const EXAMPLE = { prompt: "a red wooden robot" };
+
+/** A reload must not return to a more expensive setting. */
+const rememberedResults = stored("localStorage", "sn17-results");
 
 export class AskForm {
     command = commandBox("Ask from a shell");
@@ -25,34 +34,36 @@ export class AskForm {
     #results = element("select", { "aria-label": "Number of results" });
     #labels = labelFields({});
     #generators = new GeneratorChoice();
+    #options = new OptionFields();
     #summary = span("soft summary");
     #send = element("button", { class: "main" });
     #controls = element("fieldset");
     #status = element("p", { role: "status" });
     #attempts = attempts();
-    #pictures = new PictureChoice((objections) => {
-        this.#attempts.error.textContent = objections.join("\n");
-        this.#update();
-    });
-    /** The tag that the page has made up for a batch of which rows are left. */
-    #openBatch = "";
-    /** @type {(tag?: string) => void} */
+    #files = new PictureChoice((objections, isListNew) => this.#takeFiles(objections, isListNew));
+    #views = new ViewChoice((objections) => this.#takeFiles(objections, false));
+    #viewsToggle = toggleFor("Views", this.#views.node);
+    #sentRows = new SentRows();
+    /** @type {(destination: string) => void} */
     #onSent = () => {};
 
     constructor() {
         for (let wanted = 1; wanted <= RESULTS_MAX; wanted++) {
             this.#results.append(element("option", { value: wanted }));
         }
-        this.#results.value = String(RESULTS_MAX);
-        const options = block("options", this.#generators.node, this.#labels.name, this.#labels.tags);
+        this.#results.value = String(Math.min(Number(rememberedResults.get()) || RESULTS_MAX, RESULTS_MAX));
+        this.#results.onchange = () => rememberedResults.set(this.#results.value);
+        const { name, tags } = this.#labels;
+        const options = block("options", this.#generators.node, this.#options.node, name, tags);
         const toggle = toggleFor("Options", options);
         toggle.addEventListener("click", () => this.#loadGenerators());
-        const usePictures = element("label", { for: "picture", class: "button" }, "Pictures");
-        const choices = [this.#pictures.input, usePictures, this.#results, IS_ON_DEMAND && toggle];
+        this.#viewsToggle.addEventListener("click", () => this.#update());
+        const choices = [...this.#files.pickers, this.#viewsToggle, this.#results, IS_ON_DEMAND && toggle];
         this.#controls.append(
             element("label", { for: "prompt" }, "What should it be?"),
             this.#words,
-            this.#pictures.node,
+            this.#files.node,
+            this.#views.node,
             this.#perLineField,
             block("row", block("row", choices), this.#summary, this.#send),
             options,
@@ -70,25 +81,30 @@ export class AskForm {
                 this.node.requestSubmit();
             }
         };
-        // The rest of a batch is nowhere else.
-        addEventListener("beforeunload", (event) => this.#openBatch && event.preventDefault());
+        // Without batches, only this form knows which rows of a list are sent.
+        addEventListener(
+            "beforeunload",
+            (event) => this.#sentRows.identities.size > 0 && event.preventDefault(),
+        );
         this.#update();
     }
 
     /**
      * @param {AbortSignal} signal ends the view that shows the form
-     * @param {(tag?: string) => void} onSent gets a batch's tag
+     * @param {(destination: string) => void} onSent gets the address of the view that shows the new tasks
      */
     attach(signal, onSent) {
-        this.#onSent = (tag) => signal.aborted || onSent(tag);
-        this.#pictures.listen(signal);
+        this.#onSent = (destination) => signal.aborted || onSent(destination);
+        this.#files.listen(signal);
         this.#loadGenerators();
     }
 
     /** @param {string} prompt */
     write(prompt) {
-        this.#pictures.keepOnly([]);
-        this.#keep([{ name: "", prompt }]);
+        this.#files.clear();
+        this.#views.clear();
+        this.#words.value = prompt;
+        this.#update();
         this.#words.focus();
     }
 
@@ -102,59 +118,89 @@ export class AskForm {
         }
     }
 
-    /** @returns {Row[] | null} */
-    #rows() {
-        const { files } = this.#pictures;
-        if (files.length > 0) {
-            return files.map((picture) => ({
-                picture,
-                prompt: "",
-                name: picture.name.replace(/\.\w+$/, ""),
-            }));
+    /** @type {(objections: string[], isListNew: boolean) => void} */
+    #takeFiles(objections, isListNew) {
+        this.#update();
+        // A review costs nothing.
+        if (isListNew && objections.length === 0) {
+            this.node.requestSubmit();
         }
-        const text = this.#words.value;
-        return readList(this.#perLine.checked ? text : text.replace(/\s+/g, " "));
+        this.#attempts.error.textContent = objections.join("\n");
     }
 
-    /** @returns {import("./batch.js").Settings} */
+    /** Views count only while their panel is open. */
+    get #hasViews() {
+        return !this.#views.node.hidden && !this.#views.isEmpty && !this.#files.list;
+    }
+
+    /** Undefined if the form holds a single task. @returns {import("./list-source.js").Source | undefined} */
+    #listSource() {
+        const { list, images } = this.#files;
+        if (list || (images.length > 1 && !this.#hasViews)) {
+            return { content: list, images };
+        }
+        const text = this.#words.value;
+        const isList =
+            images.length === 0 && !this.#hasViews && this.#perLine.checked && /[\t\n]/.test(text.trim());
+        return isList ? { content: new Blob([text]), images } : undefined;
+    }
+
+    /** @returns {Input | undefined} */
+    #input() {
+        if (this.#hasViews) {
+            const { files } = this.#views;
+            return { files, name: files.front && nameOf(files.front) };
+        }
+        const [image] = this.#files.images;
+        const prompt = this.#words.value.replace(/\s+/g, " ").trim();
+        return image ? { files: { image }, name: nameOf(image) } : prompt ? { prompt } : undefined;
+    }
+
+    /** @returns {Settings} */
     #settings() {
         const results = Number(this.#results.value);
         if (!IS_ON_DEMAND) {
             return { results };
         }
         const { tags } = this.#labels.read();
-        const needsTag = tags.length === 0 && this.#openBatch !== "";
-        return { results, tags: needsTag ? [this.#openBatch] : tags, miners: this.#generators.chosen() };
+        return { results, tags, miners: this.#generators.chosen(), options: this.#options.read() };
     }
 
-    /** @param {Row[]} rows */
-    #estimate(rows) {
-        const kind = rows[0]?.picture ? "image_calls" : "text_calls";
-        return this.#generators.estimate({
-            tasks: rows.length || 1,
-            results: this.#settings().results,
-            kind,
+    /** @type {(texts: number, images: number) => string} */
+    #describeCost(texts, images) {
+        return describeCost(this.#generators.allowed(), {
+            texts,
+            images,
+            results: Number(this.#results.value),
         });
     }
 
     #update() {
-        const rows = this.#rows() ?? [];
-        const hasPictures = this.#pictures.files.length > 0;
+        const allowed = this.#generators.allowed();
+        this.#options.show(allowed);
+        this.#viewsToggle.hidden = !this.#views.describe(allowed) && this.#views.node.hidden;
+        const list = this.#listSource();
+        const input = this.#input();
+        const hasFiles = this.#files.list !== undefined || input?.files !== undefined;
         const lines = this.#words.value.split("\n").length;
-        if (rows.length === 0) {
-            this.#openBatch = "";
+        if (!list && !input) {
+            this.#sentRows.clear();
             this.#perLine.checked = true;
         }
-        this.#words.hidden = hasPictures;
+        this.#words.hidden = hasFiles;
         this.#words.rows = Math.min(Math.max(lines, 2), 8);
-        this.#perLineField.hidden = hasPictures || lines === 1;
-        this.#labels.name.hidden = rows.length > 1;
-        this.#send.textContent = rows.length > 1 ? `Make ${count(rows.length)} objects` : "Make it";
+        this.#files.node.hidden = this.#hasViews;
+        this.#perLineField.hidden = hasFiles || lines === 1;
+        this.#labels.name.hidden = list !== undefined;
+        const many = list?.content ? "Review the list" : `Review ${count(list?.images.length ?? 0)} pictures`;
+        this.#send.textContent = list ? many : "Make it";
         this.#offerResults();
         const settings = this.#settings();
-        const summary = [settings.miners?.join(", "), settings.tags?.join(", "), this.#estimate(rows)];
+        const options = Object.entries(settings.options ?? {}).map(([name, value]) => `${name}: ${value}`);
+        const cost = !list && (input?.files ? this.#describeCost(0, 1) : this.#describeCost(1, 0));
+        const summary = [settings.miners?.join(", "), ...options, settings.tags?.join(", "), cost];
         this.#summary.textContent = summary.filter(Boolean).join(" · ");
-        this.command.set(commandFor(rows[0] ?? EXAMPLE, settings));
+        this.command.set(commandFor((!list?.content && input) || EXAMPLE, settings));
     }
 
     /** Each generator makes one result, so the last option stands for all of them. */
@@ -167,34 +213,31 @@ export class AskForm {
         }
     }
 
-    /** Leaves only these rows in the form. @param {Row[]} rows */
-    #keep(rows) {
-        if (this.#pictures.files.length > 0) {
-            this.#pictures.keepOnly(rows.map((row) => row.picture));
+    /** Empties the part of the form that was sent. */
+    #clearInput() {
+        if (this.#hasViews) {
+            this.#views.clear();
+        } else if (this.#words.hidden) {
+            this.#files.clear();
         } else {
-            this.#words.value = writeList(rows);
+            this.#words.value = "";
         }
+        this.#sentRows.clear();
         this.#update();
     }
 
     async #submit() {
-        const rows = this.#rows();
+        const [list, input] = [this.#listSource(), this.#input()];
         this.#status.textContent = "";
-        if (!rows) {
-            throw new Problem(0, "The list has more than two columns. Paste only the names and the prompts.");
-        }
-        if (!rows[0]) {
+        if (!list && !input) {
             throw new Problem(0, "Describe the object first, or choose a picture.");
-        }
-        if (rows.length > ROWS_MAX) {
-            throw new Problem(0, `A batch may have ${count(ROWS_MAX)} objects. Send this one in parts.`);
         }
         if (!(await askForKey())) {
             return;
         }
         this.#controls.disabled = true;
         try {
-            await (rows.length > 1 ? this.#sendMany(rows) : this.#sendOne(rows[0]));
+            await (list ? this.#sendList(list) : this.#sendOne(input ?? {}));
         } finally {
             this.#controls.disabled = false;
             // Disabling has taken the focus.
@@ -204,63 +247,68 @@ export class AskForm {
         }
     }
 
-    /** @param {Row} row */
-    async #sendOne(row) {
-        const task = await sendRow({ ...row, name: this.#labels.read().name || row.name }, this.#settings());
+    /** @param {Input} input */
+    async #sendOne(input) {
+        const task = await createTask(
+            { ...input, name: this.#labels.read().name || input.name },
+            this.#settings(),
+        );
         this.#labels.clearName();
-        this.#keep([]);
+        this.#clearInput();
         // Generators take minutes, in which people ask for the next object.
         if (IS_ON_DEMAND) {
             this.#status.append(span("only-read", "Added to the library."));
-            this.#onSent();
+            this.#onSent("#/");
         } else {
             location.hash = `#/tasks/${task.id}`;
         }
     }
 
-    /** @param {Row[]} rows */
-    async #sendMany(rows) {
+    /** @param {import("./list-source.js").Source} source */
+    async #sendList(source) {
+        const [{ reviewList }, sender] = await Promise.all([import("./list-dialog.js"), this.#listSender()]);
+        const { isComplete, destination } = await reviewList(source, sender);
+        if (isComplete) {
+            this.#clearInput();
+        }
+        if (destination) {
+            this.#onSent(destination);
+        }
+    }
+
+    async #listSender() {
+        if (await hasLibrary()) {
+            const { BatchSender } = await import("./list-batch.js");
+            return new BatchSender(this.#settings());
+        }
         if (IS_ON_DEMAND) {
             await this.#generators.load({ fresh: true });
         }
-        const earlierBatch = this.#openBatch;
-        this.#openBatch ||= batchTag();
-        const settings = this.#settings();
-        if (!(await confirmBatch(rows, settings, this.#estimate(rows)))) {
-            this.#openBatch = earlierBatch;
-            return;
-        }
-        // It would name the last row, if that is left and sent alone.
-        this.#labels.clearName();
-        const sending = new AbortController();
-        const stop = button("Stop sending", () => sending.abort());
-        this.node.append(stop);
-        let accepted = 0;
-        const progress = () => `${count(accepted)} of ${count(rows.length)} accepted.`;
-        const causes = await sendBatch(rows, settings, sending.signal, (left) => {
-            accepted++;
-            this.#keep(left);
-            this.#status.textContent = progress();
-        });
-        stop.remove();
-        this.#status.textContent =
-            progress() + (accepted < rows.length ? " The rest is still in the form." : "");
-        this.#attempts.error.textContent = causes.join("\n");
-        if (accepted > 0) {
-            this.#onSent(settings.tags?.join(", "));
-        }
+        return new TaskSender(this.#settings(), this.#sentRows, (items) => this.#describeListCost(items));
+    }
+
+    /** @param {import("./list-source.js").Item[]} items */
+    #describeListCost(items) {
+        const images = items.filter(({ row, file }) => file || row.image).length;
+        const hasOwnGenerators = items.some(({ row }) => row.generators?.length);
+        const caveat = hasOwnGenerators ? " Rows that name their own generators may cost more." : "";
+        return this.#describeCost(items.length - images, images) + caveat;
     }
 }
 
-/** @type {(row: Row, settings: import("./batch.js").Settings) => string} */
-function commandFor(row, settings) {
-    const fields = fieldsOf(row, settings);
-    const parts = Object.entries(fields).map(
-        ([name, value]) => `--form-string ${quoted(`${name}=${value}`)}`,
+/** @type {(input: Input, settings: Settings) => string} */
+function commandFor(input, settings) {
+    const fields = fieldsOf(input, settings);
+    const files = Object.entries(input.files ?? {}).map(
+        ([name, file]) => `-F ${quoted(`${name}=@${file.name}`)}`,
     );
-    const body = row.picture
-        ? [`-F ${quoted(`image=@${row.picture.name}`)}`, ...parts]
-        : ['-H "content-type: application/json"', `-d ${quoted(JSON.stringify(fields))}`];
+    const parts = Object.entries(fields).map(
+        ([name, value]) => `--form-string ${quoted(`${name}=${formValue(value)}`)}`,
+    );
+    const body =
+        files.length > 0
+            ? [...files, ...parts]
+            : ['-H "content-type: application/json"', `-d ${quoted(JSON.stringify(fields))}`];
     return [`curl ${location.origin}/v1/tasks`, '-H "Authorization: Bearer $SN17_KEY"', ...body].join(
         " \\\n  ",
     );

@@ -19,17 +19,23 @@ export class Run {
     /** @type {Set<string>} Tasks whose names were shown. After an undo, their choice is not blind. */
     #revealed = new Set();
     #listing;
+    #skipsDecided;
     #signal;
     #say;
 
     /**
      * @param {string} tag empty for all tasks
+     * @param {boolean} skipsDecided whether tasks with a colleague's vote are left out
      * @param {AbortSignal} signal
      * @param {(news: string) => void} say told of each task that is left out
      */
-    constructor(tag, signal, say) {
+    constructor(tag, skipsDecided, signal, say) {
+        this.#skipsDecided = skipsDecided;
         this.#listing = new Listing(
-            new URLSearchParams({ choice: "undecided", ...(tag && { tag }) }),
+            new URLSearchParams({
+                choice: skipsDecided ? "undecided" : "undecided-by-me",
+                ...(tag && { tag }),
+            }),
             signal,
         );
         this.#signal = signal;
@@ -54,7 +60,7 @@ export class Run {
         this.#freeDistantRounds();
         try {
             const content = await this.#round(place)?.content;
-            const theirs = content && (await this.#colleaguesChoice(content.task.url));
+            const theirs = content && this.#skipsDecided && (await this.#colleaguesChoice(content.task.url));
             if (!theirs || this.#revealed.has(content?.task.url ?? "")) {
                 // Only now, so that it does not slow the present one.
                 this.#round(place + 1);

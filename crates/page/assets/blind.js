@@ -4,7 +4,7 @@ import { keyForm } from "./access.js";
 import { Problem, statusOf } from "./api.js";
 import { Run } from "./blind-run.js";
 import { choiceInWords, EFFECT, judgesLabel, myChoice } from "./choice.js";
-import { aside, bar, block, button, element, fill, heading, link, paragraph, span } from "./dom.js";
+import { aside, bar, block, button, element, fill, heading, link, paragraph, queryOf, span } from "./dom.js";
 import { libraryAddress } from "./filters.js";
 import { counted } from "./format.js";
 import { key } from "./key.js";
@@ -39,8 +39,7 @@ export function show(place, signal) {
             keyForm(),
         );
     }
-    const tag = new URLSearchParams(location.hash.replace(/^[^?]*/, "")).get("tag") ?? "";
-    return new BlindView(place, signal, tag).step(() => {});
+    return new BlindView(place, signal, queryOf()).step(() => {});
 }
 
 class BlindView {
@@ -65,18 +64,21 @@ class BlindView {
     #keys = element("p", { class: "soft small keys" });
     #place;
     #tag;
+    #skipsDecided;
     #stage;
     #run;
 
     /**
      * @param {HTMLElement} place
      * @param {AbortSignal} signal
-     * @param {string} tag
+     * @param {URLSearchParams} query
      */
-    constructor(place, signal, tag) {
+    constructor(place, signal, query) {
+        const tag = query.get("tag") ?? "";
+        this.#skipsDecided = query.has("unvoted");
         this.#place = place;
         this.#tag = tag;
-        this.#run = new Run(tag, signal, (news) => this.#news.append(news, " "));
+        this.#run = new Run(tag, this.#skipsDecided, signal, (news) => this.#news.append(news, " "));
         this.#stage = new Stage(signal, { isBlind: true, onSettled: () => this.#beginLook() });
         this.#stage.node.hidden = true;
         const title = block(
@@ -92,7 +94,7 @@ class BlindView {
             place,
             block("section-head", title, this.#progress),
             [this.#trouble, this.#news, this.#wish, this.#stage.node, this.#ending],
-            [actions, this.#reveal, this.#keys],
+            [actions, this.#reveal, this.#keys, scopeSwitch(tag, this.#skipsDecided)],
         );
         document.addEventListener("keydown", (event) => this.#press(event), { signal });
     }
@@ -269,8 +271,8 @@ class BlindView {
         const title = (/** @type {string} */ text) => element("h2", { tabindex: -1 }, text);
         const ratings = IS_ON_DEMAND && link("#/generators", "See the ratings");
         if (steps.length === 0) {
-            const words =
-                "Tasks appear here if they have two or more results, and nobody has chosen among them.";
+            const voter = this.#skipsDecided ? "nobody has" : "you have not";
+            const words = `Tasks appear here if they have two or more results, and ${voter} chosen among them.`;
             return block(
                 "note",
                 title("Nothing to decide."),
@@ -293,6 +295,13 @@ class BlindView {
             block("row", skipped > 0 && button(`Look at the ${skipped} skipped`, again), ratings),
         );
     }
+}
+
+/** A team either collects second opinions, or divides the tasks. @type {(tag: string, skipsDecided: boolean) => HTMLElement} */
+function scopeSwitch(tag, skipsDecided) {
+    const query = new URLSearchParams({ ...(tag && { tag }), ...(!skipsDecided && { unvoted: "1" }) });
+    const text = `${skipsDecided ? "Include" : "Skip"} tasks that colleagues have voted on`;
+    return element("p", { class: "small scope" }, link(`#/blind?${query}`, text));
 }
 
 /** A button that shows its key. @type {(name: string, text: string, action: (event: Event) => void, kind?: string) => HTMLElement} */

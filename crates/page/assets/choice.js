@@ -14,7 +14,11 @@ export const EFFECT = IS_ON_DEMAND
     : "Your choice decides what is downloaded. It moves no rating or reward.";
 
 /** @param {Task} task */
-export const canChoose = (task) => task.status === "succeeded" && task.results.length > 1;
+export const canChoose = (task) =>
+    task.status === "succeeded" && !task.trashed_at && task.results.length > (IS_ON_DEMAND ? 0 : 1);
+
+/** Whether the last vote says that no result is usable. @param {Task} task */
+export const isRejected = (task) => task.choices?.at(-1)?.verdict === "neither";
 
 /** @param {Task} task */
 export const myChoice = (task) => task.choices?.find((choice) => choice.mine);
@@ -29,7 +33,7 @@ export const withdraw = (url) => withPatience(() => json(`${url}/choice`, { meth
 export async function chooseIn(task, answer) {
     // The network takes a repeated choice for a request that was sent twice, but this person means to overrule a colleague.
     const isRepeated = answer.verdict === "prefer" && myChoice(task)?.hotkey === answer.miner;
-    if (isRepeated && task.preferred !== answer.miner) {
+    if (isRepeated && (task.preferred !== answer.miner || isRejected(task))) {
         await withdraw(task.url);
     }
     return choose(task.url, { ...answer, seen: task.results.length });
@@ -43,7 +47,14 @@ export const judgesPick = (task) =>
 export function judgesLabel(task, result) {
     // Without a comparison, ratings and scores make the order.
     const wasJudged = task.results.some((one) => one.comparison);
-    return result === judgesPick(task) && span("label", wasJudged ? "Judge's pick" : "Ranked first");
+    const isOverruled = task.warnings?.some(
+        ({ code, hotkey }) => code === "rejection_overruled" && hotkey === result.hotkey,
+    );
+    return (
+        result === judgesPick(task) &&
+        !isOverruled &&
+        span("label", wasJudged ? "Judge's pick" : "Ranked first")
+    );
 }
 
 /** @type {(task: Task, choice: import("./api.js").Choice) => string} */
@@ -52,7 +63,7 @@ export function choiceInWords(task, { by, mine, verdict, hotkey }) {
     const deeds = {
         prefer: `preferred ${makerName(hotkey ?? "", uid)}`,
         equal: "found them equally good",
-        neither: task.results.length > 2 ? "liked none" : "liked neither",
+        neither: ["liked none", "rejected it", "liked neither"][task.results.length] ?? "liked none",
     };
     return `${mine ? "You" : by} ${deeds[verdict]}`;
 }

@@ -2,7 +2,7 @@
 
 import { keyForm } from "./access.js";
 import { AskForm } from "./ask.js";
-import { aside, block, fill, heading, section } from "./dom.js";
+import { aside, block, fill, heading, queryOf, section } from "./dom.js";
 import { changes, key } from "./key.js";
 import { Library } from "./library.js";
 import { IS_ON_DEMAND, MAKER, MAKER_TITLE } from "./network.js";
@@ -25,7 +25,13 @@ export async function show(place, signal) {
     const library = new Library(signal);
     place.classList.add("work");
     fill(place, title, form.node, library.node, form.command.node);
-    form.attach(signal, (tag) => library.showNew(tag));
+    form.attach(signal, (destination) => {
+        if (destination.startsWith("#/batches")) {
+            location.hash = destination;
+        } else {
+            library.showNew(queryOf(destination));
+        }
+    });
 }
 
 /** @type {(place: HTMLElement, signal: AbortSignal) => Promise<void>} */

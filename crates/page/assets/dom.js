@@ -28,6 +28,9 @@ export function shape(name, settings, ...parts) {
     return configured(document.createElementNS("http://www.w3.org/2000/svg", name), settings, parts);
 }
 
+/** The parameters in a view's address. */
+export const queryOf = (address = location.hash) => new URLSearchParams(address.replace(/^[^?]*/, ""));
+
 /** Makes a paragraph. @param {...(Part | Part[])} parts */
 export const paragraph = (...parts) => element("p", {}, ...parts);
 

@@ -2,7 +2,7 @@
 
 import { Problem } from "./api.js";
 import { button, element, fill, span, toggleFor } from "./dom.js";
-import { fileName } from "./file-name.js";
+import { stemOfName, stemOfPrompt } from "./file-name.js";
 import { transferFile } from "./file-transfer.js";
 import { exportWarnings, MAKING } from "./mesh-file.js";
 import { meshChoices, sourceChoices } from "./mesh-tools.js";
@@ -12,11 +12,16 @@ import { sourceFile } from "./source-mesh.js";
 import { warningBox } from "./warnings.js";
 
 /** @typedef {import("./api.js").Task} Task */
+/** @typedef {import("./batch-api.js").Asset} Asset */
+/** @typedef {import("./batch-api.js").MeshSettings} MeshSettings */
 /** @typedef {"source" | "original" | "meshes" | "splats"} Group */
 /** `format` is its field in the API. @typedef {{ group: Group, format: string, name: string, use: string }} Offer */
 /** @typedef {{ response: Response, warnings: string[] }} Download */
 
 export const ON_ITS_WAY = "being sent and checked";
+
+/** The largest triangle budget of a mesh that is rebuilt from splats. */
+const REBUILT_TRIANGLES_MAX = 200_000;
 
 const GROUPS = {
     source: { title: "Source mesh", suffix: "" },
@@ -58,8 +63,10 @@ const SPLAT_SUFFIXES = { glb: "splats", spz_v4: "v4" };
 /** @type {Partial<Record<Group, ReturnType<typeof meshChoices>>>} Shared by all results and tasks, so that what was typed stays. */
 const choices = { source: sourceChoices(), meshes: meshChoices() };
 
-/** What a task's files are called. @param {Task} task */
-export const stemOf = (task) => fileName(task.name ?? task.prompt);
+/** What a task's files are called. @type {(task: Task, asset?: Asset) => string} */
+export function stemOf({ name, prompt }, asset) {
+    return asset?.file ?? (name ? stemOfName(name) : stemOfPrompt(prompt ?? ""));
+}
 
 /** For the viewer: without the chosen size, so that it lies where its splats do. @type {(path: string) => Promise<Response>} */
 export const meshOf = (path) => transferFile(path, { triangles: choices.meshes?.typed().triangles ?? "" });
@@ -84,10 +91,60 @@ export async function fetchSourceGlb(source, signal) {
 export const withWarnings = (response) => ({ response, warnings: exportWarnings(response) });
 
 /**
+ * Fetches a task's best result as `glb`, `stl` or `spz`.
+ * @type {(task: Task, format: string, mesh: MeshSettings, signal: AbortSignal) => Promise<Download>}
+ */
+export async function fetchBest(task, format, mesh, signal) {
+    const best = task.results[0];
+    if (!best?.splats || !best.meshes) {
+        throw new Problem(0, task.ended_at ? "It has no result." : "It is not made yet.");
+    }
+    if (format === "spz") {
+        return withWarnings(await transferFile(best.splats.spz_v2, {}, signal));
+    }
+    const source = task.originals?.[best.hotkey];
+    const download = await fetchMesh(best, source, format === "stl" ? "stl" : "glb", mesh, signal);
+    if (source?.ready === false) {
+        download.warnings.push("The mesh is rebuilt from splats: the source mesh has not arrived yet.");
+    }
+    return download;
+}
+
+/**
+ * Applies an asset's mesh settings, with the exporter that `sn17 make` also uses.
+ * @param {import("./api.js").Result} result
+ * @param {import("./api.js").Original | undefined} source
+ * @param {"glb" | "stl"} format
+ * @param {MeshSettings} mesh
+ * @param {AbortSignal} [signal]
+ */
+async function fetchMesh(result, source, format, mesh, signal) {
+    const query = Object.fromEntries(Object.entries(mesh).map(([name, value]) => [name, String(value)]));
+    if (source?.ready) {
+        return format === "glb" && Object.keys(query).length === 0
+            ? fetchSourceGlb(source, signal)
+            : withWarnings(await transferFile(sourceFile(source, `original.${format}`), query, signal));
+    }
+    const supported = {
+        triangles: mesh.triangles ? String(Math.min(mesh.triangles, REBUILT_TRIANGLES_MAX)) : "",
+        size: query.size ?? "",
+        origin: mesh.origin === "base" ? "base" : "",
+    };
+    const download = withWarnings(await transferFile(result.meshes?.[format] ?? "", supported, signal));
+    if (mesh.height || (mesh.origin && !supported.origin)) {
+        download.warnings.push(
+            "Without a source mesh, the web UI cannot apply the asset's height or origin. `sn17 make` can.",
+        );
+    }
+    return download;
+}
+
+/**
  * @param {Task} task
  * @param {import("./api.js").Result} result
+ * @param {Asset} [asset]
  */
-export function downloads(task, result) {
+export function downloads(task, result, asset) {
     const original = task.originals?.[result.hotkey];
     const source = original?.ready ? original : undefined;
     /** @type {(offer: Offer) => string | undefined} */
@@ -115,7 +172,7 @@ export function downloads(task, result) {
         const rank = task.results.indexOf(result) + 1;
         const suffix = group === "splats" ? SPLAT_SUFFIXES[format] : GROUPS[group].suffix;
         const parts = [
-            stemOf(task),
+            stemOf(task, asset),
             rank > 1 && rank,
             offer !== usual && suffix,
             chosen.rebuild && "rebuilt",
@@ -127,8 +184,8 @@ export function downloads(task, result) {
         fill(warned);
         try {
             const { response, warnings } =
-                source && offer === SOURCE && Object.keys(chosen).length === 0
-                    ? await fetchSourceGlb(source)
+                (offer === SOURCE || offer === MESH) && Object.keys(chosen).length === 0
+                    ? await fetchMesh(result, source, "glb", asset?.mesh ?? {})
                     : withWarnings(await transferFile(pathOf(offer) ?? "", chosen));
             save(await response.blob(), `${parts.filter(Boolean).join("-")}.${format.split("_")[0]}`);
             fill(warned, warningBox(warnings, "About this download"));

@@ -11,6 +11,7 @@ export const STATUSES = {
     failed: "Failed",
     cancelled: "Cancelled",
 };
+const VOTES = { undecided: "No vote yet", decided: "Voted on", rejected: "Rejected" };
 const TYPING_MS = 350;
 
 /** The library as it was last seen. */
@@ -22,6 +23,7 @@ export class Filters {
         tag: element("input", { list: "tags", placeholder: "Any" }),
         miner: element("select", {}, new Option("Any", "")),
         status: element("select", {}, new Option("Any", "")),
+        choice: element("select", {}, new Option("Any", "")),
         since: element("input", { type: "date", max: "9999-12-31" }),
         until: element("input", { type: "date", max: "9999-12-31" }),
     };
@@ -35,13 +37,15 @@ export class Filters {
      * @param {() => void} onChange
      */
     constructor(signal, onChange) {
-        const { tag, miner, status, since, until } = this.#inputs;
+        const { tag, miner, status, choice, since, until } = this.#inputs;
         this.#onChange = onChange;
         status.append(...Object.entries(STATUSES).map(([value, words]) => new Option(words, value)));
+        choice.append(...Object.entries(VOTES).map(([value, words]) => new Option(words, value)));
         this.panel = block(
             "filters",
             IS_ON_DEMAND && [field("Tag", tag), this.#tags, field("Generator", miner)],
             [field("From (UTC)", since), field("To (UTC)", until), field("Status", status)],
+            IS_ON_DEMAND && field("Vote", choice),
             button("Clear", () => this.set(new URLSearchParams()), "quiet"),
         );
         this.toggle = toggleFor("Filters", this.panel);

@@ -28,6 +28,9 @@ export function ago(time) {
     return element("time", { datetime: date.toISOString(), title: moment.format(date) }, words);
 }
 
+/** The local date and time, such as `2027-01-31 14:05:09`. Swedish writes them as ISO 8601 does. */
+export const localTime = () => new Date().toLocaleString("sv");
+
 /** A whole number with separated thousands. @param {number} value */
 export const count = (value) => whole.format(value);
 

@@ -3,14 +3,19 @@
 import { loadGenerators } from "./account.js";
 import { element, fill, span } from "./dom.js";
 import { cost, counted, dollars, duration } from "./format.js";
+import { stored } from "./key.js";
 import { reworded } from "./network.js";
 
 /** @typedef {import("./account.js").Generator} Generator */
 
+/** A reload must not return from a free generator to the paid generators. */
+const remembered = stored("localStorage", "sn17-generators");
+
 export class GeneratorChoice {
+    #chosen = remembered.get().split("\n").filter(Boolean);
     /** @type {Generator[]} */
     #generators = [];
-    node = element("fieldset", { class: "generators" });
+    node = element("fieldset", { class: "generators", oninput: () => this.#remember() });
 
     /** @param {{ fresh: boolean }} [options] */
     async load(options) {
@@ -21,7 +26,9 @@ export class GeneratorChoice {
         const names = new Set([...generators.map((one) => one.name), ...this.chosen()]);
         const focused = this.node.querySelector("input:focus");
         const labels = [...names].map((name) => {
-            const box = boxes.get(name) ?? element("input", { type: "checkbox", value: name });
+            const box =
+                boxes.get(name) ??
+                element("input", { type: "checkbox", value: name, checked: this.#chosen.includes(name) });
             const generator = generators.find((one) => one.name === name);
             const state = generator?.state ?? "removed";
             const about = generator && span("soft", describe(generator));
@@ -36,36 +43,47 @@ export class GeneratorChoice {
 
     /** Their names; none if all may answer. */
     chosen() {
-        return [...this.node.querySelectorAll("input")].filter((box) => box.checked).map((box) => box.value);
+        return this.#chosen;
     }
 
     allowed() {
-        const chosen = this.chosen();
-        return this.#generators.filter((one) => chosen.length === 0 || chosen.includes(one.name));
+        return allowedOf(this.#generators, this.#chosen);
     }
 
-    /**
-     * The most that tasks can cost, in words.
-     * @param {{ tasks: number, results: number, kind: "text_calls" | "image_calls" }} wanted
-     */
-    estimate({ tasks, results, kind }) {
-        const allowed = this.allowed();
-        const paid = allowed.filter((one) => one[kind]);
-        if (paid.length === 0) {
-            return allowed.length > 0 ? "No paid calls." : "";
-        }
-        const calls = paid.map((one) => tasks * (one[kind] ?? 0));
-        const prices = paid.map((one) => tasks * (one[kind] ?? 0) * (one.usd_per_call ?? 0));
-        const hasPrices = paid.every((one) => one.usd_per_call !== null);
-        const costOf = (/** @type {number} */ generators) =>
-            cost({
-                calls: sumOfLargest(calls, generators),
-                usd: hasPrices ? sumOfLargest(prices, generators) : null,
-            });
-        const replaced =
-            paid.length > results ? ` If some fail and others step in, ${costOf(paid.length)}.` : "";
-        return `Up to ${costOf(results)}.${replaced}`;
+    #remember() {
+        const checked = [...this.node.querySelectorAll("input")].filter((box) => box.checked);
+        this.#chosen = checked.map((box) => box.value);
+        remembered.set(this.#chosen.join("\n"));
     }
+}
+
+/** @type {(generators: Generator[], names: string[]) => Generator[]} */
+export function allowedOf(generators, names) {
+    return generators.filter((one) => names.length === 0 || names.includes(one.name));
+}
+
+/**
+ * The most that tasks can cost, in words. The server estimates only batches.
+ * @param {Generator[]} allowed
+ * @param {{ texts: number, images: number, results: number }} wanted
+ */
+export function describeCost(allowed, { texts, images, results }) {
+    const callsOf = (/** @type {Generator} */ one) =>
+        texts * (one.text_calls ?? 0) + images * (one.image_calls ?? 0);
+    const paid = allowed.filter(callsOf);
+    if (paid.length === 0) {
+        return allowed.length > 0 ? "No paid calls." : "";
+    }
+    const calls = paid.map(callsOf);
+    const prices = paid.map((one) => callsOf(one) * (one.usd_per_call ?? 0));
+    const hasPrices = paid.every((one) => one.usd_per_call !== null);
+    const costOf = (/** @type {number} */ generators) =>
+        cost({
+            calls: sumOfLargest(calls, generators),
+            usd: hasPrices ? sumOfLargest(prices, generators) : null,
+        });
+    const replaced = paid.length > results ? ` If some fail and others step in, ${costOf(paid.length)}.` : "";
+    return `Up to ${costOf(results)}.${replaced}`;
 }
 
 /** @type {(values: number[], count: number) => number} */
@@ -75,7 +93,7 @@ function sumOfLargest(values, count) {
 }
 
 /** @param {Generator} generator */
-function describe({ text_calls, image_calls, usd_per_call, median_secs, cause }) {
+function describe({ text_calls, image_calls, usd_per_call, median_secs, cause, views }) {
     const calls = Math.max(text_calls ?? 0, image_calls ?? 0);
     const price = usd_per_call === null ? counted(calls, "paid call") : `${dollars(usd_per_call)} a call`;
     const parts = [
@@ -83,6 +101,7 @@ function describe({ text_calls, image_calls, usd_per_call, median_secs, cause })
         median_secs && `about ${duration(Math.ceil(median_secs))}`,
         text_calls === null && "no texts",
         image_calls === null && "no pictures",
+        views?.length && counted(views.length, "view"),
         cause && reworded(cause),
     ];
     return parts.filter(Boolean).join(" · ");

@@ -1,9 +1,9 @@
 // A task's name and tags.
 
-import { json } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { block, element, field } from "./dom.js";
 import { attempts } from "./parts.js";
+import { relabelTask } from "./task-changes.js";
 
 /** @typedef {import("./api.js").Task} Task */
 
@@ -17,6 +17,14 @@ export function tagLinks({ tags = [] }) {
     );
 }
 
+/** @param {string} text */
+export function splitTags(text) {
+    return text
+        .trim()
+        .split(/\s*,\s*/)
+        .filter(Boolean);
+}
+
 /** @param {Pick<Task, "name" | "tags">} labels what they hold at first */
 export function labelFields(labels) {
     const name = element("input", { value: labels.name, dir: "auto", placeholder: "Also names its files" });
@@ -24,13 +32,7 @@ export function labelFields(labels) {
     return {
         name: field("Name", name),
         tags: field("Tags", tags),
-        read: () => ({
-            name: name.value.trim(),
-            tags: tags.value
-                .trim()
-                .split(/\s*,\s*/)
-                .filter(Boolean),
-        }),
+        read: () => ({ name: name.value.trim(), tags: splitTags(tags.value) }),
         clearName() {
             name.value = "";
         },
@@ -43,12 +45,14 @@ export function editLabels(task, update) {
     const { error, attempt } = attempts();
     const onsubmit = attempt(async () => {
         const { name, tags } = fields.read();
-        // Only what was changed here, since a colleague may have changed the other.
+        // Only what was changed here, since a colleague may have changed the rest.
+        const before = task.tags ?? [];
         const body = {
             name: name === (task.name ?? "") ? undefined : name,
-            tags: tags.join() === (task.tags ?? []).join() ? undefined : tags,
+            add_tags: tags.filter((tag) => !before.includes(tag)),
+            remove_tags: before.filter((tag) => !tags.includes(tag)),
         };
-        update(await json(task.url, { method: "PATCH", body }));
+        update(await relabelTask(task.id, body));
         dialog.close();
     });
     const save = block("row end", element("button", { class: "main" }, "Save"));

@@ -91,20 +91,27 @@ function summary({ choices, preferences, agreed, decides }) {
 
 /** @type {(rows: Row[], prices: Prices | null) => HTMLElement} */
 function standings(rows, prices) {
-    const columns = ["Generator", "People's rating", "Judge's rating", "Accepted", "Median time"];
+    const columns = [
+        "Generator",
+        ...(prices ? ["Price per object"] : []),
+        "People's rating",
+        "Judge's rating",
+        "Accepted",
+        "Median time",
+    ];
     const cells = rows.map((row) => {
         const { accepted_share: share, median_secs: secs } = row;
         const price = prices?.get(row.name);
         return [
             [miner(row.hotkey, row.uid), row.present === false && span("soft", " away")],
+            ...(prices ? [price === undefined ? "–" : dollars(price)] : []),
             row.people ? ratingCell(row.people) : span("soft", "no choices yet"),
             ratingCell(row),
             typeof share === "number" ? [percent(share), span("soft", ` of ${row.tasks}`)] : "–",
             typeof secs === "number" ? `${secs.toFixed(1)} s` : "–",
-            ...(prices ? [price === undefined ? "–" : dollars(price)] : []),
         ];
     });
-    return table("Standings", prices ? [...columns, "Price per object"] : columns, cells);
+    return table("Standings", columns, cells);
 }
 
 /** @param {{ rating: number, margin?: number, level_with?: string[] }} estimate */

@@ -1,26 +1,35 @@
 // The objects of a key or its team: searched, in pages, and kept up to date.
 
-import { loadUsage } from "./account.js";
+import { hasLibrary, loadUsage } from "./account.js";
 import { hasEnded, Pictures, statusOf } from "./api.js";
-import { offerArchive } from "./archive.js";
-import { arrange, block, button, element, fill } from "./dom.js";
-import { Filters } from "./filters.js";
+import { offerLibraryArchive } from "./archive.js";
+import { arrange, block, button, element, fill, queryOf } from "./dom.js";
+import { Filters, libraryAddress } from "./filters.js";
 import { counted, sentence } from "./format.js";
 import { key } from "./key.js";
 import { Listing } from "./listing.js";
 import { IS_ON_DEMAND } from "./network.js";
 import { failure, note } from "./parts.js";
+import { Selection } from "./selection.js";
+import { onTaskChange } from "./task-changes.js";
+import { TaskGroups } from "./task-groups.js";
 import { Tile } from "./tile.js";
+import { isSameStop, returnTo, setTrail, visitedFrom } from "./trail.js";
 import { isBlocked } from "./waiting.js";
 
 /** The pause between two looks grows while nothing changes, since AWS bills each request. */
-const PAUSE_MS = { first: 4_000, whileWorking: 10_000, whileIdle: 60_000 };
+const PAUSE_MS = { afterRestore: 500, first: 4_000, whileWorking: 10_000, whileIdle: 60_000 };
+
+/** @type {{ listing: Listing, groups: TaskGroups } | undefined} Outlives the view, for the return from a task. */
+let last;
+onTaskChange((change) => last?.listing.apply(change));
 
 export class Library {
     #signal;
     #pictures;
     #filters;
     #listing;
+    #groups = new TaskGroups();
     /** @type {Map<string, Tile>} */
     #tiles = new Map();
     #list = element("ul", { class: "gallery tiles" });
@@ -29,8 +38,10 @@ export class Library {
     #trouble = block("stack");
     #nothing = block("stack nothing");
     #more = button("Show more", () => this.#showMore());
-    #zip = button("Download ZIP", () => offerArchive(this.#filters.query));
+    #zip = button("Download ZIP", () => offerLibraryArchive(this.#filters.query));
     #blind = element("a", { class: "button" }, "Choose blind");
+    #trash = element("a", { class: "button", href: "#/trash", hidden: true }, "Trash");
+    #selection = new Selection(this.#list);
     #pauseMs = PAUSE_MS.first;
     #timer = 0;
     /** Reads of one listing wait for each other. */
@@ -48,26 +59,74 @@ export class Library {
         const head = block(
             "library-head",
             title,
-            block("row", IS_ON_DEMAND && this.#blind, this.#zip),
+            block("row tools", this.#selection.toggle, IS_ON_DEMAND && this.#blind, this.#zip, this.#trash),
             block("row find", search, toggle),
         );
         const parts = [this.#warning, head, panel, this.#trouble, this.#nothing, this.#list, this.#more];
-        this.node = element("section", { class: "library", "aria-label": "Library" }, parts);
-        this.#filters.set(new URLSearchParams(location.hash.replace(/^[^?]*/, "")));
+        this.node = element(
+            "section",
+            { class: "library", "aria-label": "Library" },
+            parts,
+            this.#selection.node,
+        );
+        this.#filters.set(queryOf());
         document.addEventListener("visibilitychange", () => this.#poll(), { signal });
+        onTaskChange(({ kind }) => this.#showChange(kind), signal);
+        hasLibrary().then(
+            (isStored) => this.#trash.toggleAttribute("hidden", !isStored),
+            () => {},
+        );
     }
 
-    /** Shows what was just asked for, which the present filter may hide. */
-    showNew(tag = "") {
-        this.#filters.set(new URLSearchParams({ tag }));
+    /** Shows what was just asked for, which the present filter may hide. @param {URLSearchParams} filter */
+    showNew(filter) {
+        this.#filters.set(filter);
     }
 
     #restart() {
         const tag = this.#filters.query.get("tag");
         this.#blind.href = tag ? `#/blind?${new URLSearchParams({ tag })}` : "#/blind";
-        this.#listing = new Listing(this.#filters.query, this.#signal);
         this.#reads = Promise.resolve();
-        void this.#read((listing) => listing.more());
+        const visited = visitedFrom(libraryAddress);
+        if (visited && last) {
+            this.#resume(last, visited);
+        } else {
+            this.#listing = new Listing(this.#filters.query, this.#signal);
+            void this.#read((listing) => listing.more());
+        }
+        const [listing, groups] = [this.#listing, this.#groups];
+        last = { listing, groups };
+        setTrail({
+            title: "Library",
+            address: libraryAddress,
+            stops: () => groups.group(listing.tasks).map(stopOf),
+            extend(signal) {
+                listing.signal = signal;
+                return listing.more();
+            },
+        });
+    }
+
+    /** @type {(earlier: NonNullable<typeof last>, visited: import("./trail.js").Stop) => void} */
+    #resume({ listing, groups }, visited) {
+        this.#listing = listing;
+        this.#groups = groups;
+        listing.signal = this.#signal;
+        groups.expire();
+        this.#draw();
+        const index = groups.group(listing.tasks).findIndex((group) => isSameStop(stopOf(group), visited));
+        returnTo(this.#list.children[index]);
+        this.#poll();
+    }
+
+    /** @param {import("./task-changes.js").TaskChange["kind"]} kind */
+    #showChange(kind) {
+        this.#draw();
+        // A restored task may match the filter although this listing never had it.
+        if (kind === "restored") {
+            clearTimeout(this.#timer);
+            this.#timer = window.setTimeout(() => this.#poll(), PAUSE_MS.afterRestore);
+        }
     }
 
     #poll() {
@@ -102,6 +161,9 @@ export class Library {
             fill(this.#trouble, error && failure(error, () => this.#poll()));
             this.#draw();
             this.#schedule(snapshot() !== before);
+            if ((await this.#groups.load(listing.tasks, this.#signal)) && listing === this.#listing) {
+                this.#draw();
+            }
         });
         return this.#reads;
     }
@@ -125,18 +187,21 @@ export class Library {
         const { tasks, cursor, filter } = this.#listing;
         const earlier = this.#tiles;
         this.#tiles = new Map();
-        for (const task of tasks) {
-            const tile = earlier.get(task.id) ?? new Tile(this.#pictures);
-            tile.show(task);
-            this.#tiles.set(task.id, tile);
+        for (const group of this.#groups.group(tasks)) {
+            const id = group.tasks[0]?.id ?? "";
+            const tile = earlier.get(id) ?? new Tile(this.#pictures);
+            tile.show(group);
+            this.#tiles.set(id, tile);
         }
+        const tiles = [...this.#tiles.values()];
         arrange(
             this.#list,
-            [...this.#tiles.values()].map((tile) => tile.node),
+            tiles.map((tile) => tile.node),
         );
+        this.#selection.show(tiles);
         this.#filters.suggest(tasks.flatMap((task) => task.tags ?? []));
-        const soFar = tasks.length > 0 ? `latest ${tasks.length}` : "";
-        say(this.#count, cursor === null ? counted(tasks.length, "object") : soFar);
+        const soFar = tasks.length > 0 ? `latest ${tiles.length}` : "";
+        say(this.#count, cursor === null ? counted(tiles.length, "object") : soFar);
         this.#more.hidden = !cursor;
         this.#zip.disabled = tasks.length === 0;
         const nothing =
@@ -145,6 +210,11 @@ export class Library {
                 : note("Nothing here yet.", "Describe an object above, such as “a red wooden robot”.");
         fill(this.#nothing, tasks.length === 0 && cursor === null && nothing);
     }
+}
+
+/** @param {import("./task-groups.js").Group} group */
+function stopOf({ task, asset }) {
+    return { task: task.id, asset: task.asset ?? asset?.id };
 }
 
 /** Screen readers repeat a status each time that it is written. @type {(status: Element, text: string) => void} */

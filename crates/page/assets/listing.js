@@ -18,6 +18,8 @@ export class Listing {
     /** @type {string | null} Empty at the start, and null at the end. */
     cursor = "";
     #refreshedAt = Date.now();
+    /** @type {Set<string>} These tasks are known to match the filter, if they are restored. */
+    #removed = new Set();
 
     /**
      * @param {URLSearchParams} filter
@@ -33,6 +35,26 @@ export class Listing {
         const wanted = this.tasks.length + count;
         for (let requests = 0; requests < REQUESTS_MAX && this.tasks.length < wanted; requests++) {
             await this.#readPage(count);
+        }
+    }
+
+    /** Shows a change that this browser has made. @param {import("./task-changes.js").TaskChange} change */
+    apply({ task, kind }) {
+        if (kind === "removed") {
+            this.remove(task.id);
+        } else if (kind === "restored" && this.#removed.delete(task.id)) {
+            this.#append([task]);
+            this.tasks.sort((one, other) => (one.created_at + one.id < other.created_at + other.id ? 1 : -1));
+        } else {
+            this.tasks = this.tasks.map((known) => (known.id === task.id ? task : known));
+        }
+    }
+
+    /** @param {string} id */
+    remove(id) {
+        if (this.tasks.some((task) => task.id === id)) {
+            this.#removed.add(id);
+            this.tasks = this.tasks.filter((task) => task.id !== id);
         }
     }
 

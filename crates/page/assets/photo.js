@@ -17,13 +17,21 @@ const JPEG_QUALITY = 0.95;
 /** A retry must send the same bytes under its Idempotency-Key. @type {WeakMap<File, Blob>} */
 const prepared = new WeakMap();
 
-/** @param {File} file */
-export async function uploadOf(file) {
-    const isAccepted = file.size <= BYTES_MAX && (await pixelsOf(file)) <= PIXELS_MAX;
-    const upload = prepared.get(file) ?? (isAccepted ? file : await scaled(file).catch(() => file));
-    if (upload.size > BYTES_MAX) {
+/**
+ * @param {File} file
+ * @param {number} [images] the number of images that share the request's limit
+ */
+export async function uploadOf(file, images = 1) {
+    const bytesMax = Math.floor(BYTES_MAX / images);
+    const earlier = prepared.get(file);
+    if (earlier && earlier.size <= bytesMax) {
+        return earlier;
+    }
+    const isAccepted = file.size <= bytesMax && (await pixelsOf(file)) <= PIXELS_MAX;
+    const upload = isAccepted ? file : await scaled(file, bytesMax).catch(() => file);
+    if (upload.size > bytesMax) {
         const excess = `${file.name} has ${size(file.size)}, and this browser cannot scale it down`;
-        throw new Problem(413, `${excess}. Save it as a JPEG or PNG of at most ${size(BYTES_MAX)}.`);
+        throw new Problem(413, `${excess}. Save it as a JPEG or PNG of at most ${size(bytesMax)}.`);
     }
     prepared.set(file, upload);
     return upload;
@@ -39,15 +47,15 @@ async function pixelsOf(file) {
     return image.naturalWidth * image.naturalHeight;
 }
 
-/** Upright and in sRGB, as the server makes it: a JPEG, or a PNG if it has transparent parts. @param {File} file */
-async function scaled(file) {
+/** Upright and in sRGB, as the server makes it: a JPEG, or a PNG if it has transparent parts. @type {(file: File, bytesMax: number) => Promise<Blob>} */
+async function scaled(file, bytesMax) {
     const { image, orientation } = await splitOrientation(file);
     const bitmap = await createImageBitmap(image);
     try {
         const longest = Math.max(bitmap.width, bitmap.height);
         for (let side = Math.min(longest, SIDE_MAX); side >= 1; side = Math.floor(side * 0.75)) {
             const upload = await encoded(orient(shrunk(bitmap, side), orientation));
-            if (upload.size <= BYTES_MAX) {
+            if (upload.size <= bytesMax) {
                 return upload;
             }
         }

@@ -1,39 +1,51 @@
-// The pictures that are chosen, dropped or pasted as prompts.
+// The images and the list file that are chosen, dropped or pasted.
 
 import { button, element, fill, span } from "./dom.js";
 import { size } from "./format.js";
 
-const TYPES = ["image/png", "image/jpeg", "image/webp"];
+export const IMAGE_TYPES = ["image/png", "image/jpeg", "image/webp"];
+/** For the file picker. The server decides what it can read. */
+const LIST_EXTENSIONS = [".csv", ".tsv", ".tab", ".txt", ".md", ".xlsx", ".xlsm"];
 /** As for `sn17 make`. A photo that is too large for the host is scaled down when it is sent. */
 const BYTES_MAX = 64 * 2 ** 20;
+
+/** Why a file cannot be an image prompt. Empty if it can. @param {File} file */
+export function objectionTo(file) {
+    if (!IMAGE_TYPES.includes(file.type)) {
+        return `${file.name} is no PNG, JPEG or WebP picture.`;
+    }
+    return file.size > BYTES_MAX
+        ? `${file.name} has ${size(file.size)}. A picture may have ${size(BYTES_MAX)}.`
+        : "";
+}
 
 export class PictureChoice {
     /** @type {Map<File, HTMLElement>} */
     #items = new Map();
     #onChange;
+    #imageInput = this.#fileInput("picture", IMAGE_TYPES);
     node = element("ul", { class: "chosen" });
-    input = element("input", {
-        id: "picture",
-        type: "file",
-        multiple: true,
-        accept: TYPES.join(),
-        class: "only-read",
-    });
+    pickers = [
+        this.#imageInput,
+        element("label", { for: "picture", class: "button" }, "Pictures"),
+        this.#fileInput("list", [...LIST_EXTENSIONS, ...IMAGE_TYPES]),
+        element("label", { for: "list", class: "button" }, "List file"),
+    ];
 
-    /** @param {(objections: string[]) => void} onChange */
+    /** @param {(objections: string[], isListNew: boolean) => void} onChange */
     constructor(onChange) {
         this.#onChange = onChange;
-        this.input.onchange = () => {
-            this.#add([...(this.input.files ?? [])]);
-            this.input.value = "";
-        };
     }
 
-    get files() {
-        return [...this.#items.keys()];
+    get images() {
+        return [...this.#items.keys()].filter((file) => !isList(file));
     }
 
-    /** Takes pictures from anywhere on the page. @param {AbortSignal} signal */
+    get list() {
+        return [...this.#items.keys()].find(isList);
+    }
+
+    /** Takes files from anywhere on the page. @param {AbortSignal} signal */
     listen(signal) {
         /** @type {(event: Event, data: DataTransfer | null) => void} */
         const take = (event, data) => {
@@ -52,50 +64,73 @@ export class PictureChoice {
         document.addEventListener("drop", (event) => take(event, event.dataTransfer), { signal });
     }
 
-    /** @param {(File | undefined)[]} files */
-    keepOnly(files) {
-        for (const [file, item] of this.#items) {
-            if (!files.includes(file)) {
-                URL.revokeObjectURL(item.querySelector("img")?.src ?? "");
-                item.remove();
-                this.#items.delete(file);
-            }
+    clear() {
+        for (const file of this.#items.keys()) {
+            this.#remove(file);
         }
+    }
+
+    /** @type {(id: string, types: string[]) => HTMLInputElement} */
+    #fileInput(id, types) {
+        const input = element("input", {
+            id,
+            type: "file",
+            multiple: true,
+            accept: types.join(),
+            class: "only-read",
+        });
+        input.onchange = () => {
+            this.#add([...(input.files ?? [])]);
+            input.value = "";
+        };
+        return input;
+    }
+
+    /** @param {File} file */
+    #remove(file) {
+        const item = this.#items.get(file);
+        URL.revokeObjectURL(item?.querySelector("img")?.src ?? "");
+        item?.remove();
+        this.#items.delete(file);
     }
 
     /** @param {File[]} files */
     #add(files) {
-        if (this.input.matches(":disabled")) {
+        if (this.#imageInput.matches(":disabled")) {
             return;
         }
-        const objections = [];
-        for (const file of files) {
-            if (!TYPES.includes(file.type)) {
-                objections.push(
-                    `${file.name} is no PNG, JPEG or WebP picture. If it is a list, paste its rows.`,
-                );
-            } else if (file.size > BYTES_MAX) {
-                objections.push(
-                    `${file.name} has ${size(file.size)}. A picture may have ${size(BYTES_MAX)}.`,
-                );
-            } else {
+        const [list, ...otherLists] = files.filter(isList);
+        const images = files.filter((file) => !isList(file));
+        if (list && this.list) {
+            this.#remove(this.list);
+        }
+        for (const file of [list, ...images.filter((image) => !objectionTo(image))]) {
+            if (file) {
                 this.#items.set(file, this.#item(file));
             }
         }
         fill(this.node, [...this.#items.values()]);
-        this.#onChange(objections);
+        const surplus = otherLists.map((file) => `${file.name} is left out: send one list at a time.`);
+        this.#onChange([...images.map(objectionTo).filter(Boolean), ...surplus], list !== undefined);
     }
 
     /** @param {File} file */
     #item(file) {
         const drop = () => {
-            this.keepOnly(this.files.filter((other) => other !== file));
-            this.#onChange([]);
-            this.input.focus();
+            this.#remove(file);
+            this.#onChange([], false);
+            this.#imageInput.focus();
         };
         const remove = button("✕", drop, "quiet");
         remove.setAttribute("aria-label", `Remove ${file.name}`);
-        const preview = element("img", { alt: "", loading: "lazy", src: URL.createObjectURL(file) });
+        const preview = isList(file)
+            ? span("label", "List")
+            : element("img", { alt: "", loading: "lazy", src: URL.createObjectURL(file) });
         return element("li", {}, preview, span("", `${file.name}, ${size(file.size)}`), remove);
     }
+}
+
+/** Browsers know no media type for some images. @param {File} file */
+function isList(file) {
+    return !file.type.startsWith("image/") && !/\.(heic|heif|psd|tga|exr)$/i.test(file.name);
 }

@@ -5,6 +5,7 @@ import {
     choiceInWords,
     chooseIn,
     EFFECT,
+    isRejected,
     judgesLabel,
     myChoice,
     option,
@@ -89,7 +90,7 @@ export class Candidates {
         this.#enlarge.textContent = this.#isEnlarged ? "Side by side" : "Enlarge";
         this.#bar.hidden = !canChoose(task);
         this.#history.show([task.choices, task.too_close], () => historyOf(task));
-        this.#verdicts.show([myChoice(task), all.length], () => this.#otherVerdicts(task));
+        this.#verdicts.show([task.choices, all.length], () => this.#otherVerdicts(task));
     }
 
     #toggleSize() {
@@ -158,6 +159,15 @@ export class Candidates {
         const undo = button("Withdraw", mine ? this.#sender(() => withdraw(task.url)) : () => {}, "quiet");
         // Not `disabled`, which would drop the focus.
         undo.setAttribute("aria-disabled", String(!mine));
+        if (task.results.length === 1) {
+            const accept = this.#sender(() =>
+                chooseIn(task, { verdict: "prefer", miner: task.results[0]?.hotkey }),
+            );
+            return [
+                isRejected(task) ? button("Accept", accept) : offer("Reject", "neither"),
+                mine && undo,
+            ].filter((one) => one !== undefined);
+        }
         return [
             offer("Equal", "equal"),
             offer(task.results.length > 2 ? "None" : "Neither", "neither"),
@@ -192,6 +202,12 @@ function historyOf(task) {
         task.too_close &&
             paragraph(element("strong", {}, "Too close to call."), ` The judge cannot tell ${which} apart.`),
         ...choices,
-        aside(EFFECT),
+        isRejected(task) && aside("A rejected object is left out of ZIP downloads."),
+        !isRejected(task) &&
+            aside(
+                task.results.length > 1
+                    ? EFFECT
+                    : "Reject an unusable object to leave it out of ZIP downloads.",
+            ),
     ];
 }

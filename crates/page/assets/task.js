@@ -1,43 +1,45 @@
 // One task: its candidates, and what can be done with the selected one.
 
 import { keyForm } from "./access.js";
-import { call, follow, followLate, hasEnded, json, Pictures, statusOf } from "./api.js";
-import { postOnce } from "./batch.js";
-import { confirm } from "./dialog.js";
-import { aside, block, button, element, fill, heading, link, paragraph, rename, Slot, span } from "./dom.js";
+import { repeating } from "./again.js";
+import { follow, followLate, hasEnded, Pictures, repeat, statusOf } from "./api.js";
+import { loadAsset, taskAddress } from "./batch-api.js";
+import {
+    aside,
+    block,
+    button,
+    element,
+    fill,
+    heading,
+    link,
+    paragraph,
+    queryOf,
+    rename,
+    Slot,
+} from "./dom.js";
 import { downloads } from "./downloads.js";
-import { libraryAddress } from "./filters.js";
-import { ago, cost } from "./format.js";
 import { key } from "./key.js";
 import { editLabels, tagLinks, titleOf } from "./labels.js";
-import { IS_ON_DEMAND, MAKER, MAKER_TITLE } from "./network.js";
-import {
-    attempts,
-    commandBox,
-    facts,
-    makerName,
-    metricBars,
-    miner,
-    minerNames,
-    modelsLabel,
-    note,
-} from "./parts.js";
+import { IS_ON_DEMAND, MAKER } from "./network.js";
+import { attempts, commandBox, makerName, metricBars, minerNames, note } from "./parts.js";
 import { stateOf, steps } from "./progress.js";
 import { refusedResults } from "./refused.js";
 import { Candidates, nameOf } from "./results.js";
+import { deleteAll } from "./selection.js";
 import { sharing } from "./sharing.js";
+import { announce, cancelTask, onTaskChange } from "./task-changes.js";
+import { factsOf } from "./task-facts.js";
+import { isSameStop, trail } from "./trail.js";
+import { describeDeletion, trashActions } from "./trash.js";
+import { versionList } from "./versions.js";
 import { isBlocked, whyItWaits } from "./waiting.js";
 import { warningBox, warningsOf } from "./warnings.js";
 
 /** @typedef {import("./api.js").Task} Task */
 /** @typedef {import("./api.js").Result} Result */
+/** @typedef {import("./batch-api.js").Asset} Asset */
 
-const COMPARISONS = {
-    won: "Won its comparison",
-    drew: "Drew in its comparison",
-    lost: "Lost its comparison",
-    copy: "A copy of another result",
-};
+const ASSET_POLL_MS = 5_000;
 
 /** @type {import("./app.js").View} */
 export async function show(place, signal, id) {
@@ -66,6 +68,16 @@ export async function show(place, signal, id) {
 class TaskView {
     /** @type {Task | undefined} */
     task;
+    /** @type {Asset | undefined} */
+    #asset;
+    /** What the task was like when its asset was last loaded. */
+    #assetState = "";
+    /** Set if the link names an asset, because several batches can share a task. */
+    #linkedAsset = queryOf().get("asset") ?? undefined;
+    #signal;
+    #back = link(trail.address, `← ${trail.title}`);
+    #neighbours = new Slot(element("nav", { class: "neighbours", "aria-label": "Tasks" }));
+    #trashed = new Slot();
     #wasBlocked = false;
     #title;
     #pictures;
@@ -79,13 +91,14 @@ class TaskView {
     #tags = new Slot(block("tags"));
     #side = {
         progress: new Slot(),
-        warnings: new Slot(),
-        selected: new Slot(block("stack selected")),
-        download: new Slot(),
-        facts: new Slot(),
+        warnings: new Slot(block("stack leading")),
+        selected: new Slot(block("stack selected leading")),
+        download: new Slot(block("stack leading")),
+        versions: new Slot(),
         // Two places, so that the focus never passes from Cancel to a button that pays.
         cancel: new Slot(),
         again: new Slot(),
+        facts: new Slot(),
         sharing: new Slot(),
         score: new Slot(),
     };
@@ -100,6 +113,7 @@ class TaskView {
      */
     constructor(place, title, signal) {
         this.#title = title;
+        this.#signal = signal;
         this.#pictures = new Pictures(signal);
         this.#candidates = new Candidates(this.#pictures, signal, this.update);
         const side = block(
@@ -112,18 +126,101 @@ class TaskView {
             place,
             block(
                 "task-title",
-                link(libraryAddress, "← Library"),
+                block("task-links", this.#back, this.#neighbours.node),
                 title,
                 block("row", this.#tags.node, IS_ON_DEMAND && this.#edit),
             ),
+            this.#trashed.node,
             block("task-body", this.#candidates.node, side),
             this.#refused.node,
             block("task-foot", this.#command.node, this.#removal.node),
+        );
+        onTaskChange(
+            ({ task, kind }) => kind === "restored" && task.id === this.task?.id && this.update(task),
+            signal,
         );
     }
 
     /** @param {Task} task */
     update = (task) => {
+        if (this.#signal.aborted) {
+            return;
+        }
+        const isFirst = this.task === undefined;
+        this.#show(announce(task));
+        if (isFirst) {
+            void this.#showNeighbours(task);
+        }
+        void this.#loadAsset(task);
+    };
+
+    /** @param {Task} task */
+    async #loadAsset(task) {
+        const id = this.#linkedAsset ?? task.asset;
+        const state = JSON.stringify([id, task.status, task.choices, task.trashed_at, task.results.length]);
+        if (!id || state === this.#assetState) {
+            return;
+        }
+        this.#assetState = state;
+        await repeat(ASSET_POLL_MS, this.#signal, async () => {
+            // A deleted batch leaves tasks whose asset is gone.
+            const asset = await loadAsset(id, this.#signal).catch(() => undefined);
+            const own = asset?.versions.find((version) => version.task === task.id);
+            if (state !== this.#assetState || !asset || !own) {
+                return false;
+            }
+            this.#showAsset(asset);
+            // An asset learns of its task's end a moment later.
+            return own.status === "open" && hasEnded(task);
+        });
+    }
+
+    /** @param {Asset} asset */
+    #showAsset(asset) {
+        this.#asset = asset;
+        if (this.task && !this.#signal.aborted) {
+            this.#show(this.task);
+        }
+    }
+
+    /** @param {Task} task */
+    #place(task) {
+        const here = { task: task.id, asset: this.#linkedAsset ?? task.asset };
+        const stops = trail.stops();
+        const index = stops.findIndex((stop) => isSameStop(stop, here));
+        return { here, index, previous: stops[index - 1], next: index >= 0 ? stops[index + 1] : undefined };
+    }
+
+    /** @param {Task} task */
+    async #showNeighbours(task) {
+        const { here, index, next: loaded } = this.#place(task);
+        trail.visited = here;
+        if (index >= 0 && !loaded) {
+            // Without the further tasks, there is only no link to the next task.
+            await trail.extend?.(this.#signal).catch(() => {});
+        }
+        const { previous, next } = this.#place(task);
+        this.#neighbours.show([previous, next], () => [
+            previous && link(taskAddress(previous.task, previous.asset), "‹ Previous"),
+            next && link(taskAddress(next.task, next.asset), "Next ›"),
+        ]);
+    }
+
+    /** @param {Task} task */
+    #removalOf(task) {
+        const { error, attempt } = attempts();
+        const remove = attempt(async () => {
+            const { previous, next } = this.#place(task);
+            if ((await deleteAll([this.task ?? task])) && !this.#signal.aborted) {
+                trail.visited = next ?? previous;
+                location.hash = trail.address;
+            }
+        });
+        return [error, button("Delete", remove, "quiet small")];
+    }
+
+    /** @param {Task} task */
+    #show(task) {
         Object.assign(minerNames, task.miner_names);
         const oldBest = this.task?.results[0];
         const best = task.results[0];
@@ -136,10 +233,13 @@ class TaskView {
         this.#state.classList.toggle("failed", task.status === "failed" && !result);
         this.#showObject(task, result);
         this.#showSide(task, result);
-        this.#refused.show([task.refused, task.name], () => refusedResults(task, this.#pictures));
-        this.#removal.show(task.id, () => removal(task));
+        this.#refused.show([task.refused, task.name, task.status, task.trashed_at], () =>
+            refusedResults(task, this.#pictures, this.update),
+        );
+        this.#trashed.show(task.trashed_at, () => task.trashed_at && trashNote(task));
+        this.#removal.show(task.trashed_at, () => !task.trashed_at && this.#removalOf(task));
         this.#command.set(commandFor(task, result));
-    };
+    }
 
     /** @type {(task: Task, result: Result | undefined) => void} */
     #showObject(task, result) {
@@ -152,7 +252,9 @@ class TaskView {
     /** @type {(task: Task, result: Result | undefined) => void} */
     #showSide(task, result) {
         const side = this.#side;
+        const asset = this.#asset;
         const isOpen = !hasEnded(task);
+        const isUsable = !isOpen && !task.trashed_at;
         const original = result && task.originals?.[result.hotkey];
         const rank = result && task.results.indexOf(result);
         side.progress.show(task, () => [whyItWaits(task), isOpen && steps(task)]);
@@ -160,17 +262,21 @@ class TaskView {
         side.warnings.show(warnings, () => warningBox(warnings));
         const whose = result && task.results.length > 1 && `Files of ${makerName(result.hotkey, result.uid)}`;
         side.selected.show(whose, () => whose && element("h2", {}, whose));
-        side.download.show([result?.splats, original, rank, task.name], () =>
+        side.download.show([result?.splats, original, rank, task.name, asset?.file, asset?.mesh], () =>
             result?.splats
-                ? downloads(task, result)
+                ? downloads(task, result, asset)
                 : result && aside(`The files can be downloaded once all ${MAKER}s are done.`),
         );
-        side.facts.show([task, rank], () => factsOf(task, result, this.#pictures));
+        side.versions.show(
+            asset,
+            () => asset && versionList(asset, task.id, (changed) => this.#showAsset(changed)),
+        );
+        side.facts.show([task, rank, asset], () => factsOf(task, result, asset, this.#pictures));
         side.cancel.show(isOpen, () => isOpen && cancelling(task, this.update));
-        side.again.show([isOpen, !result], () => !isOpen && repeating(task));
+        side.again.show([isUsable, task.results.length, asset], () => isUsable && repeating(task, asset));
         side.sharing.show(
-            [isOpen, nameOf(result), task.share, task.expires_at],
-            () => !isOpen && result && sharing(task, result, this.update),
+            [isUsable, nameOf(result), task.share, task.expires_at],
+            () => isUsable && result && sharing(task, result, this.update),
         );
         const summary = element("summary", {}, "What the score is made of");
         side.score.show(
@@ -181,28 +287,13 @@ class TaskView {
     }
 }
 
-/** @type {(task: Task, result: Result | undefined, pictures: Pictures) => HTMLElement} */
-function factsOf(task, result, pictures) {
-    const picture = task.image && element("img", { class: "wish", alt: "The picture that it was made from" });
-    if (picture) {
-        void pictures.show(picture, task.image ?? "");
-    }
-    const rating = typeof result?.rating === "number" && `${Math.round(result.rating)} then, by the judge`;
-    const seed = task.seeds?.[result?.hotkey ?? ""] ?? task.seed;
-    const rows = Object.entries({
-        // Without a name, the words are the heading.
-        Prompt: picture ?? (task.name && task.prompt),
-        [MAKER_TITLE]: result ? miner(result.hotkey, result.uid) : task.miners?.join(", "),
-        "Its rating": rating,
-        Score: result && span("", result.score.toFixed(2), " ", modelsLabel(result.models)),
-        Judge: result?.comparison && COMPARISONS[result.comparison],
-        Seed: seed?.toString(),
-        Cost: task.cost && cost(task.cost),
-        Asked: span("", ago(task.created_at), task.asked_by && ` by ${task.asked_by}`),
-    });
-    return facts(
-        "facts",
-        rows.filter(([, value]) => value),
+/** @param {Task} task */
+function trashNote(task) {
+    const words = paragraph(element("strong", {}, "In the trash. "), describeDeletion(task));
+    return block(
+        "note section-head",
+        words,
+        trashActions(task, () => location.assign("#/trash")),
     );
 }
 
@@ -212,52 +303,8 @@ function factsOf(task, result, pictures) {
  */
 function cancelling(task, update) {
     const { error, attempt } = attempts();
-    const cancel = attempt(async () => update(await json(`${task.url}/cancel`, { method: "POST" })));
+    const cancel = attempt(async () => update(await cancelTask(task)));
     return [button("Cancel", cancel), error];
-}
-
-/** @param {Task} task */
-function repeating(task) {
-    const { error, attempt } = attempts();
-    const again = (/** @type {{ same_seed: boolean }} */ body) =>
-        attempt(async () => {
-            const { id } = await postOnce(`${task.url}/again`, body);
-            location.hash = `#/tasks/${id}`;
-        });
-    if (task.results.length === 0) {
-        return [button("Try again", again({ same_seed: false }), "main"), error];
-    }
-    const hasSeed = task.seeds !== undefined || task.seed !== null;
-    const same =
-        hasSeed &&
-        button(task.results.length > 1 ? "Same seed as best" : "Same seed", again({ same_seed: true }));
-    const choice = element(
-        "div",
-        { class: "row", role: "group", "aria-label": "Again" },
-        button("New seed", again({ same_seed: false })),
-        same,
-    );
-    return [element("h2", {}, "Make it again"), choice, error];
-}
-
-/** @param {Task} task */
-function removal(task) {
-    const { error, attempt } = attempts();
-    const remove = attempt(async () => {
-        const words = paragraph(
-            "Its prompt and all its results will be gone for good, for everybody who can see it.",
-        );
-        if (
-            await confirm(
-                { title: "Delete this object?", yes: "Delete it", no: "Keep it", kind: "danger" },
-                words,
-            )
-        ) {
-            await call(task.url, { method: "DELETE" });
-            location.hash = libraryAddress;
-        }
-    });
-    return [error, button("Delete…", remove, "quiet small")];
 }
 
 /**

@@ -1,6 +1,7 @@
 // One task in the library.
 
 import { hasEnded } from "./api.js";
+import { isRejected } from "./choice.js";
 import { block, element, Slot, span } from "./dom.js";
 import { STATUSES } from "./filters.js";
 import { ago, counted, dollars } from "./format.js";
@@ -15,19 +16,26 @@ export class Tile {
     #link = new Slot(element("a"));
     #tags = new Slot(block("tags"));
     #pictures;
-    node = element("li", {}, this.#link.node, this.#tags.node);
+    /** @type {Task[]} The versions that the tile stands for. */
+    tasks = [];
+    checkbox = element("input", { type: "checkbox" });
+    node = element("li", {}, this.checkbox, this.#link.node, this.#tags.node);
 
     /** @param {import("./api.js").Pictures} pictures */
     constructor(pictures) {
         this.#pictures = pictures;
     }
 
-    /** @param {Task} task */
-    show(task) {
+    /** @param {import("./task-groups.js").Group} group */
+    show(group) {
+        const { task } = group;
+        const version = versionOf(group);
+        this.tasks = group.tasks;
+        this.checkbox.ariaLabel = `Select ${titleOf(task)}`;
         const when = ago(task.created_at);
         this.#link.node.setAttribute("href", `#/tasks/${task.id}`);
         this.#tags.show(task.tags, () => tagLinks(task));
-        this.#link.show([task, when.textContent], () => {
+        this.#link.show([task, version, when.textContent], () => {
             const { results, miner_names, cost, asked_by } = task;
             const price = cost && (cost.usd === null ? counted(cost.calls, "paid call") : dollars(cost.usd));
             const makers = results[0]
@@ -39,6 +47,7 @@ export class Tile {
                 this.#plate(task),
                 span("soft", asked_by && `${asked_by} · `, when),
                 making.length > 0 && span("soft", making.join(" · ")),
+                version && span("soft", version),
             ];
         });
     }
@@ -46,7 +55,8 @@ export class Tile {
     /** @param {Task} task */
     #plate(task) {
         const state = stateOf(task);
-        const label = state && span(`label ${isBlocked(task) ? "paused" : task.status}`, state);
+        const kind = isRejected(task) ? "rejected" : isBlocked(task) ? "paused" : task.status;
+        const label = state && span(`label ${kind}`, state);
         const warnings = task.warnings?.length ?? 0;
         const marker = warnings > 0 && span("label warned", counted(warnings, "warning"));
         const isIdle = hasEnded(task) || isBlocked(task);
@@ -61,6 +71,16 @@ export class Tile {
     }
 }
 
+/** Nothing for an object with one version. @param {import("./task-groups.js").Group} group */
+function versionOf({ task, asset }) {
+    const own = asset?.versions.findLast((version) => version.task === task.id);
+    if (!asset || !own) {
+        return (task.version ?? 1) > 1 && `Version ${task.version}`;
+    }
+    const isReplaced = own.status === "done" && own.number !== asset.current;
+    return `Version ${own.number} of ${asset.versions.at(-1)?.number}${isReplaced ? ", not current" : ""}`;
+}
+
 /** Nothing for the usual case: done, with one result. @param {Task} task */
 function stateOf(task) {
     const made = task.results.length;
@@ -70,7 +90,10 @@ function stateOf(task) {
     if (!hasEnded(task)) {
         return `${counted(made, "result")} so far`;
     }
-    if (task.preferred) {
+    if (isRejected(task)) {
+        return "Rejected";
+    }
+    if (task.preferred && made > 1) {
         return `Preferred of ${made}`;
     }
     return made > 1 && counted(made, "result");

@@ -25,7 +25,12 @@ export function whyItWaits({ waiting }) {
 /** For its card: what blocks it, or why it has failed. @param {Task} task */
 export function causeOnCard(task) {
     const hasFailed = task.status === "failed" && task.results.length === 0;
-    const cause = isBlocked(task) ? task.waiting?.reason : hasFailed && sentence(task.failure ?? "");
+    const cause = isBlocked(task) ? task.waiting?.reason : hasFailed && task.failure;
     const failsAt = isBlocked(task) && task.waiting?.fails_at;
-    return [cause && span("cause", reworded(cause)), failsAt && span("soft", "Gives up ", ago(failsAt))];
+    return [cause && span("cause", briefCause(cause)), failsAt && span("soft", "Gives up ", ago(failsAt))];
+}
+
+/** A tile has few lines, and a generator's URL would push the cause out of them. @param {string} cause */
+export function briefCause(cause) {
+    return sentence(reworded(cause).replace(/ at https?:\/\/\S*[^\s:,.]/g, ""));
 }

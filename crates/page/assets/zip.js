@@ -4,7 +4,7 @@ import { crc32 } from "./crc32.js";
 
 /** The browser holds the whole archive. Both limits are far below those that need ZIP64. */
 export const ZIP_BYTES_MAX = 1e9;
-export const ZIP_FILES_MAX = 1000;
+export const ZIP_FILES_MAX = 2000;
 
 const SIGNATURE = { file: 0x04034b50, entry: 0x02014b50, end: 0x06054b50 };
 const VERSION = 20;

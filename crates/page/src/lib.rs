@@ -54,14 +54,22 @@ macro_rules! assets {
 const ASSETS: &[Asset] = assets![
     "access.js",
     "account.js",
+    "again.js",
     "api.js",
     "app.js",
     "archive.js",
     "ask.js",
-    "batch.js",
+    "batch-actions.js",
+    "batch-api.js",
+    "batch-assets.js",
+    "batch-progress.js",
+    "batch-view.js",
+    "batches.css",
+    "batches.js",
     "blind-round.js",
     "blind-run.js",
     "blind.js",
+    "bulk.js",
     "chart.js",
     "choice.js",
     "choices.css",
@@ -86,14 +94,20 @@ const ASSETS: &[Asset] = assets![
     "leaderboard.js",
     "library.css",
     "library.js",
-    "list.js",
+    "list-batch.js",
+    "list-dialog.js",
+    "list-plan.js",
+    "list-source.js",
+    "list-tasks.js",
     "listing.js",
     "login.js",
     "mesh-file.js",
     "mesh-tools.js",
     "miners.js",
     "network.js",
+    "notice.js",
     "operator.js",
+    "option-fields.js",
     "parts.js",
     "photo-orientation.js",
     "photo.js",
@@ -104,6 +118,9 @@ const ASSETS: &[Asset] = assets![
     "refused.js",
     "results.js",
     "scatter.js",
+    "selection.js",
+    "send.js",
+    "sha256.js",
     "shared-page.js",
     "shared.css",
     "shared.js",
@@ -112,9 +129,16 @@ const ASSETS: &[Asset] = assets![
     "splat-file.js",
     "stage.js",
     "style.css",
+    "task-changes.js",
+    "task-facts.js",
+    "task-groups.js",
     "task.css",
     "task.js",
     "tile.js",
+    "trail.js",
+    "trash.js",
+    "versions.js",
+    "view-choice.js",
     "viewer-camera.js",
     "viewer-controls.js",
     "viewer-geometry.js",
@@ -196,8 +220,9 @@ mod tests {
 
     use super::*;
 
-    /// The page stays small enough for a slow connection. It is sent in gzip, at about 40 % of this size.
-    const BYTES_MAX: usize = 400_000;
+    /// The page stays small enough for a slow connection. It is sent in gzip, at about 40 % of this size, and a view loads only
+    /// its own modules.
+    const BYTES_MAX: usize = 550_000;
 
     #[test]
     fn every_file_is_sent() {

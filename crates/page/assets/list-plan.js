@@ -1,0 +1,107 @@
+// Shows what a list needs and costs.
+
+import { block, element, paragraph, span } from "./dom.js";
+import { count, counted, duration, sentence } from "./format.js";
+import { reworded } from "./network.js";
+import { table } from "./parts.js";
+import { warningBox } from "./warnings.js";
+
+/** @typedef {import("./list-dialog.js").Plan} Plan */
+/** @typedef {import("./list-dialog.js").PlannedRow} PlannedRow */
+/** @typedef {import("./list-source.js").List} List */
+
+const ROWS_SHOWN = 8;
+const UNLISTED_SHOWN = 10;
+/** In the order of the table: problems, then the rows that cost money. */
+const ACTIONS = {
+    invalid: { label: "Problem", kind: "failed" },
+    new: { label: "New", kind: "running" },
+    changed: { label: "Changed", kind: "running" },
+    retry: { label: "Retry", kind: "running" },
+    deleted: { label: "Deleted", kind: "paused" },
+    superseded: { label: "Superseded", kind: "paused" },
+    reused: { label: "Reused", kind: "" },
+    unchanged: { label: "Unchanged", kind: "" },
+};
+const ORDER = Object.keys(ACTIONS);
+
+/**
+ * @param {List} list
+ * @param {Plan} plan
+ * @param {number} quota the number of tasks that the API key may create now
+ */
+export function describePlan(list, plan, quota) {
+    const rows = allRows(list, plan);
+    const { tasks } = plan.estimate;
+    const tally = Object.entries(ACTIONS).map(([action, { label, kind }]) => {
+        const number = rows.filter((row) => row.action === action).length;
+        return number > 0 && span(`label ${kind}`, `${label}: ${count(number)}`);
+    });
+    const hasProblems = rows.some((row) => row.action === "invalid");
+    const notes = [
+        ...(hasProblems ? ["Rows with a problem are not sent. Correct them, and send the list again."] : []),
+        ...(plan.unlisted.length > 0 ? [describeUnlisted(plan.unlisted)] : []),
+        ...list.notes.map(sentence),
+    ];
+    return [
+        block("row", tally),
+        ...describeEstimate(plan.estimate),
+        quota < tasks &&
+            paragraph(
+                `Your quota allows ${counted(quota, "task")} now. Send the list again later for the rest.`,
+            ),
+        notes.length > 0 &&
+            element(
+                "ul",
+                { class: "plan-notes soft small" },
+                notes.map((note) => element("li", {}, note)),
+            ),
+        rows.length > 0 &&
+            block("plan-rows", table("Rows", ["Line", "Action", "Object"], rows.map(cellsOf), ROWS_SHOWN)),
+    ];
+}
+
+/** @param {import("./batch-api.js").Estimate} estimate */
+export function describeEstimate({ tasks, summary, secs, warnings }) {
+    const cost = tasks === 0 ? "Nothing needs to be generated." : summary && sentence(summary);
+    const time = tasks > 0 && secs ? ` Expected time: about ${duration(secs)}.` : "";
+    return [cost !== "" && paragraph(element("strong", {}, cost), time), warningBox(warnings.map(sentence))];
+}
+
+/** @param {import("./list-source.js").RowProblem[]} problems */
+export function problemTable(problems) {
+    const cells = problems.map(({ line, name, message }) => [line, name, sentence(reworded(message))]);
+    return (
+        cells.length > 0 &&
+        table("Rows that were not accepted", ["Line", "Object", "Problem"], cells, ROWS_SHOWN)
+    );
+}
+
+/** @type {(list: List, plan: Plan) => (PlannedRow & { source?: string })[]} */
+function allRows({ items, problems }, plan) {
+    const planned = plan.rows.map((row, index) => {
+        const item = items[index];
+        return { ...row, source: item?.file?.name ?? (item?.row.image ? "From an image" : item?.row.prompt) };
+    });
+    const unread = problems.map((problem) => ({ ...problem, action: /** @type {const} */ ("invalid") }));
+    return [...planned, ...unread].sort(
+        (one, other) => ORDER.indexOf(one.action) - ORDER.indexOf(other.action) || one.line - other.line,
+    );
+}
+
+/** @param {PlannedRow & { source?: string }} row */
+function cellsOf({ line, action, name, message, source }) {
+    const { label, kind } = ACTIONS[action];
+    const object = [
+        element("bdi", {}, name),
+        source !== name && source && element("div", { class: "soft small", dir: "auto" }, source),
+        message && block(action === "invalid" ? "error small" : "small", sentence(reworded(message))),
+    ];
+    return [line, span(`label ${kind}`, label), object];
+}
+
+/** @param {string[]} names */
+function describeUnlisted(names) {
+    const more = names.length > UNLISTED_SHOWN ? ` and ${count(names.length - UNLISTED_SHOWN)} more` : "";
+    return `Not in this list, but kept in the batch: ${names.slice(0, UNLISTED_SHOWN).join(", ")}${more}.`;
+}
