@@ -12,7 +12,7 @@ use zip::{CompressionMethod, ZipArchive, ZipWriter};
 
 use crate::notes::shortened;
 
-/// Maximum unpacked size of the sheets and their texts. A sheet with 10,000 rows of 20 cells takes about 10 MB.
+/// Maximum unpacked size of the sheets and their texts. A sheet with 10,000 rows of 20 cells takes about 7 MB.
 pub(crate) const UNPACKED_BYTES_MAX: usize = 32 << 20;
 /// Maximum number of sheets. calamine copies a path from the relationships for each sheet.
 pub(crate) const SHEETS_MAX: usize = 250;
