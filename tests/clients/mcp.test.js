@@ -226,11 +226,13 @@ test("views need a front, stay within the folder, and need an on-demand network"
 
 test("a source mesh is exported with the mesh options, alone and in a list", options, async () => {
     const obj = "v 0 0 0\\nv 2 0 0\\nv 0 1 0\\nv 0 0 1\\nf 1 3 2\\nf 1 2 4\\nf 1 4 3\\nf 2 3 4\\n";
-    const generator = ["--simulate", "--generator", `sh -c 'printf "${obj}"' {prompt}`];
+    const generator = ["--simulate", "--generator", `sh -c 'printf "${obj}"' {prompt}`, "--name", "own"];
     const { url, key } = await startNetwork({ on_demand: { absent_secs: 900 } }, generator);
     const { home, call } = await assistant(["--folder", "~/objects"], { SN17_URL: url, SN17_KEY: key });
     const shape = { height: 3000, origin: "source" };
-    const several = { folder: "props", objects: ["a wedge"], format: "obj", ...shape };
+    await until(async () => /^own +ready/m.test(await call("list_generators", {})));
+    // The network's other miners are offline, which would add a warning.
+    const several = { folder: "props", objects: ["a wedge"], generators: "own", format: "obj", ...shape };
     await until(async () => /^All are saved/.test(await call("make_objects", several)));
     const task = (await call("find_objects", {})).split("\n")[1]?.split(" ")[0];
     assert.doesNotMatch(await call("save_object", { task, file: "one.obj", ...shape }), /warning|error/);
@@ -254,7 +256,7 @@ test("a server that cannot work lists its tools, says what to do, and spends no 
     ];
     for (const [words, variables, advice] of troubles) {
         const { client, refuses } = await assistant(words, variables);
-        assert.equal((await client.listTools()).tools.length, 10);
+        assert.equal((await client.listTools()).tools.length, 20);
         await refuses({ prompt: "a red robot" }, advice);
     }
 });

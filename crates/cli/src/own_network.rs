@@ -103,7 +103,7 @@ fn local_network(data: &Path, wanted: &[Wanted], names: &[String]) -> anyhow::Re
         .iter()
         .zip(names)
         .map(|(wanted, name)| LocalGenerator { name: name.clone(), value: wanted.generator.clone() });
-    Ok(LocalNetwork { data: make_target::absolute(data)?, generators: generators.collect() })
+    Ok(LocalNetwork { data: make_target::absolute(data)?, generators: generators.collect(), is_served: true })
 }
 
 /// Registers and starts a miner for each generator. Returns their names, and what the summary says of them.

@@ -120,6 +120,10 @@ async fn join(data: &Path, values: &[String]) -> anyhow::Result<(Connection, Fil
         };
         generators.push(name);
     }
+    // Otherwise the task would wait for the generators of earlier runs.
+    if let Some(local) = login.local.as_ref().filter(|local| values.is_empty() && !local.is_served) {
+        generators = local.generators.iter().map(|running| running.name.clone()).collect();
+    }
     let markers = state_folder()?.join(&login.network);
     let clients_lock = open_lock(&markers, "clients.lock")?;
     clients_lock.lock_shared().context("cannot lock the local network")?;
@@ -150,7 +154,14 @@ async fn start(data: &Path, args: &MakeArgs) -> anyhow::Result<(Server, PaidRequ
         check_generators(&values, &generators).await?;
     }
     let config = config(network_args)?;
-    let server = Server::start(&config).await?;
+    let is_new = make_target::is_missing_or_empty(data);
+    let started = Server::start(&config).await;
+    // Even a failed start may have written secrets.
+    if is_new && data.is_dir() {
+        let file = data.join(".gitignore");
+        fs::write(&file, "*\n").with_context(|| format!("cannot write {}", file.display()))?;
+    }
+    let server = started?;
     let folder = DataFolder::at(data);
     let own = identities::settle(&server.app, &folder, &wanted).await?;
     let names = names::register(&server.app, &wanted, &own).await?;
@@ -158,7 +169,7 @@ async fn start(data: &Path, args: &MakeArgs) -> anyhow::Result<(Server, PaidRequ
     let url = format!("http://{}", server.local_address());
     let network = ss58::encode(&server.app.validator());
     let key = operator_key::find_or_make(&server.app, &folder, &network).await?.text;
-    let local = Some(super::local_network(data, &wanted, &names)?);
+    let local = Some(LocalNetwork { is_served: false, ..super::local_network(data, &wanted, &names)? });
     login::save_own(OwnLogin { network: network.clone(), url: url.clone(), key: key.clone(), local })?;
     let api = Api::new(&url, &key, &Trust::default())?;
     let unfinished = local::count_unfinished_tasks(&api).await?;

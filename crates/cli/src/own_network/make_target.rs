@@ -33,6 +33,12 @@ pub(super) fn data_folder(args: &MakeArgs) -> anyhow::Result<Option<PathBuf>> {
     if !args.generator_values().iter().any(|value| is_generator_definition(value)) {
         return Ok(None);
     }
+    // A project's own `data` folder may be committed or shipped, and must not receive the network's secrets.
+    anyhow::ensure!(
+        exists || is_missing_or_empty(&folder),
+        "{} already contains other files; choose a folder for the local network with --data DIR",
+        folder.display()
+    );
     // That network may depend on options of `serve`, such as a policy file or a lower daily limit.
     anyhow::ensure!(
         !exists || sn17_store::is_in_use(&DataFolder::at(&folder).ledger()),
@@ -41,6 +47,10 @@ pub(super) fn data_folder(args: &MakeArgs) -> anyhow::Result<Option<PathBuf>> {
         folder.display()
     );
     Ok(Some(folder))
+}
+
+pub(super) fn is_missing_or_empty(folder: &Path) -> bool {
+    !folder.exists() || folder.read_dir().is_ok_and(|mut entries| entries.next().is_none())
 }
 
 /// Resolves links if the folder exists, so that each folder has one path.

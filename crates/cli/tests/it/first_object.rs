@@ -2,14 +2,16 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails there")]
 
+use std::cell::RefCell;
 use std::fs;
-use std::io::{BufRead as _, BufReader, Cursor, Write as _};
+use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::process::{Command, Stdio};
 
-use serde_json::{Value, json};
+use serde_json::json;
 use sn17_test_support::hosted_generators::{self, KEY};
-use sn17_test_support::mock_server::{Mock, answer};
+use sn17_test_support::mock_server::answer;
+use sn17_test_support::strict;
 
 use crate::own_network::{Running, printed_json, serve_with};
 use crate::paid_queue::until;
@@ -50,6 +52,16 @@ fn nothing_is_created_without_a_usable_generator() {
     let stopped_engine = format!("make 'a red robot' --generator triposr:{}", crate::user::closed());
     user.is_told(&stopped_engine, 1, &["the generator triposr is not ready"]);
     assert!(!user.path("data").exists());
+}
+
+#[test]
+fn a_projects_data_folder_gets_no_secrets() {
+    let user = newcomer();
+    user.write("data/levels.json", "{}");
+    let line = "make 'a red robot' --generator builtin:procedural";
+    user.is_refused(line, &["already contains other files", "--data"]);
+    user.is_told(&format!("{line} --data network"), 0, &["started a local network"]);
+    assert_eq!(fs::read_to_string(user.path("network/.gitignore")).unwrap(), "*\n");
 }
 
 #[test]
@@ -117,12 +129,8 @@ fn the_readmes_example_generates_with_fal_and_pays_once_despite_an_interruption(
     user.write("a.obj", "v 0 0 0\nv 1 0 0\nv 0 1 0\nv 0 0 1\nf 1 3 2\nf 1 2 4\nf 1 4 3\nf 2 3 4\n");
     user.is_told("spz mesh a.obj own.glb --triangles 200", 0, &["triangles"]);
     let mesh = fs::read(user.path("own.glb")).unwrap();
-    let mut png = Cursor::new(Vec::new());
-    image::RgbImage::from_pixel(256, 256, image::Rgb([200, 30, 30]))
-        .write_to(&mut png, image::ImageFormat::Png)
-        .unwrap();
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
-    let fal = runtime.block_on(hosted_generators::fal(mesh.clone(), png.into_inner()));
+    let fal = runtime.block_on(hosted_generators::fal(mesh.clone(), strict::image(256)));
 
     // Synthetic scores say nothing about an object, so none may be rejected.
     user.write("policy.json", r#"{"submissions": {"threshold": 0}}"#);
@@ -136,23 +144,28 @@ fn the_readmes_example_generates_with_fal_and_pays_once_despite_an_interruption(
     // Without scoring, the first run cannot finish before it is interrupted.
     user.variables.push(("SN17_NO_WORKER", "true".to_owned()));
     let mut first_run = start_task(&user, &line);
-    until(|| is_polling_for_the_object(&fal));
+    let paid = RefCell::new(Vec::new());
+    until(|| {
+        paid.borrow_mut().extend(strict::posts(&fal));
+        paid.borrow().len() >= 2
+    });
     send_interrupt(&first_run);
     assert!(!first_run.0.wait().unwrap().success());
     user.variables.pop();
 
     user.is_told(&line, 0, &["resuming", "by miner fal", "cost: 2 paid calls", "robot.glb.input."]);
     assert!(fs::read(user.path("robot.glb")).unwrap() == mesh, "the saved file is not the generator's mesh");
-    let paid = paid_requests(&fal);
+    let paid = [paid.into_inner(), strict::posts(&fal)].concat();
     assert_eq!(
         Vec::from_iter(paid.iter().map(|(line, _)| line)),
         ["POST /fal-ai/flux/schnell", "POST /fal-ai/trellis"]
     );
     assert!(paid[0].1["prompt"].as_str().unwrap().contains("a red wooden robot"));
+    assert_eq!(paid[1].1["image_url"], "image-256");
 
     // Once the object is saved, the same command is a new request.
     user.is_told(&line, 0, &["robot-2.glb"]);
-    assert_eq!(paid_requests(&fal).len(), 4);
+    assert_eq!(strict::posts(&fal).len(), 2);
 }
 
 #[test]
@@ -197,16 +210,4 @@ fn next_job_request(service: &TcpListener) -> (TcpStream, String) {
         }
         stream.write_all(&answer(200, "", b"{}")).unwrap();
     }
-}
-
-fn is_polling_for_the_object(fal: &Mock) -> bool {
-    fal.asked()
-        .iter()
-        .skip_while(|asked| asked.line != "POST /fal-ai/trellis")
-        .any(|asked| asked.line.starts_with("GET "))
-}
-
-fn paid_requests(fal: &Mock) -> Vec<(String, Value)> {
-    let posts = fal.asked().into_iter().filter(|asked| asked.line.starts_with("POST "));
-    posts.map(|asked| (asked.line, serde_json::from_slice(&asked.body).unwrap())).collect()
 }

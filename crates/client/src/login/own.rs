@@ -20,6 +20,8 @@ pub struct LocalNetwork {
     pub data: PathBuf,
     /// The generators of the latest start.
     pub generators: Vec<LocalGenerator>,
+    /// Whether the latest start was by `sn17 serve`, which other miners can join.
+    pub is_served: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
