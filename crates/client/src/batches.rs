@@ -20,9 +20,7 @@ use crate::mesh::MeshArgs;
 use crate::saved::{FORMATS, Saved};
 use crate::spz::Target;
 use crate::warnings;
-use crate::wording::{
-    counted, counts_of, estimate_lines, minute_of, progress_of, shortened, table,
-};
+use crate::wording::{counted, counts_of, estimate_lines, minute_of, progress_of, shortened, table};
 
 #[derive(Args, Debug)]
 #[command(args_conflicts_with_subcommands = true)]
@@ -108,7 +106,8 @@ struct DownloadArgs {
     /// The output folder. The default folder is named after the batch, such as props-3d.
     #[arg(long, short, value_name = "FOLDER", value_hint = clap::ValueHint::DirPath)]
     out: Option<PathBuf>,
-    /// The output format. `glb`, `obj`, `stl`, `3mf` and `usdz` are saved as meshes [default: glb].
+    /// The output format. `glb`, `obj`, `stl`, `3mf` and `usdz` are saved as meshes. Without a format or a
+    /// mesh option, a folder keeps the format and options of its files, and a new folder gets `glb`.
     #[arg(long, value_parser = FORMATS, ignore_case = true, conflicts_with = "to")]
     format: Option<String>,
     /// The splat format to write, as for `sn17 make`.
@@ -131,19 +130,9 @@ pub fn run(args: &BatchesArgs) -> anyhow::Result<()> {
             Some(BatchesCommand::List(args)) => list(args).await,
             Some(BatchesCommand::Show(batch)) => show(batch).await,
             Some(BatchesCommand::Cancel { batch, running }) => cancel(batch, *running).await,
-            Some(BatchesCommand::Retry {
-                batch,
-                yes,
-                dry_run,
-            }) => retry(batch, *yes, *dry_run).await,
-            Some(BatchesCommand::Download { batch, files }) => {
-                Box::pin(download(batch, files)).await
-            }
-            Some(BatchesCommand::Tag {
-                batch,
-                tags,
-                remove,
-            }) => tag(batch, tags, remove).await,
+            Some(BatchesCommand::Retry { batch, yes, dry_run }) => retry(batch, *yes, *dry_run).await,
+            Some(BatchesCommand::Download { batch, files }) => Box::pin(download(batch, files)).await,
+            Some(BatchesCommand::Tag { batch, tags, remove }) => tag(batch, tags, remove).await,
             Some(BatchesCommand::Delete(batch)) => delete(batch).await,
         }
     })
@@ -157,11 +146,7 @@ impl OneBatch {
     }
 
     fn print(&self, json: &serde_json::Value, line: &str) -> anyhow::Result<()> {
-        if self.json {
-            print_json(json)
-        } else {
-            print(&format!("{}\n", printable(line)))
-        }
+        if self.json { print_json(json) } else { print(&format!("{}\n", printable(line))) }
     }
 }
 
@@ -196,25 +181,14 @@ async fn cancel(args: &OneBatch, running: bool) -> anyhow::Result<()> {
     if batch.counts.open > 0 && !running {
         eprintln!("tasks that generators have started will finish; --running cancels those too");
     }
-    args.print(
-        &json!({ "batch": batch }),
-        &format!("cancelled {}: {}", batch.name, progress_of(&batch)),
-    )
+    args.print(&json!({ "batch": batch }), &format!("cancelled {}: {}", batch.name, progress_of(&batch)))
 }
 
 async fn retry(args: &OneBatch, is_confirmed: bool, is_dry_run: bool) -> anyhow::Result<()> {
     let (api, batch) = args.find().await?;
     let estimate = api.estimate_retry(batch.id).await?;
-    let mut lines: Vec<String> = estimate
-        .warnings
-        .iter()
-        .map(|warning| warnings::line(warning))
-        .collect();
-    lines.push(format!(
-        "{}: {} to retry",
-        batch.name,
-        counted(estimate.tasks, "asset")
-    ));
+    let mut lines: Vec<String> = estimate.warnings.iter().map(|warning| warnings::line(warning)).collect();
+    lines.push(format!("{}: {} to retry", batch.name, counted(estimate.tasks, "asset")));
     lines.extend(estimate_lines(&estimate));
     for line in lines {
         eprintln!("{}", printable(&line));
@@ -227,46 +201,31 @@ async fn retry(args: &OneBatch, is_confirmed: bool, is_dry_run: bool) -> anyhow:
         rows = api.retry_batch(batch.id).await?;
     }
     let mut failures = 0;
-    for (row, problem) in rows
-        .iter()
-        .filter_map(|row| Some((row, row.problem.as_ref()?)))
-    {
+    for (row, problem) in rows.iter().filter_map(|row| Some((row, row.problem.as_ref()?))) {
         eprintln!(
             "{}",
-            printable(&format!(
-                "row {} ({}) was not retried: {}",
-                row.line, row.name, problem.detail
-            ))
+            printable(&format!("row {} ({}) was not retried: {}", row.line, row.name, problem.detail))
         );
         failures += 1;
     }
     let retried = counted(rows.len() - failures, "asset");
-    let line = format!(
-        "retried {retried}; `sn17 batches download {} --wait` saves the results",
-        batch.id
-    );
+    let line = format!("retried {retried}; `sn17 batches download {} --wait` saves the results", batch.id);
     if args.json || !rows.is_empty() {
         args.print(&json!({ "estimate": estimate, "rows": rows }), &line)?;
     }
-    anyhow::ensure!(
-        failures == 0,
-        "{} could not be retried",
-        counted(failures, "asset")
-    );
+    anyhow::ensure!(failures == 0, "{} could not be retried", counted(failures, "asset"));
     Ok(())
 }
 
 async fn download(args: &OneBatch, files: &DownloadArgs) -> anyhow::Result<()> {
     let format = Saved::of_named(files.format.as_deref(), files.to, false, files.shape)?;
     let (api, batch) = args.find().await?;
-    let out = files
-        .out
-        .clone()
-        .unwrap_or_else(|| default_folder(&batch.name));
+    let out = files.out.clone().unwrap_or_else(|| default_folder(&batch.name));
     let id = batch.id;
     let settings = Settings {
         waits: files.wait,
         skips_open: !files.wait,
+        keeps_format: files.format.is_none() && files.to.is_none() && files.shape == MeshArgs::default(),
         takes_refused: files.refused,
         ..Settings::default()
     };
@@ -288,23 +247,13 @@ async fn download(args: &OneBatch, files: &DownloadArgs) -> anyhow::Result<()> {
 
 async fn tag(args: &OneBatch, added: &[String], removed: &[String]) -> anyhow::Result<()> {
     for tags in [added, removed] {
-        read_tags(tags.iter().map(String::as_str))
-            .map_err(|error| anyhow::anyhow!("the command {error}"))?;
+        read_tags(tags.iter().map(String::as_str)).map_err(|error| anyhow::anyhow!("the command {error}"))?;
     }
     let (api, batch) = args.find().await?;
     let mut tagged = Vec::new();
     let mut failures = 0;
-    for asset in api
-        .assets(batch.id, 0)
-        .await?
-        .into_iter()
-        .filter(|asset| !asset.removed)
-    {
-        for version in asset
-            .versions
-            .into_iter()
-            .filter(|version| version.status != Status::Deleted)
-        {
+    for asset in api.assets(batch.id, 0).await?.into_iter().filter(|asset| !asset.removed) {
+        for version in asset.versions.into_iter().filter(|version| version.status != Status::Deleted) {
             match api.change_tags_of(&version.task, added, removed).await {
                 Ok(()) => tagged.push(version.task),
                 Err(error) if CallError::may_pass(&error) => return Err(error),
@@ -325,21 +274,14 @@ async fn tag(args: &OneBatch, added: &[String], removed: &[String]) -> anyhow::R
         &json!({ "tasks": tagged }),
         &format!("changed the tags of {}", counted(tagged.len(), "object")),
     )?;
-    anyhow::ensure!(
-        failures == 0,
-        "{} could not be tagged",
-        counted(failures, "object")
-    );
+    anyhow::ensure!(failures == 0, "{} could not be tagged", counted(failures, "object"));
     Ok(())
 }
 
 async fn delete(args: &OneBatch) -> anyhow::Result<()> {
     let (api, batch) = args.find().await?;
     api.delete_batch(batch.id).await?;
-    let line = format!(
-        "deleted the batch {}; its objects stay in the library",
-        batch.name
-    );
+    let line = format!("deleted the batch {}; its objects stay in the library", batch.name);
     args.print(&json!({ "deleted": batch.id }), &line)
 }
 
@@ -348,19 +290,7 @@ pub(crate) fn describe_batches(batches: &[BatchSummary]) -> String {
         return "no batches; `sn17 make LIST` starts a batch\n".to_owned();
     }
     let rows: Vec<_> = batches.iter().map(batch_row).collect();
-    table(
-        [
-            "id",
-            "name",
-            "created",
-            "by",
-            "assets",
-            "cost",
-            "expected end",
-            "cancelled by",
-        ],
-        &rows,
-    )
+    table(["id", "name", "created", "by", "assets", "cost", "expected end", "cancelled by"], &rows)
 }
 
 fn batch_row(batch: &BatchSummary) -> [String; 8] {
@@ -371,42 +301,19 @@ fn batch_row(batch: &BatchSummary) -> [String; 8] {
         batch.created_by.clone(),
         counts_of(batch.counts),
         price(batch.cost),
-        batch
-            .expected_end
-            .as_deref()
-            .map(minute_of)
-            .unwrap_or_default(),
+        batch.expected_end.as_deref().map(minute_of).unwrap_or_default(),
         batch.cancelled_by.clone().unwrap_or_default(),
     ]
 }
 
 pub(crate) fn describe_batch(batch: &BatchSummary, assets: &[AssetBody]) -> String {
-    let BatchSummary {
-        name,
-        id,
-        created_by,
-        created_at,
-        ..
-    } = batch;
-    let cancelled = batch
-        .cancelled_by
-        .as_ref()
-        .map(|person| format!(", cancelled by {person}"))
-        .unwrap_or_default();
-    let heading = format!(
-        "{name} ({id}), started by {created_by} at {}{cancelled}",
-        minute_of(created_at)
-    );
+    let BatchSummary { name, id, created_by, created_at, .. } = batch;
+    let cancelled =
+        batch.cancelled_by.as_ref().map(|person| format!(", cancelled by {person}")).unwrap_or_default();
+    let heading = format!("{name} ({id}), started by {created_by} at {}{cancelled}", minute_of(created_at));
     let rows: Vec<_> = assets.iter().map(asset_row).collect();
-    let assets = table(
-        ["name", "status", "version", "cost", "asset", "note"],
-        &rows,
-    );
-    format!(
-        "{}\n{}\n\n{assets}",
-        printable(&heading),
-        progress_of(batch)
-    )
+    let assets = table(["name", "status", "version", "cost", "asset", "note"], &rows);
+    format!("{}\n{}\n\n{assets}", printable(&heading), progress_of(batch))
 }
 
 fn asset_row(asset: &AssetBody) -> [String; 6] {
@@ -417,15 +324,8 @@ fn asset_row(asset: &AssetBody) -> [String; 6] {
         .and_then(|version| version.failure.clone());
     [
         shortened(&asset.name),
-        if asset.removed {
-            "removed".to_owned()
-        } else {
-            status_word(asset.status)
-        },
-        asset
-            .current
-            .map(|number| format!("{number} of {}", asset.versions.len()))
-            .unwrap_or_default(),
+        if asset.removed { "removed".to_owned() } else { status_word(asset.status) },
+        asset.current.map(|number| format!("{number} of {}", asset.versions.len())).unwrap_or_default(),
         price(asset.cost),
         asset.id.to_string(),
         failure.unwrap_or_default(),

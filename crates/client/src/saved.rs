@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use clap::ValueEnum as _;
+use serde_json::{Value, json};
 use sn17_domain::asset::MeshSettings;
 use sn17_domain::mesh_export::{self, Scale};
 use sn17_splat::{Export, MeshFormat};
@@ -10,9 +12,7 @@ use crate::mesh::{MeshArgs, Origin, by_ending, mesh_format_of};
 use crate::spz::{Target, format_of};
 
 /// The values of `--format`.
-pub(crate) const FORMATS: [&str; 9] = [
-    "glb", "obj", "stl", "3mf", "usdz", "spz", "sog", "splat", "ply",
-];
+pub(crate) const FORMATS: [&str; 9] = ["glb", "obj", "stl", "3mf", "usdz", "spz", "sog", "splat", "ply"];
 
 /// What a result is saved as.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -29,13 +29,8 @@ impl Saved {
         is_mesh: bool,
         mesh: MeshArgs,
     ) -> anyhow::Result<Self> {
-        anyhow::ensure!(
-            mesh.size.is_none() || mesh.height.is_none(),
-            "give `size` or `height`, not both"
-        );
-        let has_mesh_ending = file
-            .and_then(by_ending)
-            .is_some_and(|format| format != MeshFormat::Glb);
+        anyhow::ensure!(mesh.size.is_none() || mesh.height.is_none(), "give `size` or `height`, not both");
+        let has_mesh_ending = file.and_then(by_ending).is_some_and(|format| format != MeshFormat::Glb);
         if named.is_none() && (is_mesh || has_mesh_ending || mesh != MeshArgs::default()) {
             let format = mesh_format_of(file)?;
             return Ok(Self::Mesh(format, mesh));
@@ -55,12 +50,7 @@ impl Saved {
     ) -> anyhow::Result<Self> {
         let extension = extension.unwrap_or("glb").trim_start_matches('.');
         let is_mesh = is_mesh || extension.eq_ignore_ascii_case("glb");
-        Self::of(
-            Some(Path::new(&format!("object.{extension}"))),
-            named,
-            is_mesh,
-            mesh,
-        )
+        Self::of(Some(Path::new(&format!("object.{extension}"))), named, is_mesh, mesh)
     }
 
     /// A row's own mesh settings take precedence over the command's options. Splats have no such settings.
@@ -81,16 +71,7 @@ impl Saved {
         });
         // `options` limits the budget, which would change the description of files that are already saved.
         let triangles = settings.triangles.or(common.triangles);
-        Self::Mesh(
-            format,
-            MeshArgs {
-                triangles,
-                size,
-                height,
-                origin,
-                ..common
-            },
-        )
+        Self::Mesh(format, MeshArgs { triangles, size, height, origin, ..common })
     }
 
     /// It differs for all that gives another file. Lists' journals hold it.
@@ -101,6 +82,29 @@ impl Saved {
                 format!("mesh {} {}", format.ending(), shape.description())
             }
         }
+    }
+
+    /// The inverse of [`description`](Self::description).
+    pub(crate) fn described_by(description: &str) -> Option<Self> {
+        let plain = MeshArgs::default();
+        let Some(mesh) = description.strip_prefix("mesh ") else {
+            let targets =
+                Target::value_variants().iter().map(|target| Self::of(None, Some(*target), false, plain));
+            let extensions =
+                FORMATS.iter().map(|extension| Self::of_named(Some(*extension), None, false, plain));
+            return targets.chain(extensions).flatten().find(|format| format.description() == description);
+        };
+        let mut parts = mesh.split(' ');
+        let format = MeshFormat::of_ending(parts.next()?)?;
+        let (triangles, size, stands_on_base): (Value, Value, bool) =
+            serde_json::from_str(parts.next()?).ok()?;
+        let mut options =
+            json!({ "triangles": triangles, "size": size, "origin": stands_on_base.then_some("base") });
+        for part in parts {
+            let (name, value) = part.split_once('=').unwrap_or((part, "true"));
+            options[name] = serde_json::from_str::<Value>(value).unwrap_or_else(|_| json!(value));
+        }
+        Some(Self::Mesh(format, serde_json::from_value(options).ok()?))
     }
 
     pub(crate) const fn is_mesh(self) -> bool {
@@ -124,27 +128,29 @@ mod tests {
     }
 
     #[test]
+    fn a_description_gives_its_format_back() {
+        let plain = MeshArgs::default();
+        for format in [
+            Saved::Splats(Export::Ply),
+            Saved::Mesh(MeshFormat::Glb, MeshArgs { triangles: Some(500), height: Some(400.0), ..plain }),
+            Saved::Mesh(MeshFormat::Stl, MeshArgs { size: Some(0.1), origin: Some(Origin::Base), ..plain }),
+            Saved::Mesh(
+                MeshFormat::Obj,
+                MeshArgs { origin: Some(Origin::Center), texture_size: Some(64), rebuild: true, ..plain },
+            ),
+        ] {
+            assert_eq!(Saved::described_by(&format.description()), Some(format));
+        }
+    }
+
+    #[test]
     fn a_rows_height_replaces_the_commands_size_and_keeps_the_other_options() {
-        let common = MeshArgs {
-            size: Some(80.0),
-            triangles: Some(20_000_000),
-            ..MeshArgs::default()
-        };
+        let common = MeshArgs { size: Some(80.0), triangles: Some(20_000_000), ..MeshArgs::default() };
         let format = Saved::Mesh(MeshFormat::Glb, common);
         assert_eq!(format.with_mesh(MeshSettings::default()), format);
         assert_eq!(
-            format.with_mesh(MeshSettings {
-                height: Some(5.0),
-                ..MeshSettings::default()
-            }),
-            Saved::Mesh(
-                MeshFormat::Glb,
-                MeshArgs {
-                    size: None,
-                    height: Some(5.0),
-                    ..common
-                }
-            )
+            format.with_mesh(MeshSettings { height: Some(5.0), ..MeshSettings::default() }),
+            Saved::Mesh(MeshFormat::Glb, MeshArgs { size: None, height: Some(5.0), ..common })
         );
     }
 
@@ -152,41 +158,18 @@ mod tests {
     fn a_glb_holds_splats_unless_a_mesh_is_asked_for() {
         let plain = MeshArgs::default();
         assert_eq!(saved("a.glb", false, plain), Ok(Saved::Splats(Export::Glb)));
-        assert_eq!(
-            saved("a.glb", true, plain),
-            Ok(Saved::Mesh(MeshFormat::Glb, plain))
-        );
-        assert_eq!(
-            saved("A.STL", false, plain),
-            Ok(Saved::Mesh(MeshFormat::Stl, plain))
-        );
-        let few = MeshArgs {
-            triangles: Some(500),
-            ..plain
-        };
-        assert_eq!(
-            saved("a.glb", false, few),
-            Ok(Saved::Mesh(MeshFormat::Glb, few))
-        );
+        assert_eq!(saved("a.glb", true, plain), Ok(Saved::Mesh(MeshFormat::Glb, plain)));
+        assert_eq!(saved("A.STL", false, plain), Ok(Saved::Mesh(MeshFormat::Stl, plain)));
+        let few = MeshArgs { triangles: Some(500), ..plain };
+        assert_eq!(saved("a.glb", false, few), Ok(Saved::Mesh(MeshFormat::Glb, few)));
         assert_eq!(
             Saved::of(Some(Path::new("a.stl")), Some(Target::Ply), false, plain).unwrap(),
             Saved::Splats(Export::Ply)
         );
-        assert!(
-            saved("a.ply", true, plain)
-                .unwrap_err()
-                .contains("unsupported extension .ply; use .glb")
-        );
+        assert!(saved("a.ply", true, plain).unwrap_err().contains("unsupported extension .ply; use .glb"));
         assert!(saved("a.fbx", false, plain).unwrap_err().contains(".usdz"));
-        assert_eq!(
-            saved("a.glb", true, plain).unwrap().description(),
-            "mesh glb [null,null,false]"
-        );
-        let both = MeshArgs {
-            size: Some(1.0),
-            height: Some(1.0),
-            ..plain
-        };
+        assert_eq!(saved("a.glb", true, plain).unwrap().description(), "mesh glb [null,null,false]");
+        let both = MeshArgs { size: Some(1.0), height: Some(1.0), ..plain };
         assert!(saved("a.glb", true, both).unwrap_err().contains("not both"));
     }
 }

@@ -138,6 +138,7 @@ fn a_list_that_is_killed_edited_and_sent_to_another_address_pays_nothing_twice()
     was_accepted.recv_timeout(PATIENCE).unwrap();
     user.is_told(MAKE, 1, &["another run works in props-3d"]);
     drop(first);
+    until(|| printed_json(user, "batches --json")["batches"][0]["counts"]["done"] == 3);
 
     let edited =
         "\u{feff}Props;\r\nName;Prompt\r\nCON;a lamp\r\n;\r\n../x;a table\r\nGreen Chair;a green chair\r\n";
@@ -145,7 +146,7 @@ fn a_list_that_is_killed_edited_and_sent_to_another_address_pays_nothing_twice()
     user.is_told(
         MAKE,
         0,
-        &["4 rows, 3 open, 1 to make", "was not written by sn17", "4 rows, 4 saved", "0.80 SYNTHETIC"],
+        &["4 rows, 3 to download, 1 to make", "was not written by sn17", "4 rows, 4 saved", "0.80 SYNTHETIC"],
     );
     assert_eq!(studio.objects(), ["=-b-椅子", "CON-object", "Green Chair", "x"]);
     assert_eq!(studio.text_of("props-3d/previous/Green Chair.untracked.spz"), "mine");

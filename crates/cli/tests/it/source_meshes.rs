@@ -118,3 +118,21 @@ fn a_list_exports_the_source_mesh_and_reports_a_rebuild_in_every_run() {
     }
     assert_eq!(fs::read(user.path("calls")).unwrap(), b"\n");
 }
+
+#[test]
+fn a_rows_own_mesh_settings_override_the_commands_and_change_for_free() {
+    let user = user_with_pyramid();
+    let _server = serve_pyramid(&user);
+    for (height, metres) in [("3 m", 3.0), ("50 cm", 0.5)] {
+        user.write("props.csv", format!("name,prompt,height\nRoof,a pyramid,{height}\n"));
+        stderr_of(&user, "make props.csv --format obj --size 10");
+        let obj = fs::read_to_string(user.path("props-3d/Roof.obj")).unwrap();
+        let vertices = obj.lines().filter_map(|line| line.strip_prefix("v "));
+        let top =
+            vertices.map(|vertex| vertex.split(' ').nth(1).unwrap().parse().unwrap()).fold(0.0, f32::max);
+        assert!((top - metres).abs() < 1e-4, "{top}");
+    }
+    assert!(!stderr_of(&user, "batches download props").contains("Roof"));
+    assert!(user.path("props-3d/previous/Roof.v1/Roof.obj.mtl").exists());
+    assert_eq!(fs::read(user.path("calls")).unwrap(), b"\n");
+}

@@ -1,10 +1,12 @@
 //! Runs a list as a batch on the network, which knows what the team has ordered and paid for.
 
+mod adoption;
 mod following;
 mod planning;
 mod progress;
 mod submitting;
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use sn17_domain::asset::{AssetId, BatchId};
@@ -97,12 +99,34 @@ impl<'a> ListRun<'a> {
         let (revision, run_number) = (summary.revision, summary.run);
         run.batch = Some(Batch { summary: Some(summary), revision, run: run_number, ..Batch::default() });
         run.pair_with_assets();
+        if run.settings.keeps_format {
+            run.use_recorded_format();
+        }
         run.note_changed_votes().await?;
         run.name_files();
         for place in 0..run.items.len() {
             run.items[place].state = run.known_state(place);
         }
         Ok(run)
+    }
+
+    /// Takes the format in which most of the batch's files were last saved.
+    fn use_recorded_format(&mut self) {
+        let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+        for file in self.items.iter().filter_map(|item| item.job.files.last()) {
+            let format = if file.requested_format.is_empty() { &file.format } else { &file.requested_format };
+            *counts.entry(format.as_str()).or_default() += 1;
+        }
+        let commonest = counts.into_iter().max_by_key(|(_, count)| *count);
+        let Some(format) = commonest.and_then(|(description, _)| Saved::described_by(description)) else {
+            return;
+        };
+        self.format = format;
+        for item in &mut self.items {
+            if let Some(asset) = item.link.as_ref().and_then(|link| link.body.as_ref()) {
+                item.format = format.with_mesh(asset.mesh);
+            }
+        }
     }
 
     fn note_removed(&mut self, asset: &AssetBody) {

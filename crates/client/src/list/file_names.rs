@@ -5,14 +5,26 @@ use std::collections::BTreeSet;
 use sn17_domain::file_name::{folded, numbered};
 use sn17_program::terminal::printable;
 
+use super::folder::Folder;
 use super::item::{Item, State};
-use super::previous::companion_stem;
+use super::previous::{companion_stem, retire};
 use super::run::ListRun;
 use crate::wording::some_of;
 
 /// Names with the same key would be one file on macOS, or would share an OBJ's materials.
 fn key_of(name: &str) -> String {
     folded(&if name.ends_with(".obj") { companion_stem(name) } else { name.to_owned() })
+}
+
+/// The name of the row's file, if that file must be renamed.
+fn former_name(item: &Item, folder: &Folder) -> Option<String> {
+    let of_format = item
+        .job
+        .files
+        .iter()
+        .filter(|file| file.has_extension(item.format.ending()) && folder.has(&file.name));
+    let file = item.latest_file(folder).or_else(|| of_format.max_by_key(|file| file.name == item.file))?;
+    (!item.file.is_empty() && file.name != item.file).then(|| file.name.clone())
 }
 
 impl ListRun<'_> {
@@ -60,35 +72,44 @@ impl ListRun<'_> {
 
     /// A renamed row takes its file along, including any edits. An OBJ names its materials, so it is exported again instead.
     pub(super) fn rename_files(&mut self) -> anyhow::Result<()> {
-        let extension = self.format.ending();
         for place in 0..self.items.len() {
-            let item = &mut self.items[place];
-            if item.file.is_empty() || (item.has_written(&item.file) && self.folder.has(&item.file)) {
-                continue;
+            if let Some(former) = former_name(&self.items[place], &self.folder) {
+                self.rename_file(place, former)?;
             }
-            let exists = |name: &str| name.ends_with(&format!(".{extension}")) && self.folder.has(name);
-            let Some(file) = item.job.files.iter_mut().rfind(|file| exists(&file.name)) else {
-                continue;
-            };
-            if extension == "obj" || self.folder.has(&item.file) {
-                item.is_outdated = true;
-                if item.state == State::Saved {
-                    item.state = State::Open;
-                }
-                continue;
-            }
-            self.folder.rename(&file.name, &item.file)?;
-            let former = std::mem::replace(&mut file.name, item.file.clone());
-            file.stem.clone_from(&item.stem);
-            if let Some(hash) = file.hashes.remove(&former) {
-                file.hashes.insert(file.name.clone(), hash);
-            }
-            item.job.write(&self.folder)?;
-            eprintln!("{}", printable(&format!("renamed {former} to {}", item.file)));
-            let name = item.file.clone();
-            self.release_names(place, &[former, name])?;
         }
         Ok(())
+    }
+
+    fn rename_file(&mut self, place: usize, former: String) -> anyhow::Result<()> {
+        let item = &mut self.items[place];
+        let name = item.file.clone();
+        let replaced = item.job.files.iter().find(|file| file.name == name).cloned();
+        if item.format.ending() == "obj" || (replaced.is_none() && self.folder.has(&name)) {
+            item.is_outdated = true;
+            if item.state == State::Saved {
+                item.state = State::Open;
+            }
+            return Ok(());
+        }
+        if let Some(replaced) = replaced {
+            let moved = retire(&self.folder, &replaced)?;
+            self.tell_moved(moved);
+        }
+        // The records go first, so that a kill cannot leave the renamed file with the record of the replaced file.
+        self.release_names(place, &[former.clone(), name.clone()])?;
+        let item = &mut self.items[place];
+        item.job.files.retain(|file| file.name != name);
+        item.job.write(&self.folder)?;
+        self.folder.rename(&former, &name)?;
+        for file in item.job.files.iter_mut().filter(|file| file.name == former) {
+            file.name.clone_from(&name);
+            file.stem.clone_from(&item.stem);
+            if let Some(hash) = file.hashes.remove(&former) {
+                file.hashes.insert(name.clone(), hash);
+            }
+        }
+        eprintln!("{}", printable(&format!("renamed {former} to {name}")));
+        item.job.write(&self.folder)
     }
 
     /// Removes these names from every job except the row's own, so that no other job takes the row's file for its own.

@@ -228,12 +228,38 @@ impl Item {
     pub(super) fn own_file(&self, folder: &Folder) -> Option<&SavedFile> {
         let extension = self.format.ending();
         let plain_name = format!("{}.{extension}", self.stem);
-        let latest = self.job.object.as_ref().and_then(|object| self.file_of(&object.task, folder));
-        latest.into_iter().chain(self.job.files.iter().rev()).find(|file| {
-            let has_name =
-                file.name == plain_name || (file.stem == self.stem && file.has_extension(extension));
-            has_name && folder.has(&file.name)
-        })
+        let existing = self
+            .latest_file(folder)
+            .into_iter()
+            .chain(self.job.files.iter().rev())
+            .filter(|file| folder.has(&file.name));
+        let with_name = existing.filter(|file| {
+            file.name == plain_name || (file.stem == self.stem && file.has_extension(extension))
+        });
+        with_name.min_by_key(|file| file.name != plain_name)
+    }
+
+    /// The existing file with the result that was saved last.
+    pub(super) fn latest_file(&self, folder: &Folder) -> Option<&SavedFile> {
+        self.file_of(&self.job.object.as_ref()?.task, folder)
+    }
+
+    /// Earlier releases ignored a list's mesh columns. Their files, which the user may have edited, count as having the row's
+    /// settings until those change. Returns whether the row has such a file.
+    pub(super) fn keep_unscaled_files(&mut self, common: Saved) -> bool {
+        let (common, own) = (common.description(), self.format.description());
+        if self.job.asset.is_some() || common == own {
+            return false;
+        }
+        let mut has_file = false;
+        for file in &mut self.job.files {
+            if file.hashes.is_empty() && file.requested_format.is_empty() && file.format == common {
+                file.format.clone_from(&own);
+                file.requested_format.clone_from(&common);
+                has_file = true;
+            }
+        }
+        has_file
     }
 
     pub(super) fn has_written(&self, name: &str) -> bool {
@@ -259,10 +285,10 @@ pub(super) fn pair(items: &mut [Item], jobs: Vec<Job>, list_tag: &str) -> Vec<Jo
             let Some(jobs) = unpaired.get_mut(&item.wish.fingerprint) else {
                 return true;
             };
-            // The network recognises a renamed asset, and another list's asset must keep its file.
+            // Another list's asset must keep its file.
             let fits = |job: &Job| {
-                job.labels.name == item.wish.labels.name
-                    || (is_renamed && (job.asset.is_none() || job.is_of_list(list_tag)))
+                (is_renamed || job.labels.name == item.wish.labels.name)
+                    && (job.asset.is_none() || job.is_of_list(list_tag))
             };
             let Some(place) = jobs.iter().position(fits) else {
                 return true;
@@ -285,15 +311,25 @@ fn inherit_files(items: &mut [Item], rowless: &[Job], list_tag: &str) {
         .iter()
         .filter(|job| job.asset.is_none() && !job.files.is_empty() && job.is_of_list(list_tag))
         .collect();
-    // An id begins with its task's time, so the latest job of each name remains.
+    // An id begins with its task's time.
     former.sort_by_key(|job| &job.task);
-    let mut by_name: BTreeMap<&String, &Job> =
-        former.into_iter().filter_map(|job| Some((job.labels.name.as_ref()?, job))).collect();
+    let mut by_name: BTreeMap<&String, Vec<&Job>> = BTreeMap::new();
+    for job in former {
+        if let Some(name) = &job.labels.name {
+            by_name.entry(name).or_default().push(job);
+        }
+    }
     for item in items.iter_mut().filter(|item| item.is_valid() && item.job.asset.is_none()) {
-        if item.job.files.is_empty()
-            && let Some(job) = item.wish.labels.name.as_ref().and_then(|name| by_name.remove(name))
-        {
-            item.job.files.clone_from(&job.files);
+        let jobs = item.wish.labels.name.as_ref().and_then(|name| by_name.remove(name)).unwrap_or_default();
+        if let Some(latest) = jobs.last().filter(|_| item.job.files.is_empty()) {
+            item.job.files.clone_from(&latest.files);
+        }
+        // Earlier releases saved a correction as `chair-2`. The row takes `chair` back from its earlier job.
+        for file in jobs.iter().flat_map(|job| &job.files) {
+            let has_no_number = file.name.rsplit_once('.').is_some_and(|(stem, _)| stem == file.stem);
+            if has_no_number && !item.has_written(&file.name) {
+                item.job.files.insert(0, file.clone());
+            }
         }
         // Earlier releases converted names to lower case, and an engine may refer to those files.
         let slug = stem_of_prompt(&item.title);

@@ -55,6 +55,9 @@ pub(super) struct Job {
     /// The highest version of the asset that this folder's list has described.
     #[serde(default)]
     pub(super) version: u32,
+    /// Whether the task has become an earlier version of another job's asset.
+    #[serde(default)]
+    pub(super) is_adopted: bool,
 }
 
 /// The warnings of a job's current task.
@@ -140,6 +143,9 @@ pub(super) struct SavedFile {
     pub(super) warnings: Vec<Warning>,
     #[serde(default)]
     pub(super) task: String,
+    /// The command's format, without the row's own settings. Earlier releases had no such settings, and leave this empty.
+    #[serde(default)]
+    pub(super) requested_format: String,
     /// The hotkey of the result's miner. Earlier releases did not record it.
     #[serde(default)]
     pub(super) hotkey: Option<String>,

@@ -142,7 +142,8 @@ impl ListRun<'_> {
     fn cost(&self) -> Cost {
         let tag = list_tag(&self.name);
         let in_no_batch = self.items.iter().filter(|item| item.link.is_none()).map(|item| &item.job);
-        let former_rows = self.rowless.iter().filter(|job| job.asset.is_none() && job.is_of_list(&tag));
+        let former_rows =
+            self.rowless.iter().filter(|job| job.asset.is_none() && !job.is_adopted && job.is_of_list(&tag));
         let batch = self.batch_summary().map(|batch| batch.cost);
         cost::sum(in_no_batch.chain(former_rows).map(Job::total_cost).chain(batch))
     }

@@ -11,7 +11,7 @@ use sn17_program::terminal::printable;
 use sn17_wire::v1::{TaskReply, UsageReply, Warning};
 use tokio::sync::Mutex;
 
-use super::batch::Batch;
+use super::batch::{AssetLink, Batch};
 use super::choices::changed_tasks;
 use super::folder::Folder;
 use super::item::{self, Item, State};
@@ -44,6 +44,8 @@ pub(crate) struct Settings {
     pub(crate) waits: bool,
     /// Whether to save only what is ready, without waiting for open tasks.
     pub(crate) skips_open: bool,
+    /// Whether a download keeps the format of the folder's files, because the user has requested no format.
+    pub(crate) keeps_format: bool,
     pub(crate) takes_refused: bool,
     pub(crate) remakes_missing: bool,
     /// Whether rows that have failed in an earlier run stay failed.
@@ -116,6 +118,12 @@ impl<'a> ListRun<'a> {
         run.items = items;
         run.warnings = list.notes.iter().map(|note| Warning::new(INPUT_IGNORED, note)).collect();
         run.notes = list.notes;
+        let unscaled =
+            run.items.iter_mut().map(|item| usize::from(item.keep_unscaled_files(format))).sum::<usize>();
+        if unscaled > 0 {
+            let rows = counted(unscaled, "row");
+            run.notes.push(format!("an earlier release has saved {rows} without the list's mesh settings; delete a file to export it with those settings"));
+        }
         run.note_changed_votes().await?;
         if !Box::pin(run.plan_batch()).await? {
             Box::pin(run.plan_unbatched()).await?;
@@ -254,8 +262,17 @@ impl<'a> ListRun<'a> {
         let [saved, open, to_make] =
             [State::Saved, State::Open, State::ToMake].map(|state| self.places(&state).len());
         let failed = self.items.len() - saved - open - to_make;
+        let is_finished =
+            |item: &&Item| item.state == State::Open && item.link.as_ref().is_some_and(AssetLink::is_done);
+        let finished = self.items.iter().filter(is_finished).count();
         let mut parts = vec![counted(self.items.len(), "row")];
-        for (count, state) in [(saved, "saved"), (open, "open"), (to_make, "to make"), (failed, "failed")] {
+        for (count, state) in [
+            (saved, "saved"),
+            (finished, "to download"),
+            (open - finished, "open"),
+            (to_make, "to make"),
+            (failed, "failed"),
+        ] {
             parts.extend((count > 0).then(|| format!("{count} {state}")));
         }
         parts.join(", ")

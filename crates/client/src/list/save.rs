@@ -92,8 +92,10 @@ fn has_same_content(saved: &SavedFile, wanted: &SavedFile) -> bool {
 
 /// Whether a row's new file takes the place of one of the row's files. Files in other formats stay.
 fn replaces(new: &SavedFile, old: &SavedFile, extension: &str) -> bool {
-    // Earlier releases kept several numbered files for one row, and an engine may use any of them.
-    let has_former_name = !old.hashes.is_empty() && old.has_extension(extension);
+    // Earlier releases kept a numbered file for each result, and an engine may use any of those files.
+    let is_same_result =
+        (&old.task, &old.overruling, &old.format) == (&new.task, &new.overruling, &new.format);
+    let has_former_name = old.has_extension(extension) && (is_same_result || !old.hashes.is_empty());
     old.name == new.name || has_former_name
 }
 
@@ -142,6 +144,7 @@ impl ListRun<'_> {
         if pick.object.note.is_empty() {
             pick.object.note = files.note.take().unwrap_or_default();
         }
+        record.requested_format = self.format.description();
         record.note.clone_from(&pick.object.note);
         record.warnings = std::mem::take(&mut files.warnings);
         self.write_files(place, record, &files)?;
@@ -186,7 +189,7 @@ impl ListRun<'_> {
         Ok(())
     }
 
-    fn tell_moved(&mut self, moved: Option<Moved>) {
+    pub(super) fn tell_moved(&mut self, moved: Option<Moved>) {
         let Some(moved) = moved else { return };
         eprintln!("{}", printable(&moved.message()));
         self.warnings.extend(moved.warning());

@@ -74,7 +74,7 @@ impl ListRun<'_> {
     /// These tasks are not cancelled, because they may belong to another list, or their rows may come back.
     pub(super) async fn note_rowless_tasks(&mut self) -> anyhow::Result<()> {
         let mut open = Vec::new();
-        for job in self.rowless.iter().filter(|job| job.asset.is_none()) {
+        for job in self.rowless.iter().filter(|job| job.asset.is_none() && !job.is_adopted) {
             if let Some(id) = &job.task
                 && job.object.is_none()
                 && !job.has_failed

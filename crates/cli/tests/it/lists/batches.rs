@@ -69,7 +69,7 @@ fn two_colleagues_pay_once_for_each_version_and_lose_no_file() {
     assert_eq!((read(&ann, CHAIR), read(&ann, "props-3d/Cup.spz")), (green, b"painted".to_vec()));
 
     bob.is_told("assets use sm_chair_a 2 --batch props", 0, &["2 (current)"]);
-    ann.is_told("batches download props --to network", 0, &["2 rows, 2 saved"]);
+    ann.is_told("batches download props", 0, &["2 rows, 2 saved"]);
     assert_eq!(read(&ann, CHAIR), blue);
     assert_eq!(studio.calls(), 3);
 
@@ -81,6 +81,13 @@ fn two_colleagues_pay_once_for_each_version_and_lose_no_file() {
     // Another list with one of the same names takes no file of the first list.
     ann.write("tavern.csv", "name,prompt\nCup,a tankard\n");
     ann.is_told("make tavern.csv --to network -o props-3d --yes", 0, &["] Cup-2.spz"]);
+    // Nor does a list that shares a row with the first list.
+    for prompt in ["a blue chair", "a pink chair"] {
+        ann.write("dungeon.csv", format!("name,prompt\nSM_Chair_A,{prompt}\n"));
+        ann.is_told("make dungeon.csv --to network -o props-3d --yes", 0, &["] SM_Chair_A-2.spz"]);
+    }
+    assert_eq!(read(&ann, CHAIR), blue);
+    bob.is_told("batches delete dungeon", 0, &[]);
     bob.is_told("batches tag props level2", 0, &["4 objects"]);
     assert_eq!(found(&ann, "--tag level2").len(), 4);
     bob.is_told("assets remove Cup --batch props", 0, &["removed from its batch"]);
@@ -90,14 +97,14 @@ fn two_colleagues_pay_once_for_each_version_and_lose_no_file() {
 }
 
 /// Removes what release 0.6.0 did not write into its journal, and converts the file names to lower case as that release did.
-fn downgrade(user: &User) {
-    for (path, bytes) in user.files("props-3d/.sn17") {
+fn downgrade(user: &User, folder: &str) {
+    for (path, bytes) in user.files(format!("{folder}/.sn17")) {
         let Ok(Value::Object(mut job)) = serde_json::from_slice(&bytes) else { continue };
         job.retain(|field, _| !["asset", "version"].contains(&field.as_str()));
         job["object"].as_object_mut().map(|object| object.remove("task"));
         for file in job["files"].as_array_mut().unwrap() {
             let stem = file["stem"].as_str().unwrap().to_lowercase().replace(' ', "-");
-            let folder = user.path("props-3d");
+            let folder = user.path(folder);
             fs::rename(folder.join(file["name"].as_str().unwrap()), folder.join(format!("{stem}.spz")))
                 .unwrap();
             *file = json!({ "name": format!("{stem}.spz"), "stem": stem, "format": file["format"], "overruling": null });
@@ -129,16 +136,46 @@ fn a_folder_from_before_batches_is_adopted_without_paying_or_downloading_again()
     let killed = Running(user.command(&make_older).stderr(Stdio::null()).spawn().unwrap());
     was_accepted.recv_timeout(PATIENCE).unwrap();
     drop(killed);
-    downgrade(user);
+    downgrade(user, "props-3d");
     user.write("props-3d/green-chair.spz", "sculpted");
 
     user.write("props.csv", list.replace("a lamp", "a blue lamp"));
     user.is_told(MAKE, 0, &["already paid for: 1 row (Green Chair)", "3 rows, 3 saved"]);
     assert_eq!(studio.objects(), ["Table", "green-chair", "old-lamp"]);
     assert_eq!(studio.text_of("props-3d/green-chair.spz"), "sculpted");
-    assert_ne!(read(user, "props-3d/previous/old-lamp.spz"), read(user, "props-3d/old-lamp.spz"));
+    assert_ne!(read(user, "props-3d/previous/old-lamp.v1.spz"), read(user, "props-3d/old-lamp.spz"));
     user.is_told(&format!("{MAKE} -o elsewhere"), 0, &["] green-chair.spz", "nothing new is asked for"]);
     assert_eq!(studio.calls(), 4);
+}
+
+#[test]
+fn an_adopted_correction_gets_the_plain_name_and_is_not_undone_by_an_old_list() {
+    let studio = Studio::new();
+    let user = &studio.user;
+    let url = studio.url.clone();
+    let older = studio.runtime.block_on(Mock::start(move |asked| {
+        if asked.line.contains("/v1/batches") { answer(404, "", b"") } else { forwarded(asked, &url) }
+    }));
+    for (folder, colour) in [("props-3d", "red"), ("second", "blue")] {
+        user.write("props.csv", format!("name,prompt\nChair,a {colour} chair\n"));
+        user.is_told(&format!("{MAKE} -o {folder} --url {} --key {}", older.url(), saved_key(user)), 0, &[]);
+        downgrade(user, folder);
+    }
+    // Release 0.6.0 saved the correction as `chair-2`.
+    let [red, blue] = ["props-3d/chair.spz", "second/chair.spz"].map(|file| read(user, file));
+    user.write("props-3d/chair-2.spz", &blue);
+    for (path, bytes) in user.files("second/.sn17") {
+        if path.extension().is_some_and(|extension| extension == "json") {
+            let job = String::from_utf8(bytes).unwrap().replace("chair.spz", "chair-2.spz");
+            fs::write(user.path("props-3d/.sn17").join(path.file_name().unwrap()), job).unwrap();
+        }
+    }
+
+    user.is_told(MAKE, 0, &["renamed chair-2.spz to chair.spz"]);
+    assert!(read(user, "props-3d/chair.spz") == blue && read(user, "props-3d/previous/chair.spz") == red);
+    user.write("props.csv", "name,prompt\nChair,a red chair\n");
+    user.is_told(&format!("{MAKE} -o colleague"), 0, &["now uses version 2"]);
+    assert_eq!((read(user, "colleague/chair.spz"), studio.calls()), (blue, 2));
 }
 
 #[test]
@@ -178,7 +215,11 @@ fn a_batch_that_is_cancelled_during_its_submission_gets_no_task() {
     let make = format!("{MAKE} --url {} --key {key}", relay.url());
     std::thread::scope(|scope| {
         scope.spawn(|| {
-            user.is_told(&make, 1, &["ann has cancelled the batch, so this command has not submitted 2 rows"])
+            user.is_told(
+                &make,
+                1,
+                &["ann has cancelled the batch, so this command has not submitted 2 rows"],
+            );
         });
         has_arrived.recv_timeout(PATIENCE).unwrap();
         user.is_told(&format!("batches cancel props --key {key}"), 0, &[]);

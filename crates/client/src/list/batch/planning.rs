@@ -184,7 +184,12 @@ impl ListRun<'_> {
         jobs.extend(mem::take(&mut self.rowless).into_iter().map(Some));
         let mut by_asset = BTreeMap::new();
         let mut by_task = BTreeMap::new();
+        // For each batch, the jobs that have a row in this list, minus the jobs that have none.
+        let mut majorities: BTreeMap<Option<BatchId>, i32> = BTreeMap::new();
         for (index, job) in jobs.iter().flatten().enumerate() {
+            if let Some(asset) = job.asset {
+                *majorities.entry(asset.batch).or_default() += if index < linked.len() { 1 } else { -1 };
+            }
             by_asset.extend(job.asset.map(|asset| (asset, index)));
             by_task.extend(job.task.clone().map(|task| (task, index)));
         }
@@ -194,11 +199,16 @@ impl ListRun<'_> {
         }
         for (index, (item, found)) in linked.into_iter().zip(found).enumerate() {
             let Some(link) = &item.link else { continue };
-            // The job may be from an earlier release, or from a batch that had the same tasks.
+            // The job may be from an earlier release, or from a batch that this list has left. Another list keeps its files.
             let mut candidates = Vec::from_iter(link.action.map(|_| index));
             let versions = link.body.iter().flat_map(|asset| asset.versions.iter().rev());
             candidates.extend(versions.filter_map(|version| by_task.get(&version.task)));
-            let is_free = |job: &mut Job| job.asset.is_none_or(|asset| asset.batch != link.id.batch);
+            let is_free = |job: &mut Job| {
+                job.asset.is_none_or(|asset| {
+                    asset.batch != link.id.batch
+                        && majorities.get(&asset.batch).is_some_and(|majority| *majority > 0)
+                })
+            };
             let job = found.or_else(|| candidates.into_iter().find_map(|index| jobs[index].take_if(is_free)));
             item.job = job.unwrap_or_else(|| Job::new(item.wish.fingerprint.clone(), item.line));
         }

@@ -114,6 +114,10 @@ impl AssetLink {
         Some(Warning::new(VERSION_UNAVAILABLE, message))
     }
 
+    pub(in crate::list) fn is_done(&self) -> bool {
+        self.body.as_ref().is_some_and(|asset| asset.status == Status::Done)
+    }
+
     /// The task that is being generated, or else the task of the last version.
     pub(in crate::list) fn latest_task(&self) -> Option<&str> {
         let versions = &self.body.as_ref()?.versions;

@@ -44,6 +44,7 @@ impl ListRun<'_> {
         self.create_batch().await?;
         for place in 0..self.items.len() {
             self.revert(place).await?;
+            self.adopt_earlier_versions(place).await?;
             self.recover_unanswered(place).await?;
             self.remember(place)?;
         }
@@ -264,8 +265,8 @@ fn note_asset(Item { link, job, wish, .. }: &mut Item) -> bool {
     job.unanswered = None;
     job.fingerprint.clone_from(&wish.fingerprint);
     job.labels.clone_from(&wish.labels);
-    for file in job.files.iter_mut().filter(|file| file.task == version.task) {
-        file.version = Some(version.number);
+    for file in &mut job.files {
+        file.version = link.version_with(&file.task).map(|version| version.number).or(file.version);
     }
     true
 }

@@ -1,0 +1,70 @@
+//! Adds the replaced tasks in a folder from before batches to their assets, as earlier versions.
+//!
+//! Without these versions, an old copy of the list would look like a correction, and would be paid for again.
+
+use anyhow::Context as _;
+use sn17_domain::batch::api::{ListRow, RowSubmission, SubmitRequest};
+
+use crate::list::journal::Job;
+use crate::list::run::ListRun;
+use crate::list::source::list_tag;
+
+impl ListRun<'_> {
+    /// Must precede the row's own submission, so that the row's own version is the latest. Never creates a task.
+    pub(super) async fn adopt_earlier_versions(&mut self, place: usize) -> anyhow::Result<()> {
+        let item = &self.items[place];
+        // An existing asset may already have later versions, which an adopted task would replace.
+        let link = item.link.as_ref().filter(|link| link.body.is_none());
+        let Some(planned) = link.and_then(|link| link.submission.clone()) else { return Ok(()) };
+        let tag = list_tag(&self.name);
+        let is_earlier = |job: &Job| {
+            let is_same_row = job.labels.name.is_some() && job.labels.name == item.wish.labels.name;
+            let is_unadopted = job.asset.is_none() && !job.is_adopted && !job.has_failed;
+            is_same_row && is_unadopted && job.fingerprint != item.wish.fingerprint && job.is_of_list(&tag)
+        };
+        let mut earlier: Vec<usize> =
+            (0..self.rowless.len()).filter(|index| is_earlier(&self.rowless[*index])).collect();
+        // An id begins with its task's time.
+        earlier.sort_by_key(|index| self.rowless[*index].task.clone());
+        for index in earlier {
+            if self.adopt(&self.rowless[index], &planned).await? {
+                self.rowless[index].is_adopted = true;
+                self.rowless[index].write(&self.folder)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns false if the task is gone. Also skips an image, because the journal does not have the image's SHA-256 hash.
+    async fn adopt(&self, job: &Job, planned: &RowSubmission) -> anyhow::Result<bool> {
+        let Some(id) = &job.task else { return Ok(false) };
+        let Some(prompt) = self.api.task_if_any(id).await?.and_then(|task| task.body.prompt) else {
+            return Ok(false);
+        };
+        let (seed, generators) = settings_in(&job.fingerprint);
+        let row = ListRow {
+            line: planned.row.line,
+            name: planned.row.name.clone(),
+            file: planned.row.file.clone(),
+            prompt: Some(prompt),
+            seed,
+            generators,
+            task: Some(id.clone()),
+            ..ListRow::default()
+        };
+        let batch = self.batch.as_ref().context("the list has no batch")?;
+        let rows = vec![RowSubmission { asset: planned.asset, last_version: 0, may_generate: false, row }];
+        let request = SubmitRequest { run: batch.run, defaults: batch.request.defaults.clone(), rows };
+        let batch_id = self.batch_id().context("the list has no batch")?;
+        let response = self.api.submit_rows(batch_id, &request).await?;
+        Ok(response.rows.iter().any(|outcome| outcome.asset.is_some()))
+    }
+}
+
+/// The row's own seed and generators, which follow the hash in a fingerprint.
+fn settings_in(fingerprint: &str) -> (Option<i64>, Vec<String>) {
+    let mut parts = fingerprint.splitn(3, ' ').skip(1);
+    let seed = parts.next().and_then(|seed| seed.parse::<i64>().ok()).filter(|seed| *seed != -1);
+    let names = parts.next().unwrap_or_default().split(',').filter(|name| !name.is_empty());
+    (seed, names.map(str::to_owned).collect())
+}
