@@ -82,6 +82,7 @@ Resources:
                   - "Z#key-bill"
                   - "Z#mesh-mode"
                   - "Z#miner-bill"
+                  - "Z#ordered-row"
                   - "Z#originals"
                   - "Z#performance"
                   - "Z#presence"

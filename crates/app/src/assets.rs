@@ -4,6 +4,7 @@ use sn17_core::TaskId;
 use sn17_core::state::KeyHash;
 use sn17_domain::asset::{Asset, AssetId, BatchId, versions};
 use sn17_domain::batch::model::BatchListing;
+use sn17_domain::batch::responses::AssetBody;
 use sn17_domain::record;
 use sn17_domain::stored::keys;
 
@@ -12,7 +13,7 @@ use crate::ports::PortResult;
 use crate::records::{Record, RecordRange};
 use crate::transaction::transact;
 
-/// The number of records in one read. A page of assets with a few versions each stays near DynamoDB's page of 1 MB.
+/// The number of records in one read. A page of assets with a few versions each stays near the 1 MB of a page of `DynamoDB`.
 pub(crate) const PAGE_RECORDS: usize = 1000;
 
 /// Records in the order of their ids, and the cursor of the next page.
@@ -31,6 +32,16 @@ pub(crate) async fn refresh_versions_of(app: &App, task: TaskId) -> PortResult<(
     let assets =
         transact(app, move |tx| Ok(tx.task(task)?.map(|task| versions::assets_of(&task.metadata)))).await?;
     refresh_versions(app, task, &assets.unwrap_or_default()).await
+}
+
+/// Tells the asset that has paid for a task that `asset` has just begun to share the task.
+pub(crate) async fn announce_sharing(app: &App, asset: &AssetBody) -> PortResult<()> {
+    let task =
+        asset.versions.last().filter(|version| version.reused).and_then(|version| version.task.parse().ok());
+    match task {
+        Some(task) => refresh_versions_of(app, task).await,
+        None => Ok(()),
+    }
 }
 
 pub(crate) async fn page_of_assets(app: &App, batch: BatchId, cursor: &str) -> PortResult<Page<Asset>> {

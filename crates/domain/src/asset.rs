@@ -3,6 +3,7 @@
 pub mod changes;
 pub mod id;
 pub(crate) mod model;
+pub mod orders;
 pub mod store;
 pub mod versions;
 

@@ -32,9 +32,17 @@ pub fn folded(name: &str) -> String {
     name.to_lowercase().nfc().collect()
 }
 
-/// `chair`, `chair-2`, `chair-3` and so on.
+/// `chair`, `chair-2`, `chair-3` and so on. A long stem is shortened, so that every name is itself a valid stem.
 pub fn numbered(stem: &str) -> impl Iterator<Item = String> {
-    (1_u64..).map(move |number| if number == 1 { stem.to_owned() } else { format!("{stem}-{number}") })
+    (1_u64..).map(move |number| with_number(stem, number))
+}
+
+fn with_number(stem: &str, number: u64) -> String {
+    if number == 1 {
+        return stem.to_owned();
+    }
+    let suffix = format!("-{number}");
+    format!("{}{suffix}", &stem[..stem.floor_char_boundary(STEM_BYTES_MAX - suffix.len())])
 }
 
 fn is_forbidden(letter: char) -> bool {
@@ -102,6 +110,12 @@ mod tests {
     }
 
     #[test]
+    fn the_longest_name_keeps_its_number() {
+        let second = numbered(&"a".repeat(STEM_BYTES_MAX)).nth(1).unwrap();
+        assert!(stem_of_name(&second).ends_with("a-2"));
+    }
+
+    #[test]
     fn a_prompt_becomes_a_slug() {
         assert_eq!(stem_of_prompt("Bob's Green Chair!"), "bobs-green-chair");
     }
@@ -111,7 +125,9 @@ mod tests {
         fn a_stem_is_short_safe_and_stable(name in "[a-cé.: /\\\\*\\-\u{0}]{0,260}") {
             let stem = stem_of_name(&name);
             prop_assert!((1..=STEM_BYTES_MAX).contains(&stem.len()) && !stem.contains(is_forbidden));
-            prop_assert_eq!(stem_of_name(&stem), stem);
+            for numbered in numbered(&stem).take(2) {
+                prop_assert_eq!(stem_of_name(&numbered), numbered);
+            }
         }
     }
 }

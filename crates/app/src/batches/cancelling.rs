@@ -1,23 +1,26 @@
 //! Cancels and deletes batches. One request handles a bounded number of tasks, and the client repeats the request.
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
-use sn17_domain::asset::{Asset, BatchId, Status};
+use sn17_core::TaskId;
+use sn17_domain::asset::{Asset, AssetId, BatchId, Status};
 use sn17_domain::batch::cancellation;
 use sn17_domain::batch::responses::CancelResponse;
 use sn17_domain::batch::submission::RowRejection;
-use sn17_domain::stored::keys;
 
 use super::error::BatchError;
 use super::reading::load_batch;
-use crate::assets::{all_assets, refresh_versions};
+use crate::assets::all_assets;
+use crate::ports::PortResult;
 use crate::queue::follow_up::transact_and_follow_up;
 use crate::transaction::transact;
 use crate::{App, Caller};
 
-/// Maximum number of tasks that one request stops.
-const STOPPED_MAX: usize = 100;
+/// Maximum number of stopped tasks that one request enters into the batch's counts.
+const COUNTED_MAX: usize = 100;
+/// A request stops no further tasks after this time, which leaves a function enough time to count and respond.
+const STOPPING_SECS_MAX: u64 = 8;
 /// The number of tasks that are stopped concurrently.
-const PARALLEL_STOPS: usize = 8;
+const PARALLEL_STOPS: usize = 25;
 /// The number of assets that are deleted concurrently.
 const PARALLEL_DELETES: usize = 64;
 
@@ -34,17 +37,18 @@ impl App {
             .await?
             .ok_or(RowRejection::UnknownBatch)?;
         let mut tasks = cancellation::tasks_to_stop(&all_assets(self, id).await?, includes_running);
-        let remaining = tasks.split_off(tasks.len().min(STOPPED_MAX)).len();
-        let mut stops = Vec::new();
-        for (task, _) in tasks.iter().copied() {
-            stops.push(transact_and_follow_up(self, move |tx| {
-                cancellation::stop_task(tx, task, includes_running)
-            }));
+        // Stopping runs ahead of the slower counting, so that generators find no task of the batch between two requests.
+        let until = self.now().plus_secs(STOPPING_SECS_MAX);
+        for some in tasks.chunks(COUNTED_MAX) {
+            stop_tasks(self, some, includes_running).await?;
+            if self.now() >= until {
+                break;
+            }
         }
-        stream::iter(stops).buffer_unordered(PARALLEL_STOPS).try_collect::<()>().await?;
-        // One at a time, because each refresh writes the batch's record.
+        let remaining = tasks.split_off(tasks.len().min(COUNTED_MAX)).len();
+        // One at a time, because each commit writes the batch's record.
         for (task, asset) in tasks {
-            refresh_versions(self, task, &[asset]).await?;
+            transact(self, move |tx| cancellation::count_stop(tx, asset, task)).await?;
         }
         let batch = self.batch_progress(caller, id).await?;
         Ok(CancelResponse { batch, remaining: u32::try_from(remaining).unwrap_or(u32::MAX) })
@@ -65,14 +69,27 @@ impl App {
         // The batch goes last, so that an interrupted deletion can be repeated.
         let mut deletions = Vec::new();
         for asset in all_assets(self, id).await? {
-            let key = keys::asset(asset.id);
-            deletions.push(transact(self, move |tx| tx.delete(&key)));
+            let batch = batch.clone();
+            deletions.push(transact(self, move |tx| cancellation::delete_asset(tx, &batch, asset.id)));
         }
         stream::iter(deletions).buffer_unordered(PARALLEL_DELETES).try_collect::<()>().await?;
         Ok(transact(self, move |tx| cancellation::delete(tx, &batch)).await?)
     }
 }
 
+async fn stop_tasks(app: &App, tasks: &[(TaskId, AssetId)], includes_running: bool) -> PortResult<()> {
+    let mut stops = Vec::new();
+    for (task, _) in tasks.iter().copied() {
+        stops.push(transact_and_follow_up(app, move |tx| {
+            cancellation::stop_unless_shared(tx, task, includes_running)
+        }));
+    }
+    stream::iter(stops).buffer_unordered(PARALLEL_STOPS).try_collect().await
+}
+
 fn has_own_open_task(asset: &Asset) -> bool {
-    asset.versions.iter().any(|version| version.status == Status::Open && !version.is_reused)
+    asset
+        .versions
+        .iter()
+        .any(|version| version.status == Status::Open && !version.is_reused && !version.is_spared)
 }

@@ -10,7 +10,7 @@ use crate::ports::PortError;
 pub enum BatchError {
     #[error(
         "this network stores no batches, because it has no library: send single tasks, or ask the operator to run \
-         `sn17 library on` on an on-demand network"
+         `sn17 storage --keep` on an on-demand network"
     )]
     NoLibrary,
     /// The field of the request with this name is invalid.

@@ -40,12 +40,12 @@ impl App {
         caller: &Caller,
         request: PlanRequest,
     ) -> Result<PlanResponse, BatchError> {
-        library_for_new_task(self, caller).await?.ok_or(BatchError::NoLibrary)?;
+        require_library(self, caller).await?;
         let name = check_request(&request)?;
         let generators = self.generators().await?;
         estimate::chosen(&generators, &request.defaults.generators)
             .map_err(|fault| BatchError::Invalid("defaults", fault))?;
-        let checked: Vec<Result<ValidRow, PlannedRow>> = (1..)
+        let checked: Vec<Result<ValidRow, Box<PlannedRow>>> = (1..)
             .zip(&request.rows)
             .map(|(position, row)| check_row(self, position, row, &request.defaults))
             .collect();
@@ -64,7 +64,10 @@ impl App {
             }
         };
         let id = batch.as_ref().map_or(new_id, |batch| batch.id);
-        let assets = without_stale_versions(self, id, assets).await?;
+        let mut assets = without_stale_versions(self, id, assets).await?;
+        for asset in &mut assets {
+            asset.allow_renaming_back(caller.account, None);
+        }
         let mut plans = plan::plan(id, &rows, &assets);
         Box::pin(find_existing_tasks(self, caller, &mut plans)).await?;
 
@@ -73,7 +76,9 @@ impl App {
             plans.iter().map(|plan| describe(plan, &request.defaults, &generators, &mut estimator));
         let planned_rows = checked
             .iter()
-            .filter_map(|row| row.as_ref().err().cloned().or_else(|| valid_rows.next()))
+            .filter_map(|row| {
+                row.as_ref().err().map(|invalid| PlannedRow::clone(invalid)).or_else(|| valid_rows.next())
+            })
             .collect();
         Ok(PlanResponse {
             batch: batch.map(|batch| summarise(self, &batch)),
@@ -82,6 +87,11 @@ impl App {
             estimate: estimator.finish(request.defaults.queue_secs.or(self.regime.queue_secs(&self.policy))),
         })
     }
+}
+
+/// Outside a library, a new task would be paid for without becoming a version.
+pub(super) async fn require_library(app: &App, caller: &Caller) -> Result<(), BatchError> {
+    library_for_new_task(app, caller).await?.map(drop).ok_or(BatchError::NoLibrary)
 }
 
 /// A version that awaits a paid job stops waiting when its time is up, which no commit announces.
@@ -127,13 +137,12 @@ fn check_request(request: &PlanRequest) -> Result<String, BatchError> {
     name.ok_or_else(|| BatchError::Invalid("name", "must not be empty".to_owned()))
 }
 
-#[expect(clippy::result_large_err, reason = "the error is the response's entry for the row")]
 fn check_row(
     app: &App,
     position: u32,
     row: &ListRow,
     defaults: &RowDefaults,
-) -> Result<ValidRow, PlannedRow> {
+) -> Result<ValidRow, Box<PlannedRow>> {
     let line = if row.line == 0 { position } else { row.line };
     let mut valid = row::validate(row, defaults, &app.policy.tasks)
         .map_err(|fault| invalid(line, row::title_of(row), fault))?;
@@ -163,7 +172,8 @@ fn describe(
 ) -> PlannedRow {
     let order = &plan.row.order;
     if plan.action.generates()
-        && let Err(fault) = estimate::check_takers(generators, order).and_then(|()| estimator.add(order))
+        && let Err(fault) = estimate::with_takers(generators, order, &plan.row.options(defaults))
+            .and_then(|order| estimator.add(&order))
     {
         return invalid(plan.row.row.line, plan.row.title.clone(), fault);
     }
@@ -246,14 +256,14 @@ async fn open_batch(app: &App, caller: &Caller, mut id: BatchId, name: &str) -> 
 
 async fn find_existing_tasks(app: &App, caller: &Caller, plans: &mut [RowPlan<'_>]) -> PortResult<()> {
     let mut lookups = Vec::new();
-    for plan in plans.iter().filter(|plan| plan.lacks_version()) {
+    for plan in plans.iter().filter(|plan| plan.action.generates()) {
         let (caller, row, file, asset) = (caller.clone(), plan.row.clone(), plan.file.clone(), plan.id);
         lookups.push(transact(app, move |tx| {
             Ok(submission::existing_task(tx, &caller, asset, &file, &row)?.map(|task| task.id))
         }));
     }
     let tasks: Vec<Option<TaskId>> = stream::iter(lookups).buffered(PARALLEL_LOOKUPS).try_collect().await?;
-    for (plan, task) in plans.iter_mut().filter(|plan| plan.lacks_version()).zip(tasks) {
+    for (plan, task) in plans.iter_mut().filter(|plan| plan.action.generates()).zip(tasks) {
         plan.reuse(task);
     }
     Ok(())

@@ -8,9 +8,9 @@ use sn17_domain::batch::responses::AssetBody;
 use sn17_domain::batch::submission::RowRejection;
 
 use super::error::BatchError;
-use super::planning::without_stale_versions;
+use super::planning::{require_library, without_stale_versions};
 use super::reading::load_batch;
-use crate::assets::all_assets;
+use crate::assets::{all_assets, announce_sharing};
 use crate::clients::again::AgainSeed;
 use crate::clients::requests::AddTask;
 use crate::{App, Caller};
@@ -39,6 +39,7 @@ impl App {
         request: &RetryRequest,
     ) -> Result<Retried, BatchError> {
         let run = load_batch(self, caller, id).await?.run;
+        require_library(self, caller).await?;
         let cursor = request.cursor.as_deref().map_or(Some(Cursor { run, after: None }), parse_cursor);
         let cursor = cursor.ok_or_else(|| {
             BatchError::Invalid("cursor", "is not a cursor from an earlier response".to_owned())
@@ -96,5 +97,7 @@ async fn retry_version(
     let predecessor = Some(Predecessor { task: version.task, asset: Some(asset.id), retry });
     let request = app.request_like(caller, version.task, AgainSeed::Requested).await?;
     app.add_task(caller, AddTask { predecessor, is_bulk: true, ..request }).await?;
-    Ok(app.asset_details(caller, asset.id).await?.ok_or(RowRejection::UnknownBatch)?)
+    let retried = app.asset_details(caller, asset.id).await?.ok_or(RowRejection::UnknownBatch)?;
+    announce_sharing(app, &retried).await?;
+    Ok(retried)
 }

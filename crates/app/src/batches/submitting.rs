@@ -10,7 +10,9 @@ use sn17_domain::batch::row;
 use sn17_domain::batch::submission::{self, Applied, RowRejection, SubmittedRow};
 
 use super::error::BatchError;
+use super::planning::require_library;
 use super::reading::load_batch;
+use crate::assets::announce_sharing;
 use crate::clients::requests::{AddTask, accept_request, discard};
 use crate::queue::review::review_new_task;
 use crate::transaction::{transact, transact_at};
@@ -25,6 +27,7 @@ impl App {
         request: &SubmitRequest,
     ) -> Result<Vec<String>, BatchError> {
         let batch = load_batch(self, caller, id).await?;
+        require_library(self, caller).await?;
         if batch.run != request.run {
             return Err(RowRejection::Cancelled.into());
         }
@@ -102,7 +105,9 @@ async fn finish(app: &App, applied: Applied) -> Result<Option<AssetBody>, BatchE
     match applied {
         Applied::Done { asset, labels } => {
             relabel_tasks(app, &asset, &labels).await?;
-            Ok(Some(AssetBody::from(&*asset)))
+            let asset = AssetBody::from(&*asset);
+            announce_sharing(app, &asset).await?;
+            Ok(Some(asset))
         }
         Applied::NeedsTask => Ok(None),
         Applied::Rejected(rejection) => Err(rejection.into()),

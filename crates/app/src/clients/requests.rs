@@ -156,7 +156,7 @@ impl App {
         let inputs = request.inputs();
         let made = match earlier {
             Some(earlier) => earlier,
-            None => take_task(self, caller, new.clone(), request, name, now).await?,
+            None => Box::pin(take_task(self, caller, new.clone(), request, name, now)).await?,
         };
         if made == id {
             review_new_task(self, id).await;
@@ -215,7 +215,8 @@ async fn take_task(
     now: UnixMs,
 ) -> Result<TaskId, AddTaskError> {
     let predecessor = request.predecessor;
-    let accepted = AcceptedRequest { idempotency_key: name, ..admit(app, caller, new, request, now).await? };
+    let admitted = Box::pin(admit(app, caller, new, request, now)).await?;
+    let accepted = AcceptedRequest { idempotency_key: name, ..admitted };
     let (caller, request) = (caller.clone(), accepted.clone());
     let made = transact_at(app, now, move |tx| match predecessor {
         Some(predecessor) => versions::create_successor(tx, &caller, predecessor, &request),

@@ -4,9 +4,12 @@
 //! task, and would create more private tasks. Meanwhile the key [sees](crate::Caller::sees) both its private tasks and
 //! the team's tasks.
 
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use serde::{Deserialize, Serialize};
 use sn17_core::index::OpenPosition;
+use sn17_core::state::KeyHash;
 use sn17_core::teams::Membership;
+use sn17_domain::asset::{BatchId, orders};
 use sn17_domain::stored::keys;
 use sn17_domain::teams::{self, FoundKey};
 
@@ -14,7 +17,8 @@ use super::error::KeyError;
 use super::names::read_team_name;
 use super::revoking::Unreachable;
 use crate::App;
-use crate::assets::{PAGE_RECORDS, page_of_listings};
+use crate::assets::{PAGE_RECORDS, all_assets, page_of_listings};
+use crate::ports::PortResult;
 use crate::teams::api_keys::CACHE_MS;
 use crate::teams::finding::{find_valid_key, has_tasks};
 use crate::teams::names::{all_teams, find_or_make_team};
@@ -23,6 +27,8 @@ use crate::transaction::transact;
 
 /// Number of tasks that one call moves.
 const PAGE_TASKS: usize = 20;
+/// Number of a batch's rows that are moved concurrently.
+const PARALLEL_ROWS: usize = 64;
 /// Time for the last private task to be committed, and to appear in the index of its owner.
 const LAST_TASK_MS: u64 = 2_000;
 /// How long after a key has been moved or revoked its last tasks can be listed.
@@ -135,12 +141,23 @@ async fn move_batches(app: &App, key: &FoundKey) -> Result<(), KeyError> {
     while let Some(cursor) = next {
         let (listings, rest) = page_of_listings(app, key.membership.account, &cursor, PAGE_RECORDS).await?;
         for listing in listings {
+            // The batch moves last, so that an interrupted move finds the batch again.
+            remember_rows(app, listing.batch, key.membership.library()).await?;
             let key = key.clone();
             transact(app, move |tx| teams::move_batch(tx, listing.batch, &key)).await?;
         }
         next = rest;
     }
     Ok(())
+}
+
+/// Records a batch's rows as ordered by the team, so that the team's other lists do not pay for them again.
+async fn remember_rows(app: &App, batch: BatchId, team: KeyHash) -> PortResult<()> {
+    let mut writes = Vec::new();
+    for asset in all_assets(app, batch).await? {
+        writes.push(transact(app, move |tx| orders::remember(tx, team, &asset, &asset.listed)));
+    }
+    stream::iter(writes).buffer_unordered(PARALLEL_ROWS).try_collect().await
 }
 
 /// Guards against a misspelt name, which would permanently move the key's tasks to the wrong team.

@@ -26,6 +26,9 @@ pub struct Asset {
     /// A colleague's older copy of the list may still use these names.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub former_names: Vec<String>,
+    /// The account that last renamed the asset.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub renamed_by: Option<KeyHash>,
     /// The file name without an extension, unique within the batch.
     pub file: String,
     /// The asset's line in the list that added the asset.
@@ -67,10 +70,16 @@ pub struct Version {
     pub is_reused: bool,
     // The remaining fields are copies from the task, so that a batch can be read without its tasks.
     pub status: Status,
+    /// Whether the task is also a version of another asset.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_shared: bool,
     /// The start of the text prompt. `None` for an image, and after the task is deleted.
     pub prompt: Option<String>,
     /// The number of the task's best result.
     pub result: Option<u32>,
+    /// The SS58 address of that result's miner.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hotkey: Option<String>,
     pub failure: Option<String>,
     pub cost: Cost,
     /// Whether a paid job may still deliver a result, although the task has ended.
@@ -79,6 +88,9 @@ pub struct Version {
     /// Whether the batch was cancelled while a generator was working on the task.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_stopped: bool,
+    /// Whether the task has outlived its batch's cancellation, because another batch has the same row.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_spared: bool,
 }
 
 /// The parts of a request that determine its cost.
@@ -160,6 +172,7 @@ impl Asset {
             name,
             is_named,
             former_names: Vec::new(),
+            renamed_by: None,
             file,
             position: 0,
             listed: Fingerprint::default(),
@@ -219,6 +232,18 @@ impl Asset {
     pub fn version_to_retry(&self) -> Option<&Version> {
         self.latest()
             .filter(|latest| latest.can_be_retried() && !self.is_removed && self.status() != Status::Open)
+    }
+
+    pub fn has_task(&self, task: TaskId) -> bool {
+        self.versions.iter().any(|version| version.task == task)
+    }
+
+    /// A former name in a colleague's list means an old copy. In the list of the account that renamed the asset, a former name
+    /// undoes the rename. `None` allows every former name.
+    pub fn allow_renaming_back(&mut self, account: KeyHash, name: Option<&str>) {
+        if self.renamed_by == Some(account) {
+            self.former_names.retain(|former| name.is_some_and(|name| folded(name) != folded(former)));
+        }
     }
 
     pub fn had_name(&self, name: &str) -> bool {
@@ -286,13 +311,16 @@ pub(crate) mod tests {
             created_by: "ann".to_owned(),
             order: Order::default(),
             is_reused: false,
+            is_shared: false,
             status,
             prompt: Some(content.to_owned()),
             result: None,
+            hotkey: None,
             failure: None,
             cost: Cost::default(),
             is_awaited: false,
             is_stopped: false,
+            is_spared: false,
         }
     }
 

@@ -9,7 +9,7 @@ use sn17_wire::v1::Cost;
 use crate::access::Caller;
 use crate::asset::id::{AssetId, Fingerprint, short_hash};
 use crate::asset::model::{Asset, Order, Status, Version};
-use crate::asset::store;
+use crate::asset::{orders, store};
 use crate::lifecycle::creation::{self, AcceptedRequest};
 use crate::stored::{self, keys};
 use crate::task::TaskModel;
@@ -68,12 +68,22 @@ pub fn create_successor(
     {
         fingerprint.content = Fingerprint::content_of_prompt(prompt);
     }
-    let id = create(tx, &mut asset, fingerprint, request)?;
+    if predecessor.retry.is_some()
+        && let Some(shared) = orders::find(tx, caller, asset.id, &asset.file, &fingerprint)?
+        && !asset.has_task(shared.id)
+    {
+        // Another batch with the same row has retried first.
+        let id = shared.id;
+        adopt(tx, &mut asset, fingerprint, shared)?;
+        return store::save(tx, asset).map(|_| id);
+    }
+    let id = create(tx, &mut asset, fingerprint.clone(), request)?;
     if tx.staged(Key::Task(id)).is_some() {
         if is_new_asset {
             first.metadata.versions.insert(0, VersionLink { asset: asset.id, number: 1 });
             tx.put_task(first)?;
         }
+        orders::remember(tx, caller.task_owner, &asset, &fingerprint)?;
         store::save(tx, asset)?;
     }
     Ok(id)
@@ -114,11 +124,17 @@ pub(crate) fn adopt(
 pub fn refresh(tx: &mut Transaction<'_>, asset: AssetId, task: TaskId) -> Decision<()> {
     // The asset is read first. Its revision then rejects this commit if a later state of the task has been copied meanwhile.
     let Some(mut asset) = store::load(tx, asset)? else { return Ok(()) };
-    match tx.task(task)? {
-        Some(task) => copy_progress(tx, &mut asset, &task),
-        None => forget_task(&mut asset, task),
-    }
+    copy_task(tx, &mut asset, task)?;
     store::save(tx, asset).map(drop)
+}
+
+/// Like [`refresh`], for a caller that saves the asset.
+pub(crate) fn copy_task(tx: &Transaction<'_>, asset: &mut Asset, task: TaskId) -> Decision<()> {
+    match tx.task(task)? {
+        Some(task) => copy_progress(tx, asset, &task),
+        None => forget_task(asset, task),
+    }
+    Ok(())
 }
 
 /// Removes everything that may quote a task's prompt from an asset, before the task is deleted.
@@ -143,6 +159,7 @@ fn forget_task(asset: &mut Asset, task: TaskId) {
             status: Status::Deleted,
             prompt: None,
             result: None,
+            hotkey: None,
             failure: None,
             is_awaited: false,
             ..version.clone()
@@ -233,13 +250,16 @@ fn open_version(
         created_by: metadata.requester.as_ref().map(|requester| requester.owner.clone()).unwrap_or_default(),
         order: Order { is_image: text_of(prompt).is_none(), results: None, generators },
         is_reused: false,
+        is_shared: false,
         status: Status::Open,
         prompt: text_of(prompt).map(summary),
         result: None,
+        hotkey: None,
         failure: None,
         cost: Cost::default(),
         is_awaited: false,
         is_stopped: false,
+        is_spared: false,
     }
 }
 
@@ -253,8 +273,10 @@ fn copy_progress(tx: &Transaction<'_>, asset: &mut Asset, task: &TaskModel) {
         version.status = status_of(task);
         version.prompt = text_of(&task.prompt).map(summary);
         version.result = result.map(|(number, _)| number);
+        version.hotkey = best.as_ref().map(sn17_wire::ss58::encode);
         version.failure = task.state.failure().filter(|_| result.is_none()).map(summary);
         version.is_awaited = result.is_none() && warnings::has_pending_result(&item, &task.metadata, tx.now);
+        version.is_shared = version.is_reused || task.metadata.versions.len() > 1;
         version.is_stopped = task.metadata.miners_before_stop.is_some();
         if !version.is_reused {
             asset.cost = cost::sum([asset.cost, cost::increase(version.cost, spent)]);

@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use sn17_wire::v1::{Cost, Generator, GeneratorList};
 
 use crate::asset::model::Order;
 use crate::cost;
+use crate::miner::capabilities::supporting_options;
 
 const DAY_SECS: f64 = 24.0 * 3600.0;
 
@@ -175,14 +177,24 @@ pub fn chosen<'a>(list: &'a GeneratorList, names: &[String]) -> Result<Vec<&'a G
     Ok(list.generators.iter().filter(is_chosen).collect())
 }
 
-/// Checks that one of the generators that a task names accepts the task's kind of prompt. The error is a message for the client.
-pub fn check_takers(list: &GeneratorList, order: &Order) -> Result<(), String> {
-    let named = chosen(list, &order.generators)?;
-    if order.generators.is_empty() || named.iter().any(|generator| calls_for(generator, order).is_some()) {
-        return Ok(());
+/// Restricts an order to the generators that accept its kind of prompt and its options. The error is a message for the client.
+pub fn with_takers(
+    list: &GeneratorList,
+    order: &Order,
+    options: &BTreeMap<String, Value>,
+) -> Result<Order, String> {
+    let are_named = !order.generators.is_empty();
+    let mut takers = chosen(list, &order.generators)?;
+    takers.retain(|generator| calls_for(generator, order).is_some());
+    if are_named && takers.is_empty() {
+        let prompts = if order.is_image { "images" } else { "text prompts" };
+        return Err(format!("{} cannot take {prompts}: name another generator", order.generators.join(", ")));
     }
-    let prompts = if order.is_image { "images" } else { "text prompts" };
-    Err(format!("{} cannot take {prompts}: name another generator", order.generators.join(", ")))
+    let takers = supporting_options(&takers, are_named, options)?;
+    Ok(Order {
+        generators: takers.iter().map(|generator| generator.hotkey.clone()).collect(),
+        ..order.clone()
+    })
 }
 
 /// The paid calls that a generator makes for a task. `None` if the generator does not accept the task's kind of prompt.

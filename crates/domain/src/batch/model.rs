@@ -9,6 +9,10 @@ use crate::asset::id::{AssetId, BatchId};
 use crate::asset::model::{Asset, Status};
 use crate::cost;
 
+/// A batch has stalled if nothing has finished in the usual time for this many assets, and for at least a minute.
+const STALLED_AFTER_ASSETS: u64 = 10;
+const STALLED_MS_MIN: u64 = 60_000;
+
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Batch {
     pub id: BatchId,
@@ -121,11 +125,16 @@ impl Batch {
         self.revision += 1;
     }
 
-    /// When the open assets end at the pace so far. `None` if no asset is open, or if no asset has finished yet.
+    /// When the open assets end at the pace so far. `None` if no asset is open, none has finished yet, or the batch has stalled.
     pub fn expected_end(&self, now: UnixMs) -> Option<UnixMs> {
         let elapsed_ms = self.pace.last_finished.ms_since(self.pace.since);
         let ms_per_asset = elapsed_ms.checked_div(u64::from(self.pace.finished))?;
         let later_assets = u64::from(self.counts.open.checked_sub(1)?);
+        if now.ms_since(self.pace.last_finished)
+            > ms_per_asset.saturating_mul(STALLED_AFTER_ASSETS).max(STALLED_MS_MIN)
+        {
+            return None;
+        }
         // An overdue asset is assumed to end at any moment.
         let next_end = self.pace.last_finished.plus_ms(ms_per_asset).max(now);
         Some(next_end.plus_ms(ms_per_asset.saturating_mul(later_assets)))

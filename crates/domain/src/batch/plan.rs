@@ -39,7 +39,7 @@ pub fn plan<'a>(batch: BatchId, rows: &[&'a ValidRow], assets: &'a [Asset]) -> V
         let id = asset.map_or_else(|| new_id(batch, &file, &mut keys), |asset| asset.id);
         let action = asset.map_or(RowAction::New, |asset| row.action_for(asset));
         let mut plan = RowPlan { row, asset, id, file, action, task: None };
-        if plan.lacks_version() {
+        if action.generates() {
             plan.reuse(spare.get_mut(&row.fingerprint).and_then(Vec::pop));
         }
         plans.push(plan);
@@ -57,13 +57,9 @@ pub fn unlisted(plans: &[RowPlan<'_>], assets: &[Asset]) -> Vec<String> {
 }
 
 impl RowPlan<'_> {
-    /// Whether the row's asset has no version for the row, so that an existing task could fill the gap.
-    pub const fn lacks_version(&self) -> bool {
-        matches!(self.action, RowAction::New | RowAction::Changed)
-    }
-
-    pub const fn reuse(&mut self, task: Option<TaskId>) {
-        if task.is_some() {
+    /// Gives the row an existing task instead of a new task, unless the row's asset already has that task.
+    pub fn reuse(&mut self, task: Option<TaskId>) {
+        if task.is_some_and(|task| !self.asset.is_some_and(|asset| asset.has_task(task))) {
             self.action = RowAction::Reused;
             self.task = task;
         }
@@ -86,7 +82,7 @@ impl RowPlan<'_> {
             asset: Some(self.id),
             file: Some(self.file.clone()),
             version: own_version.map(|version| version.number),
-            message: self.message(),
+            message: self.message(defaults),
             submit: needs_submission.then_some(RowSubmission {
                 asset: self.id,
                 last_version,
@@ -103,7 +99,13 @@ impl RowPlan<'_> {
         updated != *asset
     }
 
-    fn message(&self) -> Option<String> {
+    fn message(&self, defaults: &RowDefaults) -> Option<String> {
+        let has_wishes = !defaults.options.is_empty() || !defaults.generators.is_empty();
+        if self.action == RowAction::Reused && has_wishes && self.row.adopted_task.is_none() {
+            let advice = "the team already has this object, so the requested generators and options do not apply; \
+                          give the row a seed to generate another object";
+            return Some(advice.to_owned());
+        }
         let asset = self.asset?;
         let latest = asset.latest();
         if self.action == RowAction::Superseded {

@@ -25,7 +25,7 @@ pub struct BatchSummary {
     pub counts: Counts,
     /// The cost of every version so far, including replaced and deleted versions.
     pub cost: Cost,
-    /// When the open assets are expected to end. Null if no asset is open, or if the generators' speed is unknown.
+    /// When the open assets are expected to end. Null if no asset is open, none has finished yet, or the batch has stalled.
     pub expected_end: Option<String>,
     /// Who cancelled the batch. Null once an asset gets a new task.
     pub cancelled_by: Option<String>,
@@ -83,11 +83,16 @@ pub struct VersionBody {
     pub prompt: Option<String>,
     /// The number of the task's best result, as in `/v1/tasks/{id}/results/{number}`.
     pub result: Option<u32>,
+    /// The address of that result's miner. It identifies the result, whose number may be reused after a vote is withdrawn.
+    #[serde(default)]
+    pub hotkey: Option<String>,
     pub failure: Option<String>,
     /// Whether a paid job may still deliver, although the task has ended. Such a version is not retried.
     pub result_pending: bool,
     /// Whether another asset has paid for the task.
     pub reused: bool,
+    /// Whether the task is also a version of another asset, which loses its object if the task is deleted.
+    pub shared: bool,
     pub cost: Cost,
     pub created_at: String,
     pub created_by: String,
@@ -260,9 +265,11 @@ impl From<&Version> for VersionBody {
             status: version.status,
             prompt: version.prompt.clone(),
             result: version.result,
+            hotkey: version.hotkey.clone(),
             failure: version.failure.clone(),
             result_pending: version.is_awaited,
             reused: version.is_reused,
+            shared: version.is_shared,
             cost: version.cost,
             created_at: timestamp(version.created),
             created_by: version.created_by.clone(),

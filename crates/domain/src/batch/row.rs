@@ -1,5 +1,7 @@
 //! Validates a row of a list, and decides what the row needs from its asset.
 
+use std::collections::BTreeMap;
+
 use serde_json::{Value, json};
 use sn17_core::TaskId;
 use sn17_core::library::labels::{NAME_CHARS_MAX, read_name, read_tags};
@@ -126,10 +128,14 @@ fn order_of(row: &ListRow, defaults: &RowDefaults) -> Order {
 }
 
 impl ValidRow {
+    /// The row's own generator options take precedence over the defaults.
+    pub fn options(&self, defaults: &RowDefaults) -> BTreeMap<String, Value> {
+        defaults.options.clone().into_iter().chain(self.row.options.clone()).collect()
+    }
+
     /// The body of `POST /v1/tasks` for this row, without an inline image.
     pub fn task_request(&self, defaults: &RowDefaults, tags: &[String]) -> Value {
-        let mut options = defaults.options.clone();
-        options.extend(self.row.options.clone());
+        let options = self.options(defaults);
         let mut request = json!({
             "prompt": self.row.prompt,
             "image": self.row.image,

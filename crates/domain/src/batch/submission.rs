@@ -1,21 +1,20 @@
 //! Creates batches, and applies submitted rows to their assets. The row's task, the asset and the batch change in one commit.
 
 use sn17_core::TaskId;
-use sn17_core::state::{Prompt, TaskState};
+use sn17_core::state::Prompt;
 
 use crate::access::Caller;
 use crate::asset::changes::{RowLabels, add_tags, has_tag};
 use crate::asset::id::{AssetId, BatchId, Fingerprint};
 use crate::asset::model::Asset;
-use crate::asset::{store, versions};
-use crate::batch::model::{Batch, BatchListing, OrderedRow};
+use crate::asset::{orders, store, versions};
+use crate::batch::model::{Batch, BatchListing};
 use crate::batch::responses::RowAction;
 use crate::batch::row::ValidRow;
 use crate::lifecycle::creation::AcceptedRequest;
-use crate::stored::{self, keys};
+use crate::stored::keys;
 use crate::task::TaskModel;
 use crate::transaction::{Decision, Transaction};
-use crate::warnings;
 
 /// A submitted row that has passed validation.
 #[derive(Clone, Debug)]
@@ -90,25 +89,30 @@ pub fn apply(
     }
     let before = tx.get(&keys::asset(submitted.asset))?.unwrap_or_else(|| new_asset(submitted.asset, row));
     let mut asset = before.clone();
+    asset.allow_renaming_back(caller.account, Some(&row.title));
     let action = row.action_for(&asset);
     let is_retry_wanted = action == RowAction::Retry && asset.last_number() == submitted.last_version;
     if action == RowAction::Changed || is_retry_wanted {
-        let existing =
-            if is_retry_wanted { None } else { existing_task(tx, caller, submitted.asset, &row.stem, row)? };
-        let task = match (existing, request) {
-            (Some(task), _) => {
-                let id = task.id;
-                versions::adopt(tx, &mut asset, row.fingerprint.clone(), task)?;
-                id
-            }
+        match (
+            existing_task(tx, caller, asset.id, &row.stem, row)?.filter(|task| !asset.has_task(task.id)),
+            request,
+        ) {
+            (Some(task), _) => versions::adopt(tx, &mut asset, row.fingerprint.clone(), task)?,
             (None, _) if !submitted.may_generate => return Ok(Applied::Rejected(RowRejection::PlanOutdated)),
             (None, None) => return Ok(Applied::NeedsTask),
-            (None, Some(request)) => versions::create(tx, &mut asset, row.fingerprint.clone(), request)?,
-        };
-        tx.put(&ordered_key, &OrderedRow { asset: asset.id, task })?;
+            (None, Some(request)) => {
+                versions::create(tx, &mut asset, row.fingerprint.clone(), request).map(drop)?;
+            }
+        }
         asset.listed = row.fingerprint.clone();
     }
     copy_row(&mut asset, row, &row.stem, &submitted.common_tags);
+    if asset.name != before.name {
+        asset.renamed_by = Some(caller.account);
+    }
+    if asset.file != before.file || asset.last_number() != before.last_number() {
+        orders::remember(tx, caller.task_owner, &asset, &row.fingerprint)?;
+    }
     let labels = changed_labels(&before, &asset);
     Ok(Applied::Done { asset: Box::new(store::save(tx, asset)?), labels })
 }
@@ -121,20 +125,12 @@ pub fn existing_task(
     file: &str,
     row: &ValidRow,
 ) -> Decision<Option<TaskModel>> {
-    let ordered = tx.get(&keys::ordered_row(caller.task_owner, file, &row.fingerprint))?;
-    // Within one batch, a second row with the same prompt asks for a second object.
-    let ordered = ordered.filter(|ordered| ordered.asset.batch != asset.batch || ordered.asset == asset);
-    let mut candidates = Vec::from_iter(row.adopted_task);
-    if let Some(ordered) = ordered {
-        let other = store::load(tx, ordered.asset)?;
-        candidates.push(other.and_then(|other| other.task_for(&row.fingerprint)).unwrap_or(ordered.task));
+    if let Some(id) = row.adopted_task
+        && let Some(task) = tx.task(id)?.filter(|task| can_adopt(tx, caller, row, task))
+    {
+        return Ok(Some(task));
     }
-    for id in candidates {
-        if let Some(task) = tx.task(id)?.filter(|task| can_adopt(tx, caller, row, task)) {
-            return Ok(Some(task));
-        }
-    }
-    Ok(None)
+    orders::find(tx, caller, asset, file, &row.fingerprint)
 }
 
 fn can_adopt(tx: &Transaction<'_>, caller: &Caller, row: &ValidRow, task: &TaskModel) -> bool {
@@ -143,16 +139,9 @@ fn can_adopt(tx: &Transaction<'_>, caller: &Caller, row: &ValidRow, task: &TaskM
         // A client may scale an image before the upload, so the stored hash can differ from the row's hash.
         Prompt::Image { .. } => row.order.is_image,
     };
-    let is_promising = task.state == TaskState::Open
-        || !task.work.results.is_empty()
-        || warnings::has_pending_result(&stored::encode(task.clone()), &task.metadata, tx.now);
     // A row that keeps its failure adopts the failed task, whose rejected results the client may want.
-    let is_wanted = is_promising || (row.row.keep_failure && row.adopted_task == Some(task.id));
-    caller.sees_tasks_of(task.owner)
-        && task.retention.is_library()
-        && task.metadata.trashed.is_none()
-        && is_same_prompt
-        && is_wanted
+    let is_wanted = row.row.keep_failure || orders::is_promising(tx, task);
+    orders::is_available(caller, task) && is_same_prompt && is_wanted
 }
 
 pub(crate) fn new_asset(id: AssetId, row: &ValidRow) -> Asset {

@@ -15,7 +15,7 @@ use crate::access::LoginLink;
 use crate::asset::id::{AssetId, BatchId, Fingerprint, hex_hash};
 use crate::asset::model::Asset;
 use crate::batch::model::{Batch, BatchListing, OrderedRow};
-use crate::file_name::folded;
+use crate::file_name::stem_of_prompt;
 use crate::miner::member::Member;
 use crate::miner::signers::Signers;
 use crate::miner::status::MinerStatus;
@@ -121,11 +121,12 @@ impl Record for BatchListing {
     const KIND: &'static str = "batch-listing";
 }
 
-/// Rows with different file names ask for different objects, even if they have the same prompt.
+/// Rows with different file names ask for different objects, even if they have the same prompt. The name is reduced to
+/// lower-case words, because folders of release 0.6.0 have such names.
 pub fn ordered_row(owner: KeyHash, file: &str, row: &Fingerprint) -> RecordKey<OrderedRow> {
     RecordKey::new(hex_hash(&[
         &owner.0,
-        folded(file).as_bytes(),
+        stem_of_prompt(file).as_bytes(),
         row.content.as_bytes(),
         row.settings.as_bytes(),
     ]))
