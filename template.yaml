@@ -914,7 +914,9 @@ Resources:
                   - !Sub "${Bucket.Arn}/prompts/*"
                   # A paid job may be resumed after its task has been kept or filed.
                   - !Sub "${Bucket.Arn}/kept/*/prompt"
+                  - !Sub "${Bucket.Arn}/kept/*/prompt.*"
                   - !Sub "${Bucket.Arn}/objects/*/prompt"
+                  - !Sub "${Bucket.Arn}/objects/*/prompt.*"
               # Without it S3 answers 403 for a blob that is not there.
               - { Sid: MissingBlobs, Effect: Allow, Action: s3:ListBucket, Resource: !GetAtt Bucket.Arn }
               - Sid: Backlog
@@ -1116,6 +1118,18 @@ Resources:
                 Effect: Allow
                 Action: [dynamodb:BatchGetItem, dynamodb:GetItem, dynamodb:PutItem]
                 Resource: !GetAtt Table.Arn
+              # Tasks that have been in the trash for 30 days. The list also has what the same transactions only update.
+              - Sid: TrashedItems
+                Effect: Allow
+                Action: dynamodb:DeleteItem
+                Resource: !GetAtt Table.Arn
+                Condition:
+                  ForAllValues:StringLike:
+                    dynamodb:LeadingKeys: ["P#*", "T#*", "Z#asset", "Z#entry", "Z#generator-errors", "Z#library", "Z#originals", "Z#presence", "Z#trash"]
+              - Sid: TrashedFiles
+                Effect: Allow
+                Action: s3:DeleteObject
+                Resource: [!Sub "${Bucket.Arn}/previews/*", !Sub "${Bucket.Arn}/submissions/*"]
               - Sid: OpenAndDue
                 Effect: Allow
                 Action: dynamodb:Query
@@ -2107,6 +2121,22 @@ Resources:
             FunctionAssociations:
               - { EventType: viewer-request, FunctionARN: !GetAtt BodyLimit.FunctionARN }
           - PathPattern: /GetVersion
+            TargetOriginId: miner
+            ViewerProtocolPolicy: allow-all
+            AllowedMethods: [GET, HEAD, OPTIONS, PUT, PATCH, POST, DELETE]
+            CachePolicyId: 4135ea2d-6df8-44a3-9df3-4b5a84be39ad
+            OriginRequestPolicyId: b689b0a8-53d0-40ab-baf2-68738e2966ac
+            FunctionAssociations:
+              - { EventType: viewer-request, FunctionARN: !GetAtt BodyLimit.FunctionARN }
+          - PathPattern: /PullView
+            TargetOriginId: miner
+            ViewerProtocolPolicy: allow-all
+            AllowedMethods: [GET, HEAD, OPTIONS, PUT, PATCH, POST, DELETE]
+            CachePolicyId: 4135ea2d-6df8-44a3-9df3-4b5a84be39ad
+            OriginRequestPolicyId: b689b0a8-53d0-40ab-baf2-68738e2966ac
+            FunctionAssociations:
+              - { EventType: viewer-request, FunctionARN: !GetAtt BodyLimit.FunctionARN }
+          - PathPattern: /SubmitImage
             TargetOriginId: miner
             ViewerProtocolPolicy: allow-all
             AllowedMethods: [GET, HEAD, OPTIONS, PUT, PATCH, POST, DELETE]

@@ -40,6 +40,7 @@ pub use billing::{MinerCost, cost_of_task};
 pub use clients::again::{AgainError, AgainSeed};
 pub use clients::details::TaskDetails;
 pub use clients::downloads::{ResultFile, ResultLink, TaskStatus};
+pub use clients::removal::{RemovalCounts, RemovalCursor, RemovedTasks, TaskRemoval};
 pub use clients::requests::{AddTask, AddTaskError};
 pub use clients::search::FoundTasks;
 pub use clients::sharing::SharedResult;
@@ -100,6 +101,7 @@ pub use teams::links::{LINK_ID_START, LINK_SECS_MAX, LinkRequest, LoggedIn, NewL
 pub use teams::listing::{ListedKey, ListedTeam, TeamList};
 pub use teams::moving::{KeyMove, MovedKey, MovedTasks, TaskMove};
 pub use teams::names::read_team_name;
+pub use teams::removing::{Person, PersonRemoval, RemovedKey, RemovedPerson};
 pub use teams::revoking::{Replacement, Revoked, Unreachable};
 
 /// The host's clock and random source. They are functions because not every target has its own.

@@ -16,7 +16,7 @@ use std::io::IsTerminal as _;
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, Parser, Subcommand};
-use sn17_client::{choices, generators, login, make, mcp, objects, spz};
+use sn17_client::{assets, batches, choices, generators, login, make, mcp, objects, spz};
 use sn17_console::{
     admin, backup, bench, devices, judge, keys, library, miners, models, policy, prompts, render, score,
 };
@@ -51,6 +51,11 @@ enum Command {
     Miners(miners::MinersArgs),
     /// Generate 3D objects from text or images and save them as files.
     Make(Box<make::MakeArgs>),
+    /// List, cancel, retry and download the batches that lists of prompts have created.
+    Batches(Box<batches::BatchesArgs>),
+    /// Show an asset's versions, select a version or generate a new version.
+    #[command(subcommand)]
+    Assets(assets::AssetsCommand),
     /// Search, rename, tag and delete your generated objects.
     #[command(subcommand)]
     Objects(objects::ObjectsCommand),
@@ -117,6 +122,9 @@ fn main() -> ExitCode {
     let command = sn17_environment::parse_with_paths_in::<Cli, sn17_models::Choice>(help::arranged).command;
     let level = if let Command::Demo(args) = &command {
         args.log_filter()
+    } else if matches!(command, Command::Make(_)) {
+        // It may run a network, whose routine log would hide the task's progress.
+        "warn,sn17_models::download=info"
     } else {
         "info,fjall=warn,lsm_tree=warn,ort=warn,rmcp=warn"
     };
@@ -138,7 +146,9 @@ fn main() -> ExitCode {
         Command::Serve(args) => own_network::run(*args),
         Command::Invite(args) => miners::run(args.into()),
         Command::Miners(args) => miners::run(args),
-        Command::Make(args) => make::run(&args),
+        Command::Make(args) => own_network::make(*args),
+        Command::Batches(args) => batches::run(&args),
+        Command::Assets(command) => assets::run(&command),
         Command::Objects(command) => objects::run(&command),
         Command::Votes(command) => choices::run(&command),
         Command::Generators(args) => generators::run(&args),
@@ -258,7 +268,7 @@ mod tests {
     }
 
     /// Commands whose output is no list for people: nothing, one line, a log, a script, or JSON in any case.
-    const WITHOUT_A_LIST: [&str; 38] = [
+    const WITHOUT_A_LIST: [&str; 42] = [
         "sn17 miners invite",
         "sn17 miners add",
         "sn17 miners remove",
@@ -272,6 +282,7 @@ mod tests {
         "sn17 keys add",
         "sn17 keys invite",
         "sn17 keys move",
+        "sn17 keys remove",
         "sn17 keys replace",
         "sn17 keys revoke",
         "sn17 login",
@@ -282,8 +293,11 @@ mod tests {
         "sn17 models remove",
         "sn17 models synthetic",
         "sn17 objects delete",
+        "sn17 objects empty-trash",
         "sn17 objects name",
+        "sn17 objects restore",
         "sn17 objects tag",
+        "sn17 objects trash",
         "sn17 prompts images",
         "sn17 prompts serve",
         "sn17 redirector",

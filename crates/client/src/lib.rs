@@ -7,6 +7,8 @@
 extern crate sn17_program;
 
 pub mod api;
+pub mod assets;
+pub mod batches;
 pub mod choices;
 mod download;
 #[cfg(test)]
@@ -16,6 +18,7 @@ mod extension;
 mod file_name;
 mod follow;
 pub mod generators;
+pub mod library_export;
 mod list;
 pub mod login;
 pub mod make;

@@ -295,7 +295,8 @@ fn secrets_and_calendars_are_for_those_who_need_them() {
         ["Gateway", "Miner", "Sweeper", "Scorer", "Chain", "Generator"]
     );
     // Only operators remove keys, only they and the chain remove miners, and only clients' tasks have quotas.
-    assert_eq!(holders("dynamodb:DeleteItem", arn("Table")), ["Gateway", "Chain"]);
+    // The sweeper deletes only the partitions of tasks in the trash.
+    assert_eq!(holders("dynamodb:DeleteItem", arn("Table")), ["Gateway", "Sweeper", "Chain"]);
     assert_eq!(holders("dynamodb:UpdateItem", arn("Table")), ["Gateway"]);
     // The sweeper renews the files of tasks that wait.
     assert_eq!(

@@ -2,7 +2,7 @@
 
 /// Each reader's main commands, and the others.
 pub(super) const READERS: [(&str, &[&str], &[&str]); 4] = [
-    ("For clients", &["make", "login"], &["objects", "votes", "generators", "mcp"]),
+    ("For clients", &["make", "login"], &["batches", "assets", "objects", "votes", "generators", "mcp"]),
     ("For miners", &["miner", "bench"], &["score"]),
     (
         "For operators",
@@ -63,7 +63,7 @@ pub(super) const TOPICS: [(&str, &str); 18] = [
     ("Language model", "model api-key plain-http timeout-secs"),
 ];
 
-pub(super) const EXAMPLES: [(&str, &[&str]); 17] = [
+pub(super) const EXAMPLES: [(&str, &[&str]); 19] = [
     (
         "",
         &["sn17 demo", "sn17 serve --generator builtin:procedural --open", "sn17 make 'a red wooden robot'"],
@@ -83,6 +83,8 @@ pub(super) const EXAMPLES: [(&str, &[&str]); 17] = [
             "sn17 make props.csv -n 1",
         ],
     ),
+    ("batches", &["sn17 batches show props", "sn17 batches download props -o Assets/Props"]),
+    ("assets", &["sn17 assets use Chair 1 --batch props"]),
     ("objects", &["sn17 objects list chair --tag props --since 2027-01-31"]),
     (
         "votes",

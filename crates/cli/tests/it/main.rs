@@ -10,6 +10,10 @@ mod devices;
 #[cfg(unix)]
 mod failure_matrix;
 #[cfg(unix)]
+mod first_object;
+#[cfg(unix)]
+mod library_export;
+#[cfg(unix)]
 mod lists;
 #[cfg(unix)]
 mod models;
@@ -26,9 +30,13 @@ mod source_meshes;
 #[cfg(unix)]
 mod teams;
 #[cfg(unix)]
+mod trash;
+#[cfg(unix)]
 mod trusted;
 #[cfg(unix)]
 mod user;
+#[cfg(unix)]
+mod views;
 
 use std::io::Read as _;
 use std::net::TcpListener;

@@ -41,7 +41,8 @@ impl BatchDownload {
         let out = path_of(&self.folder).and_then(|path| allowed.inside(&path)).context("`folder`")?;
         let format = Saved::of_named(self.format.as_deref(), None, false, self.shape).context("`format`")?;
         let batch = api.find_batch(&self.batch).await.context("`batch`")?;
-        let settings = Settings::default();
+        let keeps_format = self.format.is_none() && self.shape == MeshArgs::default();
+        let settings = Settings { keeps_format, ..Settings::default() };
         let saving = Arc::clone(&settings.saving);
         let mut run = ListRun::of_batch(api, batch, &out, format, settings).await?;
         let advice = Advice {

@@ -25,12 +25,17 @@ use crate::{Holder, Reserved, Server};
 /// Routes that need rights which an edge lacks: they write API keys or the list of miners, change the library's files, or
 /// use a queue. The storage counter of a kept task shares its partition with the API key, so IAM cannot allow it alone.
 /// The batch routes here make more calls to the table than an edge platform allows for one request.
+/// An edge does not contain the list reader.
 const AT_THE_STACK: &[(MethodFilter, &str)] = &[
     (MethodFilter::POST, "/v1/login"),
     (MethodFilter::POST, "/join"),
     (MethodFilter::POST, "/originals/{task}"),
     (MethodFilter::POST, "/v1/tasks/{id}/keep"),
     (MethodFilter::DELETE, "/v1/tasks/{id}"),
+    (MethodFilter::POST, "/v1/tasks/{id}/trash"),
+    (MethodFilter::POST, "/v1/tasks/{id}/restore"),
+    (MethodFilter::POST, "/v1/tasks/{id}/purge"),
+    (MethodFilter::POST, "/v1/lists"),
     (MethodFilter::GET, "/v1/batches"),
     (MethodFilter::POST, "/v1/batches"),
     (MethodFilter::DELETE, "/v1/batches/{batch}"),
@@ -186,5 +191,5 @@ async fn inspect(server: &Server, parts: &Parts, body: Body) -> Result<(bool, Bo
 
 fn names_image(request: &Value) -> bool {
     let batch = request["tasks"].as_array().into_iter().flatten();
-    batch.chain([request]).any(|task| !task["image"].is_null())
+    batch.chain([request]).any(|task| !task["image"].is_null() || !task["views"].is_null())
 }

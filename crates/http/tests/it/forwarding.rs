@@ -102,6 +102,7 @@ async fn text_tasks_stay_at_the_edge_and_images_go_to_the_stack() {
     assert_eq!(edge.post("/v1/tasks", &text).await, (202, false));
     assert_eq!(edge.post("/v1/tasks/batch", &json!({ "tasks": [text] })).await, (200, false));
     assert!(edge.post("/v1/tasks", &by_url).await.1);
+    assert!(edge.post("/v1/lists", &text).await.1);
     assert_eq!(edge.post("/v1/tasks/batch", &json!({ "tasks": [text, by_url] })).await, (200, true));
     assert_eq!(edge.send("POST", "/add_task", FORM, form(&[("image", &wide_png())])).await, (200, true));
     assert_eq!(edge.send("POST", "/v1/tasks", JSON, b"{".to_vec()).await, (400, false));

@@ -31,7 +31,7 @@ async fn a_host_has_its_own_routes_and_knows_no_others() {
     ];
     let clients = [&only_clients[..], &collector].concat();
     let letters = ["/admin/dead-letters", "/admin/dead-letters/redrive"];
-    let miners = ["/PullTask", "/SubmitResults", "/GetVersion"];
+    let miners = ["/PullTask", "/SubmitResults", "/GetVersion", "/PullView", "/SubmitImage"];
     let everyone = ["/", "/healthz", "/readyz"];
     for (routes, present, absent) in [
         (Routes::All, [&clients[..], &letters, &miners, &everyone].concat(), vec![]),

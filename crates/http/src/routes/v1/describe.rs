@@ -20,7 +20,7 @@ const PARTS: [[&str; 3]; 4] = [
 ];
 
 /// What the joined bodies of a new task cannot say by their schemas.
-const EITHER: &str = "What to make. It has exactly one of `prompt` and `image`.";
+const EITHER: &str = "What to make. It has either a `prompt`, or an `image` or a front view.";
 
 /// The description as the code has it.
 pub(crate) fn describe() -> utoipa::openapi::OpenApi {
@@ -38,6 +38,7 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
             super::list::list,
             super::labels::label,
             super::again::again,
+            super::lists::read,
             super::batches::plan,
             super::batches::submit,
             super::batches::list,
@@ -53,7 +54,12 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
             super::events::events,
             super::manage::cancel,
             super::manage::delete,
+            super::trash::trash,
+            super::trash::restore,
+            super::trash::purge,
             super::results::image,
+            super::images::view,
+            super::images::generated_image,
             super::results::file,
             super::results::refused,
             super::choices::choose,
@@ -164,6 +170,9 @@ fn complete(path: &str, operation: &mut Operation) {
         ("403", path == paths::LOGIN, "The link is used, expired or revoked"),
         ("404", has_part, "There is no such thing"),
         ("409", waits_for_the_end, "The task's state does not allow it"),
+        ("409", path == paths::TRASH, "The task is not in the library"),
+        ("409", path == paths::RESTORE, "The task's deletion has begun"),
+        ("409", path == paths::PURGE, "The task is not in the trash"),
         ("404", has_body && path == paths::BATCHES, "There is no such batch"),
         ("409", has_body && path == paths::BATCHES, "The network has no library"),
         ("409", [paths::BATCH_ROWS, paths::BATCH_RETRY].contains(&path), "The batch was cancelled meanwhile"),

@@ -14,10 +14,12 @@ mod follow;
 #[cfg(feature = "openapi")]
 mod for_generators;
 mod generators;
+mod images;
 mod labels;
 #[cfg(feature = "openapi")]
 mod later_members;
 mod list;
+mod lists;
 mod login;
 mod manage;
 mod mesh_query;
@@ -28,6 +30,7 @@ mod paths;
 pub(super) mod results;
 mod rules;
 mod task_response;
+mod trash;
 
 use axum::body::Body;
 use axum::extract::Path;
@@ -62,8 +65,13 @@ pub(super) fn routes(policy: &Policy) -> Vec<Route> {
             .with_body(labels::BODY_BYTES_MAX),
         Route::client_with_task(paths::AGAIN, post(again::again)).with_body(again::BODY_BYTES_MAX),
         Route::client(paths::CANCEL, post(manage::cancel)),
+        Route::client(paths::TRASH, post(trash::trash)),
+        Route::client(paths::RESTORE, post(trash::restore)),
+        Route::client(paths::PURGE, post(trash::purge)),
         Route::client(paths::EVENTS, get(events::events)),
         Route::client(paths::IMAGE, get(results::image)),
+        Route::client(paths::VIEW, get(images::view)),
+        Route::client(paths::GENERATED_IMAGE, get(images::generated_image)),
         Route::client(paths::FILE, get(results::file)),
         Route::client(paths::REFUSED, get(results::refused)),
         Route::client(paths::CHOICE, post(choices::choose).and_delete(choices::withdraw))
@@ -72,6 +80,7 @@ pub(super) fn routes(policy: &Policy) -> Vec<Route> {
             .with_body(SMALL_BODY_BYTES),
         Route::client(paths::KEEP, post(ended::keep)),
         Route::client(paths::WEBHOOK, post(ended::resend)),
+        Route::client(paths::LISTS, post(lists::read)).with_body(lists::FILE_BYTES_MAX),
         Route::client(paths::BATCHES, post(batches::plan).and_get(batches::list))
             .with_body(batches::LIST_BYTES_MAX),
         Route::client(paths::ONE_BATCH, get(batches::progress).and_delete(batches::delete)),
