@@ -292,6 +292,8 @@ impl Server {
         }
         for task in self.background {
             task.abort();
+            // A task that is still running when the runtime ends would log its cancelled file work as a failure.
+            let _ = task.await;
         }
     }
 }
