@@ -81,6 +81,8 @@ impl Pool {
                 break;
             }
             let _busy = Busy::new(&member.busy);
+            // An image that an earlier member has drawn is not the source of this member's object.
+            order.generated_image.lock().take();
             match Box::pin(member.generator.make_for(task, order)).await {
                 Err(error) if error.is::<OtherKindOnly>() => {}
                 Err(error) => {

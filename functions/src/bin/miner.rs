@@ -3,7 +3,10 @@
 use lambda_http::Error;
 use sn17_aws::settings::Role;
 use sn17_functions::{BODY_BYTES_MAX, Started, behind_front, embedded_metrics, serve};
-use sn17_http::{HttpOptions, PlatformLimit, RateLimits, Routes};
+use sn17_http::{HttpOptions, Pictures, PlatformLimit, RateLimits, Routes};
+
+/// Enough to decode a generated image, which the miner has already scaled down. The function has no memory for photos.
+const IMAGE_MEMORY_BYTES: usize = 32 << 20;
 
 #[tokio::main]
 async fn main() -> Result<(), Error> {
@@ -13,6 +16,7 @@ async fn main() -> Result<(), Error> {
     let clock = started.host.clone();
     let options = HttpOptions {
         routes: Routes::Miners,
+        pictures: Pictures::Small { memory_bytes_max: IMAGE_MEMORY_BYTES },
         body_limit: Some(PlatformLimit { bytes_max: BODY_BYTES_MAX, edge: settings.edge_url.clone() }),
         observer: Some(embedded_metrics(settings.stage.clone(), move || (clock.now)().0)),
         // An instance serves one request at a time, so rate limits in its memory would count next to nothing. A web ACL

@@ -35,7 +35,7 @@ pub(crate) async fn ask(world: &World, host: usize, wish: Wish, number: u64) {
             }
             None
         };
-        let (first, second) = join(retried, add(world, host + 1, wish, &request)).await;
+        let (first, second) = Box::pin(join(retried, add(world, host + 1, wish, &request))).await;
         if let (Some((_, first)), Some((_, second))) = (&first, &second) {
             world
                 .observer

@@ -20,7 +20,7 @@ use crate::client::png;
 use crate::library::DAY_SECS;
 use crate::on_demand::{ask, deliver, pull, task};
 use crate::teams::add_key;
-use crate::world::{Answer, FORM, World, form, miner, world, world_on_demand};
+use crate::world::{Answer, FORM, World, form, measured, miner, world, world_on_demand};
 
 /// This miner reports views and options. The other one is a released miner.
 const ABLE: u8 = 1;
@@ -251,4 +251,20 @@ async fn a_generated_image_is_stored_with_its_result_and_deleted_with_the_task()
         assert!(!exists(&world, &uploaded).await && !exists(&world, &format!("{splat}.image")).await);
         assert_eq!(used_bytes(&world).await, 0);
     }
+}
+
+#[tokio::test]
+async fn without_a_library_views_are_kept_and_deleted_with_their_task() {
+    let world = studio().await;
+    world.set_library(&json!({ "keeps": false })).await;
+    let id = id_of(&world.create(&two_views(), &[]).await);
+    pull_as_able(&world, ABLE).await;
+    world.send_synapse(world.submit_request(&miner(ABLE), &id, &encoded(8), &[1])).await;
+    world.settle_next(measured(0.9, false).0).await;
+    assert_eq!(world.act(Method::POST, &id, "/keep", "").await.status, 200);
+    world.app.ports().blobs.delete(&BlobKey(format!("prompts/{id}.back"))).await.unwrap();
+    assert_eq!(world.get(&format!("/v1/tasks/{id}/views/back")).await.body, png(9, 8));
+
+    world.act(Method::DELETE, &id, "", "").await;
+    assert!(!exists(&world, &format!("kept/{id}/prompt.back")).await);
 }
