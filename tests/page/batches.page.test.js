@@ -311,6 +311,48 @@ describe("a second day in the browser", { skip }, () => {
         assert.deepEqual([task.name, task.image !== null, others], ["Cup", true, []]);
     });
 
+    test("another list that shares a name or a task leaves the first batch alone", async () => {
+        const key = newKey();
+        const page = await open(key, "idle");
+        const tavern = await uploadList(
+            page,
+            file("tavern.csv", "name,prompt\nchair,an oak chair\nbarrel,an oak barrel"),
+        );
+        const ship = await uploadList(
+            page,
+            file("spaceship.csv", "name,prompt\nchair,a steel chair\nlaser,a red laser"),
+        );
+        assert.notEqual(ship.batch, tavern.batch);
+        await cancelBatch(page, ship.batch);
+
+        await reviewList(page, file("tavern.csv", "name,prompt\nbarrel,an oak barrel"));
+        await page.getByRole("combobox", { name: "Batch" }).selectOption("Start a new batch");
+        await page.getByRole("row", { name: /Reused barrel/ }).waitFor();
+        assert.notEqual(await acceptPlan(page), tavern.batch);
+        for (const task of await tasksOf(key, "q=oak")) {
+            await studio.call(key, `${task.url}/cancel`, {});
+        }
+        await awaitCounts(page, tavern.batch, "0 of 2 done, 2 cancelled");
+        await button(page, "Delete…").click();
+        await page.getByLabel("Also move its objects to the trash").check();
+        await button(page, "Delete the batch").click();
+        await page.waitForURL(/#\/batches$/);
+        assert.deepEqual(
+            (await tasksOf(key, "trash=only")).map((task) => task.prompt),
+            ["an oak chair"],
+        );
+    });
+
+    test("a plan shows a row's message without a click, however long the list is", async () => {
+        const page = await open(newKey(), "idle");
+        await page.route("**/v1/batches", async (route) => {
+            const plan = await (await route.fetch()).json();
+            Object.assign(plan.rows.at(-1), { action: "reused", message: "another generator made it" });
+            await route.fulfill({ json: plan });
+        });
+        assert.match(await reviewList(page, crates(20)), /Crate 20.*Another generator made it\./s);
+    });
+
     test("a plan that has become more expensive is shown again", async () => {
         const key = newKey();
         const page = await open(key, "idle");

@@ -70,15 +70,16 @@ export async function deleteBatch(batch, assets) {
         paragraph(
             "The batch and its record of versions are deleted for the whole team. Its objects stay in the library.",
         ),
-        field("Also move its objects to the trash", trashes),
+        field("Also move its objects to the trash, except those that other batches use", trashes),
     );
     if (isConfirmed) {
         await call(batchPath(batch.id), { method: "DELETE" });
-        // A reused task belongs to another asset.
+        // Other batches also use a reused or shared task.
         await trashAll(
             targetsOf(
                 assets,
-                (version) => trashes.checked && version.status !== "deleted" && !version.reused,
+                (version) =>
+                    trashes.checked && version.status !== "deleted" && !version.reused && !version.shared,
             ),
         );
     }

@@ -14,7 +14,8 @@ import { json, withPatience } from "./api.js";
 /**
  * @typedef {{
  *     number: number, task: string, status: Status, prompt: string | null, result: number | null,
- *     failure: string | null, result_pending: boolean, reused: boolean, created_at: string, created_by: string
+ *     failure: string | null, result_pending: boolean, reused: boolean, shared?: boolean,
+ *     created_at: string, created_by: string
  * }} Version
  */
 /**

@@ -40,7 +40,7 @@ export class Library {
     #more = button("Show more", () => this.#showMore());
     #zip = button("Download ZIP", () => offerLibraryArchive(this.#filters.query));
     #blind = element("a", { class: "button" }, "Choose blind");
-    #trash = element("a", { class: "button", href: "#/trash", hidden: true }, "Trash");
+    #trash = element("a", { class: "small trash-link", href: "#/trash", hidden: true }, "Trash");
     #selection = new Selection(this.#list);
     #pauseMs = PAUSE_MS.first;
     #timer = 0;
@@ -55,11 +55,11 @@ export class Library {
         this.#listing = new Listing(this.#filters.query, signal);
         this.#more.hidden = true;
         const { search, toggle, panel } = this.#filters;
-        const title = block("row", element("h2", {}, "Library"), this.#count);
+        const title = block("row", element("h2", {}, "Library"), this.#count, this.#trash);
         const head = block(
             "library-head",
             title,
-            block("row tools", this.#selection.toggle, IS_ON_DEMAND && this.#blind, this.#zip, this.#trash),
+            block("row tools", this.#selection.toggle, IS_ON_DEMAND && this.#blind, this.#zip),
             block("row find", search, toggle),
         );
         const parts = [this.#warning, head, panel, this.#trouble, this.#nothing, this.#list, this.#more];

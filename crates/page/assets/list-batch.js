@@ -2,7 +2,7 @@
 
 import { Problem } from "./api.js";
 import { batchPath, post, problemsOf } from "./batch-api.js";
-import { duration, localTime } from "./format.js";
+import { duration, localTime, sentence } from "./format.js";
 import { stored } from "./key.js";
 import { wordsOf } from "./parts.js";
 import { uploadOf } from "./photo.js";
@@ -17,7 +17,7 @@ import { sha256 } from "./sha256.js";
 const REQUEST_ROWS_MAX = 25;
 const REQUEST_BYTES_MAX = 4e6;
 
-/** Helps the server to choose between batches with the same rows. */
+/** The last list's batch id and name. Another list must not continue that batch because the two share a row. */
 const lastBatch = stored("localStorage", "sn17-batch");
 /** @type {WeakMap<File, string>} */
 const hashes = new WeakMap();
@@ -33,7 +33,7 @@ export class BatchSender {
     }
 
     /** @type {import("./list-dialog.js").Sender["plan"]} */
-    async plan(items, { name, batch, isNew, remakesDeleted, isDryRun }, signal) {
+    async plan(items, { name, listName, batch, isNew, remakesDeleted, isDryRun }, signal) {
         const rows = [];
         for (const { row, file } of items) {
             const image_sha256 = file && (await hashOf(file));
@@ -45,14 +45,14 @@ export class BatchSender {
             rows,
             defaults: this.#defaults,
             batch,
-            previous_batch: lastBatch.get() || undefined,
+            previous_batch: previousBatchOf(listName),
             new_batch: isNew,
             dry_run: isDryRun,
         };
         /** @type {Plan} */
         const plan = await post("/v1/batches", request, signal);
         if (plan.batch && !isDryRun) {
-            lastBatch.set(plan.batch.id);
+            lastBatch.set(`${plan.batch.id}\n${listName}`);
         }
         return plan;
     }
@@ -111,11 +111,19 @@ export class BatchSender {
         report(rows.length - problems.length);
         if (response.retry_after_secs) {
             const advice = `Send the list again in ${duration(response.retry_after_secs)}.`;
-            const last = problems.at(-1);
-            throw new Problem(429, `Line ${last?.line} was not accepted: ${last?.message}. ${advice}`);
+            throw new Problem(
+                429,
+                `Some rows were not accepted. ${sentence(problems.at(-1)?.message ?? "")} ${advice}`,
+            );
         }
         return problems;
     }
+}
+
+/** Pasted rows have no name. @param {string} listName */
+function previousBatchOf(listName) {
+    const [id, name] = lastBatch.get().split("\n");
+    return listName !== "" && name === listName ? id : undefined;
 }
 
 /** The hash of the original file, which `sn17 make` also sends. @param {File} file */

@@ -21,7 +21,7 @@ import { IMAGE_TYPES } from "./picture-choice.js";
  * }} PlannedRow
  */
 /** @typedef {{ batch: Batch | null, rows: PlannedRow[], unlisted: string[], estimate: import("./batch-api.js").Estimate }} Plan */
-/** @typedef {{ name: string, batch?: string, isNew: boolean, remakesDeleted: boolean, isDryRun: boolean }} Choice */
+/** @typedef {{ name: string, listName: string, batch?: string, isNew: boolean, remakesDeleted: boolean, isDryRun: boolean }} Choice */
 /**
  * @typedef {object} Sender
  * @property {boolean} keepsBatches
@@ -157,6 +157,7 @@ class ListDialog {
         const isNew = this.#found !== null && this.#target.value === "new";
         const choice = {
             name: this.#name.value.trim() || list.name,
+            listName: list.name,
             batch: isNew ? undefined : this.#found?.id,
             isNew,
             remakesDeleted: this.#remake.checked,
@@ -283,7 +284,9 @@ class ListDialog {
         }
         if (accepted === total) {
             const isValid = list.problems.length === 0 && plan.rows.every((row) => row.action !== "invalid");
-            this.#outcome.isComplete = isValid;
+            // Pasted rows are corrected in the form, but a corrected file must be chosen again.
+            const isReplaceable = this.#source.content instanceof File && this.#sender.keepsBatches;
+            this.#outcome.isComplete = isValid || isReplaceable;
             this.#dialog.close();
         }
     }

@@ -84,9 +84,12 @@ function allRows({ items, problems }, plan) {
         return { ...row, source: item?.file?.name ?? (item?.row.image ? "From an image" : item?.row.prompt) };
     });
     const unread = problems.map((problem) => ({ ...problem, action: /** @type {const} */ ("invalid") }));
-    return [...planned, ...unread].sort(
-        (one, other) => ORDER.indexOf(one.action) - ORDER.indexOf(other.action) || one.line - other.line,
-    );
+    return [...planned, ...unread].sort((one, other) => rankOf(one) - rankOf(other) || one.line - other.line);
+}
+
+/** The table shows only its first rows at first, so rows with a message come first. @param {PlannedRow} row */
+function rankOf({ action, message }) {
+    return ORDER.indexOf(action) + (message ? 0 : ORDER.length);
 }
 
 /** @param {PlannedRow & { source?: string }} row */

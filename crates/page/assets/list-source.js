@@ -1,6 +1,6 @@
 // The rows of a list, which the server reads, and the image files that the rows name.
 
-import { json, withPatience } from "./api.js";
+import { json, Problem, withPatience } from "./api.js";
 import { folded } from "./file-name.js";
 
 /**
@@ -26,6 +26,14 @@ export async function readList({ content, images }, sheet, signal) {
     if (!content) {
         const items = images.map((file, index) => ({ row: { line: index + 1, name: nameOf(file) }, file }));
         return { name: "", items, problems: [], notes: [], sheets: [], sheet: null, lacksImages: false };
+    }
+    // A browser cannot read a file that was saved again after it was chosen.
+    const start = await content
+        .slice(0, 1)
+        .arrayBuffer()
+        .catch(() => undefined);
+    if (!start) {
+        throw new Problem(0, "The file has changed or moved since you chose it. Choose the file again.");
     }
     const query = new URLSearchParams({
         ...(content instanceof File && { file: content.name }),
