@@ -48,7 +48,10 @@ function promptOf(name, corrected) {
 /** The workbook, with a sheet of notes in front. @type {(name: string, corrected: string[]) => ReturnType<typeof workbook>} */
 function props(name, corrected) {
     const rows = NAMES.map((prop, index) => [prop, promptOf(prop, corrected), index % 10 === 0 ? 500 : ""]);
-    return workbook(name, { Notes: [["Due on Friday"]], Props: [["Name", "Prompt", "Height (mm)"], ...rows] });
+    return workbook(name, {
+        Notes: [["Due on Friday"]],
+        Props: [["Name", "Prompt", "Height (mm)"], ...rows],
+    });
 }
 
 /** Each prompt gets a mesh of its own colour. @param {string} prompt */
@@ -74,7 +77,11 @@ async function startService() {
     await once(server.listen(0, "127.0.0.1"), "listening");
     ends.push(() => server.close().closeAllConnections());
     const { port } = /** @type {import("node:net").AddressInfo} */ (server.address());
-    return { url: `http://127.0.0.1:${port}/generate`, prompts, release: () => gate.dispatchEvent(new Event("release")) };
+    return {
+        url: `http://127.0.0.1:${port}/generate`,
+        prompts,
+        release: () => gate.dispatchEvent(new Event("release")),
+    };
 }
 
 describe("two days of two colleagues", { skip }, () => {
@@ -97,7 +104,15 @@ describe("two days of two colleagues", { skip }, () => {
     /** Ann saves the workbook and runs it. Returns what the command printed. @param {string[]} corrected */
     async function annRuns(corrected) {
         await writeFile(join(folder, "props.xlsx"), (await props("props.xlsx", corrected)).buffer);
-        const { stderr } = await sn17("make", "props.xlsx", "--generator", GENERATOR, "--yes", "--key", annsKey);
+        const { stderr } = await sn17(
+            "make",
+            "props.xlsx",
+            "--generator",
+            GENERATOR,
+            "--yes",
+            "--key",
+            annsKey,
+        );
         return stderr;
     }
     /** @param {string} path */
@@ -128,7 +143,9 @@ describe("two days of two colleagues", { skip }, () => {
         const bensKey = (await sn17("keys", "add", "--owner", "Ben", "--team", RUN)).stdout.trim();
         await until(async () => {
             const { generators } = await annReads("/v1/generators");
-            assert.ok(generators.some((/** @type {any} */ one) => one.name === GENERATOR && one.state === "ready"));
+            assert.ok(
+                generators.some((/** @type {any} */ one) => one.name === GENERATOR && one.state === "ready"),
+            );
         });
         await sn17("miners", "price", GENERATOR, String(PRICE));
 
@@ -153,7 +170,9 @@ describe("two days of two colleagues", { skip }, () => {
         const wrong = await uploadList(ben, await workbook("old.xlsx", { Old: [["Prompt"], ...rows] }));
         await until(async () => assert.equal(service.prompts.length, 41));
         await cancelBatch(ben, wrong.batch);
-        await until(async () => assert.equal((await annReads(`/v1/batches/${wrong.batch}`)).counts.cancelled, 29));
+        await until(async () =>
+            assert.equal((await annReads(`/v1/batches/${wrong.batch}`)).counts.cancelled, 29),
+        );
         service.release();
         await awaitCounts(ben, wrong.batch, "1 of 30 done");
     });
@@ -174,7 +193,10 @@ describe("two days of two colleagues", { skip }, () => {
         const annsFolder = join(folder, "props-3d");
         const expected = NAMES.map((name) => `${name}.glb`);
         assert.deepEqual([...files.keys()], expected);
-        assert.deepEqual((await readdir(annsFolder)).filter((name) => name.endsWith(".glb")).sort(), expected);
+        assert.deepEqual(
+            (await readdir(annsFolder)).filter((name) => name.endsWith(".glb")).sort(),
+            expected,
+        );
         for (const [name, content] of files) {
             assert.ok(content.equals(await readFile(join(annsFolder, name))), name);
         }

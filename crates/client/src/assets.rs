@@ -72,30 +72,16 @@ pub fn run(command: &AssetsCommand) -> anyhow::Result<()> {
             }
             AssetsCommand::Remove(_) => {
                 anyhow::ensure!(found.batch.is_some(), "{} is in no batch", found.name);
-                api.change_asset(
-                    found.id,
-                    &AssetChange {
-                        removed: Some(true),
-                        ..AssetChange::default()
-                    },
-                )
-                .await?
+                api.change_asset(found.id, &AssetChange { removed: Some(true), ..AssetChange::default() })
+                    .await?
             }
         };
-        if args.json {
-            print_json(&asset)
-        } else {
-            print(&describe_asset(&asset))
-        }
+        if args.json { print_json(&asset) } else { print(&describe_asset(&asset)) }
     })
 }
 
 /// Finds an asset by its id, by the id of one of its tasks, or by its name or file name in a batch.
-pub(crate) async fn find_asset(
-    api: &Api,
-    wanted: &str,
-    batch: Option<&str>,
-) -> anyhow::Result<AssetBody> {
+pub(crate) async fn find_asset(api: &Api, wanted: &str, batch: Option<&str>) -> anyhow::Result<AssetBody> {
     let wanted = wanted.trim();
     if let Ok(id) = wanted.parse() {
         return api.asset(id).await;
@@ -106,7 +92,9 @@ pub(crate) async fn find_asset(
             "`{wanted}` is not an ID: to find an asset by name, also name its batch with --batch"
         );
         let asset = api.task_now(wanted).await?.asset;
-        let asset = asset.context("this task is in no batch and has no other versions; `sn17 make --again` adds a version")?;
+        let asset = asset.context(
+            "this task is in no batch and has no other versions; `sn17 make --again` adds a version",
+        )?;
         return api.asset(asset.parse()?).await;
     };
     let batch = api.find_batch(batch).await?;
@@ -117,40 +105,23 @@ pub(crate) async fn find_asset(
         folded(&asset.name) == name || folded(&asset.file) == name || has_task
     });
     if found.len() > 1 {
-        let choices: Vec<String> = found
-            .iter()
-            .map(|asset| format!("{} ({})", asset.id, asset.file))
-            .collect();
-        anyhow::bail!(
-            "several assets are named `{wanted}`; use one of these IDs: {}",
-            choices.join(", ")
-        );
+        let choices: Vec<String> =
+            found.iter().map(|asset| format!("{} ({})", asset.id, asset.file)).collect();
+        anyhow::bail!("several assets are named `{wanted}`; use one of these IDs: {}", choices.join(", "));
     }
     found.pop().with_context(|| {
-        format!(
-            "the batch has no asset `{wanted}`; `sn17 batches show {}` lists its assets",
-            batch.id
-        )
+        format!("the batch has no asset `{wanted}`; `sn17 batches show {}` lists its assets", batch.id)
     })
 }
 
 /// Adds a version that repeats the current version with a new seed, and with `prompt` if one is given.
-pub(crate) async fn redo(
-    api: &Api,
-    asset: &AssetBody,
-    prompt: Option<&str>,
-) -> anyhow::Result<TaskReply> {
-    let last = asset
-        .versions
-        .iter()
-        .rfind(|version| version.status != Status::Deleted);
+pub(crate) async fn redo(api: &Api, asset: &AssetBody, prompt: Option<&str>) -> anyhow::Result<TaskReply> {
+    let last = asset.versions.iter().rfind(|version| version.status != Status::Deleted);
     // After a correction that has no object yet, the current version still has the wrong prompt.
-    let repeated = if asset.status == Status::Done {
-        asset.current_version()
-    } else {
-        last
-    };
-    let repeated = repeated.context("every version of this asset is deleted: restore one, or run its list with --remake-missing")?;
+    let repeated = if asset.status == Status::Done { asset.current_version() } else { last };
+    let repeated = repeated.context(
+        "every version of this asset is deleted: restore one, or run its list with --remake-missing",
+    )?;
     api.add_version(asset.id, &repeated.task, prompt).await
 }
 
@@ -163,35 +134,15 @@ fn how_to_save(asset: &AssetBody, task: &TaskReply) -> String {
 }
 
 pub(crate) fn describe_asset(asset: &AssetBody) -> String {
-    let removed = if asset.removed {
-        ", removed from its batch"
-    } else {
-        ""
-    };
-    let heading = format!(
-        "{} ({}){removed}; file name: {}",
-        asset.name, asset.id, asset.file
-    );
-    let rows: Vec<_> = asset
-        .versions
-        .iter()
-        .map(|version| version_row(asset, version))
-        .collect();
-    let versions = table(
-        [
-            "version", "status", "created", "by", "cost", "task", "prompt", "note",
-        ],
-        &rows,
-    );
+    let removed = if asset.removed { ", removed from its batch" } else { "" };
+    let heading = format!("{} ({}){removed}; file name: {}", asset.name, asset.id, asset.file);
+    let rows: Vec<_> = asset.versions.iter().map(|version| version_row(asset, version)).collect();
+    let versions = table(["version", "status", "created", "by", "cost", "task", "prompt", "note"], &rows);
     format!("{}\n{versions}", printable(&heading))
 }
 
 fn version_row(asset: &AssetBody, version: &VersionBody) -> [String; 8] {
-    let mark = if asset.current == Some(version.number) {
-        " (current)"
-    } else {
-        ""
-    };
+    let mark = if asset.current == Some(version.number) { " (current)" } else { "" };
     [
         format!("{}{mark}", version.number),
         status_word(version.status),

@@ -19,23 +19,13 @@ impl TakenNames {
     pub(crate) fn read(&mut self, folder: &Path) -> anyhow::Result<()> {
         let entries = match std::fs::read_dir(folder) {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
-            entries => {
-                entries.with_context(|| format!("cannot read the folder {}", folder.display()))?
-            }
+            entries => entries.with_context(|| format!("cannot read the folder {}", folder.display()))?,
         };
         for entry in entries {
             let name = folded(&entry?.file_name().to_string_lossy());
-            self.0.extend(
-                COMPANIONS
-                    .iter()
-                    .find_map(|ending| name.strip_suffix(ending))
-                    .map(str::to_owned),
-            );
+            self.0.extend(COMPANIONS.iter().find_map(|ending| name.strip_suffix(ending)).map(str::to_owned));
             // An OBJ may have any number of maps, whose names all begin with its own.
-            self.0.extend(
-                name.split_once(".obj.")
-                    .map(|(stem, _)| format!("{stem}.obj")),
-            );
+            self.0.extend(name.split_once(".obj.").map(|(stem, _)| format!("{stem}.obj")));
             self.0.insert(name);
         }
         Ok(())
@@ -53,20 +43,12 @@ mod tests {
     #[test]
     fn a_name_is_taken_in_any_case_and_by_the_files_beside_it() {
         let folder = tempfile::tempdir().unwrap();
-        for name in [
-            "Chair.OBJ",
-            "chair-2.obj.jpg",
-            "chair-3.jpg",
-            "chair-4.obj.normal.png",
-        ] {
+        for name in ["Chair.OBJ", "chair-2.obj.jpg", "chair-3.jpg", "chair-4.obj.normal.png"] {
             std::fs::write(folder.path().join(name), "").unwrap();
         }
         let mut taken = TakenNames::default();
         taken.read(folder.path()).unwrap();
         let stems = ["CHAIR", "chair-2", "chair-3", "chair-4"];
-        assert_eq!(
-            stems.map(|stem| taken.is_free(stem, "obj")),
-            [false, false, true, false]
-        );
+        assert_eq!(stems.map(|stem| taken.is_free(stem, "obj")), [false, false, true, false]);
     }
 }

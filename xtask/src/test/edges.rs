@@ -40,22 +40,26 @@ pub(crate) fn run(workspace: &Workspace, built: Vec<Built>, programs: &Programs,
     test_in_browser(workspace, &edges, report);
 }
 
-/// A team's work in the web UI, at each edge's URL.
+/// A team's work in the web UI: two days with a batch on Lambda, and a shorter visit at each edge's URL.
 fn test_in_browser(workspace: &Workspace, edges: &[Build], report: &Report) {
     let (local, folder) = (Local::named(workspace, "aws-edges-browser"), workspace.root.join(page::FOLDER));
     let setup = Setup { parameters: &[("Policy", BROWSER_POLICY)], ..Setup::FOR_TESTS };
     let deploy = || page::install(&folder).and_then(|()| local.deploy(workspace, setup));
     let Some(outputs) = report.check("edges in a browser, deployment", deploy) else { return };
+    let run_script = |name: &str, network: &Outputs, script: &str| {
+        libtest::run(report, name, "chromium", page::RUN_LIMIT, || {
+            let mut node = page::node_tests(workspace, &folder)?;
+            node.env("SN17_TEST_URL", &network.url).env("SN17_TEST_ADMIN_KEY", network.access().admin_key);
+            node.env("SN17_TEST_BUCKET", "1").arg(script);
+            Ok(node)
+        });
+    };
+    run_script("two days on lambda", &outputs, "two-days.page.test.js");
     for build in edges {
         let name = format!("edge {} in a browser", build.name());
         let start = || build.up(workspace, &local, &outputs);
         let Some(served) = report.check(&format!("{name}, start"), start) else { continue };
-        libtest::run(report, &name, "chromium", page::RUN_LIMIT, || {
-            let mut node = page::node_tests(workspace, &folder)?;
-            node.env("SN17_TEST_URL", &served.url).env("SN17_TEST_ADMIN_KEY", served.access().admin_key);
-            node.env("SN17_TEST_BUCKET", "1").arg("any-host.page.test.js");
-            Ok(node)
-        });
+        run_script(&name, &served, "any-host.page.test.js");
         report.check(&format!("{name}, end"), || build.edge.down(&local));
     }
     report.check("edges in a browser, down", || local.down());

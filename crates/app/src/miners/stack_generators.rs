@@ -16,9 +16,9 @@ use sn17_domain::stored::keys;
 
 use crate::files::input_images::prompt_text;
 use crate::files::upload::SplatUpload;
+use crate::library::metadata::metadata_of;
 use crate::miners::pull::AssignedTask;
 use crate::miners::submissions::committing::{SubmitNotes, commit_submission};
-use crate::library::metadata::metadata_of;
 use crate::ports::PortResult;
 use crate::queue::open_tasks::open_tasks_after;
 use crate::transaction::transact;

@@ -35,18 +35,13 @@ pub(super) fn named(args: &MakeArgs) -> anyhow::Result<Option<List>> {
         eprintln!("{}", printable(&note));
         return Ok(None);
     }
-    let with_advice = |error| {
-        anyhow::anyhow!("{error:#}; if these are the words to make, give them with --prompt")
-    };
+    let with_advice =
+        |error| anyhow::anyhow!("{error:#}; if these are the words to make, give them with --prompt");
     let Some(path) = list_named_by(words).map_err(with_advice)? else {
         return Ok(None);
     };
     let list = List::read_sheet(&path, args.sheet.as_deref()).map(Some);
-    if path.extension().is_none() {
-        list.map_err(with_advice)
-    } else {
-        list
-    }
+    if path.extension().is_none() { list.map_err(with_advice) } else { list }
 }
 
 fn is_bare_name(words: &str) -> bool {
@@ -54,18 +49,14 @@ fn is_bare_name(words: &str) -> bool {
 }
 
 fn wants_one_object(args: &MakeArgs) -> bool {
-    let wants_one_file = args
-        .out
-        .as_ref()
-        .is_some_and(|out| out.file().is_none_or(is_object_file));
+    let wants_one_file = args.out.as_ref().is_some_and(|out| out.file().is_none_or(is_object_file));
     wants_one_file || (option_for_one_object(args).is_some() && !wants_list(args))
 }
 
 /// Whether an option makes sense only for a list. With `--to`, a single file needs no extension.
 fn wants_list(args: &MakeArgs) -> bool {
     let out = args.out.as_ref().and_then(Output::file);
-    let names_folder =
-        out.is_some_and(|out| out.is_dir() || (!is_object_file(out) && args.to.is_none()));
+    let names_folder = out.is_some_and(|out| out.is_dir() || (!is_object_file(out) && args.to.is_none()));
     let names_batch = args.batch.is_some() || args.new_batch || args.sheet.is_some();
     args.yes || args.dry_run || args.remake_missing || names_batch || names_folder
 }
@@ -82,11 +73,8 @@ fn prompt_despite_file_name(args: &MakeArgs, words: &str) -> Option<String> {
     if !is_bare_name(words) || has_journal(&default_folder(words)) {
         return None;
     }
-    let is_prompt = if path.is_dir() {
-        List::is_folder_without_images(path)
-    } else {
-        !picture::is_picture(path)
-    };
+    let is_prompt =
+        if path.is_dir() { List::is_folder_without_images(path) } else { !picture::is_picture(path) };
     is_prompt.then(|| format!("`{words}` is the prompt; to read it as a list, write ./{words}"))
 }
 
@@ -97,9 +85,7 @@ fn option_for_one_object(args: &MakeArgs) -> Option<&'static str> {
         ("--keep", args.keep),
         ("--share", args.share),
     ];
-    options
-        .into_iter()
-        .find_map(|(option, is_given)| is_given.then_some(option))
+    options.into_iter().find_map(|(option, is_given)| is_given.then_some(option))
 }
 
 pub(super) fn run(args: &MakeArgs, list: List) -> anyhow::Result<()> {
@@ -125,31 +111,21 @@ pub(super) fn run(args: &MakeArgs, list: List) -> anyhow::Result<()> {
     runtime()?.block_on(async {
         let api = args.access.api()?;
         let anywhere = |file: &Path| anyhow::Ok(file.to_owned());
-        let mut run =
-            Box::pin(ListRun::plan(&api, list, &anywhere, &out, format, settings)).await?;
+        let mut run = Box::pin(ListRun::plan(&api, list, &anywhere, &out, format, settings)).await?;
         for line in run.announcement() {
             eprintln!("{}", printable(&line));
         }
         if run.pays_several_for_a_row() && args.results.is_none() {
-            eprintln!(
-                "several generators make each row, and the best object is saved; -n 1 asks only one"
-            );
+            eprintln!("several generators make each row, and the best object is saved; -n 1 asks only one");
         }
         if args.dry_run {
-            return if args.json {
-                print_json(&run.to_json(None))
-            } else {
-                print(&run.table_of_plan())
-            };
+            return if args.json { print_json(&run.to_json(None)) } else { print(&run.table_of_plan()) };
         }
         if run.paid_calls_max() > 0 && !args.yes {
             confirm()?;
         }
         Box::pin(run.work_and_report(args.json)).await?;
-        anyhow::ensure!(
-            run.is_complete(),
-            "some rows have failed; the same command tries only those again"
-        );
+        anyhow::ensure!(run.is_complete(), "some rows have failed; the same command tries only those again");
         Ok(())
     })
 }
@@ -158,9 +134,7 @@ fn folder_for(args: &MakeArgs, list: &List) -> anyhow::Result<PathBuf> {
     match &args.out {
         Some(Output::File(folder)) if !is_object_file(folder) => Ok(folder.clone()),
         Some(_) => {
-            anyhow::bail!(
-                "a list gives many files: name a folder with --out, and their format with --format"
-            )
+            anyhow::bail!("a list gives many files: name a folder with --out, and their format with --format")
         }
         None => Ok(default_folder(&list.name)),
     }

@@ -37,7 +37,11 @@ impl Server {
     /// Makes the picture that miners get: upright, without metadata, and within the policy's limits. First its size, format
     /// and dimensions are checked by its header alone, so that a decompression bomb is not unpacked (IN-1). Then all
     /// pixels are decoded, so that miners get no picture that our workers cannot read.
-    pub(in crate::routes) async fn fit_image(&self, picture: Bytes, sender: Holder) -> Result<Bytes, Refusal> {
+    pub(in crate::routes) async fn fit_image(
+        &self,
+        picture: Bytes,
+        sender: Holder,
+    ) -> Result<Bytes, Refusal> {
         let rules = &self.app.policy().tasks;
         let decoded_bytes = check_header(&picture, &self.options, rules)?;
         let needed = usize::try_from(decoded_bytes.saturating_mul(DECODE_COPIES)).unwrap_or(usize::MAX);

@@ -68,7 +68,7 @@ struct Page {
         ("q" = Option<String>, Query, description = "Words, or parts of words, that are all in its prompt, name, tags or asker"),
         ("tag" = Option<String>, Query, description = "Tags that it all has, separated by commas"),
         ("miner" = Option<String>, Query, description = "The name or the address of a miner that has had it"),
-        ("choice" = Option<String>, Query, pattern = "^(decided|undecided|undecided-by-me|rejected)$", description = "`decided` for tasks with a choice, `undecided` for those that have results to choose from and no choice, `undecided-by-me` for those without a choice of this key, `rejected` for those whose latest choice is `neither`"),
+        ("choice" = Option<String>, Query, description = "`decided` for tasks with a choice, `undecided` for those that have results to choose from and no choice, `undecided-by-me` for those without a choice of this key, `rejected` for those whose latest choice is `neither`"),
         ("trash" = Option<String>, Query, pattern = "^only$", description = "`only` lists the tasks in the trash, which are otherwise left out"),
         ("since" = Option<String>, Query, format = Date, description = "The first day on which it may have been asked for, in UTC"),
         ("until" = Option<String>, Query, format = Date, description = "The last such day"),

@@ -22,7 +22,7 @@ use crate::file::{About, unchanged};
 use crate::refusal::Refusal;
 use crate::routes::client::{SYNTHETIC, YES};
 use crate::store_link::{StoredFile, accepts_link};
-use crate::{Holder, Server};
+use crate::{Holder, Server, gzip};
 
 const SPLAT: &str = "application/octet-stream";
 
@@ -202,10 +202,14 @@ impl Server {
     ) -> Result<Response, Refusal> {
         let kind = FileKind::named(file).map_err(|message| Refusal::not_found("unknown_path", message))?;
         // The encoded file is another one.
-        let tag = of.tag(
-            file,
-            if kind == FileKind::Splat(Export::Unpacked) && self.sends_zstd(parts) { "zstd" } else { "" },
-        );
+        let encoding = if kind == FileKind::Splat(Export::Unpacked) && self.sends_zstd(parts) {
+            "zstd"
+        } else if matches!(kind, FileKind::Splat(Export::SpzV2 | Export::SpzV3 | Export::Sog)) {
+            gzip::encoder_id()
+        } else {
+            ""
+        };
+        let tag = of.tag(file, encoding);
         // The tag of a mesh that is made on request depends on its options.
         let has_fixed_tag =
             matches!(kind, FileKind::Picture(_) | FileKind::Splat(_)) || is_stored_source_mesh(kind, parts);
