@@ -174,7 +174,7 @@ describe("two days of two colleagues", { skip }, () => {
             assert.equal((await annReads(`/v1/batches/${wrong.batch}`)).counts.cancelled, 29),
         );
         service.release();
-        await awaitCounts(ben, wrong.batch, "1 of 30 done");
+        await awaitCounts(ben, wrong.batch, "1 of 30 done, 29 cancelled");
     });
 
     test("day 2: both correct props, and Ben restores a prop that he has deleted", async () => {

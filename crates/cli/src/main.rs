@@ -50,6 +50,7 @@ enum Command {
     /// Invite, list and manage the miners of your network.
     Miners(miners::MinersArgs),
     /// Generate 3D objects from text or images and save them as files.
+    #[command(override_usage = "sn17 make [OPTIONS] <PROMPT|LIST|--image <FILE>|--task <ID>|--again <ID>>")]
     Make(Box<make::MakeArgs>),
     /// List, cancel, retry and download the batches that lists of prompts have created.
     Batches(Box<batches::BatchesArgs>),
@@ -268,7 +269,7 @@ mod tests {
     }
 
     /// Commands whose output is no list for people: nothing, one line, a log, a script, or JSON in any case.
-    const WITHOUT_A_LIST: [&str; 42] = [
+    const WITHOUT_A_LIST: [&str; 43] = [
         "sn17 miners invite",
         "sn17 miners add",
         "sn17 miners remove",
@@ -294,6 +295,7 @@ mod tests {
         "sn17 models synthetic",
         "sn17 objects delete",
         "sn17 objects empty-trash",
+        "sn17 objects export",
         "sn17 objects name",
         "sn17 objects restore",
         "sn17 objects tag",

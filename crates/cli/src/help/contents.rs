@@ -26,9 +26,10 @@ pub(super) const READERS: [(&str, &[&str], &[&str]); 4] = [
 ];
 
 /// The options that `-h` shows of commands that have many.
-pub(super) const MAIN_OPTIONS: [(&str, &str); 9] = [
+pub(super) const MAIN_OPTIONS: [(&str, &str); 10] = [
     ("serve", "generator open listen data policy models"),
     ("make", "image name generator out mesh results wait share yes url"),
+    ("batches download", "out format wait url"),
     ("miner", "hotkey validator join generator"),
     ("miner doctor", "hotkey validator join generator splat prompt"),
     ("bench", "generator against prompts count out open"),
@@ -49,13 +50,16 @@ pub(super) const TOPICS: [(&str, &str); 18] = [
     ("Judge", "judge*"),
     ("Prompts", "prompt prompts prompt-* method categories"),
     ("Moderation", "refused-words moderation-*"),
-    ("Connections", "tls-* rate-limits trusted-proxies public-url url key trust-certificate"),
+    ("Connections", "tls-* rate-limits trusted-proxies public-url url data key trust-certificate"),
     ("Web UI", "network-name contact"),
     ("Cluster", "peers gateways signer"),
     ("Development", "private-webhooks simulate"),
     ("Mesh", "triangles size height origin texture-* rebuild"),
-    ("Task", "task again same-seed tag wait-for webhook refused keep"),
-    ("Lists of prompts", "dry-run remake-missing"),
+    (
+        "Task",
+        "task again same-seed new-prompt front left back right option tag wait-for webhook refused keep",
+    ),
+    ("Lists of prompts", "dry-run remake-missing batch new-batch sheet"),
     ("Generation", "seed attempts at-once"),
     ("When to stop", "submissions forever within"),
     ("Output", "format to json report save-image notify"),
