@@ -5,6 +5,7 @@
 //! [`report`]. A run may be killed at any point.
 
 mod batch;
+mod batch_state;
 mod choices;
 pub(crate) mod command;
 mod file_names;
@@ -16,6 +17,7 @@ mod pace;
 mod polling;
 mod previous;
 pub(crate) mod report;
+mod rounds;
 mod row;
 pub(crate) mod run;
 mod save;

@@ -9,73 +9,15 @@ mod submitting;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use sn17_domain::asset::{AssetId, BatchId};
-use sn17_domain::batch::api::{PlanRequest, RowSubmission};
+use sn17_domain::asset::BatchId;
 use sn17_domain::batch::responses::{AssetBody, BatchSummary, RowAction};
-use tokio::time::Instant;
 
+use super::batch_state::{AssetLink, Batch};
 use super::item::{Item, State};
 use super::run::{ListRun, Settings};
 use crate::api::Api;
 use crate::saved::Saved;
 use crate::wording::{counted, some_of};
-
-/// What a run knows about its batch.
-#[derive(Debug, Default)]
-pub(super) struct Batch {
-    /// `None` until the batch is created.
-    pub(super) summary: Option<BatchSummary>,
-    request: PlanRequest,
-    /// The index of the item for each row of the request.
-    places: Vec<usize>,
-    /// The batch's `run` in the plan. A cancellation changes the batch's `run`.
-    run: u32,
-    /// The revision up to which the assets have been read.
-    revision: u64,
-    unlisted: Vec<String>,
-    /// When the expected end was last printed.
-    told_end_at: Option<Instant>,
-}
-
-/// Connects a row with its asset.
-#[derive(Debug)]
-pub(super) struct AssetLink {
-    pub(super) id: AssetId,
-    /// `None` until the asset is created.
-    pub(super) body: Option<AssetBody>,
-    /// `None` if the batch is downloaded without a list.
-    pub(super) action: Option<RowAction>,
-    /// The number of the version that the row describes.
-    version: Option<u32>,
-    /// What the server has said about the row.
-    message: Option<String>,
-    /// Set until the network has accepted the row.
-    submission: Option<RowSubmission>,
-    /// Set until the row's version is selected, if the user has changed the row back to that version.
-    is_reverted: bool,
-    /// The failed task that has turned out to have no rejected result to save.
-    empty_task: Option<String>,
-}
-
-impl AssetLink {
-    const fn new(id: AssetId, body: Option<AssetBody>) -> Self {
-        Self {
-            id,
-            body,
-            action: None,
-            version: None,
-            message: None,
-            submission: None,
-            is_reverted: false,
-            empty_task: None,
-        }
-    }
-
-    /// Whether the network does not match the row yet.
-    pub(super) const fn is_pending(&self) -> bool {
-        self.submission.is_some() || self.is_reverted
-    }
-}
 
 impl<'a> ListRun<'a> {
     /// A run that saves a batch's current versions without the list. Such a run never creates a task.

@@ -8,7 +8,7 @@ use sn17_domain::file_name::{stem_of_name, stem_of_prompt};
 use sn17_wire::v1::{Cost, Status, TaskReply, Warning};
 use tokio::time::Instant;
 
-use super::batch::AssetLink;
+use super::batch_state::AssetLink;
 use super::folder::Folder;
 use super::journal::{Job, Object, SavedFile};
 use super::row::{Locate, Row, Wish};

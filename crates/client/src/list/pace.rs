@@ -1,18 +1,16 @@
-//! Repeats a run's rounds, and decides when to wait and when to give up.
+//! The pauses between a run's rounds, and the reasons for requesting no further tasks.
 
 use std::time::Duration;
 
 use sn17_program::terminal::printable;
 use tokio::time::Instant;
 
-use super::item::{Item, Seen, State};
-use super::run::ListRun;
 use crate::api::error::CallError;
-use crate::patience::{Blockage, PATIENCE};
+use crate::patience::Blockage;
 
 /// The pause between two rounds grows from the minimum to the maximum while nothing happens.
-const PAUSE_MIN: Duration = Duration::from_secs(1);
-const PAUSE_MAX: Duration = Duration::from_secs(20);
+pub(super) const PAUSE_MIN: Duration = Duration::from_secs(1);
+pub(super) const PAUSE_MAX: Duration = Duration::from_secs(20);
 /// The pause before a retry if the library is full, or if a quota does not say when it is renewed.
 pub(super) const HOLD_SECS: u64 = 60;
 /// No quota lasts longer.
@@ -29,8 +27,8 @@ pub(super) struct Pace {
     pub(super) hold: Option<Hold>,
     pub(super) rounds: u64,
     pub(super) consecutive_failures: usize,
-    pause: Duration,
-    blockage: Blockage,
+    pub(super) pause: Duration,
+    pub(super) blockage: Blockage,
     /// The last line about waiting, which is not repeated.
     told: String,
 }
@@ -62,102 +60,12 @@ impl Pace {
         self.pause = PAUSE_MIN;
     }
 
-    fn tell(&mut self, line: String) {
+    pub(super) fn tell(&mut self, line: String) {
         // A paused generator gets a new end time at each attempt, which is not worth a line.
         let gist = line.replace(char::is_numeric, "");
         if gist != self.told {
             eprintln!("{}", printable(&line));
             self.told = gist;
         }
-    }
-}
-
-impl ListRun<'_> {
-    pub(super) async fn run_rounds(&mut self) -> anyhow::Result<()> {
-        let waits = self.settings.waits;
-        let begun = Instant::now();
-        let mut answered_at = begun;
-        loop {
-            // Before giving up, the run polls every task.
-            let is_last_round = !waits && self.pace.blockage.is_too_long(begun.elapsed());
-            let outlasts_outage = waits || answered_at.elapsed() < PATIENCE;
-            let round = Box::pin(self.round(is_last_round)).await;
-            if round.is_ok() {
-                answered_at = Instant::now();
-            }
-            match round {
-                Ok(_) if self.settings.skips_open => return Ok(()),
-                Ok(Some(reason)) if is_last_round && self.pace.blockage.is_too_long(begun.elapsed()) => {
-                    anyhow::bail!("no generator could work for two minutes: {reason}; the tasks stay open");
-                }
-                Ok(Some(reason)) => {
-                    self.pace.blockage.note_blocked(begun.elapsed());
-                    self.pace.tell(format!("waiting: {reason}"));
-                }
-                Ok(None) => self.pace.blockage.note_clear(begun.elapsed()),
-                Err(error) if CallError::may_pass(&error) && outlasts_outage => {
-                    self.pace.blockage.note_outage(begun.elapsed());
-                }
-                Err(error) => return Err(error),
-            }
-            if self.places(&State::Open).is_empty() {
-                if self.places(&State::ToMake).is_empty() && !self.items.iter().any(Item::awaits_submission) {
-                    return Ok(());
-                }
-                if let Some(hold) = self.pace.hold.take_if(|_| !waits) {
-                    anyhow::bail!(hold.reason);
-                }
-            }
-            let pause = self.pace.pause.max(PAUSE_MIN);
-            // The last round follows at once, before the generator's next retry hides the cause.
-            if waits || !self.pace.blockage.is_too_long(begun.elapsed()) {
-                tokio::time::sleep(pause).await;
-            }
-            self.pace.pause = pause.mul_f64(1.25).min(PAUSE_MAX);
-        }
-    }
-
-    /// Requests what is missing, and saves what is ready. Returns the cause if no generator can work on any open task.
-    pub(super) async fn round(&mut self, polls_all: bool) -> anyhow::Result<Option<String>> {
-        self.pace.rounds += 1;
-        self.pace.hold.take_if(|hold| hold.until <= Instant::now());
-        // Accepted rows are saved even while the network accepts nothing new.
-        let requested;
-        if self.batch.is_some() {
-            requested = Box::pin(self.submit_rows()).await;
-            Box::pin(self.follow_batch(polls_all)).await?;
-        } else {
-            requested = Box::pin(self.order_rows()).await;
-            Box::pin(self.poll_tasks(polls_all)).await?;
-        }
-        self.blocked_by = self.blocking_cause();
-        requested.map(|()| self.blocked_by.clone())
-    }
-
-    /// Why the oldest open task is blocked, if all open tasks are blocked.
-    fn blocking_cause(&self) -> Option<String> {
-        let mut reasons = Vec::new();
-        for item in self.items.iter().filter(|item| item.state == State::Open) {
-            let Seen::Blocked(reason) = &item.seen else {
-                return None;
-            };
-            reasons.push((item.task(), reason));
-        }
-        reasons.into_iter().min().map(|(_, reason)| reason.clone())
-    }
-
-    /// Ends a row, with a line of progress.
-    pub(super) fn settle(&mut self, place: usize, state: State) {
-        let items = &mut self.items;
-        let outcome = match &state {
-            State::Saved => items[place].file.clone(),
-            State::Failed(reason) => format!("{} has failed: {reason}", items[place].title),
-            State::Open | State::ToMake => return,
-        };
-        items[place].state = state;
-        let ended = items.iter().filter(|item| item.state.has_ended()).count();
-        eprintln!("[{ended}/{}] {}", items.len(), printable(&outcome));
-        self.pace.blockage.reset();
-        self.pace.pause /= 4;
     }
 }

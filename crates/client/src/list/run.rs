@@ -11,7 +11,7 @@ use sn17_program::terminal::printable;
 use sn17_wire::v1::{TaskReply, UsageReply, Warning};
 use tokio::sync::Mutex;
 
-use super::batch::{AssetLink, Batch};
+use super::batch_state::{AssetLink, Batch};
 use super::choices::changed_tasks;
 use super::folder::Folder;
 use super::item::{self, Item, State};

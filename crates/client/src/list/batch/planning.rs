@@ -9,8 +9,8 @@ use sn17_domain::batch::api::{ListRow, PlanRequest, RowDefaults};
 use sn17_domain::batch::responses::{AssetBody, PlanResponse, PlannedRow, RowAction};
 use sn17_domain::file_name::stem_of_name;
 
-use super::{AssetLink, Batch};
 use crate::api::batches::NO_BATCHES;
+use crate::list::batch_state::{AssetLink, Batch};
 use crate::list::folder::Folder;
 use crate::list::item::{Item, State};
 use crate::list::journal::Job;

@@ -4,7 +4,7 @@ use sn17_domain::asset::Status;
 use sn17_domain::batch::responses::{AssetBody, RowAction, VersionBody};
 use sn17_wire::v1::Warning;
 
-use super::AssetLink;
+use crate::list::batch_state::AssetLink;
 use crate::list::folder::Folder;
 use crate::list::item::{Item, State};
 use crate::list::run::{MISSING, Settings};
