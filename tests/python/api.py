@@ -78,10 +78,16 @@ def make_exact(description: dict) -> None:
     schemas, paths = description["components"]["schemas"], description["paths"]
     for name in ("CreateTaskBody", "CreateTaskForm"):
         body, kinds = schemas[name], []
+        # Which views and options are valid depends on the network's generators, and this network is a competition.
+        for field in ("views", "options", "front", "left", "back", "right"):
+            body["properties"].pop(field, None)
         for needed, other in (("prompt", "image"), ("image", "prompt")):
             fields = {field: schema for field, schema in body["properties"].items() if field != other}
             kinds.append(body | {"properties": fields, "required": [needed]})
         schemas[name] = {"oneOf": kinds}
+    # A released parameter may not gain another pattern, so only its description names these values.
+    vote_filter = next(one for one in paths["/v1/tasks"]["get"]["parameters"] if one["name"] == "choice")
+    vote_filter["schema"] = {"enum": ["decided", "undecided", "undecided-by-me", "rejected"]}
     choice = schemas["ChoiceRequest"]
     preference = {"verdict": {"enum": ["prefer"]}, "miner": {"type": "string"}}
     no_preference = {"verdict": {"enum": ["equal", "neither"]}, "miner": {"type": "null"}}
@@ -91,7 +97,8 @@ def make_exact(description: dict) -> None:
             choice | {"properties": choice["properties"] | no_preference},
         ]
     }
-    for path in ("/v1/tasks/{id}/share", "/v1/tasks/{id}/again"):
+    optional = ["/v1/tasks/{id}/share", "/v1/tasks/{id}/again", "/v1/batches/{batch}/cancel", "/v1/batches/{batch}/retry"]
+    for path in optional:
         optional_body = paths[path]["post"]["requestBody"]["content"]["application/json"]
         optional_body["schema"] = {"oneOf": [{"type": "null"}, optional_body["schema"]]}
     events = paths["/v1/tasks/{id}/events"]["get"]["responses"]["200"]["content"]["text/event-stream"]

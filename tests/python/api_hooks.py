@@ -21,6 +21,11 @@ schemathesis.openapi.format("byte", strategies.just(base64.b64encode(picture()).
 # Words of answers that refuse what the description allows, and are right.
 RIGHTLY_REFUSED = [
     "none that a list has given",  # a cursor
+    "is not a cursor from an earlier response",
+    "this is not the id of a batch or an asset",  # no batch has the id 0
+    "set either the size or the height",
+    "has no version",
+    "has no prompt and no image",  # a list's file
     "not a hotkey's address",  # its checksum is wrong
     "an earlier request with this `Idempotency-Key`",
     "Prompt contains invalid characters",

@@ -178,7 +178,9 @@ async fn an_early_timer_is_sent_on() {
 async fn the_schedule_asks_for_everything_that_may_be_lost() {
     let service = Service::new(idle);
     assert_eq!(sweeper(&service).handle(schedule()).await.unwrap(), Value::Null);
-    assert_eq!(service.asked("Query").len(), 4, "one for each shard");
+    let queries = service.asked("Query");
+    let of_trash = queries.iter().filter(|query| query.body.contains("Z#trash")).count();
+    assert_eq!((queries.len() - of_trash, of_trash), (4, 1), "one for each shard, and one for the trash");
     assert_eq!(service.asked("ReceiveMessage").len(), 1);
     assert_eq!(uploads(&service), 1);
 }

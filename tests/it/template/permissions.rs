@@ -20,8 +20,9 @@ const LASTING_PREFIXES: [&str; 6] =
 const MESHES_PREFIX: &str = "previews/meshes/";
 /// The converted splats among them, which are all that an edge stores there.
 const CONVERSIONS: [&str; 2] = ["previews/meshes/*.splat.*", "previews/meshes/*.unpacked.spz"];
-/// The input images in the library, without the results beside them.
-const FILED_IMAGES: &str = "${Bucket.Arn}/objects/*/prompt";
+/// The input images and further views of archived and kept tasks, without the results beside them.
+const INPUT_IMAGES: [&str; 3] =
+    ["${Bucket.Arn}/objects/*/prompt", "${Bucket.Arn}/objects/*/prompt.*", "${Bucket.Arn}/kept/*/prompt.*"];
 
 /// Actions for which AWS knows no resource (Service Authorization Reference, ECR and ECS), or none that is known
 /// before it exists, and what AWS's own policy for deployments allows of alarms.
@@ -304,7 +305,9 @@ fn secrets_and_calendars_are_for_those_who_need_them() {
         ["Gateway", "Miner", "Sweeper", "Generator"]
     );
     assert_eq!(holders("s3:PutObject", sub("${Bucket.Arn}/prompts/*")), ["Gateway", "Sweeper"]);
-    assert_eq!(holders("s3:GetObject", sub("${Bucket.Arn}/objects/*/prompt")), ["Miner"]);
+    for images in INPUT_IMAGES {
+        assert_eq!(holders("s3:GetObject", sub(images)), ["Miner"]);
+    }
     assert_eq!(holders("s3:GetObject", sub("${Bucket.Arn}/kept/*/prompt")), ["Miner", "Scorer"]);
     assert_eq!(holders("s3:GetObject", sub("${Bucket.Arn}/own/*")), ["Sweeper"]);
     assert_eq!(holders("s3:PutObject", sub("${Bucket.Arn}/library/*")), ["Sweeper"]);
@@ -345,7 +348,7 @@ fn wildcards(template: &Template, used: &mut BTreeSet<(&'static str, &'static st
                 };
                 for resource in list(&statement["Resource"]) {
                     let text = text_of(resource);
-                    if !text.contains(['*', '?']) || is_key_prefix(text) || text == FILED_IMAGES {
+                    if !text.contains(['*', '?']) || is_key_prefix(text) || INPUT_IMAGES.contains(&text) {
                         continue;
                     }
                     match EXCEPTIONS.iter().find(|exception| **exception == (action, text)) {

@@ -126,12 +126,15 @@ pub enum Status {
 pub struct MeshSettings {
     /// The triangle budget.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(minimum = 100, maximum = 10_000_000))]
     pub triangles: Option<u32>,
     /// The length of the longest side, in millimetres.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(minimum = 1, maximum = 1_000_000))]
     pub size: Option<f32>,
     /// The height in millimetres. Cannot be combined with `size`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(minimum = 1, maximum = 1_000_000))]
     pub height: Option<f32>,
     /// The pivot: `base`, `center` or `source`.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -27,11 +27,11 @@ pub struct PlanRequest {
     pub defaults: RowDefaults,
     /// The batch that the list continues. By default, the server finds the batch by the list's rows.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<String>, pattern = "^[0-9a-f]{16}$"))]
     pub batch: Option<BatchId>,
     /// The batch that this client last used for the list. Ignored if the rows have little in common with that batch.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<String>, pattern = "^[0-9a-f]{16}$"))]
     pub previous_batch: Option<BatchId>,
     /// Starts a new batch, even if the list resembles an existing batch.
     #[serde(default)]
@@ -109,7 +109,7 @@ pub struct ListRow {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct RowSubmission {
-    #[cfg_attr(feature = "openapi", schema(value_type = String))]
+    #[cfg_attr(feature = "openapi", schema(value_type = String, pattern = "^[0-9a-f]{16}-[0-9a-f]{16}$"))]
     pub asset: AssetId,
     /// The asset's highest version number when the plan was made. Prevents a second retry of the same failure.
     pub last_version: u32,

@@ -32,7 +32,7 @@ struct AgainRequest {
     /// A corrected text prompt, which replaces the task's prompt or images.
     prompt: Option<String>,
     /// The asset that gets the new version, if several batches share the task.
-    #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<String>, pattern = "^[0-9a-f]{16}-[0-9a-f]{16}$"))]
     asset: Option<AssetId>,
 }
 
