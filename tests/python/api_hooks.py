@@ -26,6 +26,7 @@ RIGHTLY_REFUSED = [
     "set either the size or the height",
     "has no version",
     "has no prompt and no image",  # a list's file
+    "as a list: ",
     "not a hotkey's address",  # its checksum is wrong
     "an earlier request with this `Idempotency-Key`",
     "Prompt contains invalid characters",

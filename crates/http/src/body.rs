@@ -10,6 +10,7 @@ use axum::http::request::Parts;
 use bytes::Bytes;
 use futures_util::{StreamExt as _, stream};
 use serde::de::DeserializeOwned;
+use serde_json::Value;
 use sn17_wire::text;
 
 use crate::endpoint::Endpoint;
@@ -139,6 +140,30 @@ pub(crate) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Refusal> {
         |cause: String| Refusal::bad_request("malformed_body", format!("malformed JSON: {cause}"));
     let text = text::decode(body).map_err(|error| malformed(error.to_string()))?;
     serde_json::from_str(&text).map_err(|error| malformed(error.to_string()))
+}
+
+/// Like [`parse`], but also takes `5000.0` for an integer. JSON has one kind of number, and data frames export integers that way.
+pub(crate) fn parse_with_whole_floats<T: DeserializeOwned>(body: &[u8]) -> Result<T, Refusal> {
+    // The first attempt's error has a position in the text, which the second attempt's error lacks.
+    parse(body).or_else(|refusal| {
+        let mut json = parse(body)?;
+        convert_whole_floats(&mut json);
+        serde_json::from_value(json).map_err(|_| refusal)
+    })
+}
+
+fn convert_whole_floats(json: &mut Value) {
+    match json {
+        Value::Array(items) => items.iter_mut().for_each(convert_whole_floats),
+        Value::Object(fields) => fields.values_mut().for_each(convert_whole_floats),
+        Value::Number(number) if number.is_f64() => {
+            // Rust prints a whole float without a fraction or an exponent.
+            if let Some(whole) = number.as_f64().and_then(|float| float.to_string().parse::<i64>().ok()) {
+                *number = whole.into();
+            }
+        }
+        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
+    }
 }
 
 /// Reads a body of at most what its route allows to its end, and discards it.

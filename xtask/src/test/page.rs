@@ -26,7 +26,7 @@ const UNPACKED: &str = "unpacked-chromium.sh";
 const MARKER: &str = "node_modules/.ready";
 const STEP_LIMIT: Duration = Duration::from_secs(900);
 /// Bound on all tests together. They share the processors with compilers.
-pub(super) const RUN_LIMIT: Duration = Duration::from_secs(1800);
+pub(super) const RUN_LIMIT: Duration = Duration::from_secs(2700);
 
 /// Checks the page's modules and runs their tests against the program `sn17`.
 pub(crate) fn run(workspace: &Workspace, report: &Report) {

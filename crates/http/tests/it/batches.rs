@@ -89,7 +89,7 @@ async fn a_dry_run_stores_nothing_and_an_invalid_row_is_reported_by_its_line() {
         { "line": 6, "prompt": "a pot", "generators": ["m9"] },
         { "line": 7, "prompt": "a pan", "mesh": { "size": 10, "height": 10 } },
         { "line": 8, "prompt": "a cup", "mesh": { "triangles": 99 } },
-        { "line": 9, "prompt": "a mug", "mesh": { "triangles": 100 } },
+        { "line": 9, "prompt": "a mug", "mesh": { "triangles": 100.0 } },
     ]);
     let plan = world.plan(json!({ "name": "props", "rows": rows, "dry_run": true })).await;
     let expected =

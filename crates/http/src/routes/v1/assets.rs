@@ -49,7 +49,7 @@ pub(super) async fn change(
     let id = read_asset_id(&id)?;
     let (parts, body) = request.into_parts();
     let body = body::read(&parts, body, &server.prompts, Holder::Key(caller.hash)).await?;
-    let change: AssetChange = body::parse(&body.bytes)?;
+    let change: AssetChange = body::parse_with_whole_floats(&body.bytes)?;
     check_mesh(change.mesh.unwrap_or_default())
         .map_err(|fault| Refusal::field(WrongField::new("mesh", fault)))?;
     match server.app.change_asset(&caller, id, change).await? {

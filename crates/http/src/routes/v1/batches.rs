@@ -271,7 +271,10 @@ async fn read_body<T: DeserializeOwned>(
 ) -> Result<(T, Reserved), Refusal> {
     let mut body = body::read(parts, body, &server.prompts, Holder::Key(caller.hash)).await?;
     body.share.grow(body.bytes.len().saturating_mul(BODY_COPIES)).map_err(BodyError::NoMemory)?;
-    Ok((body::parse(if body.bytes.is_empty() { b"null" } else { &body.bytes })?, body.share))
+    Ok((
+        body::parse_with_whole_floats(if body.bytes.is_empty() { b"null" } else { &body.bytes })?,
+        body.share,
+    ))
 }
 
 fn read_batch_id(text: &str) -> Result<BatchId, Refusal> {
