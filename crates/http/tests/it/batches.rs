@@ -114,6 +114,9 @@ async fn a_list_and_a_submission_have_limits() {
     let blank_rows = |count| json!({ "name": "long", "rows": vec![json!({}); count], "dry_run": true });
     assert_eq!(world.call(Method::POST, "/v1/batches", &blank_rows(10_000)).await.status, 200);
     assert_eq!(world.call(Method::POST, "/v1/batches", &blank_rows(10_001)).await.status, 422);
+    // The request and its rows are two of the 80,000 objects and arrays that are parsed at all.
+    assert_eq!(world.call(Method::POST, "/v1/batches", &blank_rows(79_998)).await.status, 422);
+    assert_eq!(world.call(Method::POST, "/v1/batches", &blank_rows(79_999)).await.status, 413);
 }
 
 #[tokio::test]

@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 use sn17_app::{BatchError, Caller};
 use sn17_domain::asset::BatchId;
 use sn17_domain::batch::api::{
-    CancelRequest, PlanRequest, RetryRequest, RowSubmission, SUBMITTED_ROWS_MAX, SubmitRequest,
+    CancelRequest, LIST_ROWS_MAX, PlanRequest, RetryRequest, RowSubmission, SUBMITTED_ROWS_MAX, SubmitRequest,
 };
 use sn17_domain::batch::responses::{AssetBody, RetryResponse, RowOutcome, SubmitResponse};
 #[cfg(feature = "openapi")]
@@ -32,6 +32,11 @@ use crate::{Holder, Reserved, Server, body};
 pub(super) const LIST_BYTES_MAX: u64 = 5 << 20;
 /// The copies of a request that are in memory while its rows are parsed, validated and planned.
 const BODY_COPIES: usize = 6;
+/// Maximum number of JSON objects and arrays in a request. A row has up to five, and a prompt may contain brackets.
+const CONTAINERS_MAX: usize = 8 * LIST_ROWS_MAX;
+/// The memory that a parsed object or array takes, and that each of its values takes.
+const CONTAINER_BYTES: usize = 1024;
+const VALUE_BYTES: usize = 64;
 /// The default and the maximum number of batches on a page.
 const PAGE_BATCHES: u64 = 20;
 const PAGE_BATCHES_MAX: u64 = 100;
@@ -270,11 +275,23 @@ async fn read_body<T: DeserializeOwned>(
     body: Body,
 ) -> Result<(T, Reserved), Refusal> {
     let mut body = body::read(parts, body, &server.prompts, Holder::Key(caller.hash)).await?;
-    body.share.grow(body.bytes.len().saturating_mul(BODY_COPIES)).map_err(BodyError::NoMemory)?;
+    body.share.grow(memory_for(&body.bytes)?).map_err(BodyError::NoMemory)?;
     Ok((
         body::parse_with_whole_floats(if body.bytes.is_empty() { b"null" } else { &body.bytes })?,
         body.share,
     ))
+}
+
+/// The memory for a parsed body. An empty row has three bytes, but takes hundreds once it is parsed (IN-1).
+fn memory_for(json: &[u8]) -> Result<usize, Refusal> {
+    let count = |marks: &[u8]| json.iter().filter(|byte| marks.contains(byte)).count();
+    let containers = count(b"{[");
+    if containers > CONTAINERS_MAX {
+        return Err(Refusal::too_large(format!(
+            "the request has more than {CONTAINERS_MAX} objects and arrays: send at most {LIST_ROWS_MAX} rows"
+        )));
+    }
+    Ok(json.len() * BODY_COPIES + containers * CONTAINER_BYTES + count(b",") * VALUE_BYTES)
 }
 
 fn read_batch_id(text: &str) -> Result<BatchId, Refusal> {
