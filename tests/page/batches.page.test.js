@@ -254,8 +254,13 @@ describe("a second day in the browser", { skip }, () => {
         await uploadList(page, crates(30));
         await openView(page, "/");
         const titles = page.locator(".tiles .title");
+        const previous = await titles.nth(23).innerText();
         await titles.nth(23).click();
         await page.getByRole("link", { name: "Next" }).click();
+        await page
+            .getByRole("heading", { level: 1, name: /^Crate/ })
+            .filter({ hasNotText: previous })
+            .waitFor();
         await page.getByRole("link", { name: "Next" }).waitFor();
         const title = await page.getByRole("heading", { level: 1 }).innerText();
         await page.getByRole("link", { name: "← Library" }).click();

@@ -89,7 +89,7 @@ export class Candidates {
         this.#enlarge.hidden = all.length < 2;
         this.#enlarge.textContent = this.#isEnlarged ? "Side by side" : "Enlarge";
         this.#bar.hidden = !canChoose(task);
-        this.#history.show([task.choices, task.too_close], () => historyOf(task));
+        this.#history.show([task.choices, task.too_close, all.length], () => historyOf(task));
         this.#verdicts.show([task.choices, all.length], () => this.#otherVerdicts(task));
     }
 
