@@ -208,7 +208,10 @@ test("an assistant cancels a batch, and retries it only within the approved cost
     assert.match(await call("cancel_batch", { batch: "props", running: true }), /^The batch is cancelled/);
     await making;
 
-    assert.match(await call("retry_batch", { batch: "props" }), /^error: .*`paid_calls`: [23].*\$0\.(50|75)/s);
+    assert.match(
+        await call("retry_batch", { batch: "props" }),
+        /^error: .*`paid_calls`: [23].*\$0\.(50|75)/s,
+    );
     assert.match(await call("find_objects", { status: "queued" }), /no object found/);
     assert.match(await call("retry_batch", { batch: "props", paid_calls: 3 }), /^Retrying [23] assets/);
     assert.match(await call("show_batch", { batch: "other" }), /^error: .*no batch is named/);
