@@ -39,7 +39,29 @@ for (const generator of GENERATORS) {
         assert.equal((await call("usage")).key.owner, "tester");
         assert.equal((await call("rules")).miners.cooldown_secs, 0);
         assert.deepEqual((await call("generators")).generators, []);
-        assert.deepEqual([...unused].sort(), ["again", "label", "login", "refused_file"]);
+        // These operations are for an on-demand network.
+        assert.deepEqual([...unused].sort(), [
+            "again",
+            "asset",
+            "batch_progress",
+            "cancel_batch",
+            "change_asset",
+            "delete_batch",
+            "generated_image",
+            "label",
+            "list_assets",
+            "list_batches",
+            "login",
+            "plan_batch",
+            "purge",
+            "read_list",
+            "refused_file",
+            "restore",
+            "retry_batch",
+            "submit_rows",
+            "trash",
+            "view",
+        ]);
     });
 
     test(`a client of ${generator.name} uses the other operations on demand`, options, async () => {

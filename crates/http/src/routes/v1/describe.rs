@@ -129,6 +129,10 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
         let meshes = meshes.description(Some("The addresses of its mesh; none while the task is open."));
         result.properties.insert("meshes".to_owned(), Schema::OneOf(meshes.build()).into());
     }
+    if let Some(RefOr::T(Schema::Object(row))) = components.schemas.get_mut("ListRow") {
+        // openapi-python-client drops a schema in which a nested object has a default value.
+        row.properties.insert("mesh".to_owned(), Ref::from_schema_name("MeshSettings").into());
+    }
     later_members::add_to(&mut components.schemas);
     components.security_schemes.insert("key".to_owned(), SecurityScheme::Http(scheme.build()));
     api
