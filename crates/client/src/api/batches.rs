@@ -19,6 +19,7 @@ use super::error::CallError;
 
 pub(crate) const NO_BATCHES: &str =
     "this network stores no batches: it is a competition, has no library, or is an older release";
+pub(crate) const TOO_LARGE: &str = "the list is too large for one batch: split it into several lists";
 
 /// The largest page of `GET /v1/batches`.
 const PAGE_BATCHES_MAX: usize = 100;
@@ -31,7 +32,7 @@ impl Api {
         let planned = self.call(self.request(Method::POST, "/v1/batches")?.json(request)).await;
         match planned.as_ref().err().and_then(status_of) {
             Some(404 | 405 | 409) if request.batch.is_none() => Ok(None),
-            Some(413) => anyhow::bail!("the list is too large for one batch: split it into several lists"),
+            Some(413) => anyhow::bail!(TOO_LARGE),
             _ => planned.map(Some),
         }
     }

@@ -2,6 +2,7 @@
 
 mod adoption;
 mod following;
+mod oversized;
 mod planning;
 mod progress;
 mod submitting;
@@ -38,8 +39,12 @@ impl<'a> ListRun<'a> {
                 run.items.push(item);
             }
         }
-        let (revision, run_number) = (summary.revision, summary.run);
-        run.batch = Some(Batch { summary: Some(summary), revision, run: run_number, ..Batch::default() });
+        run.batch = Some(Batch {
+            revision: summary.revision,
+            run: summary.run,
+            summary: Some(summary),
+            ..Batch::default()
+        });
         run.pair_with_assets();
         if run.settings.keeps_format {
             run.use_recorded_format();

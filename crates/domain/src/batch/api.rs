@@ -10,6 +10,8 @@ use crate::asset::model::MeshSettings;
 
 /// Maximum number of rows in a list.
 pub const LIST_ROWS_MAX: usize = 10_000;
+/// Maximum size of a list as JSON. Lambda accepts no larger request.
+pub const LIST_BYTES_MAX: u64 = 5 << 20;
 /// Maximum number of rows in one submission. A submission must finish within one invocation of a function.
 pub const SUBMITTED_ROWS_MAX: usize = 25;
 

@@ -227,3 +227,19 @@ fn a_batch_that_is_cancelled_during_its_submission_gets_no_task() {
     });
     assert!(found(user, &format!("--key {key}")).is_empty());
 }
+
+#[test]
+fn a_list_that_is_too_large_for_a_batch_runs_without_one_unless_a_batch_has_its_rows() {
+    let studio = Studio::new();
+    let user = &studio.user;
+    let long_prompt = "\u{20000}".repeat(384);
+    let rows: Vec<String> = (1..=3500).map(|number| format!("Prop {number},{long_prompt}\n")).collect();
+    user.write("all.csv", format!("name,prompt\n{}", rows.concat()));
+    let make_all = "make all.csv --to network --dry-run";
+    user.is_told(make_all, 0, &["only this output folder records", "3500 rows, 3500 to make"]);
+    user.is_told(&format!("{make_all} --new-batch"), 1, &["split it into several lists"]);
+
+    user.write("props.csv", format!("name,prompt\n{}", rows[0]));
+    user.is_told(MAKE, 0, &["starts a new batch"]);
+    user.is_told(make_all, 1, &["split it into several lists"]);
+}

@@ -9,6 +9,7 @@ use sn17_domain::batch::api::{ListRow, PlanRequest, RowDefaults};
 use sn17_domain::batch::responses::{AssetBody, PlanResponse, PlannedRow, RowAction};
 use sn17_domain::file_name::stem_of_name;
 
+use super::oversized::is_oversized;
 use crate::api::batches::NO_BATCHES;
 use crate::list::batch_state::{AssetLink, Batch};
 use crate::list::folder::Folder;
@@ -22,13 +23,17 @@ use crate::saved::Saved;
 type Assets = BTreeMap<AssetId, AssetBody>;
 
 impl ListRun<'_> {
-    /// Plans the list in a dry run. Returns false if the network has no batches.
+    /// Plans the list in a dry run. Returns false if the list runs without a batch.
     pub(in crate::list) async fn plan_batch(&mut self) -> anyhow::Result<bool> {
         let mut places = self.places(&State::ToMake);
         if !self.has_library() || places.is_empty() {
             return Ok(false);
         }
         let mut request = self.plan_request(&places).await?;
+        if is_oversized(&request)? {
+            self.allow_without_batch(request).await?;
+            return Ok(false);
+        }
         let Some(mut plan) = self.api.plan_batch(&request).await? else {
             return Ok(false);
         };

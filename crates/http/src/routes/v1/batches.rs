@@ -28,8 +28,6 @@ use crate::refusal::Refusal;
 use crate::reply::{json, parameter};
 use crate::{Holder, Reserved, Server, body};
 
-/// Maximum size of a list as JSON. Lambda accepts no larger request.
-pub(super) const LIST_BYTES_MAX: u64 = 5 << 20;
 /// The copies of a request that are in memory while its rows are parsed, validated and planned.
 const BODY_COPIES: usize = 6;
 /// Maximum number of JSON objects and arrays in a request. A row has up to five, and a prompt may contain brackets.

@@ -39,6 +39,7 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
 use sn17_core::TaskId;
 use sn17_core::policy::Policy;
+use sn17_domain::batch::api::LIST_BYTES_MAX;
 use sn17_wire::names::{Name, meant};
 use sn17_wire::v1::{ProblemKind, TaskReply, WrongField};
 
@@ -81,8 +82,7 @@ pub(super) fn routes(policy: &Policy) -> Vec<Route> {
         Route::client(paths::KEEP, post(ended::keep)),
         Route::client(paths::WEBHOOK, post(ended::resend)),
         Route::client(paths::LISTS, post(lists::read)).with_body(lists::FILE_BYTES_MAX),
-        Route::client(paths::BATCHES, post(batches::plan).and_get(batches::list))
-            .with_body(batches::LIST_BYTES_MAX),
+        Route::client(paths::BATCHES, post(batches::plan).and_get(batches::list)).with_body(LIST_BYTES_MAX),
         Route::client(paths::ONE_BATCH, get(batches::progress).and_delete(batches::delete)),
         Route::client_with_task(paths::BATCH_ROWS, post(batches::submit)).with_body(body_bytes_max),
         Route::client(paths::BATCH_ASSETS, get(batches::assets)),
