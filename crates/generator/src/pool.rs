@@ -219,6 +219,16 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn an_image_from_an_earlier_attempt_is_not_attributed_to_the_next_object() {
+        let sound = working().await;
+        let pool = Pool::new(vec![Generator::named(&sound.url(), &GeneratorArgs::default()).unwrap()]);
+        let order = Order::default();
+        *order.generated_image.lock() = Some(b"another member's image".to_vec());
+        pool.make(&task(), &order).await.unwrap().unwrap();
+        assert_eq!(*order.generated_image.lock(), None);
+    }
+
+    #[tokio::test]
     async fn after_a_failure_another_one_is_asked() {
         let [broken, sound] = [Mock::start(|_| answer(500, "", b"")).await, working().await];
         let pool = Generator::all_of(&[broken.url(), sound.url()], &GeneratorArgs::default()).unwrap();

@@ -367,6 +367,17 @@ pub(crate) mod tests {
     }
 
     #[test]
+    fn an_asset_forgets_its_oldest_former_name() {
+        let mut asset = asset_with(&[]);
+        for number in 1..=FORMER_NAMES_MAX {
+            asset.rename(&format!("chair {number}"));
+        }
+        assert!(asset.had_name("chair"));
+        asset.rename("stool");
+        assert!(!asset.had_name("chair") && asset.had_name("chair 1"));
+    }
+
+    #[test]
     fn a_full_asset_forgets_its_oldest_version_but_not_the_current_version() {
         let mut statuses = vec![Status::Failed; VERSIONS_MAX + 1];
         statuses[0] = Status::Done;

@@ -120,6 +120,21 @@ async fn a_list_and_a_submission_have_limits() {
 }
 
 #[tokio::test]
+async fn a_list_and_a_cursor_have_a_maximum_length() {
+    let world = studio().await;
+    let list = list_of("props", DAY_1).to_string();
+    for (bytes, status) in [(5 << 20, 200), ((5 << 20) + 1, 413)] {
+        let padded = list.clone() + &" ".repeat(bytes - list.len());
+        let headers = [("content-type", "application/json")];
+        assert_eq!(world.v1(Method::POST, "/v1/batches", &headers, padded).await.status, status);
+    }
+    for (digits, status) in [(64, 200), (65, 422)] {
+        let path = format!("/v1/batches?cursor={}", "a".repeat(digits));
+        assert_eq!(world.call(Method::GET, &path, &Value::Null).await.status, status);
+    }
+}
+
+#[tokio::test]
 async fn bt_3_a_batch_that_is_cancelled_during_its_creation_keeps_only_the_paid_work() {
     let world = studio().await;
     let plan = world.plan(many_rows(130)).await;

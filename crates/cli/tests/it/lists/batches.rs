@@ -96,6 +96,13 @@ fn two_colleagues_pay_once_for_each_version_and_lose_no_file() {
     assert_eq!(printed_json(&ann, "batches --json")["batches"][0]["cost"], json!({ "calls": 4, "usd": 1.0 }));
 }
 
+fn network_without_batches(studio: &Studio) -> Mock {
+    let url = studio.url.clone();
+    studio.runtime.block_on(Mock::start(move |asked| {
+        if asked.line.contains("/v1/batches") { answer(404, "", b"") } else { forwarded(asked, &url) }
+    }))
+}
+
 /// Removes what release 0.6.0 did not write into its journal, and converts the file names to lower case as that release did.
 fn downgrade(user: &User, folder: &str) {
     for (path, bytes) in user.files(format!("{folder}/.sn17")) {
@@ -105,9 +112,10 @@ fn downgrade(user: &User, folder: &str) {
         for file in job["files"].as_array_mut().unwrap() {
             let stem = file["stem"].as_str().unwrap().to_lowercase().replace(' ', "-");
             let folder = user.path(folder);
-            fs::rename(folder.join(file["name"].as_str().unwrap()), folder.join(format!("{stem}.spz")))
-                .unwrap();
-            *file = json!({ "name": format!("{stem}.spz"), "stem": stem, "format": file["format"], "overruling": null });
+            let old_name = file["name"].as_str().unwrap();
+            let name = format!("{stem}.{}", old_name.rsplit('.').next().unwrap());
+            fs::rename(folder.join(old_name), folder.join(&name)).unwrap();
+            *file = json!({ "name": name, "stem": stem, "format": file["format"], "overruling": null });
         }
         fs::write(path, Value::Object(job).to_string()).unwrap();
     }
@@ -152,10 +160,7 @@ fn a_folder_from_before_batches_is_adopted_without_paying_or_downloading_again()
 fn an_adopted_correction_gets_the_plain_name_and_is_not_undone_by_an_old_list() {
     let studio = Studio::new();
     let user = &studio.user;
-    let url = studio.url.clone();
-    let older = studio.runtime.block_on(Mock::start(move |asked| {
-        if asked.line.contains("/v1/batches") { answer(404, "", b"") } else { forwarded(asked, &url) }
-    }));
+    let older = network_without_batches(&studio);
     for (folder, colour) in [("props-3d", "red"), ("second", "blue")] {
         user.write("props.csv", format!("name,prompt\nChair,a {colour} chair\n"));
         user.is_told(&format!("{MAKE} -o {folder} --url {} --key {}", older.url(), saved_key(user)), 0, &[]);
@@ -176,6 +181,27 @@ fn an_adopted_correction_gets_the_plain_name_and_is_not_undone_by_an_old_list() 
     user.write("props.csv", "name,prompt\nChair,a red chair\n");
     user.is_told(&format!("{MAKE} -o colleague"), 0, &["now uses version 2"]);
     assert_eq!((read(user, "colleague/chair.spz"), studio.calls()), (blue, 2));
+}
+
+#[test]
+fn an_adopted_mesh_is_not_rescaled_until_its_rows_settings_change() {
+    let studio = Studio::new();
+    let user = &studio.user;
+    let older = network_without_batches(&studio);
+    let make = "make props.csv --format stl --triangles 500";
+    user.write("props.csv", "name,prompt\nchair,a chair\n");
+    user.is_told(&format!("{make} --url {} --key {}", older.url(), saved_key(user)), 0, &[]);
+    downgrade(user, "props-3d");
+    user.write("props-3d/chair.stl", "sculpted");
+
+    // Release 0.6.0 ignored this column.
+    user.write("props.csv", "name,prompt,height\nchair,a chair,900\n");
+    user.is_told(make, 0, &["saved 1 row without the list's mesh settings"]);
+    assert_eq!(studio.text_of("props-3d/chair.stl"), "sculpted");
+    user.write("props.csv", "name,prompt,height\nchair,a chair,450\n");
+    user.is_told(make, 0, &[]);
+    assert_ne!(read(user, "props-3d/chair.stl"), b"sculpted");
+    assert_eq!(studio.calls(), 1);
 }
 
 #[test]
