@@ -111,7 +111,8 @@ fn write_manifests(
     exported: Option<&BTreeSet<String>>,
 ) -> anyhow::Result<String> {
     let manifest = manifest::Manifest::new(folder.tasks(), catalogue, exported);
-    let (json, csv) = (serde_json::to_vec_pretty(&manifest)?, manifest.to_csv()?);
+    let json = serde_json::to_vec_pretty(&manifest)?;
+    let csv = manifest.to_csv()?;
     folder.write_manifest("csv", &csv)?;
     folder.write_manifest("json", &json)
 }

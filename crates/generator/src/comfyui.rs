@@ -285,7 +285,8 @@ impl ComfyUi {
     }
 
     async fn queue_request(&self, task: &ProtocolTask, inputs: &Inputs) -> anyhow::Result<RequestBuilder> {
-        let (service, mut values) = (&self.service, self.parameters.values(task, &inputs.options));
+        let service = &self.service;
+        let mut values = self.parameters.values(task, &inputs.options);
         let seed_max = self.seed_max().await;
         values.set("seed", u64::from(seed_of(task)) % (seed_max + 1));
         if task.kind == PromptKind::Image {

@@ -89,7 +89,8 @@ impl Cells {
     }
 
     fn request(&self) -> Result<ListRow, String> {
-        let (prompt, image) = (self.words(), self.image());
+        let prompt = self.words();
+        let image = self.image();
         self.check_content(image.as_deref(), prompt.as_deref())?;
         let seed = (!self.seed.is_empty()).then(|| numbers::seed(&self.seed)).transpose();
         // Without a name the library shows the prompt, which an image's task does not have.

@@ -72,14 +72,9 @@ impl App {
         Box::pin(find_existing_tasks(self, caller, &mut plans)).await?;
 
         let mut estimator = Estimator::new(&generators);
-        let mut valid_rows =
+        let valid_rows =
             plans.iter().map(|plan| describe(plan, &request.defaults, &generators, &mut estimator));
-        let planned_rows = checked
-            .iter()
-            .filter_map(|row| {
-                row.as_ref().err().map(|invalid| PlannedRow::clone(invalid)).or_else(|| valid_rows.next())
-            })
-            .collect();
+        let planned_rows = in_list_order(&checked, valid_rows);
         Ok(PlanResponse {
             batch: batch.map(|batch| summarise(self, &batch)),
             rows: planned_rows,
@@ -148,6 +143,21 @@ fn check_row(
         .map_err(|fault| invalid(line, row::title_of(row), fault))?;
     valid.row.line = line;
     Ok(valid)
+}
+
+/// Puts the invalid rows back between the plans of the valid rows.
+fn in_list_order(
+    checked: &[Result<ValidRow, Box<PlannedRow>>],
+    mut valid_rows: impl Iterator<Item = PlannedRow>,
+) -> Vec<PlannedRow> {
+    let mut rows = Vec::new();
+    for row in checked {
+        match row {
+            Ok(_) => rows.extend(valid_rows.next()),
+            Err(invalid) => rows.push(PlannedRow::clone(invalid)),
+        }
+    }
+    rows
 }
 
 const fn invalid(line: u32, name: String, message: String) -> PlannedRow {
@@ -245,7 +255,8 @@ fn random_id(app: &App) -> BatchId {
 
 async fn open_batch(app: &App, caller: &Caller, mut id: BatchId, name: &str) -> PortResult<Batch> {
     loop {
-        let (creator, name) = (caller.clone(), name.to_owned());
+        let creator = caller.clone();
+        let name = name.to_owned();
         if let Some(batch) = transact(app, move |tx| submission::open_batch(tx, &creator, id, &name)).await? {
             return Ok(batch);
         }
@@ -257,7 +268,10 @@ async fn open_batch(app: &App, caller: &Caller, mut id: BatchId, name: &str) -> 
 async fn find_existing_tasks(app: &App, caller: &Caller, plans: &mut [RowPlan<'_>]) -> PortResult<()> {
     let mut lookups = Vec::new();
     for plan in plans.iter().filter(|plan| plan.action.generates()) {
-        let (caller, row, file, asset) = (caller.clone(), plan.row.clone(), plan.file.clone(), plan.id);
+        let caller = caller.clone();
+        let row = plan.row.clone();
+        let file = plan.file.clone();
+        let asset = plan.id;
         lookups.push(transact(app, move |tx| {
             Ok(submission::existing_task(tx, &caller, asset, &file, &row)?.map(|task| task.id))
         }));

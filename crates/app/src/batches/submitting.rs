@@ -74,8 +74,10 @@ impl App {
         caller: &Caller,
         row: &SubmittedRow,
     ) -> Result<Option<AssetBody>, BatchError> {
-        let (caller, row) = (caller.clone(), row.clone());
-        finish(self, transact(self, move |tx| submission::apply(tx, &caller, &row, None)).await?).await
+        let caller = caller.clone();
+        let row = row.clone();
+        let applied = transact(self, move |tx| submission::apply(tx, &caller, &row, None)).await?;
+        finish(self, applied).await
     }
 
     /// Applies a row with a new task, unless a colleague has ordered the same row meanwhile.
@@ -88,11 +90,12 @@ impl App {
         let now = self.now();
         let accepted = Box::pin(accept_request(self, caller, AddTask { is_bulk: true, ..task }, now)).await?;
         let id = accepted.task.id;
-        let (caller, row, request) = (caller.clone(), row.clone(), accepted.clone());
+        let caller = caller.clone();
+        let row = row.clone();
+        let request = accepted.clone();
         let applied =
             transact_at(self, now, move |tx| submission::apply(tx, &caller, &row, Some(&request))).await?;
-        if matches!(&applied, Applied::Done { asset, .. } if asset.versions.iter().any(|version| version.task == id))
-        {
+        if matches!(&applied, Applied::Done { asset, .. } if asset.has_task(id)) {
             review_new_task(self, id).await;
         } else {
             discard(self, &accepted).await;

@@ -217,7 +217,8 @@ async fn take_task(
     let predecessor = request.predecessor;
     let admitted = Box::pin(admit(app, caller, new, request, now)).await?;
     let accepted = AcceptedRequest { idempotency_key: name, ..admitted };
-    let (caller, request) = (caller.clone(), accepted.clone());
+    let caller = caller.clone();
+    let request = accepted.clone();
     let made = transact_at(app, now, move |tx| match predecessor {
         Some(predecessor) => versions::create_successor(tx, &caller, predecessor, &request),
         None => creation::create(tx, &request),

@@ -100,7 +100,8 @@ async fn join(data: &Path, values: &[String]) -> anyhow::Result<(Connection, Fil
         );
         sleep(POLL_INTERVAL).await;
     };
-    let (url, pid) = (running.url, running.pid);
+    let url = running.url;
+    let pid = running.pid;
     let login = login::own_logins().into_iter().rfind(|login| login.url == url).with_context(|| {
         format!(
             "process {pid} is already running the network in {shown}, and you have no API key for it. Stop that process, or \
@@ -185,11 +186,8 @@ async fn start(data: &Path, args: &MakeArgs) -> anyhow::Result<(Server, PaidRequ
         }
         wait_for_miners(&api, &names).await?;
     }
-    Ok((
-        server,
-        paid_requests,
-        Connection { url, key, markers: state_folder()?.join(network), generators: names },
-    ))
+    let connection = Connection { url, key, markers: state_folder()?.join(network), generators: names };
+    Ok((server, paid_requests, connection))
 }
 
 /// Parses the options as `sn17 serve` does, so that the same environment variables apply.

@@ -87,7 +87,8 @@ impl Folder {
 
     /// Fails if the new name is taken.
     pub(super) fn rename(&self, name: &str, new_name: &str) -> anyhow::Result<()> {
-        let (from, to) = (self.path.join(name), self.path.join(new_name));
+        let from = self.path.join(name);
+        let to = self.path.join(new_name);
         let renamed =
             if self.has(new_name) { Err(ErrorKind::AlreadyExists.into()) } else { fs::rename(&from, &to) };
         renamed.with_context(|| format!("cannot move {} to {}", from.display(), to.display()))

@@ -247,7 +247,8 @@ impl Item {
     /// Earlier releases ignored a list's mesh columns. Their files, which the user may have edited, count as having the row's
     /// settings until those change. Returns whether the row has such a file.
     pub(super) fn keep_unscaled_files(&mut self, common: Saved) -> bool {
-        let (common, own) = (common.description(), self.format.description());
+        let common = common.description();
+        let own = self.format.description();
         if self.job.asset.is_some() || common == own {
             return false;
         }

@@ -41,7 +41,8 @@ impl Marker {
             .read_to_string(&mut text)
             .with_context(|| format!("cannot read {}", self.path.display()))?;
         let mut lines = text.lines();
-        let (mut key, id) = (lines.next().map(str::to_owned), lines.next());
+        let mut key = lines.next().map(str::to_owned);
+        let id = lines.next();
         if let Some(id) = id {
             let task = api.task_if_any(id).await?;
             if let Some(task) =

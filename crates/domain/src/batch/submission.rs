@@ -93,10 +93,8 @@ pub fn apply(
     let action = row.action_for(&asset);
     let is_retry_wanted = action == RowAction::Retry && asset.last_number() == submitted.last_version;
     if action == RowAction::Changed || is_retry_wanted {
-        match (
-            existing_task(tx, caller, asset.id, &row.stem, row)?.filter(|task| !asset.has_task(task.id)),
-            request,
-        ) {
+        let existing = existing_task(tx, caller, asset.id, &row.stem, row)?;
+        match (existing.filter(|task| !asset.has_task(task.id)), request) {
             (Some(task), _) => versions::adopt(tx, &mut asset, row.fingerprint.clone(), task)?,
             (None, _) if !submitted.may_generate => return Ok(Applied::Rejected(RowRejection::PlanOutdated)),
             (None, None) => return Ok(Applied::NeedsTask),

@@ -11,9 +11,10 @@ use sn17_core::policy::FullPolicy;
 use sn17_wire::ss58;
 
 use crate::library::DAY_SECS;
-use crate::on_demand::{ask, deliver, present, pull, task};
+use crate::on_demand::{ask, deliver, pull, task};
 use crate::results::{spz, succeeded};
 use crate::teams::{add_key, found, replace, text};
+use crate::trash::studio;
 use crate::world::{Answer, World, miner};
 
 /// The judge prefers the result of `m1`.
@@ -27,15 +28,8 @@ fn prefer(miner: &str) -> Value {
     json!({ "verdict": "prefer", "miner": miner })
 }
 
-/// Its key is Ann's, in the team `props`.
-async fn studio(miners: u8) -> World {
-    let mut world = present(miners).await;
-    world.key = add_key(&world, "Ann", Some("props")).await;
-    world
-}
-
 /// An ended task, in which the miners have delivered these qualities.
-async fn made(world: &World, qualities: &[f64]) -> String {
+pub(crate) async fn made(world: &World, qualities: &[f64]) -> String {
     world.advance(1);
     let id = ask(world, u8::try_from(qualities.len()).unwrap()).await;
     for (number, quality) in (1..).zip(qualities) {

@@ -11,6 +11,7 @@ use sn17_core::library::labels::TAGS_MAX;
 use sn17_domain::library::trash::TRASH_SECS;
 
 use crate::on_demand::{ask, deliver, present, pull, task};
+use crate::peoples_choices::made;
 use crate::teams::{add_key, found, operate, text};
 use crate::world::{Answer, World, miner};
 
@@ -23,13 +24,7 @@ pub(crate) async fn studio(miners: u8) -> World {
 
 /// An archived task, to which the miners have delivered these qualities.
 pub(crate) async fn archived(world: &World, qualities: &[f64]) -> String {
-    world.advance(1);
-    let id = ask(world, u8::try_from(qualities.len()).unwrap()).await;
-    for (number, quality) in (1..).zip(qualities) {
-        assert_eq!(pull(world, number).await.unwrap(), id);
-        deliver(world, number, &id, *quality).await;
-    }
-    world.app.sweep().await.unwrap();
+    let id = made(world, qualities).await;
     world.fire_timers().await;
     id
 }

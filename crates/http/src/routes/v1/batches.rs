@@ -274,10 +274,8 @@ async fn read_body<T: DeserializeOwned>(
 ) -> Result<(T, Reserved), Refusal> {
     let mut body = body::read(parts, body, &server.prompts, Holder::Key(caller.hash)).await?;
     body.share.grow(memory_for(&body.bytes)?).map_err(BodyError::NoMemory)?;
-    Ok((
-        body::parse_with_whole_floats(if body.bytes.is_empty() { b"null" } else { &body.bytes })?,
-        body.share,
-    ))
+    let parsed = body::parse_with_whole_floats(if body.bytes.is_empty() { b"null" } else { &body.bytes })?;
+    Ok((parsed, body.share))
 }
 
 /// The memory for a parsed body. An empty row has three bytes, but takes hundreds once it is parsed (IN-1).
