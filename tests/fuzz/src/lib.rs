@@ -32,7 +32,7 @@ use tokio::runtime::{Builder, Runtime};
 pub type Check = fn(&[u8]) -> bool;
 
 /// The targets, by name.
-pub const TARGETS: [(&str, Check); 25] = [
+pub const TARGETS: [(&str, Check); 26] = [
     ("archive", archives::archive),
     ("backup", stores::backup),
     ("chain", chain::answer),
@@ -55,6 +55,7 @@ pub const TARGETS: [(&str, Check); 25] = [
     ("standings", documents::standings),
     ("submission", synapses::submission),
     ("synapse", synapses::synapse),
+    ("team_request", requests::team_request),
     ("vocabulary", models::vocabulary),
     ("weights", chain::weights),
     ("weights_file", models::weights_file),

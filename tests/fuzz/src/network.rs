@@ -89,13 +89,18 @@ impl Network {
     }
 
     /// Answers a request to its end. It is never the server's fault.
-    pub(crate) async fn send(&self, mut request: Request<Body>) -> StatusCode {
+    pub(crate) async fn send(&self, request: Request<Body>) -> StatusCode {
+        self.respond(request).await.0
+    }
+
+    /// Like [`send`](Self::send), but also returns the response's body.
+    pub(crate) async fn respond(&self, mut request: Request<Body>) -> (StatusCode, Bytes) {
         request.extensions_mut().insert(RemoteIp(None));
         let Ok(response) = self.router.clone().oneshot(request).await;
         let status = response.status();
         let body = response.into_body().collect().await.expect("an answer has an end").to_bytes();
         assert_ne!(status, StatusCode::INTERNAL_SERVER_ERROR, "{}", String::from_utf8_lossy(&body));
-        status
+        (status, body)
     }
 
     /// The validator's address, and what signs the next request of a miner.

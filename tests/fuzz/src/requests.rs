@@ -1,11 +1,13 @@
 //! What a running network is given: requests with their forms, queries and JSON, and its policy.
 
 use std::cell::RefCell;
+use std::thread::LocalKey;
 
 use axum::body::Body;
 use axum::http::{HeaderName, HeaderValue, Request};
+use serde_json::json;
 use sn17_app::LoadedPrompt;
-use sn17_core::policy::{OrganicRoute, Policy};
+use sn17_core::policy::{FullPolicy, OrganicRoute, Policy};
 use sn17_wire::members::{JoinLink, JoinRequest};
 use sn17_wire::prompts::GetPrompts;
 use sn17_wire::validators::Proof;
@@ -18,10 +20,12 @@ use crate::synapses::headers_and_body;
 /// Rounds after which the first duel has been judged.
 const ROUNDS_TO_A_DUEL: usize = 4;
 /// Requests that show what a network holds.
-const READINGS: [&str; 7] = [
+const READINGS: [&str; 9] = [
     "GET /leaderboard\n",
     "GET /duels\n",
     "GET /v1/tasks\n",
+    "GET /v1/batches\n",
+    "GET /v1/batches/$batch/assets\n",
     "GET /v1/miners/$miner\n",
     "GET /admin/standings\n",
     "GET /admin/status\n",
@@ -31,9 +35,9 @@ const READINGS: [&str; 7] = [
 thread_local! {
     /// Replaced after each served request that may have changed it, so that the next input finds its tasks as they were.
     static TARGET: RefCell<Option<Target>> = const { RefCell::new(None) };
+    static TEAM_TARGET: RefCell<Option<Target>> = const { RefCell::new(None) };
 }
 
-/// A network with a judged duel, a task that has ended and is shared, and an open one that a miner and a validator hold.
 struct Target {
     network: Network,
     /// What a request cannot guess, by the word that stands for it.
@@ -41,6 +45,7 @@ struct Target {
 }
 
 impl Target {
+    /// A network with a judged duel, a task that has ended and is shared, and an open one that a miner and a validator hold.
     async fn start() -> Self {
         let mut policy = Policy::small();
         policy.tasks.organic_route = OrganicRoute::Both;
@@ -68,7 +73,7 @@ impl Target {
         let secret = app.invite("ann", 3600).await.expect("the name is free").secret;
         let secret = u128::from_str_radix(&secret, 16).expect("it is hexadecimal").to_be_bytes();
         let link = JoinLink::new(String::new(), app.validator(), "ann".to_owned(), secret);
-        let join = serde_json::json!(JoinRequest::new(&link, miner, [1; 32]));
+        let join = json!(JoinRequest::new(&link, miner, [1; 32]));
         let words = vec![
             ("$network", join["validator"].to_string()),
             ("$secret", join["secret"].to_string()),
@@ -92,6 +97,46 @@ impl Target {
             ("$reader", reader.signature),
         ];
         Self { network, words }
+    }
+
+    /// An on-demand network with a batch. One row has an object, one row's task is in the trash, and one row is waiting.
+    async fn start_with_batch() -> Self {
+        let policy = FullPolicy::on_demand();
+        let network = Network::start(policy.base, policy.on_demand).await;
+        network.play_round(1).await;
+        let mut target = Self { network, words: Vec::new() };
+        let rows = ["a chair", "a mug", "a pot"].map(|prompt| json!({ "prompt": prompt }));
+        let plan = target.post("/v1/batches", &json!({ "name": "props", "rows": rows })).await;
+        let batch = text_of(&plan["batch"]["id"]);
+        let mut assets = Vec::new();
+        for row in 0..rows.len() {
+            let submission = json!({ "run": plan["batch"]["run"], "rows": [plan["rows"][row]["submit"]] });
+            let mut submitted = target.post(&format!("/v1/batches/{batch}/rows"), &submission).await;
+            assets.push(submitted["rows"][0]["asset"].take());
+            if row + 1 < rows.len() {
+                target.network.play_round(1).await;
+                target.network.play_round(1).await;
+            }
+        }
+        let task_of_row = |row: usize| text_of(&assets[row]["versions"][0]["task"]);
+        target.post(&format!("/v1/tasks/{}/trash", task_of_row(1)), &json!({})).await;
+        target.words = vec![
+            ("$batch", batch),
+            ("$asset", text_of(&assets[0]["id"])),
+            ("$ended", task_of_row(0)),
+            ("$trashed", task_of_row(1)),
+            ("$open", task_of_row(2)),
+        ];
+        target
+    }
+
+    /// Sends a request that must succeed, and returns the response's body.
+    async fn post(&self, path: &str, body: &serde_json::Value) -> serde_json::Value {
+        let input = format!("POST {path}\ncontent-type:application/json\n\n{body}");
+        let request = self.request(input.as_bytes()).expect("it is well formed");
+        let (status, response) = self.network.respond(request).await;
+        assert!(status.is_success(), "{path}: {}", String::from_utf8_lossy(&response));
+        serde_json::from_slice(&response).expect("the response is JSON")
     }
 
     /// The request of an input, with a client's, an operator's and a miner's credentials. A header without a value is left out.
@@ -134,9 +179,26 @@ impl Target {
     }
 }
 
+fn text_of(value: &serde_json::Value) -> String {
+    value.as_str().expect("the field is a string").to_owned()
+}
+
 /// The input is a line with a method and a path, then headers and a body.
 pub(crate) fn request(input: &[u8]) -> bool {
-    let target = TARGET.take().unwrap_or_else(|| block_on(Target::start()));
+    send(input, &TARGET, Target::start())
+}
+
+/// The same kind of input, for the routes that only an on-demand network has.
+pub(crate) fn team_request(input: &[u8]) -> bool {
+    send(input, &TEAM_TARGET, Target::start_with_batch())
+}
+
+fn send(
+    input: &[u8],
+    cached: &'static LocalKey<RefCell<Option<Target>>>,
+    start: impl Future<Output = Target>,
+) -> bool {
+    let target = cached.take().unwrap_or_else(|| block_on(start));
     let (is_served, may_change) = target.request(input).map_or((false, false), |request| {
         let may_change = !request.method().is_safe();
         (block_on(target.network.send(request)).as_u16() < 400, may_change)
@@ -144,7 +206,7 @@ pub(crate) fn request(input: &[u8]) -> bool {
     if is_served && may_change {
         block_on(target.go_on());
     } else {
-        TARGET.set(Some(target));
+        cached.set(Some(target));
     }
     is_served
 }
