@@ -77,7 +77,45 @@ for (const generator of GENERATORS) {
         const fetched = await call("refused_file", { id, number: 1, file: "splat.spz" });
         assert.deepEqual(fetched, await download(network, file));
         await checkTeamwork(network, call, id);
+        await checkList(call);
+        await checkTrash(call, id);
     });
+}
+
+/** Runs a list as a batch, whose only task waits. @type {(call: Call) => Promise<void>} */
+async function checkList(call) {
+    const list = { name: "props", rows: [{ name: "Mug", prompt: "a blue mug", mesh: { height: 90 } }] };
+    const plan = await call("plan_batch", {}, { model: "PlanRequest", fields: list });
+    const batch = plan.batch.id;
+    const submission = { run: plan.batch.run, rows: [plan.rows[0].submit] };
+    const submitted = await call("submit_rows", { batch }, { model: "SubmitRequest", fields: submission });
+    const asset = submitted.rows[0].asset.id;
+    assert.equal((await call("list_batches", { limit: 1 })).batches[0].id, batch);
+    assert.equal((await call("batch_progress", { batch })).counts.open, 1);
+    assert.equal((await call("list_assets", { batch, since: 0 })).assets[0].file, "Mug");
+
+    await call("change_asset", { asset }, { model: "AssetChange", fields: { mesh: { triangles: 500 } } });
+    assert.equal((await call("asset", { asset })).mesh.triangles, 500);
+    const cancelled = await call(
+        "cancel_batch",
+        { batch },
+        { model: "CancelRequest", fields: { running: true } },
+    );
+    assert.equal(cancelled.batch.counts.cancelled, 1);
+    const retry = await call("retry_batch", { batch }, { model: "RetryRequest", fields: { dry_run: true } });
+    assert.equal(retry.estimate.tasks, 1);
+    await call("delete_batch", { batch });
+    assert.deepEqual((await call("list_batches")).batches, []);
+}
+
+/** @type {(call: Call, id: string) => Promise<void>} */
+async function checkTrash(call, id) {
+    assert.ok((await call("trash", { id })).purge_at);
+    assert.equal((await call("restore", { id })).id, id);
+    await call("trash", { id });
+    assert.equal((await call("list", { trash: "only" })).tasks[0].id, id);
+    await call("purge", { id });
+    assert.deepEqual((await call("list", { trash: "only" })).tasks, []);
 }
 
 /** @type {(network: Network, call: Call, id: string) => Promise<void>} */
