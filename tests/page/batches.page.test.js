@@ -316,6 +316,18 @@ describe("a second day in the browser", { skip }, () => {
         assert.deepEqual([task.name, task.image !== null, others], ["Cup", true, []]);
     });
 
+    test("a list of corrections is added to the batch that the user selects", async () => {
+        const key = newKey();
+        const page = await open(key, "idle");
+        const { batch } = await uploadList(page, crates(3));
+        await reviewList(page, file("fixes.csv", "name,prompt\nCrate 2,a broken crate"));
+        await page.getByRole("combobox", { name: "Batch" }).selectOption(batch);
+        await page.getByRole("row", { name: /Changed Crate 2/ }).waitFor();
+        await expectSoundView(page, "a plan for another batch");
+        assert.equal(await acceptPlan(page), batch);
+        assert.equal((await studio.call(key, "/v1/batches")).batches.length, 1);
+    });
+
     test("another list that shares a name or a task leaves the first batch alone", async () => {
         const key = newKey();
         const page = await open(key, "idle");

@@ -1,6 +1,6 @@
 // Sends a list as a batch. The server knows what the team has ordered, so every step is safe to repeat.
 
-import { Problem } from "./api.js";
+import { json, Problem, withPatience } from "./api.js";
 import { batchPath, post, problemsOf } from "./batch-api.js";
 import { duration, localTime, sentence } from "./format.js";
 import { stored } from "./key.js";
@@ -16,6 +16,7 @@ import { sha256 } from "./sha256.js";
 /** The limits of one request to `/rows`. A row that is larger by itself is sent alone. */
 const REQUEST_ROWS_MAX = 25;
 const REQUEST_BYTES_MAX = 4e6;
+const OFFERED_BATCHES_MAX = 30;
 
 /** The last list's batch id and name. Another list must not continue that batch because the two share a row. */
 const lastBatch = stored("localStorage", "sn17-batch");
@@ -30,6 +31,12 @@ export class BatchSender {
     /** @param {import("./send.js").Settings} settings */
     constructor({ results, tags, miners, options }) {
         this.#defaults = { results, tags, generators: miners, options };
+    }
+
+    /** @type {(signal: AbortSignal) => Promise<import("./batch-api.js").Batch[]>} */
+    async recentBatches(signal) {
+        const page = await withPatience(() => json(`/v1/batches?limit=${OFFERED_BATCHES_MAX}`, { signal }));
+        return page.batches;
     }
 
     /** @type {import("./list-dialog.js").Sender["plan"]} */

@@ -25,6 +25,7 @@ import { IMAGE_TYPES } from "./picture-choice.js";
 /**
  * @typedef {object} Sender
  * @property {boolean} keepsBatches
+ * @property {(signal: AbortSignal) => Promise<Batch[]>} [recentBatches] the batches that a list can be added to
  * @property {(items: Item[], choice: Choice, signal: AbortSignal) => Promise<Plan>} plan
  * @property {(plan: Plan, items: Item[], report: (accepted: number) => void, signal: AbortSignal) =>
  *     Promise<import("./list-source.js").RowProblem[]>} send
@@ -60,6 +61,8 @@ class ListDialog {
     #plan;
     /** @type {Batch | null} The batch that the server has found for the list. */
     #found = null;
+    /** @type {Batch[] | undefined} A list of corrections has no row in common with its batch, so the user selects the batch. */
+    #recent;
     /** @type {Outcome} */
     #outcome = { isComplete: false, destination: "" };
     #isSending = false;
@@ -155,10 +158,11 @@ class ListDialog {
     /** @type {(list: List, isDryRun: boolean, signal: AbortSignal) => Promise<Plan>} */
     async #requestPlan(list, isDryRun, signal) {
         const isNew = this.#found !== null && this.#target.value === "new";
+        const selected = this.#recent?.find(({ id }) => id === this.#target.value) ?? this.#found;
         const choice = {
             name: this.#name.value.trim() || list.name,
             listName: list.name,
-            batch: isNew ? undefined : this.#found?.id,
+            batch: isNew ? undefined : selected?.id,
             isNew,
             remakesDeleted: this.#remake.checked,
             isDryRun,
@@ -166,10 +170,9 @@ class ListDialog {
         const plan = list.items.length > 0 ? await this.#sender.plan(list.items, choice, signal) : EMPTY_PLAN;
         signal.throwIfAborted();
         // From now on the list continues this batch, so that a second attempt does not start another batch.
-        if (plan.batch) {
+        if (plan.batch || this.#found === null) {
             this.#found = plan.batch;
-            const continuing = new Option(`Continue “${plan.batch.name}”`, "found");
-            fill(this.#target, continuing, new Option("Start a new batch", "new"));
+            fill(this.#target, targetOptions(plan.batch, this.#recent ?? []));
         }
         return plan;
     }
@@ -183,6 +186,7 @@ class ListDialog {
         try {
             const list = this.#list ?? (await readList(this.#source, this.#sheet.value, signal));
             this.#list = list;
+            this.#recent ??= await this.#sender.recentBatches?.(signal);
             await this.#show(list, await this.#requestPlan(list, true, signal), signal);
         } catch (error) {
             if (!signal.aborted) {
@@ -217,7 +221,7 @@ class ListDialog {
         }
         this.#name.placeholder = list?.name || "List, with today's date";
         fields.sheet.hidden = this.#sheet.length < 2;
-        fields.target.hidden = this.#found === null;
+        fields.target.hidden = this.#target.length < 2;
         fields.name.hidden = !this.#sender.keepsBatches || plan?.batch !== null;
         fields.remake.hidden = !this.#remake.checked && !plan?.rows.some((row) => row.action === "deleted");
         fields.images.hidden = !list?.lacksImages;
@@ -305,6 +309,18 @@ class ListDialog {
         this.#submit.ariaDisabled = String(isSending);
         this.#back.textContent = isSending ? "Stop sending" : "Back";
     }
+}
+
+/** @type {(found: Batch | null, recent: Batch[]) => HTMLOptionElement[]} */
+function targetOptions(found, recent) {
+    const options = found ? [new Option(`Continue “${found.name}”`, "found")] : [];
+    options.push(new Option("Start a new batch", "new"));
+    for (const { id, name, assets, created_by } of recent) {
+        if (id !== found?.id) {
+            options.push(new Option(`Add to “${name}” (${counted(assets, "object")}, by ${created_by})`, id));
+        }
+    }
+    return options;
 }
 
 /** Empty if there is nothing to do. @param {Plan} plan */
