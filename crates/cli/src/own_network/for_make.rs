@@ -156,6 +156,12 @@ async fn start(data: &Path, args: &MakeArgs) -> anyhow::Result<(Server, PaidRequ
     }
     let config = config(network_args)?;
     let is_new = make_target::is_missing_or_empty(data);
+    if !is_new && DataFolder::open(data).is_err() {
+        eprintln!(
+            "warning: {} already contains other files, and now also gets the network's secret keys; do not commit or ship it",
+            data.display()
+        );
+    }
     let started = Server::start(&config).await;
     // Even a failed start may have written secrets.
     if is_new && data.is_dir() {

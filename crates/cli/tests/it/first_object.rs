@@ -62,6 +62,9 @@ fn a_projects_data_folder_gets_no_secrets() {
     user.is_refused(line, &["already contains other files", "--data"]);
     user.is_told(&format!("{line} --data network"), 0, &["started a local network"]);
     assert_eq!(fs::read_to_string(user.path("network/.gitignore")).unwrap(), "*\n");
+    user.write("props.txt", "a lamp\n");
+    let insisting = "make props.txt --dry-run --generator builtin:procedural --data data";
+    user.is_told(insisting, 0, &["also gets the network's secret keys"]);
 }
 
 #[test]
