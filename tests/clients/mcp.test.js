@@ -195,6 +195,30 @@ test("an assistant corrects an asset, selects a version, and undoes a deletion",
     assert.match(await call("find_objects", {}), new RegExp(`^${task} `, "m"));
 });
 
+test(
+    "an assistant's calls for one folder share a batch, so a correction replaces its file",
+    options,
+    async () => {
+        const generator = ["--simulate", "--generator", "builtin:procedural", "--name", "own"];
+        const { url, key } = await startNetwork({ on_demand: { absent_secs: 900 } }, generator);
+        const { home, call } = await assistant(["--folder", "~/objects"], { SN17_URL: url, SN17_KEY: key });
+        await until(async () => /^own +ready/m.test(await call("list_generators", {})));
+        const seats = [];
+        for (const objects of [
+            [{ name: "Seat", prompt: "a red chair" }],
+            ["a red pot", "a green cup"],
+            [{ name: "Seat", prompt: "a blue table" }],
+        ]) {
+            const several = { folder: "scene", objects, format: "splat" };
+            await until(async () => /^All are saved/.test(await call("make_objects", several)));
+            seats.push(await readFile(join(home, "objects/scene/Seat.splat")));
+        }
+        assert.deepEqual(await readFile(join(home, "objects/scene/previous/Seat.v1.splat")), seats[0]);
+        assert.notDeepEqual(seats[2], seats[0]);
+        assert.equal((await call("list_batches", {})).match(/scene/g)?.length, 1);
+    },
+);
+
 test("an assistant cancels a batch, and retries it only within the approved cost", options, async () => {
     // The generator never finishes, so the other rows keep waiting.
     const generator = ["--simulate", "--generator", "sh -c 'exec sleep 600' {prompt}", "--name", "own"];

@@ -24,6 +24,7 @@ use anyhow::Context as _;
 use sn17_domain::batch::list_file::ParsedList;
 
 use crate::header::Format;
+pub use crate::lines::marked_lines;
 
 /// Maximum size of a list file. A workbook may contain images, which are not read.
 pub const FILE_BYTES_MAX: u64 = 64 << 20;

@@ -104,6 +104,16 @@ fn underlines(line: &str, title: &str) -> bool {
     consists_of('=') || consists_of('-') && line.len() > 3 && line.len() == title.chars().count()
 }
 
+/// The lines that have this prompt after a bullet, a check box, or both.
+pub fn marked_lines(prompt: &str) -> Vec<String> {
+    let mut lines: Vec<String> = BULLETS.iter().map(|bullet| format!("{bullet} {prompt}")).collect();
+    for check_box in EMPTY_BOXES.iter().chain(&TICKED_BOXES) {
+        lines.push(format!("{check_box} {prompt}"));
+        lines.extend(BULLETS.iter().map(|bullet| format!("{bullet} {check_box} {prompt}")));
+    }
+    lines
+}
+
 /// `- a chair` and `12. a chair` as `a chair`.
 pub(crate) fn without_bullet(line: &str) -> &str {
     let Some((mark, rest)) = line.split_once(char::is_whitespace) else { return line };

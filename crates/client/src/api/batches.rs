@@ -92,6 +92,13 @@ impl Api {
         self.call(self.request(Method::GET, &format!("/v1/batches/{id}"))?).await
     }
 
+    pub(crate) async fn has_batch(&self, id: BatchId) -> anyhow::Result<bool> {
+        match self.batch(id).await {
+            Err(error) if status_of(&error) == Some(404) => Ok(false),
+            found => found.map(|_| true),
+        }
+    }
+
     /// The assets that have changed after the revision `since`, in the list's order. Includes removed assets.
     pub(crate) async fn assets(&self, id: BatchId, since: u64) -> anyhow::Result<Vec<AssetBody>> {
         let first_page = format!("/v1/batches/{id}/assets?since={since}");

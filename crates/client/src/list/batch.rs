@@ -14,8 +14,9 @@ use sn17_domain::asset::BatchId;
 use sn17_domain::batch::responses::{AssetBody, BatchSummary, RowAction};
 
 use super::batch_state::{AssetLink, Batch};
-use super::item::{Item, State};
+use super::item::{Item, State, inherit_files};
 use super::run::{ListRun, Settings};
+use super::source::list_tag;
 use crate::api::Api;
 use crate::saved::Saved;
 use crate::wording::{counted, some_of};
@@ -46,9 +47,11 @@ impl<'a> ListRun<'a> {
             ..Batch::default()
         });
         run.pair_with_assets();
+        inherit_files(&mut run.items, &run.rowless, &list_tag(&run.name));
         if run.settings.keeps_format {
             run.use_recorded_format();
         }
+        run.keep_unscaled_files();
         run.note_changed_votes().await?;
         run.name_files();
         for place in 0..run.items.len() {

@@ -301,13 +301,39 @@ pub(super) fn pair(items: &mut [Item], jobs: Vec<Job>, list_tag: &str) -> Vec<Jo
             false
         });
     }
+    unpaired.retain(|_, jobs| !jobs.is_empty());
+    if !unpaired.is_empty() {
+        for item in left {
+            pair_as_marked_line(item, &mut unpaired);
+        }
+    }
     let rowless: Vec<Job> = unpaired.into_values().flatten().collect();
     inherit_files(items, &rowless, list_tag);
+    for item in items.iter_mut().filter(|item| item.job.asset.is_none()) {
+        // Earlier releases converted names to lower case, and an engine may refer to those files.
+        let slug = stem_of_prompt(&item.title);
+        if item.job.files.iter().any(|file| file.stem == slug) {
+            item.stem = slug;
+        }
+    }
     rowless
 }
 
+/// Earlier releases took check boxes and most bullets for a part of the prompt. The row keeps the object that was paid for.
+fn pair_as_marked_line(item: &mut Item, unpaired: &mut BTreeMap<String, Vec<Job>>) {
+    let Some(prompt) = item.wish.prompt.as_ref().filter(|_| item.wish.labels.name.is_none()) else { return };
+    for line in sn17_list_file::marked_lines(prompt) {
+        let Some(jobs) = unpaired.get_mut(&item.wish.fingerprint_of(line.as_bytes())) else { continue };
+        if let Some(place) = jobs.iter().position(|job| job.asset.is_none() && job.task.is_some()) {
+            item.job = jobs.remove(place);
+            item.stem = stem_of_prompt(&line);
+            return;
+        }
+    }
+}
+
 /// Outside a batch, an edited row has a new job, which takes over the files of the row's previous job.
-fn inherit_files(items: &mut [Item], rowless: &[Job], list_tag: &str) {
+pub(super) fn inherit_files(items: &mut [Item], rowless: &[Job], list_tag: &str) {
     let mut former: Vec<&Job> = rowless
         .iter()
         .filter(|job| job.asset.is_none() && !job.files.is_empty() && job.is_of_list(list_tag))
@@ -331,11 +357,6 @@ fn inherit_files(items: &mut [Item], rowless: &[Job], list_tag: &str) {
             if has_no_number && !item.has_written(&file.name) {
                 item.job.files.insert(0, file.clone());
             }
-        }
-        // Earlier releases converted names to lower case, and an engine may refer to those files.
-        let slug = stem_of_prompt(&item.title);
-        if item.job.files.iter().any(|file| file.stem == slug) {
-            item.stem = slug;
         }
     }
 }

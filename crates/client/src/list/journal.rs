@@ -207,6 +207,11 @@ impl Job {
         }
     }
 
+    /// Whether the job has nothing that a later run could need.
+    pub(super) const fn is_blank(&self) -> bool {
+        self.task.is_none() && self.asset.is_none() && self.object.is_none()
+    }
+
     pub(super) const fn is_retry(&self) -> bool {
         self.retries > 0
     }

@@ -174,13 +174,19 @@ impl Wish {
             Some(Source::Data(url)) => Some(sha256(data_of(url).as_deref().unwrap_or(&content))),
             Some(Source::Web(_)) | None => None,
         };
+        self.fingerprint = self.fingerprint_of(&content);
+        Ok(())
+    }
+
+    /// The fingerprint of a row with the same settings, whose prompt or image is `content`.
+    pub(super) fn fingerprint_of(&self, content: &[u8]) -> String {
         let seed = self.seed.unwrap_or(-1);
         let generators = self.generators.join(",").to_lowercase();
-        self.fingerprint = format!("{} {seed} {generators}", blake3::hash(&content).to_hex());
+        let mut fingerprint = format!("{} {seed} {generators}", blake3::hash(content).to_hex());
         if !self.options.is_empty() {
-            self.fingerprint += &format!(" {}", json!(self.options));
+            fingerprint += &format!(" {}", json!(self.options));
         }
-        Ok(())
+        fingerprint
     }
 }
 

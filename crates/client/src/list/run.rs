@@ -40,6 +40,8 @@ pub(crate) struct Settings {
     /// The name or id of the batch that the list continues. By default, the network finds the batch.
     pub(crate) batch: Option<String>,
     pub(crate) new_batch: bool,
+    /// Whether the rows are additions to the folder's batch, however little they have in common with that batch.
+    pub(crate) extends_folder: bool,
     /// Whether to outlast pauses, outages, quotas and a full library.
     pub(crate) waits: bool,
     /// Whether to save only what is ready, without waiting for open tasks.
@@ -118,12 +120,7 @@ impl<'a> ListRun<'a> {
         run.items = items;
         run.warnings = list.notes.iter().map(|note| Warning::new(INPUT_IGNORED, note)).collect();
         run.notes = list.notes;
-        let unscaled =
-            run.items.iter_mut().map(|item| usize::from(item.keep_unscaled_files(format))).sum::<usize>();
-        if unscaled > 0 {
-            let rows = counted(unscaled, "row");
-            run.notes.push(format!("an earlier release has saved {rows} without the list's mesh settings; delete a file to export it with those settings"));
-        }
+        run.keep_unscaled_files();
         run.note_changed_votes().await?;
         if !Box::pin(run.plan_batch()).await? {
             Box::pin(run.plan_unbatched()).await?;
@@ -140,7 +137,7 @@ impl<'a> ListRun<'a> {
         settings: Settings,
     ) -> anyhow::Result<Self> {
         let folder = Folder::open(out)?;
-        Ok(Self {
+        let mut run = Self {
             api,
             name,
             settings,
@@ -155,7 +152,9 @@ impl<'a> ListRun<'a> {
             warnings: Vec::new(),
             notes: Vec::new(),
             pace: Pace::default(),
-        })
+        };
+        run.release_jobs_of_deleted_batches().await?;
+        Ok(run)
     }
 
     /// Creates and locks the folder. From here on, the run may be dropped or killed at any point.

@@ -8,7 +8,7 @@ use anyhow::Context as _;
 use sn17_domain::mesh_export::MESH_INCOMPLETE;
 use sn17_picture::Picture;
 use sn17_program::terminal::printable;
-use sn17_wire::v1::{Original, Pictures, TaskReply};
+use sn17_wire::v1::{Original, Pictures, TaskReply, Warning};
 use tokio::time::Instant;
 
 use super::folder::hash;
@@ -24,6 +24,8 @@ use crate::{warnings, wording};
 
 /// The start of the note for a rejected result.
 const REFUSED: &str = "REFUSED: ";
+/// The code of the warning that a row's file in another format has an earlier version.
+const FILE_OUTDATED: &str = "file_outdated";
 
 /// The result that is saved, accepted or refused.
 struct Pick<'a> {
@@ -147,6 +149,7 @@ impl ListRun<'_> {
         record.requested_format = self.format.description();
         record.note.clone_from(&pick.object.note);
         record.warnings = std::mem::take(&mut files.warnings);
+        self.warn_of_other_formats(place, &record);
         self.write_files(place, record, &files)?;
         self.note_object(place, pick).await?;
         Ok(State::Saved)
@@ -187,6 +190,21 @@ impl ListRun<'_> {
             self.folder.write_new(Path::new(name), bytes)?;
         }
         Ok(())
+    }
+
+    /// A run saves one format, so an engine that reads another format would silently keep the replaced object.
+    fn warn_of_other_formats(&mut self, place: usize, new: &SavedFile) {
+        for old in &self.items[place].job.files {
+            let has_other_object = old.task != new.task || old.overruling != new.overruling;
+            if has_other_object && !old.has_extension(self.format.ending()) && self.folder.has(&old.name) {
+                let message = format!(
+                    "{} still has the previous object; run the command again with that file's --format",
+                    old.name
+                );
+                eprintln!("{}", warnings::line(&message));
+                self.warnings.push(Warning::new(FILE_OUTDATED, message));
+            }
+        }
     }
 
     pub(super) fn tell_moved(&mut self, moved: Option<Moved>) {

@@ -91,6 +91,8 @@ impl Several {
             generators: self.generators,
             batch: self.batch,
             new_batch: self.new_batch,
+            // An assistant names only the new and corrected objects in each call.
+            extends_folder: self.list.is_none(),
             options: self.options,
             // An assistant calls again just to wait, which must not pay for a failing row each time.
             leaves_failures: !self.retry,

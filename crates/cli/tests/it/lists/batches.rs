@@ -176,11 +176,69 @@ fn an_adopted_correction_gets_the_plain_name_and_is_not_undone_by_an_old_list() 
         }
     }
 
+    for (path, bytes) in user.files("props-3d").into_iter().filter(|(path, _)| path.is_file()) {
+        let copy = user.path("copy").join(path.strip_prefix(user.path("props-3d")).unwrap());
+        fs::create_dir_all(copy.parent().unwrap()).unwrap();
+        fs::write(copy, bytes).unwrap();
+    }
+
     user.is_told(MAKE, 0, &["renamed chair-2.spz to chair.spz"]);
+    user.is_told("batches download props -o copy", 0, &["renamed chair-2.spz to chair.spz"]);
+    assert_eq!(read(user, "copy/chair.spz"), blue);
     assert!(read(user, "props-3d/chair.spz") == blue && read(user, "props-3d/previous/chair.spz") == red);
     user.write("props.csv", "name,prompt\nChair,a red chair\n");
     user.is_told(&format!("{MAKE} -o colleague"), 0, &["now uses version 2"]);
     assert_eq!((read(user, "colleague/chair.spz"), studio.calls()), (blue, 2));
+}
+
+#[test]
+fn a_checklist_from_before_batches_is_not_paid_for_again() {
+    let studio = Studio::new();
+    let user = &studio.user;
+    let older = network_without_batches(&studio);
+    // In a table, the marks stay in the prompts, as they did in any list of release 0.6.0.
+    user.write("props.csv", "name,prompt\n,[x] a kettle\n,+ a spoon\n");
+    user.is_told(&format!("{MAKE} --url {} --key {}", older.url(), saved_key(user)), 0, &[]);
+    downgrade(user, "props-3d");
+
+    user.write("props.md", "- [x] a kettle\n+ a spoon\n");
+    user.is_told("make props.md --to network", 0, &["2 rows, 2 saved"]);
+    assert_eq!(studio.objects(), ["a-spoon", "x-a-kettle"]);
+    assert_eq!(studio.calls(), 2);
+}
+
+#[test]
+fn a_list_of_corrections_is_not_undone_by_the_unchanged_list() {
+    let studio = Studio::new();
+    let user = &studio.user;
+    user.write("props.csv", DAY_1);
+    user.is_told(MAKE, 0, &[]);
+    user.is_told("make props.csv --format splat", 0, &[]);
+    user.write("fixes.csv", "name,prompt\nSM_Chair_A,a blue chair\n");
+    let fix = "make fixes.csv --to network --batch props -o props-3d";
+    user.is_told(fix, 0, &["SM_Chair_A.splat still has the previous object"]);
+    let blue = read(user, CHAIR);
+    user.is_told(MAKE, 0, &["now uses version 2"]);
+    assert_eq!(read(user, CHAIR), blue);
+}
+
+#[test]
+fn a_new_batch_takes_over_the_files_of_a_deleted_batch() {
+    let studio = Studio::new();
+    let user = &studio.user;
+    user.write("props.csv", DAY_1);
+    user.is_told(MAKE, 0, &[]);
+    user.is_told("batches download props --to network -o copy", 0, &[]);
+    let green = read(user, CHAIR);
+    user.is_told("batches delete props", 0, &[]);
+
+    user.write("props.csv", DAY_2);
+    user.is_told(MAKE, 0, &["starts a new batch"]);
+    user.is_told("batches download props -o copy", 0, &["2 rows, 2 saved"]);
+    assert_eq!(studio.objects(), ["Mug", "SM_Chair_A"]);
+    assert!(read(user, CHAIR) != green && read(user, "copy/SM_Chair_A.spz") == read(user, CHAIR));
+    assert!(!user.path("copy/Mug-2.spz").exists());
+    assert_eq!(studio.calls(), 3);
 }
 
 #[test]

@@ -1,15 +1,47 @@
-//! Adds the replaced tasks in a folder from before batches to their assets, as earlier versions.
-//!
-//! Without these versions, an old copy of the list would look like a correction, and would be paid for again.
+//! Takes over the files and tasks that belong to no batch, because they are from an earlier release or their batch was deleted.
+
+use std::collections::BTreeSet;
 
 use anyhow::Context as _;
+use sn17_domain::asset::BatchId;
 use sn17_domain::batch::api::{ListRow, RowSubmission, SubmitRequest};
 
 use crate::list::journal::Job;
 use crate::list::run::ListRun;
 use crate::list::source::list_tag;
+use crate::wording::counted;
 
 impl ListRun<'_> {
+    /// Lets the rows of a later batch take over these jobs' files, instead of saving numbered files beside them.
+    pub(in crate::list) async fn release_jobs_of_deleted_batches(&mut self) -> anyhow::Result<()> {
+        let batches: BTreeSet<BatchId> = self.rowless.iter().filter_map(batch_of).collect();
+        for batch in batches {
+            if !self.api.has_batch(batch).await? {
+                for job in self.rowless.iter_mut().filter(|job| batch_of(job) == Some(batch)) {
+                    job.asset = None;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    pub(in crate::list) fn keep_unscaled_files(&mut self) {
+        let mut unscaled = 0;
+        for item in &mut self.items {
+            unscaled += usize::from(item.keep_unscaled_files(self.format));
+        }
+        if unscaled > 0 {
+            self.notes.push(format!(
+                "an earlier release has saved {} without the list's mesh settings; delete a file to export it with those \
+                 settings",
+                counted(unscaled, "row")
+            ));
+        }
+    }
+
+    /// Adds the row's replaced tasks to its asset. Without these versions, an old copy of the list would look like a correction,
+    /// and would be paid for again.
+    ///
     /// Must precede the row's own submission, so that the row's own version is the latest. Never creates a task.
     pub(super) async fn adopt_earlier_versions(&mut self, place: usize) -> anyhow::Result<()> {
         let item = &self.items[place];
@@ -59,6 +91,10 @@ impl ListRun<'_> {
         let response = self.api.submit_rows(batch_id, &request).await?;
         Ok(response.rows.iter().any(|outcome| outcome.asset.is_some()))
     }
+}
+
+fn batch_of(job: &Job) -> Option<BatchId> {
+    job.asset?.batch
 }
 
 /// The row's own seed and generators, which follow the hash in a fingerprint.

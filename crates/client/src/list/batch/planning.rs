@@ -1,6 +1,6 @@
 //! Asks the network what each row needs, and pairs the rows' assets with the folder's journal.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 
 use anyhow::Context as _;
@@ -76,9 +76,10 @@ impl ListRun<'_> {
 
     async fn plan_request(&self, places: &[usize]) -> anyhow::Result<PlanRequest> {
         let settings = &self.settings;
+        let previous_batch = self.previous_batch();
         let batch = match &settings.batch {
             Some(name_or_id) => Some(self.api.find_batch(name_or_id).await?.id),
-            None => None,
+            None => previous_batch.filter(|_| settings.extends_folder && !settings.new_batch),
         };
         Ok(PlanRequest {
             name: batch_name(&self.name),
@@ -92,7 +93,7 @@ impl ListRun<'_> {
                 queue_secs: settings.queue_secs,
             },
             batch,
-            previous_batch: self.previous_batch(),
+            previous_batch,
             new_batch: settings.new_batch,
             dry_run: true,
         })
@@ -101,13 +102,16 @@ impl ListRun<'_> {
     /// The batch of most of the files that a list with this name has saved in this folder.
     fn previous_batch(&self) -> Option<BatchId> {
         let tag = list_tag(&self.name);
-        // The jobs of unchanged rows are the better evidence.
+        let names: BTreeSet<&String> =
+            self.items.iter().filter_map(|item| item.wish.labels.name.as_ref()).collect();
+        // The jobs of unchanged or edited rows are the better evidence.
         let mut counts: BTreeMap<BatchId, (usize, usize)> = BTreeMap::new();
         let paired = self.items.iter().map(|item| (&item.job, true));
         for (job, is_paired) in paired.chain(self.rowless.iter().map(|job| (job, false))) {
             if let Some(batch) = job.asset.and_then(|asset| asset.batch).filter(|_| job.is_of_list(&tag)) {
-                let (unchanged, all) = counts.entry(batch).or_default();
-                *unchanged += usize::from(is_paired);
+                let is_edited = job.labels.name.as_ref().is_some_and(|name| names.contains(name));
+                let (listed, all) = counts.entry(batch).or_default();
+                *listed += usize::from(is_paired || is_edited);
                 *all += 1;
             }
         }
@@ -171,7 +175,10 @@ impl ListRun<'_> {
             link(&mut self.items[*place], planned, &mut assets, self.format);
         }
         self.pair_with_assets();
-        self.items.iter_mut().for_each(detect_revert);
+        let tag = list_tag(&self.name);
+        for item in &mut self.items {
+            detect_revert(item, &tag);
+        }
         self.name_files();
         for place in 0..self.items.len() {
             if self.items[place].link.is_some() {
@@ -196,7 +203,9 @@ impl ListRun<'_> {
                 *majorities.entry(asset.batch).or_default() += if index < linked.len() { 1 } else { -1 };
             }
             by_asset.extend(job.asset.map(|asset| (asset, index)));
-            by_task.extend(job.task.clone().map(|task| (task, index)));
+            // A job from a download has only the task of its object.
+            let task = job.task.as_ref().or(job.object.as_ref().map(|object| &object.task));
+            by_task.extend(task.map(|task| (task.clone(), index)));
         }
         let mut found: Vec<Option<Job>> = Vec::new();
         for link in linked.iter().filter_map(|item| item.link.as_ref()) {
@@ -217,8 +226,7 @@ impl ListRun<'_> {
             let job = found.or_else(|| candidates.into_iter().find_map(|index| jobs[index].take_if(is_free)));
             item.job = job.unwrap_or_else(|| Job::new(item.wish.fingerprint.clone(), item.line));
         }
-        self.rowless =
-            jobs.into_iter().flatten().filter(|job| job.task.is_some() || job.asset.is_some()).collect();
+        self.rowless = jobs.into_iter().flatten().filter(|job| !job.is_blank()).collect();
     }
 }
 
@@ -269,12 +277,14 @@ fn link(item: &mut Item, planned: PlannedRow, assets: &mut Assets, format: Saved
 }
 
 /// A superseded row is usually from an old copy of the list, and must not undo a colleague's correction. The row is a revert
-/// only if it has changed in this folder, to a version that this folder's list has already reached.
-fn detect_revert(item: &mut Item) {
+/// only if it has changed in this folder, to a version that this folder's list has already reached. If another list has last
+/// described the asset here, such as a list of corrections, the row may not have changed at all.
+fn detect_revert(item: &mut Item, list_tag: &str) {
     let Some(link) = &mut item.link else { return };
     let job = &item.job;
     link.is_reverted = link.action == Some(RowAction::Superseded)
         && job.asset == Some(link.id)
+        && job.is_of_list(list_tag)
         && job.fingerprint != item.wish.fingerprint
         && link.version.is_some_and(|version| version <= job.version);
 }

@@ -250,6 +250,12 @@ fn note_asset(Item { link, job, wish, .. }: &mut Item) -> bool {
     let Some(asset) = &link.body else {
         return false;
     };
+    // A download has no row to note, but may have adopted a file that needs no saving.
+    if link.action.is_none() && job.asset.is_none() && job.object.is_some() {
+        job.asset = Some(link.id);
+        job.version = 0;
+        return true;
+    }
     let Some(version) = link.version.and_then(|number| asset.version(number)) else {
         return false;
     };
