@@ -36,7 +36,8 @@ impl App {
         transact(self, move |tx| cancellation::begin(tx, &canceller, id))
             .await?
             .ok_or(RowRejection::UnknownBatch)?;
-        let mut tasks = cancellation::tasks_to_stop(&all_assets(self, id).await?, includes_running);
+        let assets = all_assets(self, id).await?;
+        let mut tasks = cancellation::tasks_to_stop(&assets, includes_running);
         // Stopping runs ahead of the slower counting, so that generators find no task of the batch between two requests.
         let until = self.now().plus_secs(STOPPING_SECS_MAX);
         for some in tasks.chunks(COUNTED_MAX) {
@@ -46,6 +47,9 @@ impl App {
             }
         }
         let remaining = tasks.split_off(tasks.len().min(COUNTED_MAX)).len();
+        if remaining == 0 {
+            stop_tasks(self, &cancellation::spared_tasks(&assets), includes_running).await?;
+        }
         // One at a time, because each commit writes the batch's record.
         for (task, asset) in tasks {
             transact(self, move |tx| cancellation::count_stop(tx, asset, task)).await?;

@@ -91,6 +91,9 @@ pub struct Version {
     /// Whether the task has outlived its batch's cancellation, because another batch has the same row.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_spared: bool,
+    /// Whether a cancellation has left the task with fewer results than were requested.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_cut_short: bool,
 }
 
 /// The parts of a request that determine its cost.
@@ -237,6 +240,11 @@ impl Asset {
             .filter(|latest| latest.can_be_retried() && !self.is_removed && self.status() != Status::Open)
     }
 
+    /// The open versions that have outlived their batch's cancellation.
+    pub fn spared_versions(&self) -> impl Iterator<Item = &Version> {
+        self.versions.iter().filter(|version| version.is_spared && version.status == Status::Open)
+    }
+
     pub fn has_task(&self, task: TaskId) -> bool {
         self.versions.iter().any(|version| version.task == task)
     }
@@ -324,6 +332,7 @@ pub(crate) mod tests {
             is_awaited: false,
             is_stopped: false,
             is_spared: false,
+            is_cut_short: false,
         }
     }
 

@@ -260,6 +260,7 @@ fn open_version(
         is_awaited: false,
         is_stopped: false,
         is_spared: false,
+        is_cut_short: false,
     }
 }
 
@@ -278,6 +279,9 @@ fn copy_progress(tx: &Transaction<'_>, asset: &mut Asset, task: &TaskModel) {
         version.is_awaited = result.is_none() && warnings::has_pending_result(&item, &task.metadata, tx.now);
         version.is_shared = version.is_reused || task.metadata.versions.len() > 1;
         version.is_stopped = task.metadata.miners_before_stop.is_some();
+        version.is_cut_short = version.status == Status::Done
+            && (version.is_stopped || matches!(task.state, TaskState::Cancelled { .. }))
+            && task.work.results.len() < version.order.generators.len();
         if !version.is_reused {
             asset.cost = cost::sum([asset.cost, cost::increase(version.cost, spent)]);
             version.cost = spent;

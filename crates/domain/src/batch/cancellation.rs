@@ -38,6 +38,15 @@ pub fn tasks_to_stop(assets: &[Asset], includes_running: bool) -> Vec<(TaskId, A
     tasks
 }
 
+/// The open tasks that an earlier cancellation has left to other batches. Those batches may be gone by now.
+pub fn spared_tasks(assets: &[Asset]) -> Vec<(TaskId, AssetId)> {
+    let mut tasks = Vec::new();
+    for asset in assets {
+        tasks.extend(asset.spared_versions().map(|version| (version.task, asset.id)));
+    }
+    tasks
+}
+
 /// Stops a task of a cancelled batch, unless a batch that is not cancelled has the same task.
 pub fn stop_unless_shared(tx: &mut Transaction<'_>, id: TaskId, includes_running: bool) -> Decision<()> {
     if is_wanted(tx, id)? { Ok(()) } else { stop_task(tx, id, includes_running) }

@@ -23,7 +23,7 @@ pub struct Batch {
     pub created_by: String,
     /// Each cancellation increments this number, which stops the submissions that were planned earlier.
     pub run: u32,
-    /// Who cancelled the batch. Cleared when an asset gets a new task.
+    /// Who cancelled the batch. Cleared when an asset gets a new task, or a list requests a spared task again.
     pub cancelled_by: Option<String>,
     /// Each change of an asset increments this number.
     pub revision: u64,
@@ -117,7 +117,9 @@ impl Batch {
         if let Some(status) = new {
             *self.counts.of(status) += 1;
         }
-        if new == Some(Status::Open) && before.map_or(0, Asset::last_number) < after.last_number() {
+        let has_new_version = before.map_or(0, Asset::last_number) < after.last_number();
+        let is_resumed = before.is_some_and(|before| has_resumed_version(before, after));
+        if new == Some(Status::Open) && (has_new_version || is_resumed) {
             self.cancelled_by = None;
         }
         let earlier_cost = before.map(|asset| asset.cost).unwrap_or_default();
@@ -139,6 +141,12 @@ impl Batch {
         let next_end = self.pace.last_finished.plus_ms(ms_per_asset).max(now);
         Some(next_end.plus_ms(ms_per_asset.saturating_mul(later_assets)))
     }
+}
+
+fn has_resumed_version(before: &Asset, after: &Asset) -> bool {
+    let mut wanted =
+        after.versions.iter().filter(|version| version.status == Status::Open && !version.is_spared);
+    wanted.any(|version| before.spared_versions().any(|spared| spared.number == version.number))
 }
 
 fn counted_status(asset: &Asset) -> Option<Status> {

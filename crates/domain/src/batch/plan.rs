@@ -111,6 +111,12 @@ impl RowPlan<'_> {
         if self.action == RowAction::Superseded {
             let latest = latest?;
             let prompt = latest.prompt.as_ref().map(|prompt| format!(": {prompt}")).unwrap_or_default();
+            if !latest.is_promising() {
+                return Some(format!(
+                    "version {}, which {} requested, has no object and is repeated by a retry of the batch{prompt}",
+                    latest.number, latest.created_by
+                ));
+            }
             return Some(format!(
                 "the asset now uses version {}, which {} requested{prompt}",
                 latest.number, latest.created_by
@@ -121,6 +127,11 @@ impl RowPlan<'_> {
         }
         if latest.is_some_and(|latest| latest.is_awaited) {
             return Some("a paid job may still deliver this row, so the row is not retried yet".to_owned());
+        }
+        if asset.current().is_some_and(|current| current.is_cut_short) && !self.action.generates() {
+            let advice = "the row was cancelled before all of its generators had delivered; add a version to get \
+                          each generator's result";
+            return Some(advice.to_owned());
         }
         asset.had_name(&self.row.title).then(|| format!("the asset has been renamed to {}", asset.name))
     }
@@ -173,9 +184,10 @@ impl<'a> Unclaimed<'a> {
             for former in &asset.former_names {
                 index.by_former_name.entry(folded(former)).or_default().push(asset);
             }
-            // A row may be renamed together with copying a colleague's correction into the list.
+            // A row may be renamed together with copying a colleague's correction into the list, or undoing a failed edit.
+            let versions = asset.latest().into_iter().chain(asset.current());
             let fingerprints: BTreeSet<&Fingerprint> =
-                [&asset.listed].into_iter().chain(asset.latest().map(|latest| &latest.fingerprint)).collect();
+                versions.map(|version| &version.fingerprint).chain([&asset.listed]).collect();
             for fingerprint in fingerprints {
                 index.by_fingerprint.entry(fingerprint).or_default().push(asset);
             }

@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
+use sha2::{Digest as _, Sha256};
 use sn17_core::TaskId;
 use sn17_core::library::labels::{NAME_CHARS_MAX, read_name, read_tags};
 use sn17_core::policy::TaskRules;
 use sn17_wire::client::{chosen_seed_of, read_prompt};
+use sn17_wire::v1::{CreateTask, ImageSource};
 
 use crate::asset::id::{Fingerprint, hex_hash};
 use crate::asset::model::{Asset, MeshSettings, Order, Status, Version};
@@ -14,6 +16,7 @@ use crate::batch::api::{ListRow, RowDefaults};
 use crate::batch::responses::RowAction;
 use crate::file_name::{folded, stem_of_name, stem_of_prompt};
 use crate::mesh_export::{SIZES_MM, TRIANGLES};
+use crate::task::inputs::read_options;
 
 /// A row that has passed validation.
 #[derive(Clone, Debug, PartialEq)]
@@ -45,6 +48,8 @@ pub fn validate(row: &ListRow, defaults: &RowDefaults, rules: &TaskRules) -> Res
     read_tags(defaults.tags.iter().chain(&row.tags).map(String::as_str))
         .map_err(|error| format!("the row {error}"))?;
     check_mesh(row.mesh)?;
+    // Equal options must have equal fingerprints, however a client writes them.
+    row.options = read_options(&json!(row.options)).map_err(|fault| format!("`options`: {fault}"))?;
     let content = normalise_content(&mut row, rules)?;
     let fingerprint = Fingerprint { content, settings: hash_settings(&row)? };
     let adopted_task =
@@ -80,8 +85,7 @@ pub fn check_mesh(mesh: MeshSettings) -> Result<(), String> {
 fn normalise_content(row: &mut ListRow, rules: &TaskRules) -> Result<String, String> {
     let is_url = |image: &String| image.starts_with("https://") || image.starts_with("http://");
     if let Some(inline) = row.image.take_if(|image| !is_url(image)).filter(|image| !image.trim().is_empty()) {
-        // A client that sends no hash still gets a stable identity, which the plan returns for the submission.
-        row.image_sha256.get_or_insert_with(|| hex_hash(&[inline.as_bytes()]).repeat(2));
+        row.image_sha256 = Some(row.image_sha256.take().map_or_else(|| sha256_of(inline), Ok)?);
     }
     if let Some(hash) = &mut row.image_sha256 {
         if hash.len() != 64 || !hash.bytes().all(|digit| digit.is_ascii_hexdigit()) {
@@ -100,6 +104,17 @@ fn normalise_content(row: &mut ListRow, rules: &TaskRules) -> Result<String, Str
     let content = Fingerprint::content_of_prompt(&prompt);
     row.prompt = Some(prompt);
     Ok(content)
+}
+
+/// The hash that a client would send for an inline image.
+fn sha256_of(inline: String) -> Result<String, String> {
+    let request = Value::from_iter([("image", inline)]);
+    match CreateTask::of(request).ok().and_then(|task| task.image) {
+        Some(ImageSource::Bytes(bytes)) => Ok(format!("{:x}", Sha256::digest(bytes))),
+        Some(ImageSource::Url(_)) | None => {
+            Err("`image` must be an HTTPS URL, or an image in base64".to_owned())
+        }
+    }
 }
 
 fn hash_settings(row: &ListRow) -> Result<String, String> {
@@ -156,11 +171,10 @@ impl ValidRow {
     pub fn action_for(&self, asset: &Asset) -> RowAction {
         let own: Vec<&Version> = asset.versions_with(&self.fingerprint).collect();
         let has_status = |status| own.iter().any(|version| version.status == status);
-        let latest = asset.latest();
+        let correction = asset.latest().filter(|latest| latest.fingerprint != self.fingerprint);
         if own.is_empty() {
             RowAction::Changed
-        } else if latest.is_some_and(|latest| latest.fingerprint != self.fingerprint && latest.is_promising())
-        {
+        } else if correction.is_some_and(|correction| correction.is_promising() || has_status(Status::Done)) {
             RowAction::Superseded
         } else if own.iter().any(|version| version.is_promising()) || has_status(Status::Rejected) {
             RowAction::Unchanged

@@ -6,7 +6,7 @@ use sn17_core::state::Prompt;
 use crate::access::Caller;
 use crate::asset::changes::{RowLabels, add_tags, has_tag};
 use crate::asset::id::{AssetId, BatchId, Fingerprint};
-use crate::asset::model::Asset;
+use crate::asset::model::{Asset, Status};
 use crate::asset::{orders, store, versions};
 use crate::batch::model::{Batch, BatchListing};
 use crate::batch::responses::RowAction;
@@ -151,6 +151,12 @@ pub(crate) fn new_asset(id: AssetId, row: &ValidRow) -> Asset {
 /// Copies a row's name, tags and mesh settings to its asset.
 pub(crate) fn copy_row(asset: &mut Asset, row: &ValidRow, file: &str, common_tags: &[String]) {
     asset.is_removed = false;
+    // The row is wanted again, so cancelling the batch that shares its task must not stop that task.
+    for version in &mut asset.versions {
+        if version.status == Status::Open && version.fingerprint == row.fingerprint {
+            version.is_spared = false;
+        }
+    }
     add_tags(&mut asset.common_tags, common_tags);
     if !row.is_up_to_date_for(asset) {
         return;

@@ -160,15 +160,16 @@ async fn bt_3_a_batch_that_is_cancelled_during_its_creation_keeps_only_the_paid_
 #[tokio::test]
 async fn a_cancelled_row_that_has_begun_goes_to_no_further_generator() {
     let world = present(2).await;
-    let plan = world
-        .run_list(json!({ "name": "pair", "rows": [{ "prompt": "a pot", "generators": ["m1", "m2"] }] }))
-        .await;
+    let list = json!({ "name": "pair", "rows": [{ "prompt": "a pot", "generators": ["m1", "m2"] }] });
+    let plan = world.run_list(list.clone()).await;
     let running = world.take_task().await.unwrap();
     world.act_on_batch(&plan, "cancel", &Value::Null).await;
     assert_eq!(pull(&world, 2).await, None);
     world.finish_task(&running, 0.9).await;
     let task = world.read_v1(&format!("/v1/tasks/{}", running.id)).await.json();
     assert_eq!((&task["status"], &task["miners"]), (&json!("succeeded"), &json!(["m1", "m2"])));
+    let message = text(&world.plan(list).await["rows"][0]["message"]);
+    assert!(message.contains("before all of its generators had delivered"), "{message}");
 }
 
 #[tokio::test]

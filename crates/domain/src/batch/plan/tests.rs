@@ -1,3 +1,4 @@
+use serde_json::json;
 use sn17_core::policy::TaskRules;
 
 use super::*;
@@ -143,4 +144,34 @@ fn a_list_continues_a_batch_by_its_rows_rather_than_by_its_name() {
         Relation::Previous
     ));
     assert!(is_same_list_name("Props (1)", "props - Copy") && !is_same_list_name("props 2", "props"));
+}
+
+#[test]
+fn a_row_that_undoes_a_cancelled_edit_is_told_of_that_edit_and_keeps_its_object_under_a_new_name() {
+    let mut assets = after(&[("Chair", "a chair")]);
+    run(&mut assets, &[("Chair", "a wrong chair")]);
+    assets[0].versions[1].status = Status::Cancelled;
+    assert_eq!(run(&mut assets, &[("Chair", "a chair")]), expected(&[(Superseded, "Chair")]));
+    assert_eq!(run(&mut assets, &[("Seat", "a chair")]), expected(&[(Superseded, "Seat")]));
+    assert!(assets[0].select(1));
+    assert_eq!((assets[0].status(), assets[0].version_to_retry()), (Status::Done, None));
+}
+
+#[test]
+fn a_row_has_one_fingerprint_however_its_options_and_image_are_written() {
+    let fingerprint = |row| {
+        let row: ListRow = serde_json::from_value(row).unwrap();
+        validate(&row, &RowDefaults::default(), &TaskRules::default()).unwrap().fingerprint
+    };
+    assert_eq!(
+        fingerprint(json!({ "prompt": "a mug", "options": { "polycount": 5000.0, "pbr": null } })),
+        fingerprint(json!({ "prompt": "a mug", "options": { "polycount": 5000 } }))
+    );
+    let sha256_of_abc = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
+    for inline in ["YWJj", "data:image/png;base64,YWJj"] {
+        assert_eq!(
+            fingerprint(json!({ "image": inline })),
+            fingerprint(json!({ "image_sha256": sha256_of_abc }))
+        );
+    }
 }

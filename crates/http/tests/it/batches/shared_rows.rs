@@ -31,6 +31,33 @@ async fn a_shared_row_outlives_the_cancellation_of_one_batch() {
 }
 
 #[tokio::test]
+async fn a_spared_row_is_cancelled_once_no_other_batch_wants_it() {
+    let world = studio().await;
+    let kitchen = world.run_list(list_of("kitchen", DAY_1)).await;
+    let mut copy = list_of("copy", DAY_1);
+    copy["new_batch"] = json!(true);
+    let copy = world.run_list(copy).await;
+    world.act_on_batch(&kitchen, "cancel", &Value::Null).await;
+    assert_eq!(world.call(Method::DELETE, &path_of(&copy), &Value::Null).await.status, 204);
+    world.act_on_batch(&kitchen, "cancel", &Value::Null).await;
+    assert_eq!(world.generate_all().await, 0);
+}
+
+#[tokio::test]
+async fn a_spared_row_that_is_listed_again_outlives_the_other_batchs_cancellation() {
+    let world = studio().await;
+    let kitchen = world.run_list(list_of("kitchen", DAY_1)).await;
+    let mut copy = list_of("copy", DAY_1);
+    copy["new_batch"] = json!(true);
+    let copy = world.run_list(copy).await;
+    world.act_on_batch(&kitchen, "cancel", &Value::Null).await;
+    world.run_list(list_of("kitchen", DAY_1)).await;
+    assert_eq!(world.progress(&kitchen).await["cancelled_by"], Value::Null);
+    world.act_on_batch(&copy, "cancel", &Value::Null).await;
+    assert_eq!(world.generate_all().await, 3);
+}
+
+#[tokio::test]
 async fn a_shared_row_is_retried_once_for_both_batches() {
     for retries_by_list in [false, true] {
         let world = studio().await;
