@@ -40,16 +40,14 @@ impl App {
         let mut tasks = cancellation::tasks_to_stop(&assets, includes_running);
         // Stopping runs ahead of the slower counting, so that generators find no task of the batch between two requests.
         let until = self.now().plus_secs(STOPPING_SECS_MAX);
-        for some in tasks.chunks(COUNTED_MAX) {
+        let stoppable = [&tasks[..], &cancellation::spared_tasks(&assets)].concat();
+        for some in stoppable.chunks(COUNTED_MAX) {
             stop_tasks(self, some, includes_running).await?;
             if self.now() >= until {
                 break;
             }
         }
         let remaining = tasks.split_off(tasks.len().min(COUNTED_MAX)).len();
-        if remaining == 0 {
-            stop_tasks(self, &cancellation::spared_tasks(&assets), includes_running).await?;
-        }
         // One at a time, because each commit writes the batch's record.
         for (task, asset) in tasks {
             transact(self, move |tx| cancellation::count_stop(tx, asset, task)).await?;
