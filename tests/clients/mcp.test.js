@@ -216,6 +216,12 @@ test(
         assert.deepEqual(await readFile(join(home, "objects/scene/previous/Seat.v1.splat")), seats[0]);
         assert.notDeepEqual(seats[2], seats[0]);
         assert.equal((await call("list_batches", {})).match(/scene/g)?.length, 1);
+
+        const objects = [{ name: "Desk", prompt: "a blue table" }, "a blue pot", "a blue cup"];
+        await until(async () =>
+            /^All are saved/.test(await call("make_objects", { folder: "scene", objects, format: "splat" })),
+        );
+        assert.deepEqual(await readFile(join(home, "objects/scene/Seat.splat")), seats[2]);
     },
 );
 

@@ -203,8 +203,10 @@ fn a_checklist_from_before_batches_is_not_paid_for_again() {
 
     user.write("props.md", "- [x] a kettle\n+ a spoon\n");
     user.is_told("make props.md --to network", 0, &["2 rows, 2 saved"]);
-    assert_eq!(studio.objects(), ["a-spoon", "x-a-kettle"]);
     assert_eq!(studio.calls(), 2);
+    user.is_told("make props.md --to network -o colleague", 0, &["starts a new batch"]);
+    user.is_told("make props.md --to network", 0, &["nothing new is asked for"]);
+    assert_eq!(studio.objects(), ["a-spoon", "x-a-kettle"]);
 }
 
 #[test]
@@ -239,6 +241,10 @@ fn a_new_batch_takes_over_the_files_of_a_deleted_batch() {
     assert!(read(user, CHAIR) != green && read(user, "copy/SM_Chair_A.spz") == read(user, CHAIR));
     assert!(!user.path("copy/Mug-2.spz").exists());
     assert_eq!(studio.calls(), 3);
+
+    // Another team cannot see the batch, which is no reason to replace its files.
+    user.write("props.csv", "name,prompt\nMug,a blue tankard\n");
+    user.is_told(&format!("{MAKE} --key {}", new_key(user, "--team rivals")), 0, &["] Mug-2.spz"]);
 }
 
 #[test]
@@ -323,7 +329,7 @@ fn a_list_that_is_too_large_for_a_batch_runs_without_one_unless_a_batch_has_its_
     user.is_told(make_all, 0, &["only this output folder records", "3500 rows, 3500 to make"]);
     user.is_told(&format!("{make_all} --new-batch"), 1, &["split it into several lists"]);
 
-    user.write("props.csv", format!("name,prompt\n{}", rows[0]));
+    user.write("props.csv", format!("name,prompt\n{}", rows[1]));
     user.is_told(MAKE, 0, &["starts a new batch"]);
     user.is_told(make_all, 1, &["split it into several lists"]);
 }

@@ -11,15 +11,44 @@ use crate::list::run::ListRun;
 use crate::list::source::list_tag;
 use crate::wording::counted;
 
+/// Maximum number of a missing batch's tasks that are looked up, in case the first tasks have been deleted too.
+const PROBED_TASKS_MAX: usize = 8;
+
 impl ListRun<'_> {
     /// Lets the rows of a later batch take over these jobs' files, instead of saving numbered files beside them.
     pub(in crate::list) async fn release_jobs_of_deleted_batches(&mut self) -> anyhow::Result<()> {
         let batches: BTreeSet<BatchId> = self.rowless.iter().filter_map(batch_of).collect();
         for batch in batches {
-            if !self.api.has_batch(batch).await? {
+            if self.is_deleted(batch).await? {
                 for job in self.rowless.iter_mut().filter(|job| batch_of(job) == Some(batch)) {
                     job.asset = None;
                 }
+            }
+        }
+        Ok(())
+    }
+
+    /// The batch of another network or team is not found either, but then neither are the batch's tasks.
+    async fn is_deleted(&self, batch: BatchId) -> anyhow::Result<bool> {
+        if self.api.has_batch(batch).await? {
+            return Ok(false);
+        }
+        let jobs = self.rowless.iter().filter(|job| batch_of(job) == Some(batch));
+        for object in jobs.filter_map(|job| job.object.as_ref()).take(PROBED_TASKS_MAX) {
+            if self.api.task_if_any(&object.task).await?.is_some() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Keeps a row out of the batch if its task has a check box or a bullet in the prompt. The batch cannot adopt that task, and
+    /// would replace the row's file.
+    pub(super) async fn review_marked_lines(&mut self) -> anyhow::Result<()> {
+        for place in 0..self.items.len() {
+            let item = &self.items[place];
+            if item.job.fingerprint != item.wish.fingerprint {
+                self.review_job(place).await?;
             }
         }
         Ok(())

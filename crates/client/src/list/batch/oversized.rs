@@ -7,8 +7,8 @@ use sn17_wire::v1::Warning;
 use crate::api::batches::TOO_LARGE;
 use crate::list::run::ListRun;
 
-/// The number of rows that are looked up in the team's batches.
-const SAMPLED_ROWS: usize = 200;
+/// The number of rows that one dry run looks up in the team's batches.
+const ROWS_PER_LOOKUP: usize = 500;
 const NO_BATCH: &str = "no_batch";
 const NO_BATCH_MESSAGE: &str = "the list is too large for one batch, so only this output folder records which rows \
                                 are paid for; split the list to share it with your team";
@@ -23,16 +23,17 @@ impl ListRun<'_> {
         let needs_batch =
             request.batch.is_some() || request.new_batch || !request.defaults.options.is_empty();
         anyhow::ensure!(!needs_batch, TOO_LARGE);
-        let step = request.rows.len().div_ceil(SAMPLED_ROWS);
-        request.rows = request.rows.into_iter().step_by(step).collect();
-        let Some(plan) = self.api.plan_batch(&request).await? else {
-            return Ok(());
-        };
-        let has_paid_rows = request.rows.iter().zip(&plan.rows).any(is_paid_in_a_batch);
-        anyhow::ensure!(
-            request.previous_batch.is_none() && plan.batch.is_none() && !has_paid_rows,
-            TOO_LARGE
-        );
+        for rows in std::mem::take(&mut request.rows).chunks(ROWS_PER_LOOKUP) {
+            request.rows = rows.to_vec();
+            let Some(plan) = self.api.plan_batch(&request).await? else {
+                return Ok(());
+            };
+            let has_paid_rows = rows.iter().zip(&plan.rows).any(is_paid_in_a_batch);
+            anyhow::ensure!(
+                request.previous_batch.is_none() && plan.batch.is_none() && !has_paid_rows,
+                TOO_LARGE
+            );
+        }
         self.notes.push(crate::warnings::line(NO_BATCH_MESSAGE));
         self.warnings.push(Warning::new(NO_BATCH, NO_BATCH_MESSAGE));
         Ok(())

@@ -25,8 +25,12 @@ type Assets = BTreeMap<AssetId, AssetBody>;
 impl ListRun<'_> {
     /// Plans the list in a dry run. Returns false if the list runs without a batch.
     pub(in crate::list) async fn plan_batch(&mut self) -> anyhow::Result<bool> {
+        if !self.has_library() {
+            return Ok(false);
+        }
+        self.review_marked_lines().await?;
         let mut places = self.places(&State::ToMake);
-        if !self.has_library() || places.is_empty() {
+        if places.is_empty() {
             return Ok(false);
         }
         let mut request = self.plan_request(&places).await?;
@@ -79,7 +83,7 @@ impl ListRun<'_> {
         let previous_batch = self.previous_batch();
         let batch = match &settings.batch {
             Some(name_or_id) => Some(self.api.find_batch(name_or_id).await?.id),
-            None => previous_batch.filter(|_| settings.extends_folder && !settings.new_batch),
+            None => previous_batch.filter(|_| self.extends_folders_batch()),
         };
         Ok(PlanRequest {
             name: batch_name(&self.name),
@@ -97,6 +101,15 @@ impl ListRun<'_> {
             new_batch: settings.new_batch,
             dry_run: true,
         })
+    }
+
+    /// A new row with an earlier row's prompt would rename that row's asset, although an addition must leave the asset alone.
+    fn extends_folders_batch(&self) -> bool {
+        let repeats_earlier_row =
+            |item: &Item| item.job.asset.is_some() && item.job.labels.name != item.wish.labels.name;
+        self.settings.extends_folder
+            && !self.settings.new_batch
+            && !self.items.iter().any(repeats_earlier_row)
     }
 
     /// The batch of most of the files that a list with this name has saved in this folder.
