@@ -57,7 +57,10 @@ pub(super) async fn unpack(key: BlobKey, bundle: BlobRead, picture: Picture) -> 
         let left = left - piece.len() as u64;
         hasher.update(&piece);
         if left == 0 && hasher.finalize() != hash {
-            return Err(reader.damaged());
+            let error = reader.damaged();
+            // The response has already begun, so no handler reports this error.
+            tracing::error!("{error}");
+            return Err(error);
         }
         Ok(Some((piece, (reader, left, hasher))))
     };
