@@ -152,6 +152,14 @@ impl Network {
         self.app.note_leaderboard().await.expect("the standings are computed");
     }
 
+    /// Archives the tasks that have ended, which copies their status into their assets.
+    pub(crate) async fn fire_timers(&self) {
+        for delivery in self.store.receive(QueueName::Timers, 100, 60, 0).await.expect("the queue answers") {
+            self.app.timer(delivery.effect).await.expect("a timer is handled");
+            self.store.ack(&delivery.receipt).await.expect("its lease holds");
+        }
+    }
+
     /// Scores and compares what waits for it.
     async fn work_off(&self) {
         let Self { app, store, .. } = self;

@@ -116,6 +116,7 @@ impl Target {
             if row + 1 < rows.len() {
                 target.network.play_round(1).await;
                 target.network.play_round(1).await;
+                target.network.fire_timers().await;
             }
         }
         let task_of_row = |row: usize| text_of(&assets[row]["versions"][0]["task"]);
