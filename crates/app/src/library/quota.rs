@@ -28,6 +28,11 @@ impl App {
         if self.regime.has_entries() { self.library().await.map(Some) } else { Ok(None) }
     }
 
+    /// Whether the next task must first store the library's default settings.
+    pub async fn lacks_library_settings(&self) -> PortResult<bool> {
+        Ok(self.regime.has_entries() && self.record::<Library>(ONLY).await?.is_none())
+    }
+
     /// Whether the network has or had tasks or results.
     pub async fn is_used(&self) -> PortResult<bool> {
         Ok(!is_unused(self).await?)

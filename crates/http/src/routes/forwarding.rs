@@ -132,7 +132,8 @@ async fn download(local: Handle, request: Request, server: Arc<Server>) -> Resul
 /// Forwards a task that needs moderation or may have an image. The stack can scale photos and fetch URLs.
 async fn create_task(local: Handle, request: Request, server: Arc<Server>) -> Result<Response, Refusal> {
     let (parts, body) = request.into_parts();
-    if server.app.switches().await?.moderated {
+    // An edge may not write settings, which the first task of an on-demand network does.
+    if server.app.switches().await?.moderated || server.app.lacks_library_settings().await? {
         return forward(&server, parts, body).await;
     }
     if only_fits_an_edge(&parts, server.app.policy().tasks.image_bytes_max as u64) {

@@ -12,7 +12,9 @@ use sn17_app::{App, Mode, Switches};
 use sn17_http::{HttpOptions, Observer, Upstream};
 use tower::ServiceExt as _;
 
-use crate::world::{ADMIN_KEY, Answer, FORM, World, endless, form, measured, miner, world_of_app};
+use crate::world::{
+    ADMIN_KEY, Answer, FORM, World, endless, form, measured, miner, world_of_app, world_on_demand,
+};
 
 const STACK: &str = "https://stack.example";
 const JSON: &str = "application/json";
@@ -106,6 +108,16 @@ async fn text_tasks_stay_at_the_edge_and_images_go_to_the_stack() {
     assert_eq!(edge.post("/v1/tasks/batch", &json!({ "tasks": [text, by_url] })).await, (200, true));
     assert_eq!(edge.send("POST", "/add_task", FORM, form(&[("image", &wide_png())])).await, (200, true));
     assert_eq!(edge.send("POST", "/v1/tasks", JSON, b"{".to_vec()).await, (400, false));
+}
+
+#[tokio::test]
+async fn the_first_task_on_demand_goes_to_the_stack_which_stores_the_librarys_settings() {
+    let world = world_on_demand(1, App::with_switches).await;
+    let stack = world.router.clone();
+    let edge = Edge::before(world, stack);
+    for is_forwarded in [true, false] {
+        assert_eq!(edge.post("/v1/tasks", &json!({ "prompt": "a red robot" })).await, (202, is_forwarded));
+    }
 }
 
 #[tokio::test]
