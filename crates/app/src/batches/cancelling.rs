@@ -19,6 +19,8 @@ use crate::{App, Caller};
 const COUNTED_MAX: usize = 100;
 /// A request stops no further tasks after this time, which leaves a function enough time to count and respond.
 const STOPPING_SECS_MAX: u64 = 8;
+/// A request counts no further tasks after this time, so that a slow table does not make the request time out.
+const COUNTING_SECS_MAX: u64 = 16;
 /// The number of tasks that are stopped concurrently.
 const PARALLEL_STOPS: usize = 25;
 /// The number of assets that are deleted concurrently.
@@ -37,20 +39,24 @@ impl App {
             .await?
             .ok_or(RowRejection::UnknownBatch)?;
         let assets = all_assets(self, id).await?;
-        let mut tasks = cancellation::tasks_to_stop(&assets, includes_running);
+        let tasks = cancellation::tasks_to_stop(&assets, includes_running);
         // Stopping runs ahead of the slower counting, so that generators find no task of the batch between two requests.
-        let until = self.now().plus_secs(STOPPING_SECS_MAX);
+        let began = self.now();
         let stoppable = [&tasks[..], &cancellation::spared_tasks(&assets)].concat();
         for some in stoppable.chunks(COUNTED_MAX) {
             stop_tasks(self, some, includes_running).await?;
-            if self.now() >= until {
+            if self.now() >= began.plus_secs(STOPPING_SECS_MAX) {
                 break;
             }
         }
-        let remaining = tasks.split_off(tasks.len().min(COUNTED_MAX)).len();
+        let mut remaining = tasks.len();
         // One at a time, because each commit writes the batch's record.
-        for (task, asset) in tasks {
+        for (task, asset) in tasks.into_iter().take(COUNTED_MAX) {
             transact(self, move |tx| cancellation::count_stop(tx, asset, task)).await?;
+            remaining -= 1;
+            if self.now() >= began.plus_secs(COUNTING_SECS_MAX) {
+                break;
+            }
         }
         let batch = self.batch_progress(caller, id).await?;
         Ok(CancelResponse { batch, remaining: u32::try_from(remaining).unwrap_or(u32::MAX) })
