@@ -284,8 +284,10 @@ describe("a team on any host", { skip }, () => {
         assert.ok(again.batch === batch && again.plan.includes("Nothing needs to be generated."), again.plan);
         const { files, manifest } = await downloadBatch(page, batch);
         assert.deepEqual([...files.keys()], ["SM_Stool_A.glb", "Mug 2.glb"]);
-        assert.deepEqual([manifest.objects[0].prompt, manifest.objects[0].warnings], ["a green stool", []]);
         const stool = await finished("green", 1);
+        // Real scoring models warn that the sphere is not a stool. The export must add no warning of its own.
+        const { prompt, warnings } = manifest.objects[0];
+        assert.deepEqual([prompt, warnings.length], ["a green stool", stool.warnings?.length ?? 0]);
         const reduced = await call("GET", `${stool.url}/results/1/original.glb?triangles=300&direct=1`);
         assert.ok(files.get("SM_Stool_A.glb")?.equals(Buffer.from(await reduced.arrayBuffer())));
     });
