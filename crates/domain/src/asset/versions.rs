@@ -279,9 +279,9 @@ fn copy_progress(tx: &Transaction<'_>, asset: &mut Asset, task: &TaskModel) {
         version.is_awaited = result.is_none() && warnings::has_pending_result(&item, &task.metadata, tx.now);
         version.is_shared = version.is_reused || task.metadata.versions.len() > 1;
         version.is_stopped = task.metadata.miners_before_stop.is_some();
-        version.is_cut_short = version.status == Status::Done
-            && (version.is_stopped || matches!(task.state, TaskState::Cancelled { .. }))
-            && task.work.results.len() < version.order.generators.len();
+        let was_interrupted = version.is_stopped || matches!(task.state, TaskState::Cancelled { .. });
+        let lacks_results = task.work.results.len() < version.order.generators.len();
+        version.is_cut_short = version.status == Status::Done && was_interrupted && lacks_results;
         if !version.is_reused {
             asset.cost = cost::sum([asset.cost, cost::increase(version.cost, spent)]);
             version.cost = spent;

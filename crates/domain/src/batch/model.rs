@@ -119,7 +119,8 @@ impl Batch {
         }
         let has_new_version = before.map_or(0, Asset::last_number) < after.last_number();
         let is_resumed = before.is_some_and(|before| has_resumed_version(before, after));
-        if new == Some(Status::Open) && (has_new_version || is_resumed) {
+        let is_wanted_again = has_new_version || is_resumed;
+        if new == Some(Status::Open) && is_wanted_again {
             self.cancelled_by = None;
         }
         let earlier_cost = before.map(|asset| asset.cost).unwrap_or_default();

@@ -18,6 +18,16 @@ async fn kitchen_and_office(world: &World) -> (Value, Value) {
     (kitchen, office)
 }
 
+/// Two batches that share every row, so cancelling the first has spared its tasks.
+async fn cancelled_kitchen_and_its_copy(world: &World) -> (Value, Value) {
+    let kitchen = world.run_list(list_of("kitchen", DAY_1)).await;
+    let mut copy = list_of("copy", DAY_1);
+    copy["new_batch"] = json!(true);
+    let copy = world.run_list(copy).await;
+    world.act_on_batch(&kitchen, "cancel", &Value::Null).await;
+    (kitchen, copy)
+}
+
 #[tokio::test]
 async fn a_shared_row_outlives_the_cancellation_of_one_batch() {
     let world = studio().await;
@@ -33,11 +43,7 @@ async fn a_shared_row_outlives_the_cancellation_of_one_batch() {
 #[tokio::test]
 async fn a_spared_row_is_cancelled_once_no_other_batch_wants_it() {
     let world = studio().await;
-    let kitchen = world.run_list(list_of("kitchen", DAY_1)).await;
-    let mut copy = list_of("copy", DAY_1);
-    copy["new_batch"] = json!(true);
-    let copy = world.run_list(copy).await;
-    world.act_on_batch(&kitchen, "cancel", &Value::Null).await;
+    let (kitchen, copy) = cancelled_kitchen_and_its_copy(&world).await;
     assert_eq!(world.call(Method::DELETE, &path_of(&copy), &Value::Null).await.status, 204);
     world.act_on_batch(&kitchen, "cancel", &Value::Null).await;
     assert_eq!(world.generate_all().await, 0);
@@ -46,11 +52,7 @@ async fn a_spared_row_is_cancelled_once_no_other_batch_wants_it() {
 #[tokio::test]
 async fn a_spared_row_that_is_listed_again_outlives_the_other_batchs_cancellation() {
     let world = studio().await;
-    let kitchen = world.run_list(list_of("kitchen", DAY_1)).await;
-    let mut copy = list_of("copy", DAY_1);
-    copy["new_batch"] = json!(true);
-    let copy = world.run_list(copy).await;
-    world.act_on_batch(&kitchen, "cancel", &Value::Null).await;
+    let (kitchen, copy) = cancelled_kitchen_and_its_copy(&world).await;
     world.run_list(list_of("kitchen", DAY_1)).await;
     assert_eq!(world.progress(&kitchen).await["cancelled_by"], Value::Null);
     world.act_on_batch(&copy, "cancel", &Value::Null).await;
