@@ -60,18 +60,10 @@ fn single_key(task: TaskId, hotkey: Hotkey, picture: Picture) -> BlobKey {
     BlobKey(format!("previews/{task}/{}.{}", ss58::encode(&hotkey), picture.name()))
 }
 
-/// The blob with a submission's measurement for the built-in judge. Released readers reject a bundle with another part.
-pub(crate) fn measurement_key(task: TaskId, hotkey: Hotkey) -> BlobKey {
-    BlobKey(format!("previews/{task}/{}.ranking.json", ss58::encode(&hotkey)))
-}
-
-/// Every blob that a release may have written for the pictures and the measurement of a submission.
+/// Every blob that a release may have written for the pictures of a submission.
 pub(crate) fn preview_keys(task: TaskId, hotkey: Hotkey) -> impl Iterator<Item = BlobKey> {
     let pictures = [Picture::Front, Picture::Grid, Picture::Neutral, Picture::Turntable];
-    pictures
-        .map(|picture| single_key(task, hotkey, picture))
-        .into_iter()
-        .chain([bundle_key(task, hotkey), measurement_key(task, hotkey)])
+    pictures.map(|picture| single_key(task, hotkey, picture)).into_iter().chain([bundle_key(task, hotkey)])
 }
 
 /// The blob of a picture that lies beside a kept or filed splat. None for any other splat.

@@ -80,14 +80,13 @@ impl App {
     pub async fn conclude(&self, conclusion: &Conclusion) -> PortResult<Disposition> {
         let Conclusion { task, hotkey, began, received, scored, disposition } = conclusion;
         let Scored { finding, remarks, ranking, for_judge, previews, thumbnail } = scored;
+        let with_measurement = previews.as_ref().zip(for_judge.as_ref());
+        let with_measurement = with_measurement.map(|(previews, found)| measurements::embed(previews, found));
         // The verdict is committed even if its pictures cannot be stored.
-        if let Some(previews) = previews
+        if let Some(previews) = with_measurement.as_ref().or(previews.as_ref())
             && let Err(error) = keep_previews(self, *task, *hotkey, previews).await
         {
             tracing::warn!(task.id = %task, %error, "the pictures of a submission are lost");
-        }
-        if let Some(measurement) = for_judge {
-            measurements::store(self, *task, *hotkey, measurement).await;
         }
         let mut remarks = remarks.clone();
         if let Some(received) = received.as_ref().filter(|_| self.regime.searches_for_repeats()) {

@@ -17,6 +17,7 @@ struct Report {
     shape: u8,
 }
 
+const NEUTRAL: &str = "a picture that is longer than the header of a PNG file";
 const BETTER: Report = Report { version: Some("open-5"), quality: 0.6, sides: 0.8, shape: 1 };
 const WORSE: Report = Report { quality: 0.4, shape: 2, ..BETTER };
 
@@ -28,7 +29,7 @@ impl Scorer for Report {
         let sketch = Sketch([u16::from(shape); 64]);
         let likeness = Some(Likeness { geometry: [shape; 32], sketch, picture: u64::from(shape), sides });
         let ranking = Ranking { alignment: 1.0, agreement: 1.0, quality, doubts: Vec::new() };
-        let [front, grid, neutral, turntable] = ["front", "grid", "", "turntable"].map(Bytes::from);
+        let [front, grid, neutral, turntable] = ["front", "grid", NEUTRAL, "turntable"].map(Bytes::from);
         Scored {
             for_judge: version.map(|version| Measurement { model_version: version.to_owned(), ranking }),
             previews: Some(Previews { front, grid, neutral, turntable }),
@@ -94,8 +95,12 @@ async fn the_judge_measures_both_results_unless_the_same_models_have() {
 }
 
 #[tokio::test]
-async fn a_damaged_measurement_is_ignored() {
+async fn the_judge_measures_the_separate_pictures_of_earlier_releases() {
     let world = scored([BETTER, WORSE]).await;
-    world.put(&format!("previews/{TASK}/{}.ranking.json", ss58::encode(&LEFT)), "{").await;
+    let bundle = BlobKey(format!("previews/{TASK}/{}.pictures", ss58::encode(&LEFT)));
+
+    world.app.ports().blobs.delete(&bundle).await.unwrap();
+    world.put(&format!("previews/{TASK}/{}.grid.png", ss58::encode(&LEFT)), "grid").await;
+
     assert_eq!(duel(&world, JudgeKind::BuiltIn).await, Outcome::Right);
 }
