@@ -66,3 +66,7 @@ pub(crate) async fn current_slowdown(app: &App) -> Option<Slowdown> {
     *cache.lock() = (slowdown, now.plus_secs(CACHE_SECS));
     slowdown
 }
+
+pub(crate) async fn is_slowed(app: &App) -> bool {
+    current_slowdown(app).await.is_some_and(|slowdown| slowdown.delays_miners())
+}

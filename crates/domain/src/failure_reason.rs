@@ -21,6 +21,11 @@ pub fn submission_keys(id: TaskId, task: &Task) -> Vec<Key> {
     miners.chain(validators).map(|hotkey| Key::Submission(id, hotkey)).collect()
 }
 
+/// The reason of a task that no miner took during a slowdown.
+pub fn with_slowdown(generic: &str) -> String {
+    format!("{generic}; miners are slowed down because scoring is behind")
+}
+
 /// Lists the causes as of `ended`, the network's own first. Later submissions and scores do not change the text.
 ///
 /// Returns `None` if the reason from `sn17-core` is complete: no miner took the task, and scoring is not at fault.

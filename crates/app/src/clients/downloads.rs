@@ -15,6 +15,7 @@ use crate::files::blobs::later;
 use crate::files::pictures::Picture;
 use crate::library::metadata::metadata_of;
 use crate::ports::{BlobKey, BlobRead, PortResult};
+use crate::slowdown::is_slowed;
 
 /// A task's status as its client sees it.
 #[derive(Clone, Debug, PartialEq)]
@@ -91,12 +92,14 @@ impl App {
     /// Like [`Task::state_at`], but an overdue task fails with the reason that its timer is about to store.
     pub async fn task_state(&self, id: TaskId, task: &Task, now: UnixMs) -> PortResult<TaskState> {
         let state = task.state_at(now);
-        let (TaskState::Open, &TaskState::Failure { ended, .. }) = (&task.state, &state) else {
+        let (TaskState::Open, &TaskState::Failure { ended, reason: ref generic }) = (&task.state, &state)
+        else {
             return Ok(state);
         };
         let keys = failure_reason::submission_keys(id, task);
         if keys.is_empty() {
-            return Ok(state);
+            let reason = is_slowed(self).await.then(|| failure_reason::with_slowdown(generic));
+            return Ok(reason.map_or(state, |reason| TaskState::Failure { ended, reason }));
         }
         let view = self.ports.ledger.read(now, LoadSpec::keys(keys)).await?;
         let reason = failure_reason::explain(task, ended, |hotkey| {

@@ -18,7 +18,7 @@ use crate::scoring::measurements;
 use crate::scoring::repeats::{Received, note_profile};
 use crate::scoring::scorer::{Scored, Scorer, ScoringJob};
 use crate::scoring::source_meshes::check_source_mesh;
-use crate::slowdown::current_slowdown;
+use crate::slowdown::is_slowed;
 use crate::{App, LoadedPrompt};
 
 #[derive(Clone, Debug)]
@@ -132,10 +132,6 @@ impl App {
         };
         commit_settlement(self, settlement).await
     }
-}
-
-async fn is_slowed(app: &App) -> bool {
-    current_slowdown(app).await.is_some_and(|slowdown| slowdown.delays_miners())
 }
 
 /// Returns whether the verdict was the submission's first.

@@ -8,6 +8,7 @@ use sn17_core::ledger::Effect;
 use sn17_core::policy::Policy;
 use sn17_core::settle::Finding;
 use sn17_core::state::{Item, Key, Loan};
+use sn17_domain::slowdown::controller::OverloadResponse;
 use sn17_store::conformance::{ManualClock, samples};
 use sn17_store::{Embedded, Options};
 
@@ -38,7 +39,7 @@ impl World {
             Caller { hash: task.owner, key, task_owner: task.owner, account: task.owner, team: None };
         samples::add_task(&store, now, TASK, task).await;
         clock.advance(400);
-        Self { app: samples::process(&store, &clock, Policy::default()), clock, caller }
+        Self { app: samples::process(&store, &clock, Policy::default()).with_slowdown(), clock, caller }
     }
 
     async fn submit(&self, number: u8) {
@@ -109,6 +110,22 @@ async fn the_released_reasons_stay_where_they_are_true() {
     let world = World::new(&[], &[1]).await;
     world.deliver(1, invalid()).await;
     world.assert_stored("no validator returned a good result").await;
+}
+
+#[tokio::test]
+async fn a_slowdown_is_named_before_the_timer_fires() {
+    let reason = "no miner took the task in time; miners are slowed down because scoring is behind";
+    let world = World::new(&[], &[]).await;
+    let (now, backlog) = (world.clock.now(), 100);
+    for number in 0..backlog {
+        let effect = Effect::Score { task: TASK, hotkey: samples::hotkey(number) };
+        world.app.ports().queue.send(effect, None).await.unwrap();
+    }
+    world.app.publish_backlog(backlog.into(), OverloadResponse::SlowDown).await.unwrap();
+
+    world.assert_reported(reason).await;
+    world.app.timer(Effect::Timer { task: TASK, at: now }).await.unwrap();
+    world.assert_stored(reason).await;
 }
 
 /// Settling a validator's result uses all the loads of one ledger call.

@@ -32,8 +32,7 @@ impl Transaction<'_> {
         }
         let keys = failure_reason::submission_keys(id, task);
         if keys.is_empty() && self.are_miners_slowed()? {
-            let reason = format!("{generic}; miners are slowed down because scoring is behind");
-            return Ok(Some(TaskState::Failure { ended, reason }));
+            return Ok(Some(TaskState::Failure { ended, reason: failure_reason::with_slowdown(generic) }));
         }
         if !keys.iter().all(|key| self.items.has_loaded(key)) {
             return Err(Interrupt::NeedsExtraItems(LoadSpec::keys(keys)));
