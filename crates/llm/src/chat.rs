@@ -312,13 +312,14 @@ impl Chat {
     }
 
     /// The next allowance after a cut. Growth pauses after a cut at the largest one, so that a model that never finishes
-    /// reasoning is not paid for every step on every call.
+    /// reasoning is not paid for every step on every call. The first step stays available, or one hard question would fail
+    /// all the ordinary questions after it.
     fn grow(&self, allowance: Allowance) -> Option<Allowance> {
         if allowance.is_largest() {
             self.pause_growth();
         }
         let is_paused = (self.host.now)() < *self.growth_paused_until.lock();
-        if is_paused { None } else { allowance.larger() }
+        if is_paused && allowance.tokens > 0 { None } else { allowance.larger() }
     }
 
     fn pause_growth(&self) {

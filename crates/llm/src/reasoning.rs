@@ -2,7 +2,7 @@
 
 /// The first steps are small, so that they fit into the context of a self-hosted model.
 const STEPS: [u32; 4] = [0, 2_048, 4_096, 16_384];
-/// Seconds for which no allowance grows after even the largest one was too small.
+/// Seconds for which no allowance grows beyond the first step, after even the largest one was too small.
 pub(crate) const GROWTH_PAUSE_SECS: u64 = 600;
 /// Phrases of errors that say that a token limit exceeds what the model supports.
 const LIMIT_PHRASES: [&str; 7] = [

@@ -42,14 +42,23 @@ async fn an_allowance_is_bounded_and_not_remembered_without_an_answer() {
     let chat = Chat::new(endpoint(&server), clock.host()).unwrap();
     for (secs, faults) in [
         (0, vec![still_reasoning(); 4]),
-        (599, vec![still_reasoning()]),
-        (600, vec![still_reasoning(), limit_refused()]),
+        (599, vec![still_reasoning(); 2]),
+        (600, vec![still_reasoning(), still_reasoning(), limit_refused()]),
     ] {
         clock.set(NEW_YEAR.plus_secs(secs));
         server.then(faults);
         assert!(matches!(ask(&chat).await, Err(ChatError::Invalid(reason)) if reason.contains("reasoning")));
     }
-    assert_eq!(allowances(&server), [0, 2_048, 4_096, 16_384, 0, 0, 2_048]);
+    assert_eq!(allowances(&server), [0, 2_048, 4_096, 16_384, 0, 2_048, 0, 2_048, 4_096]);
+}
+
+#[tokio::test]
+async fn one_hard_question_does_not_fail_ordinary_questions() {
+    let server = parrot().await;
+    let chat = chat(endpoint(&server));
+    server.then(vec![still_reasoning(); 5]);
+    ask(&chat).await.unwrap_err();
+    ask(&chat).await.unwrap();
 }
 
 #[tokio::test]
@@ -63,13 +72,14 @@ async fn an_extra_body_adds_removes_and_fixes_fields() {
 }
 
 #[tokio::test]
-async fn an_allowance_is_remembered_only_if_the_answer_needed_it() {
-    for (tokens, remembered) in [(1_024, 0), (1_025, 2_048)] {
+async fn an_allowance_is_remembered_unless_the_answer_did_not_need_it() {
+    let used = |tokens| json!({ "completion_tokens": tokens });
+    for (usage, remembered) in [(used(1_024), 0), (used(1_025), 2_048), (json!(null), 2_048)] {
         let server = parrot().await;
         let chat = chat(endpoint(&server));
         server.then([("", "length"), ("yes", "stop")].map(|(content, reason)| {
             let choice = json!({ "message": { "content": content }, "finish_reason": reason });
-            Fault::Body(json!({ "choices": [choice], "usage": { "completion_tokens": tokens } }).to_string())
+            Fault::Body(json!({ "choices": [choice], "usage": usage }).to_string())
         }));
         ask(&chat).await.unwrap();
         ask(&chat).await.unwrap();
