@@ -303,6 +303,8 @@ Resources:
                   - sqs:DeleteMessage
                   - sqs:GetQueueAttributes
                   - sqs:ReceiveMessage
+                  # A submission is sent again while the scoring process cannot start, so that it keeps its attempts.
+                  - sqs:SendMessage
                 Resource: [!Ref ScoringQueueArn, !Sub "${ScoringQueueArn}-clients"]
               # It opens files of strangers, so it sees no keys: duels, miners and tasks are all that it changes. A miner's
               # performance, and a result's ranking in its task's entry, are written in the same transaction.

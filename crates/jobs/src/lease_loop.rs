@@ -78,7 +78,8 @@ impl LeaseLoop {
                         self.count_held(1);
                         let disposition = self.handle(&delivery).instrument(span).await;
                         self.count_held(-1);
-                        if matches!(disposition, Some(Disposition::PutOff(_))) {
+                        // Postponing can itself fail, for example on a stack whose role may not send messages.
+                        if matches!(disposition, Some(Disposition::PutOff(_)) | None) {
                             self.wait_until_ready().await;
                         }
                     }

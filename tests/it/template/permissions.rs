@@ -202,6 +202,12 @@ fn the_scorer_may_touch_no_other_items_than_those_of_its_work() {
 }
 
 fn check_scorer(role: &Value) {
+    // A worker postpones a message by sending it again.
+    for statement in
+        statements(role).filter(|statement| statement["Action"].to_string().contains("sqs:ReceiveMessage"))
+    {
+        assert!(statement["Action"].to_string().contains("sqs:SendMessage"), "{statement}");
+    }
     assert!(role.to_string().contains(sn17_aws::queue::consumers::PARTITION));
     let of_roster = statements(role).find(|statement| statement["Sid"] == "Roster").unwrap();
     assert_eq!(of_roster["Action"], "dynamodb:GetItem");
