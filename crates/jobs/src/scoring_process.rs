@@ -17,7 +17,7 @@ use sn17_core::scoring::MetricRules;
 use sn17_core::settle::Finding;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::process::{Child, ChildStdin, ChildStdout};
-use tokio::sync::{Mutex, oneshot};
+use tokio::sync::{Mutex, RwLock, oneshot};
 
 use crate::child::ChildArgs;
 use crate::devices::DeviceArgs;
@@ -30,7 +30,7 @@ use crate::wanted::Wanted;
 /// Time limit for loading the models, which includes downloading the runtime library the first time.
 const READY_WITHIN: Duration = Duration::from_secs(300);
 /// Time limit for a job as a multiple of that for rendering, which is a part of it. The limit is multiplied by the number
-/// of jobs in flight. When it passes, the process is killed, and all of its jobs fail.
+/// of jobs in flight. When it passes, the process is killed, and the job fails.
 const JOB_RENDERINGS: u32 = 3;
 /// Pause after a failed restart.
 const RESTART_SECS: u64 = 10;
@@ -43,13 +43,16 @@ const SUBCOMMAND: &str = "worker";
 /// A [`Scorer`] that runs in a child process and restarts it whenever it has ended.
 ///
 /// It accepts several jobs at a time, so that the renderer need not wait for the models; the caller decides how many
-/// are in flight. If the process ends, all of them fail, and each counts as one attempt.
+/// are in flight. If the process ends with several jobs, each job runs again alone, so that only the job at fault fails.
 #[derive(Debug)]
 pub struct ScoringProcess {
     program: PathBuf,
     args: ChildArgs,
     running: Mutex<Option<Running>>,
     next_id: AtomicU64,
+    /// Held for reading by each job, and for writing by a job that must run alone.
+    turn: RwLock<()>,
+    jobs_begun: AtomicU64,
     is_quiet: bool,
     /// The only GPU that the process may use, also after a restart.
     gpu: Option<&'static Gpu>,
@@ -96,6 +99,8 @@ impl ScoringProcess {
             args,
             running: Mutex::new(None),
             next_id: AtomicU64::new(0),
+            turn: RwLock::new(()),
+            jobs_begun: AtomicU64::new(0),
             is_quiet: false,
             gpu: None,
         }
@@ -206,6 +211,21 @@ impl ScoringProcess {
     }
 
     async fn ask(&self, header: &JobHeader, payloads: [&[u8]; 2]) -> Result<Option<Scored>, JobError> {
+        let was_idle = self.turn.try_write().is_ok();
+        let shared_turn = self.turn.read().await;
+        let number = self.jobs_begun.fetch_add(1, Ordering::Relaxed) + 1;
+        let answer = self.ask_once(header, payloads).await;
+        let was_alone = was_idle && self.jobs_begun.load(Ordering::Relaxed) == number;
+        drop(shared_turn);
+        if was_alone || !matches!(answer, Err(JobError::Pipe(_))) {
+            return answer;
+        }
+        // The queue would deliver these jobs together again, until all of them had used up their attempts.
+        let _own_turn = self.turn.write().await;
+        self.ask_once(header, payloads).await
+    }
+
+    async fn ask_once(&self, header: &JobHeader, payloads: [&[u8]; 2]) -> Result<Option<Scored>, JobError> {
         let HandedOver { waiting, within, answer } = self.hand_over(header, payloads).await?;
         let Ok(answer) = tokio::time::timeout(within, answer).await else {
             // The process hangs, so all of its jobs are lost.

@@ -168,6 +168,31 @@ async fn its_child_answers_jobs_in_flight_each_with_its_own() {
     assert_eq!(again, alone[0]);
 }
 
+#[tokio::test]
+async fn a_splat_that_ends_the_child_fails_no_other_job() {
+    use std::os::unix::fs::PermissionsExt as _;
+
+    require_runtime();
+    let folder = tempfile::tempdir().unwrap();
+    synthetic::write(folder.path()).unwrap();
+    // Each job is two lines: its header and its splat. The real process ends when its input does.
+    let filter = r#"while read -r header && read -r splat && [ "$splat" != poison ]; do printf '%s\n' "$header" "$splat"; done"#;
+    let program = folder.path().join("fragile");
+    std::fs::write(&program, format!("#!/bin/sh\n{filter} | '{PROGRAM}' \"$@\"\n")).unwrap();
+    std::fs::set_permissions(&program, std::fs::Permissions::from_mode(0o755)).unwrap();
+    let devices = DeviceArgs { renderer: RendererChoice::Cpu, ..DeviceArgs::default() };
+    let child = ChildArgs { models: folder.path().to_owned(), splats_max: 1, devices };
+    let process = ScoringProcess::of_program(program, child);
+    let scored = |splat: &str| {
+        process.score(ScoringJob { prompt: LoadedPrompt::Text(String::new()), ..job(splat.into(), false) })
+    };
+
+    let (poison, other) = tokio::join!(biased; scored("poison\n"), scored("harmless\n"));
+
+    assert!(matches!(poison.finding, Finding::Failed { .. }), "{poison:?}");
+    assert!(matches!(other.finding, Finding::Invalid { .. }), "{other:?}");
+}
+
 #[test]
 fn it_takes_one_to_eight_submissions_in_flight() {
     for (in_flight, is_taken) in [("0", false), ("1", true), ("8", true), ("9", false)] {
