@@ -1,0 +1,103 @@
+//! Rule 1: which batch a list continues.
+
+use sn17_list_model::Folder;
+
+use crate::steps::{download, files, list, make, start, submit};
+
+#[test]
+fn similar_lists_keep_their_objects_and_share_equal_rows() {
+    let (mut team, mut summer, mut winter) = start();
+    let rows = list("summer", "name,prompt;rock,rock;fence,fence;tree,oak");
+    make(&mut team, &mut summer, &rows);
+    make(&mut team, &mut winter, &list("winter", "name,prompt;rock,rock;fence,fence;tree,fir"));
+    make(&mut team, &mut summer, &rows);
+
+    assert_eq!(files(&team, &summer), ["fence: fence", "rock: rock", "tree: oak"]);
+    assert_eq!(team.bill(), 4);
+}
+
+#[test]
+fn sheets_share_a_folder_but_no_batch() {
+    let (mut team, mut folder, _) = start();
+    make(&mut team, &mut folder, &list("kit/castle", "name,prompt;gate,portcullis;wall,stone"));
+    make(&mut team, &mut folder, &list("kit/space", "name,prompt;gate,airlock;pod,pod"));
+
+    assert_eq!(files(&team, &folder), ["gate-2: airlock", "gate: portcullis", "pod: pod", "wall: stone"]);
+}
+
+#[test]
+fn similar_lists_in_one_folder_keep_their_objects() {
+    let (mut team, mut props, _) = start();
+    let summer = list("summer", "name,prompt;rock,rock;fence,fence;tree,oak");
+    make(&mut team, &mut props, &summer);
+    make(&mut team, &mut props, &list("winter", "name,prompt;rock,rock;fence,fence;tree,fir"));
+    make(&mut team, &mut props, &summer);
+    assert!(files(&team, &props).contains(&"tree: oak".to_owned()), "{:?}", files(&team, &props));
+}
+
+#[test]
+fn one_common_name_does_not_join_lists_in_a_folder() {
+    let (mut team, mut props, _) = start();
+    make(&mut team, &mut props, &list("castle", "name,prompt;door,oak;wall,stone;well,well;cart,cart"));
+    make(&mut team, &mut props, &list("space", "name,prompt;door,airlock;pod,pod"));
+    assert!(files(&team, &props).contains(&"door: oak".to_owned()), "{:?}", files(&team, &props));
+}
+
+#[test]
+fn another_sheet_does_not_take_over_a_released_batch() {
+    let (mut team, mut folder, _) = start();
+    make(&mut team, &mut folder, &list("kit", "name,prompt;gate,portcullis;wall,stone"));
+    make(&mut team, &mut folder, &list("kit/space", "name,prompt;gate,airlock;pod,pod"));
+    make(&mut team, &mut folder, &list("kit/castle", "name,prompt;gate,portcullis;wall,stone"));
+    assert_eq!(files(&team, &folder), ["gate-2: airlock", "gate: portcullis", "pod: pod", "wall: stone"]);
+}
+
+#[test]
+fn a_released_batch_of_two_sheets_keeps_its_file_names() {
+    let (mut team, mut folder, _) = start();
+    let (castle, space) = ("name,prompt;crate,crate;wall,stone", "name,prompt;crate,crate;pod,pod");
+    make(&mut team, &mut folder, &list("kit", castle));
+    make(&mut team, &mut folder, &list("kit", space));
+    let before = files(&team, &folder);
+    make(&mut team, &mut folder, &list("kit/castle", castle));
+    make(&mut team, &mut folder, &list("kit/space", space));
+    assert_eq!(files(&team, &folder), before);
+}
+
+#[test]
+fn a_downloaded_folder_knows_its_batch() {
+    let (mut team, mut folder, _) = start();
+    make(&mut team, &mut Folder::default(), &list("kit", "name,prompt;mug,mug;pot,pot"));
+    download(&team, &mut folder);
+    make(&mut team, &mut folder, &list("kit-v2", "name,prompt;mug,mug;pot,pot"));
+    assert_eq!(files(&team, &folder), ["mug: mug", "pot: pot"]);
+}
+
+#[test]
+fn correcting_every_queued_row_in_the_web_ui_pays_once() {
+    let (mut team, mut browser, _) = start();
+    submit(&mut team, &mut browser, &list("kit", "name,prompt;rock,mosy rock;log,mosy log"));
+    make(&mut team, &mut browser, &list("kit", "name,prompt;rock,mossy rock;log,mossy log"));
+    assert_eq!((team.bill(), team.batches.len()), (2, 1));
+}
+
+#[test]
+fn a_renamed_list_keeps_its_batch_after_a_correction_elsewhere() {
+    let (mut team, mut folder, _) = start();
+    let rows = "name,prompt;pot,pot;gem,red";
+    make(&mut team, &mut folder, &list("kit", rows));
+    team.redo(1, Some("blue"));
+    make(&mut team, &mut folder, &list("kit-final", rows));
+    assert_eq!(files(&team, &folder), ["gem: blue", "pot: pot"]);
+}
+
+#[test]
+fn a_similar_sheet_does_not_edit_a_released_batch_that_another_sheet_continues() {
+    let (mut team, mut castle, mut space) = start();
+    let rows = "name,prompt;crate,crate;rock,rock;gate,portcullis";
+    make(&mut team, &mut castle, &list("kit", rows));
+    make(&mut team, &mut castle, &list("kit/castle", rows));
+    make(&mut team, &mut space, &list("kit/space", "name,prompt;crate,crate;rock,rock;gate,airlock"));
+    make(&mut team, &mut castle, &list("kit/castle", rows));
+    assert_eq!(files(&team, &castle), ["crate: crate", "gate: portcullis", "rock: rock"]);
+}
