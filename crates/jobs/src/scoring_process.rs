@@ -30,7 +30,7 @@ use crate::wanted::Wanted;
 /// Time limit for loading the models, which includes downloading the runtime library the first time.
 const READY_WITHIN: Duration = Duration::from_secs(300);
 /// Time limit for a job as a multiple of that for rendering, which is a part of it. The limit is multiplied by the number
-/// of jobs in flight. When it passes, the process is killed, and the job fails.
+/// of jobs in flight. When it passes, the process is killed.
 const JOB_RENDERINGS: u32 = 3;
 /// Pause after a failed restart.
 const RESTART_SECS: u64 = 10;
@@ -43,7 +43,7 @@ const SUBCOMMAND: &str = "worker";
 /// A [`Scorer`] that runs in a child process and restarts it whenever it has ended.
 ///
 /// It accepts several jobs at a time, so that the renderer need not wait for the models; the caller decides how many
-/// are in flight. If the process ends with several jobs, each job runs again alone, so that only the job at fault fails.
+/// are in flight. If the process ends or hangs with several jobs, each job runs again alone, so that only the job at fault fails.
 #[derive(Debug)]
 pub struct ScoringProcess {
     program: PathBuf,
@@ -211,13 +211,14 @@ impl ScoringProcess {
     }
 
     async fn ask(&self, header: &JobHeader, payloads: [&[u8]; 2]) -> Result<Option<Scored>, JobError> {
+        let begun_before = self.jobs_begun.load(Ordering::SeqCst);
         let was_idle = self.turn.try_write().is_ok();
         let shared_turn = self.turn.read().await;
-        let number = self.jobs_begun.fetch_add(1, Ordering::Relaxed) + 1;
+        self.jobs_begun.fetch_add(1, Ordering::SeqCst);
         let answer = self.ask_once(header, payloads).await;
-        let was_alone = was_idle && self.jobs_begun.load(Ordering::Relaxed) == number;
+        let was_alone = was_idle && self.jobs_begun.load(Ordering::SeqCst) == begun_before + 1;
         drop(shared_turn);
-        if was_alone || !matches!(answer, Err(JobError::Pipe(_))) {
+        if was_alone || !matches!(answer, Err(JobError::Pipe(_) | JobError::TooLong)) {
             return answer;
         }
         // The queue would deliver these jobs together again, until all of them had used up their attempts.
@@ -295,7 +296,7 @@ impl Scorer for ScoringProcess {
         match self.ask(&header, [splat, glb]).await {
             Ok(None) => Ok(()),
             Ok(Some(Scored { finding: Finding::Invalid { reason }, .. })) => Err(reason),
-            // Not tried again, since the file may be what has ended the process.
+            // The file has ended the process while it ran alone, so another attempt would fail too.
             Ok(Some(_)) | Err(_) => Err("the scoring process has failed while checking it".to_owned()),
         }
     }
