@@ -120,15 +120,16 @@ impl Reply {
         likeliest.into_iter().flatten().filter_map(read).collect()
     }
 
-    /// Whether the response shows reasoning, or may have used more than `plain_limit` tokens.
-    pub(crate) fn needs_allowance(&self, plain_limit: u32) -> bool {
+    /// Whether the response shows reasoning, or used more than `plain_limit` tokens. `None` if the response does not tell.
+    pub(crate) fn needs_allowance(&self, plain_limit: u32) -> Option<bool> {
         let mut messages = self.choices.iter().map(|choice| &choice.message);
-        messages
+        if messages
             .any(|message| message.has_thoughts() || text_of(message.content.clone()).contains("</think>"))
-            || self.usage.as_ref().is_none_or(|usage| {
-                usage.has_reasoning_tokens()
-                    || usage.completion_tokens.as_u64() > Some(u64::from(plain_limit))
-            })
+        {
+            return Some(true);
+        }
+        let usage = self.usage.as_ref()?;
+        Some(usage.has_reasoning_tokens() || usage.completion_tokens.as_u64()? > u64::from(plain_limit))
     }
 
     /// Whether the response was cut off because the model spent tokens on reasoning. With `accepts_partial`, a response

@@ -74,7 +74,9 @@ async fn an_extra_body_adds_removes_and_fixes_fields() {
 #[tokio::test]
 async fn an_allowance_is_remembered_unless_the_answer_did_not_need_it() {
     let used = |tokens| json!({ "completion_tokens": tokens });
-    for (usage, remembered) in [(used(1_024), 0), (used(1_025), 2_048), (json!(null), 2_048)] {
+    for (usage, remembered) in
+        [(used(1_024), 0), (used(1_025), 2_048), (json!(null), 2_048), (json!({}), 2_048)]
+    {
         let server = parrot().await;
         let chat = chat(endpoint(&server));
         server.then([("", "length"), ("yes", "stop")].map(|(content, reason)| {
