@@ -67,6 +67,17 @@ pub(crate) fn processes(name: &str) -> anyhow::Result<Vec<Process>> {
     Ok(found)
 }
 
+/// The ids of the processes that any thread of this process has started.
+pub(crate) fn children(pid: u32) -> anyhow::Result<Vec<u32>> {
+    let mut found = Vec::new();
+    for thread in fs::read_dir(format!("/proc/{pid}/task")).context("cannot list a process's threads")? {
+        // A thread may have ended meanwhile.
+        let listed = fs::read_to_string(thread?.path().join("children")).unwrap_or_default();
+        found.extend(listed.split_whitespace().filter_map(|child| child.parse::<u32>().ok()));
+    }
+    Ok(found)
+}
+
 /// The largest resident set that a process has had, in MB of 10^6 bytes.
 pub(crate) fn resident_peak_mb(pid: u32) -> anyhow::Result<f64> {
     let file = format!("/proc/{pid}/status");

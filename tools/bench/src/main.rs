@@ -7,6 +7,7 @@
 
 mod bare;
 mod benches;
+mod competition;
 mod connection;
 mod contest;
 mod growth;
@@ -91,13 +92,17 @@ fn main() -> anyhow::Result<ExitCode> {
     if arguments.names == [growth::NAME] {
         return growth::measure(size).map(|()| ExitCode::SUCCESS);
     }
+    if arguments.names == [competition::NAME] {
+        return competition::measure(size).map(|()| ExitCode::SUCCESS);
+    }
     for name in &arguments.names {
         if !BENCHMARKS.iter().any(|benchmark| benchmark.names().any(|known| is_meant(known, name))) {
             let known: Vec<&str> = BENCHMARKS.iter().flat_map(contest::Benchmark::names).collect();
             anyhow::bail!(
-                "there is no measurement `{name}`, only {}, and by itself {}",
+                "there is no measurement `{name}`, only {}, and by themselves {} and {}",
                 known.join(", "),
-                growth::NAME
+                growth::NAME,
+                competition::NAME
             );
         }
     }

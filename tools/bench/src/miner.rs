@@ -27,6 +27,14 @@ pub(crate) struct Task {
     pub(crate) prompt: String,
 }
 
+/// The part of a response that tells a miner what to do next.
+#[derive(Debug, Deserialize)]
+pub(crate) struct Reply {
+    pub(crate) task: Option<Task>,
+    /// A Unix time in seconds.
+    pub(crate) cooldown_until: u64,
+}
+
 impl Miner {
     pub(crate) fn new(network: &Network) -> Self {
         Self::with(network::miner(0), network)
@@ -38,14 +46,14 @@ impl Miner {
 
     /// Pulls; there must be a task.
     pub(crate) async fn pull(&self, connection: &mut Connection) -> anyhow::Result<Task> {
-        #[derive(Deserialize)]
-        struct Pulled {
-            task: Option<Task>,
-        }
-        let asked = bytes(&synapse::pull_task(&self.axon, &signing(&self.keypair)));
-        let answer = connection.exchange(&asked).await?;
-        let pulled: Pulled = serde_json::from_slice(answer.body)?;
-        pulled.task.with_context(|| format!("no task: {}", String::from_utf8_lossy(answer.body)))
+        let answer = connection.exchange(&self.pull_request()).await?;
+        let reply: Reply = serde_json::from_slice(answer.body)?;
+        reply.task.with_context(|| format!("no task: {}", String::from_utf8_lossy(answer.body)))
+    }
+
+    /// A signed `PullTask` as it goes over the wire.
+    pub(crate) fn pull_request(&self) -> Vec<u8> {
+        bytes(&synapse::pull_task(&self.axon, &signing(&self.keypair)))
     }
 
     /// A signed `SubmitResults` as it goes over the wire.

@@ -1,6 +1,8 @@
 //! The real `sn17 serve` in a process of its own, over a folder that goes when nobody needs it.
 
+use std::ffi::OsString;
 use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -21,7 +23,14 @@ pub(crate) enum Scoring {
     Scripted,
 }
 
-/// A running network whose subnet is full.
+/// An `sn17` program, and the arguments of `serve` that differ between measurements.
+#[derive(Debug)]
+pub(crate) struct Launch {
+    pub(crate) program: PathBuf,
+    pub(crate) arguments: Vec<OsString>,
+}
+
+/// A running network.
 #[derive(Debug)]
 pub(crate) struct Network {
     /// Ends before its folder is removed.
@@ -30,9 +39,7 @@ pub(crate) struct Network {
     /// A key without limits.
     pub(crate) api_key: String,
     pub(crate) validator: Hotkey,
-    verdicts: Scoring,
-    /// The other gateway of its cluster, if it has one.
-    peer: Option<SocketAddr>,
+    launch: Launch,
     address: SocketAddr,
 }
 
@@ -48,9 +55,26 @@ impl Network {
         verdicts: Scoring,
         policy: &Value,
     ) -> anyhow::Result<Self> {
+        let scoring = match verdicts {
+            Scoring::None => "--no-worker",
+            Scoring::Scripted => "--simulate",
+        };
+        let mut arguments = vec![scoring.into(), "--no-slowdown".into()];
+        if let Some(peer) = peer {
+            arguments.extend(["--peers".into(), format!("http://{peer}").into()]);
+        }
+        let stakes = miners().map(|miner| (miner, 0.0)).chain(validators().map(|key| (key, 20_000.0)));
+        Self::launch(Launch { program: programs::sn17().into(), arguments }, stakes, policy)
+    }
+
+    /// Starts a network whose subnet has these keys, each with its stake.
+    pub(crate) fn launch(
+        launch: Launch,
+        stakes: impl Iterator<Item = (Keypair, f64)>,
+        policy: &Value,
+    ) -> anyhow::Result<Self> {
         let scratch = Scratch(tempfile::tempdir()?);
         std::fs::create_dir(scratch.data())?;
-        let stakes = miners().map(|miner| (miner, 0.0)).chain(validators().map(|key| (key, 20_000.0)));
         let neuron = |(uid, (key, stake)): (u16, (Keypair, f64))| {
             let incentive = if uid == 0 { 0.5 } else { 0.0 };
             json!({ "uid": uid, "hotkey": ss58::encode(&key.hotkey()), "stake": stake, "incentive": incentive })
@@ -58,11 +82,11 @@ impl Network {
         let neurons: Vec<Value> = (0..).zip(stakes).map(neuron).collect();
         std::fs::write(scratch.data().join("metagraph.json"), json!({ "neurons": neurons }).to_string())?;
         std::fs::write(scratch.path().join("policy.json"), policy.to_string())?;
-        let (process, address) = serve(&scratch, verdicts, peer)?;
+        let (process, address) = serve(&scratch, &launch)?;
         let validator = std::fs::read_to_string(scratch.data().join("validator-hotkey"))?;
         let validator = ss58::decode(validator.trim())?;
-        let api_key = new_key(&scratch)?;
-        Ok(Self { scratch, api_key, validator, verdicts, peer, address, process })
+        let api_key = new_key(&scratch, &launch.program)?;
+        Ok(Self { scratch, api_key, validator, launch, address, process })
     }
 
     pub(crate) const fn address(&self) -> SocketAddr {
@@ -81,7 +105,7 @@ impl Network {
     pub(crate) fn restart(&mut self) -> anyhow::Result<Duration> {
         self.process.kill();
         let start = Instant::now();
-        (self.process, self.address) = serve(&self.scratch, self.verdicts, self.peer)?;
+        (self.process, self.address) = serve(&self.scratch, &self.launch)?;
         Ok(start.elapsed())
     }
 }
@@ -103,35 +127,17 @@ pub(crate) fn validators() -> impl Iterator<Item = Keypair> {
     (100..116).map(|number| Keypair::from_mini_secret(&[number; 32]))
 }
 
-fn serve(
-    scratch: &Scratch,
-    verdicts: Scoring,
-    peer: Option<SocketAddr>,
-) -> anyhow::Result<(Process, SocketAddr)> {
-    let scoring = match verdicts {
-        Scoring::None => "--no-worker",
-        Scoring::Scripted => "--simulate",
-    };
-    let mut command = Command::new(programs::sn17());
+fn serve(scratch: &Scratch, launch: &Launch) -> anyhow::Result<(Process, SocketAddr)> {
+    let mut command = Command::new(&launch.program);
     command
-        .args([
-            "serve",
-            scoring,
-            "--no-slowdown",
-            "--rate-limits",
-            "none",
-            "--listen",
-            "127.0.0.1:0",
-            "--data",
-        ])
+        .arg("serve")
+        .args(&launch.arguments)
+        .args(["--rate-limits", "none", "--listen", "127.0.0.1:0", "--data"])
         .arg(scratch.data())
         .arg("--policy")
         .arg(scratch.path().join("policy.json"))
         .env_remove("RUST_LOG")
         .stdin(Stdio::null());
-    if let Some(peer) = peer {
-        command.args(["--peers", &format!("http://{peer}")]);
-    }
     let mut process = Process::start(&mut command);
     let address = process.wait_until(|process| address_if_ready(scratch, process))?;
     Ok((process, address))
@@ -143,8 +149,8 @@ fn address_if_ready(scratch: &Scratch, process: &Process) -> Option<SocketAddr> 
     url.strip_prefix("http://")?.parse().ok()
 }
 
-fn new_key(scratch: &Scratch) -> anyhow::Result<String> {
-    let output = Command::new(programs::sn17())
+fn new_key(scratch: &Scratch, program: &Path) -> anyhow::Result<String> {
+    let output = Command::new(program)
         .args(["keys", "add", "--owner", "bench"])
         // Counted like anybody's, and never used up.
         .args(["--hourly", "4294967295", "--daily", "4294967295", "--data"])
