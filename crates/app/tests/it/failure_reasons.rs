@@ -116,6 +116,7 @@ async fn the_released_reasons_stay_where_they_are_true() {
 async fn a_slowdown_is_named_before_the_timer_fires() {
     let reason = "no miner took the task in time; miners are slowed down because scoring is behind";
     let world = World::new(&[], &[]).await;
+    world.clock.advance(200);
     let (now, backlog) = (world.clock.now(), 100);
     for number in 0..backlog {
         let effect = Effect::Score { task: TASK, hotkey: samples::hotkey(number) };
