@@ -109,7 +109,9 @@ class Gateway:
         """A validator's signature of the time."""
         with socket.socket(socket.AF_UNIX) as signer:
             signer.connect(str(self.signer))
-            return json.loads(signer.makefile().read())
+            signatures = json.loads(signer.makefile().read())
+        # That field is the signature for prompt collectors.
+        return {name: value for name, value in signatures.items() if name != "prompts"}
 
     async def add_task(self, is_early: bool = False) -> str:
         """A task for the miners; gives its id."""
@@ -182,7 +184,8 @@ async def a_validator_takes_a_task_and_returns_it(gateway: Gateway, server: Serv
         form += f'--{mark}\r\nContent-Disposition: form-data; name="{name}"\r\n\r\n'.encode() + content + b"\r\n"
     form += f"--{mark}--\r\n".encode()
     media_type = f"multipart/form-data; boundary={mark}"
-    assert await gateway.ask("POST", "/add_result", form, is_early=True, media_type=media_type) == (200, b"Ok")
+    returned = await gateway.ask("POST", "/add_result", form, is_early=True, media_type=media_type)
+    assert returned == (200, b"Ok"), returned
     while server.status(gateway.key, task) != "Success":
         await asyncio.sleep(0.2)
     assert server.result(gateway.key, task) == splat
