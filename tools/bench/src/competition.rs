@@ -128,7 +128,7 @@ fn report(program: &Path, Outcome { usage, submitted, tasks }: &Outcome) {
     print!("  {} of {} ended clients' tasks succeeded", latencies.len(), tasks.len());
     match latencies.last() {
         Some(longest) => {
-            println!(", in a median of {} s and at most {longest} s", latencies[latencies.len() / 2])
+            println!(", in a median of {} s and at most {longest} s", latencies[latencies.len() / 2]);
         }
         None => println!(),
     }

@@ -81,10 +81,10 @@ impl Game {
             for (id, added) in std::mem::take(&mut open) {
                 match self.status(&id).await?["status"].as_str() {
                     Some("Success") => {
-                        ended.push(TaskEnd { succeeded: true, secs: added.elapsed().as_secs() })
+                        ended.push(TaskEnd { succeeded: true, secs: added.elapsed().as_secs() });
                     }
                     Some("Failure") => {
-                        ended.push(TaskEnd { succeeded: false, secs: added.elapsed().as_secs() })
+                        ended.push(TaskEnd { succeeded: false, secs: added.elapsed().as_secs() });
                     }
                     _ => open.push((id, added)),
                 }
