@@ -102,7 +102,8 @@ fn start(program: &Path, prompts: &Path, load: Load) -> anyhow::Result<Network> 
 }
 
 async fn run(network: &Network, objects: &Arc<Objects>, load: Load) -> anyhow::Result<Outcome> {
-    let (before, start) = (Usage::of(network)?, Instant::now());
+    let usage_at_start = Usage::of(network)?;
+    let start = Instant::now();
     let game = Arc::new(Game::new(network, Arc::clone(objects), start + DURATION));
     let mut miners = JoinSet::new();
     for number in 0..=load.last_miner {
@@ -116,7 +117,7 @@ async fn run(network: &Network, objects: &Arc<Objects>, load: Load) -> anyhow::R
         tasks = game.ask_for_objects(load.client_interval) => tasks?,
         Some(ended) = miners.join_next() => match ended?.context("a miner failed")? {},
     };
-    Ok(Outcome { usage: Usage::of(network)?.since(&before)?, submitted: game.submitted(), tasks })
+    Ok(Outcome { usage: Usage::of(network)?.since(&usage_at_start)?, submitted: game.submitted(), tasks })
 }
 
 fn report(program: &Path, Outcome { usage, submitted, tasks }: &Outcome) {

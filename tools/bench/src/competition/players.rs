@@ -72,11 +72,13 @@ impl Game {
     /// Adds one task per interval until the game ends. Returns the tasks that have ended by then.
     pub(super) async fn ask_for_objects(&self, interval: Duration) -> anyhow::Result<Vec<TaskEnd>> {
         let mut prompts = self.objects.prompts().into_iter().cycle();
-        let (mut next, mut open, mut ended) = (Instant::now(), Vec::new(), Vec::new());
+        let mut next_task_at = Instant::now();
+        let mut open = Vec::new();
+        let mut ended = Vec::new();
         while Instant::now() < self.end {
-            if Instant::now() >= next {
-                open.push((self.add_task(&prompts.next().unwrap_or_default()).await?, next));
-                next += interval;
+            if Instant::now() >= next_task_at {
+                open.push((self.add_task(&prompts.next().unwrap_or_default()).await?, next_task_at));
+                next_task_at += interval;
             }
             for (id, added) in std::mem::take(&mut open) {
                 match self.status(&id).await?["status"].as_str() {

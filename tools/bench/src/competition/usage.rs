@@ -27,7 +27,8 @@ pub(super) struct Usage {
 
 impl Usage {
     pub(super) fn of(network: &Network) -> anyhow::Result<Self> {
-        let (mut cpu_secs, mut peak_mb) = (0.0, 0.0);
+        let mut cpu_secs = 0.0;
+        let mut peak_mb = 0.0;
         let scorers = machine::children(network.pid())?;
         ensure!(!scorers.is_empty(), "the network has no scoring process");
         for pid in scorers.iter().copied().chain([network.pid()]) {
