@@ -11,6 +11,8 @@ pub(crate) const LINE_BREAK: char = '\u{2028}';
 const PLACEHOLDERS: [&str; 11] = ["-", "–", "—", "n/a", "N/A", "NA", "NULL", "null", "NaN", "None", "\\N"];
 /// What stands where a prompt is still to be written or calculated, in lower case.
 const UNFINISHED: [&str; 9] = ["tbd", "tba", "tbc", "todo", "to do", "n/a", "true", "false", "loading"];
+/// The translations of `#N/A` that have no punctuation by which to recognise them.
+const BARE_ERRORS: [&str; 6] = ["#NV", "#ND", "#YOK", "#HIÁNYZIK", "#NEDOSTUPNÝ", "#NENÍ_K_DISPOZICI"];
 
 /// Saving a list with another program must not change its rows.
 pub(crate) fn one_line(text: &str) -> String {
@@ -62,4 +64,18 @@ pub(crate) fn is_spreadsheet_error(text: &str) -> bool {
         let is_code = code.trim().parse::<u16>().is_ok_and(|code| (500..600).contains(&code));
         is_code && word.trim_end().chars().all(char::is_alphabetic)
     })
+}
+
+/// A stricter test for names and tags, which may well be `#A1`, `#WIP` or `Room:501`.
+pub(crate) fn is_certain_error(text: &str) -> bool {
+    let is_marked = match text.strip_prefix('#') {
+        Some(code) => {
+            let is_abbreviation =
+                code.chars().nth(1) == Some('/') && code.chars().all(|letter| !letter.is_numeric());
+            let has_punctuation = code.ends_with(['!', '?', '！', '？']) || is_abbreviation;
+            has_punctuation && !code.contains(char::is_lowercase) || BARE_ERRORS.contains(&text)
+        }
+        None => text.starts_with("Err") || text.starts_with("Fehler"),
+    };
+    is_marked && is_spreadsheet_error(text)
 }

@@ -7,12 +7,14 @@ use sn17_domain::batch::api::LIST_ROWS_MAX;
 use sn17_domain::batch::list_file::ParsedList;
 use sn17_input_file::columns::{Header, Row};
 
+use crate::appearance::Appearance;
 use crate::cell::{has_article, is_separator, without_placeholder};
-use crate::header::Format;
+use crate::header::{Columns, Format};
 use crate::image;
 use crate::lines::without_bullet;
+use crate::review::Review;
 use crate::row::Cells;
-use crate::table::{MergedLines, add_rows};
+use crate::table::add_rows;
 
 /// Maximum number of filled columns whose meaning is inferred.
 const COLUMNS_MAX: usize = 3;
@@ -50,7 +52,7 @@ pub(crate) fn delimiter(text: &str, format: Format) -> Option<char> {
     }
 }
 
-pub(crate) fn read(text: &str, delimiter: char, merged: &MergedLines) -> anyhow::Result<ParsedList> {
+pub(crate) fn read(text: &str, delimiter: char, appearance: &Appearance) -> anyhow::Result<ParsedList> {
     let rows = Header::<WIDTH>::absent(delimiter).rows(text, LIST_ROWS_MAX)?;
     let roles = roles_of(&rows)?;
     let mut list = ParsedList::default();
@@ -60,7 +62,7 @@ pub(crate) fn read(text: &str, delimiter: char, merged: &MergedLines) -> anyhow:
     if let Some(first) = first.filter(|first| may_be_header(&rows[*first], &rows[first + 1..])) {
         list.problems.push(rows.remove(first).problem(&format!("the row looks like a header: {ADVICE}")));
     }
-    add_rows(&mut list, rows, roles.name.is_none_or(|name| roles.content < name), merged);
+    add_rows(&mut list, rows, roles.name.is_none_or(|name| roles.content < name), Review::new(appearance, 0));
     Ok(list)
 }
 
@@ -124,6 +126,12 @@ fn cells_of(row: &Row<WIDTH>, roles: &Roles) -> Cells {
     };
     Cells {
         line: row.line,
+        columns: Columns {
+            name: roles.name,
+            prompt: Some(roles.content),
+            tags: roles.tags,
+            ..Columns::default()
+        },
         name: cell(roles.name),
         prompt: cell(Some(roles.content)),
         tags: cell(roles.tags),

@@ -3,14 +3,17 @@
 //! Every row may cost money, so text that may not be a prompt is left out and reported. Batches and output folders recognise
 //! a row by its name, prompt, seed and generators, so those values must not change from one release to the next.
 
+mod appearance;
 mod cell;
 mod header;
 mod headerless;
 pub mod image;
 mod lines;
-mod measures;
+pub mod measures;
 mod notes;
+mod number_format;
 pub mod numbers;
+mod review;
 mod row;
 mod table;
 #[cfg(test)]
@@ -23,6 +26,7 @@ use std::path::Path;
 use anyhow::Context as _;
 use sn17_domain::batch::list_file::ParsedList;
 
+use crate::appearance::Appearance;
 use crate::header::Format;
 pub use crate::lines::marked_lines;
 
@@ -77,5 +81,5 @@ fn read_content(bytes: &[u8], file: &Path, sheet: Option<&str>) -> anyhow::Resul
         _ if file.as_os_str().is_empty() => Format::Pasted,
         _ => Format::Text,
     };
-    text::read(&text::decode(bytes)?, format, &table::MergedLines::new())
+    text::read(&text::decode(bytes)?, format, &Appearance::default())
 }

@@ -4,9 +4,11 @@ use sn17_domain::batch::api::LIST_ROWS_MAX;
 use sn17_domain::batch::list_file::ParsedList;
 use sn17_input_file::table;
 
+use crate::appearance::Appearance;
 use crate::cell::{has_article, is_separator, is_spreadsheet_error, is_title};
-use crate::header::{is_name_heading, is_prompt_heading};
+use crate::header::{Columns, is_name_heading, is_prompt_heading};
 use crate::notes::NotedRows;
+use crate::review::Review;
 use crate::row::Cells;
 
 const BULLETS: [&str; 11] = ["-", "*", "•", "+", "–", "—", "◦", "▪", "‣", "●", "·"];
@@ -21,10 +23,12 @@ struct Entry {
     has_bullet: bool,
     is_ticked: bool,
     indent: usize,
+    /// The place of the entry's cell, if the text is from a sheet.
+    place: usize,
     is_underlined: bool,
 }
 
-pub(crate) fn read(text: &str) -> anyhow::Result<ParsedList> {
+pub(crate) fn read(text: &str, appearance: &Appearance) -> anyhow::Result<ParsedList> {
     let filled: Vec<(usize, &str)> =
         (1..).zip(text.lines()).filter(|(_, line)| !line.trim().is_empty()).take(LIST_ROWS_MAX + 1).collect();
     anyhow::ensure!(filled.len() <= LIST_ROWS_MAX, "it has more than {LIST_ROWS_MAX} rows: split it");
@@ -36,19 +40,23 @@ pub(crate) fn read(text: &str) -> anyhow::Result<ParsedList> {
     let is_bulleted = 2 * bullets >= entries.len() && entries.last().is_some_and(|entry| entry.has_bullet);
 
     let mut list = ParsedList::default();
+    let mut review = Review::new(appearance, 0);
     let [mut titles, mut struck, mut ticked, mut errors] = <[NotedRows; 4]>::default();
     for (index, entry) in entries.iter().enumerate() {
         let next = entries.get(index + 1);
         let is_heading = index == 0 && next.is_some() && entry.names_a_column();
+        let mut row = entry.cells();
         if is_heading || entry.is_title(next, is_bulleted) {
             titles.add(entry.line, &entry.text);
         } else if entry.text.starts_with("~~") && entry.text.ends_with("~~") {
             struck.add(entry.line, entry.text.trim_matches('~'));
+        } else if review.is_withdrawn(&row) {
+            review.leave_out(&row);
         } else {
             if entry.is_ticked {
                 ticked.add(entry.line, &entry.text);
             }
-            Cells { line: entry.line, prompt: entry.text.clone(), ..Cells::default() }.add_to(&mut list);
+            review.add(&mut row, &mut list);
         }
     }
     for (line, content) in filled {
@@ -59,6 +67,7 @@ pub(crate) fn read(text: &str) -> anyhow::Result<ParsedList> {
             errors.add(line, content.trim());
         }
     }
+    list.notes.extend(review.notes());
     list.notes.extend(titles.note("left out as section titles"));
     list.notes.extend(struck.note("left out for being struck through"));
     list.notes.extend(errors.note("left out as comments or spreadsheet errors"));
@@ -80,8 +89,14 @@ impl Entry {
             has_bullet: text.len() < entry.len(),
             is_ticked: ticked.is_some(),
             indent: content(line).chars().take_while(|letter| letter.is_whitespace()).count(),
+            place: content(line).chars().take_while(|letter| *letter == '\t').count(),
             is_underlined: underlines(content(line + 1).trim(), entry),
         }
+    }
+
+    fn cells(&self) -> Cells {
+        let columns = Columns { prompt: Some(self.place), ..Columns::default() };
+        Cells { line: self.line, columns, prompt: self.text.clone(), ..Cells::default() }
     }
 
     fn names_a_column(&self) -> bool {

@@ -46,6 +46,16 @@ pub(crate) fn unit(word: &str) -> Option<Unit> {
     }
 }
 
+/// `word` is in lower case.
+pub(crate) fn is_length_unit(word: &str) -> bool {
+    unit(word).is_some()
+}
+
+/// Such as `k` or `tris`, in lower case.
+pub(crate) fn is_budget_unit(word: &str) -> bool {
+    !word.is_empty() && matches!(budget_factor(word), "" | "k" | "m")
+}
+
 /// Reads the mesh settings of a table's rows, and collects the values that are ignored.
 #[derive(Debug, Default)]
 pub(crate) struct MeshReader {
@@ -112,13 +122,19 @@ fn noting<T>(value: Option<T>, line: usize, cell: &str, ignored: &mut NotedRows)
     value
 }
 
-fn read_origin(cell: &str) -> Option<Origin> {
+/// Reads a pivot, such as `base` or `Bottom centre`.
+pub fn read_origin(cell: &str) -> Option<Origin> {
     match cell.to_lowercase().replace(['-', '_'], " ").as_str() {
         "bottom" | "bottom center" | "bottom centre" | "floor" | "ground" => Some(Origin::Base),
         "middle" => Some(Origin::Center),
         "original" => Some(Origin::Source),
         name => name.parse().ok(),
     }
+}
+
+/// Reads a length such as `400` or `40 cm`, and returns it in millimetres.
+pub fn read_millimetres(text: &str) -> Option<f32> {
+    read_length(text, None)
 }
 
 fn read_length(cell: &str, header_unit: Option<Unit>) -> Option<f32> {
@@ -136,17 +152,22 @@ fn read_length(cell: &str, header_unit: Option<Unit>) -> Option<f32> {
     SIZES_MM.contains(&length).then_some(length)
 }
 
-fn read_triangles(cell: &str) -> Option<u32> {
+/// Reads a triangle budget, such as `5,000` or `5k`.
+pub fn read_triangles(cell: &str) -> Option<u32> {
     let (number, suffix) = split_number(cell.trim_start_matches(['<', '=', '≤', '~', ' ']));
-    let nouns = ["triangles", "tris", "polygons", "polys"];
-    let factor = nouns.iter().find_map(|noun| suffix.strip_suffix(noun)).unwrap_or(&suffix);
-    let count = match factor.trim_end() {
+    let count = match budget_factor(&suffix) {
         "" => as_grouped(&number).or_else(|| as_decimal(&number))?,
         "k" => as_decimal(&number)? * 1e3,
         "m" => as_decimal(&number)? * 1e6,
         _ => return None,
     };
     format!("{count:.0}").parse().ok().filter(|count| TRIANGLES.contains(count))
+}
+
+/// `k tris` as `k`.
+fn budget_factor(suffix: &str) -> &str {
+    let nouns = ["triangles", "tris", "polygons", "polys"];
+    nouns.iter().find_map(|noun| suffix.strip_suffix(noun)).unwrap_or(suffix).trim_end()
 }
 
 /// The leading number, with a space as its only spacer, and the rest in lower case.

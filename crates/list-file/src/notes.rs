@@ -24,6 +24,14 @@ impl NotedRows {
         }
     }
 
+    /// Adds a cell that is read as something other than it shows.
+    pub(crate) fn add_reading(&mut self, line: usize, shown: &str, read: &str) {
+        self.count += 1;
+        if self.named.len() < NAMED_MAX {
+            self.named.push(format!("`{}` as `{}` (line {line})", shortened(shown), shortened(read)));
+        }
+    }
+
     /// None if there are no such rows.
     pub(crate) fn note(&self, what: &str) -> Option<String> {
         (self.count > 0).then(|| format!("{what}: {}", with_remainder(&self.named, self.count)))

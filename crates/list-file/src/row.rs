@@ -5,7 +5,10 @@ use sn17_domain::asset::MeshSettings;
 use sn17_domain::batch::api::ListRow;
 use sn17_domain::batch::list_file::{ParsedList, RowProblem};
 
-use crate::cell::{LINE_BREAK, UNCALCULATED, is_separator, is_spreadsheet_error, is_unfinished, one_line};
+use crate::cell::{
+    LINE_BREAK, UNCALCULATED, is_certain_error, is_separator, is_spreadsheet_error, is_unfinished, one_line,
+};
+use crate::header::Columns;
 use crate::notes::shortened;
 use crate::{image, numbers};
 
@@ -19,6 +22,8 @@ const GENERATORS_MAX: usize = u8::MAX as usize;
 #[derive(Debug, Default)]
 pub(crate) struct Cells {
     pub(crate) line: usize,
+    /// Where the cells are. This tells an absent column from an empty cell.
+    pub(crate) columns: Columns,
     pub(crate) name: String,
     pub(crate) prompt: String,
     pub(crate) image: String,
@@ -48,11 +53,15 @@ impl Cells {
         [&self.name, &self.prompt, &self.image, &self.seed, &self.generators]
     }
 
-    pub(crate) fn add_to(&self, list: &mut ParsedList) {
-        match self.request() {
+    /// Returns whether the row is usable.
+    pub(crate) fn add_to(&self, list: &mut ParsedList) -> bool {
+        let request = self.request();
+        let is_usable = request.is_ok();
+        match request {
             Ok(row) => list.rows.push(row),
             Err(message) => list.problems.push(self.problem(&message)),
         }
+        is_usable
     }
 
     pub(crate) fn problem(&self, message: &str) -> RowProblem {
@@ -64,7 +73,7 @@ impl Cells {
     }
 
     /// The image in its own column, or the image that the prompt names.
-    fn image(&self) -> Option<String> {
+    pub(crate) fn image(&self) -> Option<String> {
         let own = Some(self.image.as_str()).filter(|image| !image.is_empty());
         // A table from Windows has `photos\mug.jpg`.
         own.or_else(|| image::named_by(&self.prompt)).map(|image| image.replace('\\', "/"))
@@ -78,7 +87,7 @@ impl Cells {
     }
 
     /// The name, else the prompt, else the image's file name.
-    fn title(&self) -> String {
+    pub(crate) fn title(&self) -> String {
         if self.name.is_empty() {
             return self.words().or_else(|| Some(one_line(&image::stem(&self.image()?)))).unwrap_or_default();
         }
@@ -114,6 +123,15 @@ impl Cells {
                 "a formula has no saved result: open the workbook in a spreadsheet program, and save it"
                     .to_owned(),
             );
+        }
+        // These cells identify the object, so an error in one would rename its file or order it again.
+        for (column, cell) in [("name", &self.name), ("seed", &self.seed), ("generator", &self.generators)] {
+            if is_certain_error(cell) {
+                return Err(format!(
+                    "the {column} `{}` is a spreadsheet error: correct the cell",
+                    shortened(cell)
+                ));
+            }
         }
         let (column, content) =
             image.map_or(("prompt", prompt.unwrap_or_default()), |image| ("image", image));

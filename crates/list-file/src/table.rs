@@ -1,24 +1,22 @@
 //! Reads the rows of a table.
 
-use std::collections::BTreeSet;
-
+use sn17_domain::asset::MeshSettings;
 use sn17_domain::batch::api::LIST_ROWS_MAX;
 use sn17_domain::batch::list_file::ParsedList;
-use sn17_input_file::columns::Row;
+use sn17_input_file::columns::{Header, Row};
 
+use crate::appearance::Appearance;
 use crate::cell::{has_article, is_separator, is_title, without_placeholder};
 use crate::header::{Columns, TableHeader, is_name_heading, is_prompt_heading};
-use crate::measures::MeshReader;
+use crate::measures::{MeshReader, is_budget_unit, is_length_unit};
 use crate::notes::{NotedRows, listed};
+use crate::review::Review;
 use crate::row::Cells;
-
-/// The lines of a sheet that repeat a merged cell from the line above.
-pub(crate) type MergedLines = BTreeSet<usize>;
 
 /// Maximum number of words in a section title that has no other sign of being a title.
 const TITLE_WORDS_MAX: usize = 2;
 
-pub(crate) fn read(text: &str, header: &TableHeader, merged: &MergedLines) -> anyhow::Result<ParsedList> {
+pub(crate) fn read(text: &str, header: &TableHeader, appearance: &Appearance) -> anyhow::Result<ParsedList> {
     anyhow::ensure!(
         header.columns.has_content(),
         "no column in line {} is called `prompt` or `image`: rename the column that says what to generate",
@@ -46,26 +44,59 @@ pub(crate) fn read(text: &str, header: &TableHeader, merged: &MergedLines) -> an
             listed(&ignored)
         ));
     }
-    let mut meshes =
-        MeshReader::new(columns.size.and_then(|(_, unit)| unit), columns.height.and_then(|(_, unit)| unit));
+    list.notes.extend(hidden_columns_note(&selected, appearance));
+    let mut review = Review::new(appearance, header.line.line);
+    let mut meshes = mesh_reader(&columns);
     let mut rows = Vec::new();
     for Row { line, cells } in selected.rows(text, LIST_ROWS_MAX)? {
         let [name, prompt, image, tags, seed, generators, size, height, origin, triangles] =
             cells.map(without_placeholder);
-        let mut row = Cells { line, name, prompt, image, tags, seed, generators, ..Cells::default() };
+        let mut row =
+            Cells { line, columns, name, prompt, image, tags, seed, generators, ..Cells::default() };
         anyhow::ensure!(
             !(is_prompt_heading(&row.name) && is_name_heading(&row.prompt)),
             "line {line} begins a table with other columns: put that table into a list of its own"
         );
         let heading = columns.prompt.map_or("", |place| &header.line.names[place]);
         if !repeats_header(&row, heading) {
-            row.mesh = meshes.read(line, [&size, &height, &origin, &triangles]);
+            row.mesh = read_mesh(&row, [&size, &height, &origin, &triangles], &mut meshes, &mut review);
             rows.push(row);
         }
     }
-    add_rows(&mut list, rows, columns.prompt == Some(0), merged);
+    add_rows(&mut list, rows, columns.prompt == Some(0), review);
     list.notes.extend(meshes.notes());
     Ok(list)
+}
+
+/// People hide a column to save space, and ignoring the column would change objects that are already paid for.
+fn hidden_columns_note<const N: usize>(header: &Header<N>, appearance: &Appearance) -> Option<String> {
+    let hidden = header.places.iter().flatten().filter(|place| appearance.hidden_places.contains(place));
+    let names: Vec<&String> = hidden.map(|place| &header.names[*place]).collect();
+    let what = "columns that are read although they are hidden (rename a column to ignore it)";
+    (!names.is_empty()).then(|| format!("{what}: {}", listed(&names)))
+}
+
+fn mesh_reader(columns: &Columns) -> MeshReader {
+    MeshReader::new(columns.size.and_then(|(_, unit)| unit), columns.height.and_then(|(_, unit)| unit))
+}
+
+fn read_mesh(
+    row: &Cells,
+    stored: [&str; 4],
+    meshes: &mut MeshReader,
+    review: &mut Review<'_>,
+) -> MeshSettings {
+    let (line, columns) = (row.line, &row.columns);
+    if review.is_withdrawn(row) {
+        // The settings still tell the row from a section title, but need no notes.
+        return mesh_reader(columns).read(line, stored);
+    }
+    let [size, height, origin, triangles] = stored;
+    let size = review.setting(line, columns.size.map(|(place, _)| place), size, is_length_unit);
+    let height = review.setting(line, columns.height.map(|(place, _)| place), height, is_length_unit);
+    let origin = review.setting(line, columns.origin, origin, |_| false);
+    let triangles = review.setting(line, columns.triangles, triangles, is_budget_unit);
+    meshes.read(line, [&size, &height, &origin, &triangles])
 }
 
 fn with_best_prompt(text: &str, header: &TableHeader) -> anyhow::Result<Columns> {
@@ -90,34 +121,39 @@ fn repeats_header(row: &Cells, prompt_heading: &str) -> bool {
 }
 
 /// Adds the rows that ask for an object, and notes the other rows.
+///
+/// Hidden rows are left out only here, so that a filter does not change how the remaining rows are read.
 pub(crate) fn add_rows(
     list: &mut ParsedList,
     mut rows: Vec<Cells>,
     is_prompt_first: bool,
-    merged: &MergedLines,
+    mut review: Review<'_>,
 ) {
-    rows.dedup_by(|row, above| merged.contains(&row.line) && row.is_same_object(above));
+    rows.dedup_by(|row, above| review.continues(row, above));
     // A section title is in the first column, so only there can it be mistaken for a prompt.
     let are_others_named = rows.iter().any(|row| !row.name.is_empty())
         && rows.iter().all(|row| !row.name.is_empty() || !row.has_content() || may_be_title(row));
     let [mut empty, mut titles, mut with_both] = <[NotedRows; 3]>::default();
-    for row in rows {
+    for mut row in rows {
         if !row.has_content() {
             if !(is_separator(&row.name) && row.prompt.chars().count() > 1) {
                 empty.add(row.line, &row.name);
             }
+        } else if review.is_withdrawn(&row) {
+            review.leave_out(&row);
         } else if row.has_only_prompt() && is_title(&row.prompt) {
             titles.add(row.line, &row.prompt);
         } else if is_prompt_first && are_others_named && may_be_title(&row) {
             list.problems
                 .push(row.problem("the row looks like a section title: give it a name, or remove it"));
         } else {
-            if !row.image.is_empty() && !row.prompt.is_empty() {
+            let has_both = !row.image.is_empty() && !row.prompt.is_empty();
+            if review.add(&mut row, list) && has_both {
                 with_both.add(row.line, &row.name);
             }
-            row.add_to(list);
         }
     }
+    list.notes.extend(review.notes());
     list.notes.extend(empty.note("left out for having neither prompt nor image"));
     list.notes.extend(titles.note("left out as section titles"));
     list.notes.extend(with_both.note("generated from the image alone, without the prompt"));

@@ -1,5 +1,6 @@
 //! Tests of the reader as a whole.
 
+mod appearance;
 mod measures;
 mod tables;
 mod texts;

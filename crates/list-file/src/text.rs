@@ -3,21 +3,21 @@
 use sn17_domain::batch::list_file::ParsedList;
 use sn17_input_file::{WRITTEN_BYTES_MAX, columns, decode_text};
 
+use crate::appearance::Appearance;
 use crate::header::{self, Format};
-use crate::table::{self, MergedLines};
-use crate::{headerless, lines};
+use crate::{headerless, lines, table};
 
 pub(crate) fn decode(bytes: &[u8]) -> anyhow::Result<String> {
     anyhow::ensure!(bytes.len() as u64 <= WRITTEN_BYTES_MAX, "it has more than {WRITTEN_BYTES_MAX} bytes");
     decode_text(bytes.to_vec())
 }
 
-pub(crate) fn read(text: &str, format: Format, merged: &MergedLines) -> anyhow::Result<ParsedList> {
+pub(crate) fn read(text: &str, format: Format, appearance: &Appearance) -> anyhow::Result<ParsedList> {
     if let Some(header) = header::find(text, format) {
-        return table::read(text, &header, merged);
+        return table::read(text, &header, appearance);
     }
     if let Some(delimiter) = headerless::delimiter(text, format) {
-        return headerless::read(text, delimiter, merged);
+        return headerless::read(text, delimiter, appearance);
     }
     // A comma may be part of a prompt, so comma-separated columns are never guessed.
     let has_columns = match format {
@@ -30,7 +30,7 @@ pub(crate) fn read(text: &str, format: Format, merged: &MergedLines) -> anyhow::
         "no column is called `prompt` or `image`: add a first row such as `name,prompt`, or just `prompt` if each line \
          is a prompt"
     );
-    lines::read(text)
+    lines::read(text, appearance)
 }
 
 /// Programs write no space after a delimiter, but people do.

@@ -1,7 +1,13 @@
 //! Reads an xlsx workbook: selects a sheet, and reads the sheet as a table.
 
+mod drawing;
+pub(crate) mod formatting;
 pub(crate) mod package;
+mod parts;
+mod runs;
 pub(crate) mod sheet;
+pub(crate) mod styles;
+pub(crate) mod xml;
 
 use anyhow::Context as _;
 use calamine::{Reader as _, SheetType, SheetVisible};
@@ -13,7 +19,8 @@ use crate::header::{self, Format};
 use crate::notes::{listed, shortened};
 use crate::text;
 
-/// The memory for the unpacked parts, the shared strings and the cells of one sheet, at their limits.
+/// The memory for the unpacked parts, the shared strings and the cells of one sheet, at their limits. The formatting is
+/// read after the first two are freed, and takes less than they do.
 pub(crate) const MEMORY_BYTES: usize = 8 * UNPACKED_BYTES_MAX;
 /// Maximum number of sheets that are searched for a header. Any sheet can be selected by name.
 const SEARCHED_SHEETS_MAX: usize = 16;
@@ -42,8 +49,10 @@ pub(crate) fn read(bytes: &[u8], wanted: Option<&str>) -> anyhow::Result<ParsedL
     };
     drop(workbook);
 
-    let mut list = text::read(&sheet.text, Format::Sheet, &sheet.merged_lines)
+    let (appearance, doubts) = formatting::read(bytes, &sheet);
+    let mut list = text::read(&sheet.text, Format::Sheet, &appearance)
         .with_context(|| format!("sheet `{}`", shortened(&sheet.name)))?;
+    list.notes.extend(doubts);
     list.notes.extend(sheet.titles.note("left out as merged titles"));
     let others: Vec<&String> = names.iter().filter(|name| **name != sheet.name).collect();
     if wanted.is_none() && !others.is_empty() {

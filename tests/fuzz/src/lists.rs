@@ -11,8 +11,8 @@ use zip::{CompressionMethod, ZipWriter};
 use crate::in_folder;
 
 const COLUMNS: [&str; 2] = ["prompt", "text"];
-/// The parts of a workbook besides its only sheet.
-const WORKBOOK: [(&str, &str); 4] = [
+/// The parts of a workbook that an input does not replace.
+const WORKBOOK: [(&str, &str); 5] = [
     (
         "_rels/.rels",
         "<Relationships><Relationship Type='/relationships/officeDocument' Target='xl/workbook.xml'/></Relationships>",
@@ -23,11 +23,32 @@ const WORKBOOK: [(&str, &str); 4] = [
     ),
     ("xl/workbook.xml", "<workbook><sheets><sheet name='Props' r:id='s'/></sheets></workbook>"),
     ("xl/sharedStrings.xml", "<sst><si><t>prompt</t></si><si><t>a pot</t></si></sst>"),
+    (
+        "xl/worksheets/_rels/s.xml.rels",
+        "<Relationships><Relationship Id='d' Target='../d.xml'/></Relationships>",
+    ),
+];
+/// The parts that an input can replace: the input's first bytes, the part's path, and its usual content.
+const REPLACEABLE: [(&str, &str, &str); 3] = [
+    (
+        "<worksheet",
+        "xl/worksheets/s.xml",
+        "<worksheet><sheetData><row><c t='s'><v>0</v></c><c t='str'><v>name</v></c><c t='str'><v>height</v></c>\
+         <c t='str'><v>image</v></c></row><row><c t='s' s='1'><v>1</v></c><c s='1'><v>7</v></c><c s='1'><v>1.5</v></c>\
+         </row></sheetData><drawing r:id='d'/></worksheet>",
+    ),
+    (
+        "<styleSheet",
+        "xl/styles.xml",
+        "<styleSheet><fonts><font/><font><strike/></font></fonts>\
+         <cellXfs><xf/><xf numFmtId='2'/><xf fontId='1'/><xf numFmtId='14'/></cellXfs></styleSheet>",
+    ),
+    ("<wsDr", "xl/d.xml", "<wsDr/>"),
 ];
 
-/// The input is a text, a workbook, or the XML of a sheet. A changed workbook rarely gets past its checksums.
+/// The input is a text, a workbook, or the XML of a workbook's part. A changed workbook rarely gets past its checksums.
 pub(crate) fn list(input: &[u8]) -> bool {
-    if input.starts_with(b"<worksheet") {
+    if REPLACEABLE.iter().any(|(start, ..)| input.starts_with(start.as_bytes())) {
         return objects(&workbook_around(input), "a.xlsx");
     }
     if input.starts_with(b"PK") {
@@ -53,11 +74,14 @@ fn objects(input: &[u8], file: &str) -> bool {
     true
 }
 
-fn workbook_around(sheet: &[u8]) -> Vec<u8> {
+fn workbook_around(part: &[u8]) -> Vec<u8> {
     let mut zip = ZipWriter::new(Cursor::new(Vec::new()));
     let options = SimpleFileOptions::default().compression_method(CompressionMethod::Stored);
     let parts = WORKBOOK.map(|(path, xml)| (path, xml.as_bytes()));
-    for (path, content) in parts.into_iter().chain([("xl/worksheets/s.xml", sheet)]) {
+    let replaced = REPLACEABLE.map(|(start, path, usual)| {
+        (path, if part.starts_with(start.as_bytes()) { part } else { usual.as_bytes() })
+    });
+    for (path, content) in parts.into_iter().chain(replaced) {
         zip.start_file(path, options).expect("the paths differ");
         zip.write_all(content).expect("memory can be written");
     }

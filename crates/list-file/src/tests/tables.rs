@@ -145,3 +145,29 @@ fn copied_cells_that_are_ambiguous_are_not_generated() {
     assert!(error_of("", "oar\tboat\nnet\tdock").contains("not clear which column"));
     assert!(error_of("", "Oar\tan oar\tboat\t7").contains("more than 3 columns"));
 }
+
+#[test]
+fn an_error_never_becomes_a_name_a_seed_a_generator_or_a_tag() {
+    for error in ["#N/A", "#NV", "#Н/Д", "#REF!", "#DIV/0!", "#NAME?", "Err:502"] {
+        let text = format!(
+            "prompt,name,seed,generator,tags\na,{error}\nb,,{error}\nc,,,{error}\nan oar,Oar,,,{error}"
+        );
+        let list = list_of("a.csv", &text);
+        assert_eq!(
+            (rows(&list), problem_lines(&list)),
+            (vec!["Oar=an oar".to_owned()], vec![2, 3, 4]),
+            "{error}"
+        );
+        assert!(list.problems.iter().all(|problem| problem.message.contains("is a spreadsheet error")));
+        assert!(list.rows[0].tags.is_empty());
+        assert_note(&list, &format!("spreadsheet errors (correct the cell): `{error}` (line 5)"));
+    }
+}
+
+#[test]
+fn a_name_or_tag_that_only_resembles_an_error_is_kept() {
+    for cell in ["#A1", "#WIP", "#A/2", "#wow!", "Room:501"] {
+        let list = list_of("a.csv", &format!("prompt,name,tags\nan oar,{cell},{cell}"));
+        assert_eq!((rows(&list), list.rows[0].tags.len()), (vec![format!("{cell}=an oar")], 1));
+    }
+}

@@ -13,7 +13,7 @@ const RELATIONSHIPS: &str = "http://schemas.openxmlformats.org/officeDocument/20
 const PROPS: &str = "name|prompt\nOar|an oar";
 
 /// The XML of a sheet. `|` separates the cells, and a cell that begins with `<` is XML.
-fn sheet(lines: &str, merged: &[&str]) -> String {
+pub(super) fn sheet(lines: &str, merged: &[&str]) -> String {
     let mut xml = "<worksheet><sheetData>".to_owned();
     for line in lines.lines() {
         xml.push_str("<row>");
@@ -30,7 +30,7 @@ fn sheet(lines: &str, merged: &[&str]) -> String {
     format!("{xml}</sheetData><mergeCells>{regions}</mergeCells></worksheet>")
 }
 
-fn archive(parts: &[(String, String)]) -> Vec<u8> {
+pub(super) fn archive(parts: &[(String, String)]) -> Vec<u8> {
     let mut zip = ZipWriter::new(Cursor::new(Vec::new()));
     for (path, content) in parts {
         zip.start_file(path, SimpleFileOptions::default().compression_level(Some(1))).unwrap();
@@ -39,10 +39,15 @@ fn archive(parts: &[(String, String)]) -> Vec<u8> {
     zip.finish().unwrap().into_inner()
 }
 
-/// A sheet whose name begins with `_` is hidden.
 fn workbook(sheets: &[(&str, String)], shared_string: &str) -> Vec<u8> {
-    let mut parts =
-        vec![("xl/sharedStrings.xml".to_owned(), format!("<sst><si><t>{shared_string}</t></si></sst>"))];
+    let mut parts = parts_around(sheets);
+    parts.push(("xl/sharedStrings.xml".to_owned(), format!("<sst><si><t>{shared_string}</t></si></sst>")));
+    archive(&parts)
+}
+
+/// A sheet whose name begins with `_` is hidden.
+pub(super) fn parts_around(sheets: &[(&str, String)]) -> Vec<(String, String)> {
+    let mut parts = Vec::new();
     let (mut names, mut links) = (String::new(), String::new());
     for (id, (name, xml)) in sheets.iter().enumerate() {
         let state = if name.starts_with('_') { "hidden" } else { "visible" };
@@ -61,16 +66,15 @@ fn workbook(sheets: &[(&str, String)], shared_string: &str) -> Vec<u8> {
             "xl/workbook.xml".into(),
             format!("<workbook xmlns:r='{RELATIONSHIPS}'><sheets>{names}</sheets></workbook>"),
         ),
-        ("xl/styles.xml".into(), "styles are not read".into()),
     ]);
-    archive(&parts)
+    parts
 }
 
 fn single(lines: &str, merged: &[&str]) -> Vec<u8> {
     workbook(&[("Props", sheet(lines, merged))], "a shared net")
 }
 
-fn list_in(bytes: &[u8], sheet: Option<&str>) -> ParsedList {
+pub(super) fn list_in(bytes: &[u8], sheet: Option<&str>) -> ParsedList {
     crate::read(bytes, "props.xlsx", sheet).unwrap()
 }
 

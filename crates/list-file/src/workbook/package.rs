@@ -60,12 +60,7 @@ fn unpack(bytes: &[u8]) -> anyhow::Result<Vec<u8>> {
         let Some(part) = Part::named(&path) else { continue };
         let bytes_max =
             if part == Part::Relationships { bytes_left.min(RELATIONSHIPS_BYTES_MAX) } else { bytes_left };
-        // The size in the archive's directory may be false, so the limit applies to the bytes that come out.
-        let mut content = Vec::new();
-        let entry = archive.by_index(index).map_err(damaged)?;
-        check_size(entry.size(), bytes_max)?;
-        entry.take(bytes_max as u64 + 1).read_to_end(&mut content).map_err(damaged)?;
-        check_size(content.len() as u64, bytes_max)?;
+        let content = unpack_part(&mut archive, index, bytes_max)?;
         bytes_left -= content.len();
         if part == Part::Workbook {
             has_workbook = true;
@@ -83,6 +78,20 @@ fn unpack(bytes: &[u8]) -> anyhow::Result<Vec<u8>> {
         "it is a ZIP archive or an office document, but no workbook: save it as .xlsx or .csv"
     );
     Ok(unpacked.finish()?.into_inner())
+}
+
+pub(super) fn unpack_part(
+    archive: &mut ZipArchive<Cursor<&[u8]>>,
+    index: usize,
+    bytes_max: usize,
+) -> anyhow::Result<Vec<u8>> {
+    // The size in the archive's directory may be false, so the limit applies to the bytes that come out.
+    let mut content = Vec::new();
+    let entry = archive.by_index(index).map_err(damaged)?;
+    check_size(entry.size(), bytes_max)?;
+    entry.take(bytes_max as u64 + 1).read_to_end(&mut content).map_err(damaged)?;
+    check_size(content.len() as u64, bytes_max)?;
+    Ok(content)
 }
 
 fn check_size(bytes: u64, bytes_max: usize) -> anyhow::Result<()> {

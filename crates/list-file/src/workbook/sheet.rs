@@ -11,10 +11,9 @@ use sn17_domain::batch::api::LIST_ROWS_MAX;
 use super::package::{Workbook, damaged};
 use crate::cell::{LINE_BREAK, UNCALCULATED};
 use crate::notes::{NotedRows, shortened};
-use crate::table::MergedLines;
 
 /// The number of rows in a sheet, according to the file format.
-const ROW_NUMBER_MAX: u32 = 1 << 20;
+pub(super) const ROW_NUMBER_MAX: u32 = 1 << 20;
 /// Maximum number of filled rows. Titles and headers do not count towards a list's own limit.
 const ROWS_MAX: usize = 2 * LIST_ROWS_MAX;
 /// Maximum number of filled columns.
@@ -24,11 +23,14 @@ const CELLS_MAX: usize = 500_000;
 /// Maximum length of all cells together. Many cells can refer to one shared string.
 pub(crate) const TEXT_BYTES_MAX: usize = 8 << 20;
 
+/// A row and a column, both counted from 0.
+pub(super) type Position = (u32, u32);
+
 #[derive(Debug)]
 pub(super) struct Sheet {
     pub(super) name: String,
     pub(super) text: String,
-    pub(super) merged_lines: MergedLines,
+    grid: Grid,
     /// The rows that are left out because they consist of one cell that is merged across columns.
     pub(super) titles: NotedRows,
 }
@@ -38,6 +40,8 @@ pub(super) struct Sheet {
 struct Grid {
     rows: BTreeMap<u32, BTreeMap<u32, String>>,
     columns: BTreeSet<u32>,
+    /// Each merged cell, with a cell that repeats it.
+    repetitions: Vec<(Position, Position)>,
     cells: usize,
     text_bytes: usize,
 }
@@ -50,17 +54,37 @@ impl Sheet {
     fn convert(workbook: &mut Workbook, name: &str) -> anyhow::Result<Self> {
         let mut grid = Grid::read(workbook, name)?;
         let mut titles = NotedRows::default();
-        let mut merged_lines = MergedLines::new();
         for region in workbook.merge_cells_by_sheet_name(name).map_err(damaged)? {
             if region.start.0 > region.end.0 || region.start.1 > region.end.1 {
                 continue;
             }
             match grid.take_title(region) {
                 Some(title) => titles.add(line_of(region.start.0), &title),
-                None => merged_lines.extend(grid.fill_down(region)?.into_iter().map(line_of)),
+                None => grid.fill_down(region)?,
             }
         }
-        Ok(Self { name: name.to_owned(), text: grid.to_text(), merged_lines, titles })
+        Ok(Self { name: name.to_owned(), text: grid.to_text(), grid, titles })
+    }
+
+    /// The filled columns, which are those of the text.
+    pub(super) fn columns(&self) -> impl Iterator<Item = u32> {
+        self.grid.columns.iter().copied()
+    }
+
+    pub(super) fn rows_within(&self, first: u32, last: u32) -> impl Iterator<Item = u32> {
+        self.grid.rows.range(first..).map(|(row, _)| *row).take_while(move |row| *row <= last)
+    }
+
+    pub(super) fn has_row(&self, row: u32) -> bool {
+        self.grid.rows.contains_key(&row)
+    }
+
+    pub(super) fn has_cell(&self, (row, column): Position) -> bool {
+        self.grid.rows.get(&row).is_some_and(|cells| cells.contains_key(&column))
+    }
+
+    pub(super) fn repetitions(&self) -> &[(Position, Position)] {
+        &self.grid.repetitions
     }
 }
 
@@ -90,7 +114,7 @@ impl Grid {
         Ok(())
     }
 
-    fn insert(&mut self, (row, column): (u32, u32), text: String) -> anyhow::Result<()> {
+    fn insert(&mut self, (row, column): Position, text: String) -> anyhow::Result<()> {
         if row >= ROW_NUMBER_MAX {
             return Err(damaged("a cell is below the last row"));
         }
@@ -114,18 +138,19 @@ impl Grid {
         self.rows.remove(&start.0)?.into_values().next()
     }
 
-    /// Repeats a merged cell in the region's other filled rows, and returns those rows.
-    fn fill_down(&mut self, Dimensions { start, end }: Dimensions) -> anyhow::Result<Vec<u32>> {
+    /// Repeats a merged cell in the region's other filled rows.
+    fn fill_down(&mut self, Dimensions { start, end }: Dimensions) -> anyhow::Result<()> {
         let Some(text) = self.rows.get(&start.0).and_then(|row| row.get(&start.1)).cloned() else {
-            return Ok(Vec::new());
+            return Ok(());
         };
         self.count(&text)?;
         let rows: Vec<u32> = self.rows.range(start.0..=end.0).skip(1).map(|(row, _)| *row).collect();
-        for row in &rows {
+        for row in rows {
             self.count(&text)?;
-            self.insert((*row, start.1), text.clone())?;
+            self.insert((row, start.1), text.clone())?;
+            self.repetitions.push((start, (row, start.1)));
         }
-        Ok(rows)
+        Ok(())
     }
 
     fn to_text(&self) -> String {
@@ -142,7 +167,7 @@ impl Grid {
     }
 }
 
-fn line_of(row: u32) -> usize {
+pub(super) fn line_of(row: u32) -> usize {
     row as usize + 1
 }
 
