@@ -151,7 +151,7 @@ async fn create_task(local: Handle, request: Request, server: Arc<Server>) -> Re
     Ok(local(Request::from_parts(parts, body), server).await)
 }
 
-fn is_form(parts: &Parts) -> bool {
+pub(super) fn is_form(parts: &Parts) -> bool {
     let content_type = parts.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
     content_type.is_some_and(|value| value.trim_start().to_ascii_lowercase().starts_with("multipart/"))
 }

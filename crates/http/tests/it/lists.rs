@@ -50,3 +50,17 @@ async fn an_unusable_or_oversized_list_is_refused() {
     world.key = "unknown".to_owned();
     assert_eq!(read(&world, "", "an oar").await.status, 401);
 }
+
+#[tokio::test]
+async fn a_form_is_refused_with_advice_that_works() {
+    let world = world(options()).await;
+    let form = "--x\r\nContent-Disposition: form-data; name=\"file\"\r\n\r\nan oar\r\n--x--\r\n";
+    let headers = [("content-type", "multipart/form-data; boundary=x")];
+    let response = world.v1(Method::POST, "/v1/lists", &headers, Vec::from(form)).await;
+    assert_eq!(response.status, 415);
+    assert!(response.text().contains("curl --data-binary"), "{}", response.text());
+    // The type that curl sends with `--data-binary`.
+    let headers = [("content-type", "application/x-www-form-urlencoded")];
+    let response = world.v1(Method::POST, "/v1/lists", &headers, Vec::from("an oar")).await;
+    assert_eq!(response.json()["rows"][0]["prompt"], "an oar");
+}

@@ -15,6 +15,7 @@ use sn17_wire::client::check_prompt;
 use crate::access::Known;
 use crate::refusal::Refusal;
 use crate::reply::{json, parameter};
+use crate::routes::forwarding::is_form;
 use crate::{Holder, Server, body};
 
 /// Maximum size of a list file. In base64, the file must fit into one request to Lambda.
@@ -44,6 +45,12 @@ pub(super) async fn read(
     let reader =
         reader.ok_or_else(|| Refusal::not_found("no_list_reader", "this host cannot read list files"))?;
     let (parts, body) = request.into_parts();
+    // The form's own lines would be read as prompts.
+    if is_form(&parts) {
+        let advice = "send the file itself as the body, not a form: `curl --data-binary @props.xlsx \
+                      '…/v1/lists?file=props.xlsx'` instead of `curl -F`";
+        return Err(Refusal::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "media_type", advice));
+    }
     let file = parameter(&parts, "file").unwrap_or_default().into_owned();
     let sheet = parameter(&parts, "sheet").filter(|sheet| !sheet.is_empty()).map(String::from);
     let holder = Holder::Key(caller.hash);
