@@ -1,10 +1,13 @@
 //! Meshes on the command line: their options and formats.
 
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use clap::builder::{PossibleValuesParser, TypedValueParser};
+use clap::ValueEnum as _;
+use clap::builder::{EnumValueParser, PossibleValue, PossibleValuesParser, TypedValueParser};
 use sn17_domain::mesh_export::{self, ExportOptions, Scale, TEXTURE_SIZES, TRIANGLES, TextureFormat};
+use sn17_list_file::measures;
 use sn17_mesh::Options;
 use sn17_program::output::Output;
 use sn17_splat::MeshFormat;
@@ -15,19 +18,19 @@ use crate::warnings;
 /// What a mesh is to be like.
 #[derive(Clone, Copy, Debug, Default, PartialEq, clap::Args, serde::Deserialize)]
 pub(crate) struct MeshArgs {
-    /// The maximum number of triangles in the mesh, at least 100. By default, a source mesh keeps all its triangles,
-    /// and a mesh that is rebuilt from splats has 50000.
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(i64::from(*TRIANGLES.start())..))]
+    /// The maximum number of triangles in the mesh, such as `5000` or `5k`, and at least 100. By default, a source mesh
+    /// keeps all its triangles, and a mesh that is rebuilt from splats has 50000.
+    #[arg(long, value_name = "N", value_parser = triangles)]
     pub(crate) triangles: Option<u32>,
-    /// Scale the mesh so that its longest side has this length in millimetres. STL, 3MF and USDZ meshes are scaled to
-    /// 100 mm by default.
+    /// Scale the mesh so that its longest side has this length, in millimetres or with a unit such as `40cm`. STL, 3MF
+    /// and USDZ meshes are scaled to 100 mm by default.
     #[arg(long, value_name = "MM", value_parser = millimetres)]
     pub(crate) size: Option<f32>,
-    /// Scale the mesh to this height in millimetres.
+    /// Scale the mesh to this height, in millimetres or with a unit such as `1.8m`.
     #[arg(long, value_name = "MM", value_parser = millimetres, conflicts_with = "size")]
     pub(crate) height: Option<f32>,
     /// The origin (pivot point) of the mesh. The default is `base` for a scaled mesh, and `source` otherwise.
-    #[arg(long)]
+    #[arg(long, value_parser = OriginParser)]
     pub(crate) origin: Option<Origin>,
     /// Scale textures down so that no side is longer than this many pixels, from 16 to 8192.
     #[arg(long, value_name = "PX", value_parser = texture_sizes())]
@@ -54,6 +57,40 @@ pub(crate) enum Origin {
     Center,
     /// The origin that the generator or the input file has set.
     Source,
+}
+
+impl From<mesh_export::Origin> for Origin {
+    fn from(origin: mesh_export::Origin) -> Self {
+        match origin {
+            mesh_export::Origin::Base => Self::Base,
+            mesh_export::Origin::Center => Self::Center,
+            mesh_export::Origin::Source => Self::Source,
+        }
+    }
+}
+
+/// Accepts every word that a list's cell accepts, but offers only the usual names in the help and in errors.
+#[derive(Clone, Copy, Debug)]
+struct OriginParser;
+
+impl TypedValueParser for OriginParser {
+    type Value = Origin;
+
+    fn parse_ref(
+        &self,
+        command: &clap::Command,
+        argument: Option<&clap::Arg>,
+        value: &OsStr,
+    ) -> Result<Origin, clap::Error> {
+        match value.to_str().map(str::trim).and_then(measures::read_origin) {
+            Some(origin) => Ok(origin.into()),
+            None => EnumValueParser::<Origin>::new().parse_ref(command, argument, value),
+        }
+    }
+
+    fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
+        Some(Box::new(Origin::value_variants().iter().filter_map(Origin::to_possible_value)))
+    }
 }
 
 /// A file to save, and what goes with it.
@@ -124,21 +161,34 @@ fn texture_sizes() -> impl TypedValueParser<Value = u32> {
 }
 
 fn texture_formats() -> impl TypedValueParser<Value = TextureFormat> {
-    let jpeg = clap::builder::PossibleValue::new("jpeg").alias("jpg");
+    let jpeg = PossibleValue::new("jpeg").alias("jpg");
     PossibleValuesParser::new(["auto".into(), "png".into(), jpeg])
         .try_map(|name| name.parse::<TextureFormat>())
 }
 
+/// A plain number may exceed the largest budget of a cell, as in released versions.
+fn triangles(text: &str) -> Result<u32, String> {
+    let plain = text.parse().ok().filter(|budget| budget >= TRIANGLES.start());
+    plain.or_else(|| measures::read_triangles(text.trim())).ok_or_else(|| {
+        format!("give a number from {} to {}, such as `5000` or `5k`", TRIANGLES.start(), TRIANGLES.end())
+    })
+}
+
+/// A plain number keeps the meaning that it has in released versions, although a cell rejects `1.250` and `1e3`.
 pub(crate) fn millimetres(text: &str) -> Result<f32, String> {
-    let size = text
+    let plain = text
         .trim()
         .trim_end_matches("mm")
         .trim_end()
         .parse()
         .ok()
         .filter(|size| Options::SIZES_MM.contains(size));
-    size.ok_or_else(|| {
-        format!("give millimetres from {} to {}", Options::SIZES_MM.start(), Options::SIZES_MM.end())
+    plain.or_else(|| measures::read_millimetres(text.trim())).ok_or_else(|| {
+        format!(
+            "give a length from {} to {} mm, such as `400`, `40cm` or `0.4m`",
+            Options::SIZES_MM.start(),
+            Options::SIZES_MM.end()
+        )
     })
 }
 
@@ -195,9 +245,35 @@ mod tests {
     }
 
     #[test]
+    fn flags_accept_what_cells_accept() {
+        for (line, plain) in [
+            ("--triangles 5k --size 40cm --origin Bottom", "--triangles 5000 --size 400 --origin base"),
+            (
+                "--triangles 5,000 --height 1,8m --origin middle",
+                "--triangles 5000 --height 1800 --origin centre",
+            ),
+            ("--triangles +5000 --size 1.250", "--triangles 5000 --size 1.25"),
+            ("--size 1e3 --origin original", "--size 1,000 --origin source"),
+        ] {
+            assert_eq!(parsed(line).unwrap(), parsed(plain).unwrap(), "{line}");
+        }
+        assert_eq!(millimetres(" 40 cm"), Ok(400.0));
+        for line in ["--triangles 0.05k", "--triangles 2-5k", "--height 1001m", "--origin top"] {
+            assert_eq!(parsed(line), None, "{line}");
+        }
+    }
+
+    #[test]
+    fn the_help_offers_the_usual_origins() {
+        let names: Vec<_> =
+            OriginParser.possible_values().unwrap().map(|value| value.get_name().to_owned()).collect();
+        assert_eq!(names, ["base", "center", "source"]);
+    }
+
+    #[test]
     fn a_size_is_in_millimetres_within_limits() {
         let sizes =
-            ["1", "80 mm", "100000", "0.9", "1000001", "nan", "8cm"].map(|text| millimetres(text).ok());
+            ["1", "80 mm", "100000", "0.9", "1000001", "nan", "8kg"].map(|text| millimetres(text).ok());
         assert_eq!(sizes, [Some(1.0), Some(80.0), Some(100_000.0), None, None, None, None]);
     }
 }

@@ -5,7 +5,7 @@ use std::path::Path;
 use clap::ValueEnum as _;
 use serde_json::{Value, json};
 use sn17_domain::asset::MeshSettings;
-use sn17_domain::mesh_export::{self, Scale};
+use sn17_domain::mesh_export::Scale;
 use sn17_splat::{Export, MeshFormat};
 
 use crate::mesh::{MeshArgs, Origin, by_ending, mesh_format_of};
@@ -64,11 +64,7 @@ impl Saved {
             Some(Scale::Height(height)) => (None, Some(height)),
             None => (None, None),
         };
-        let origin = options.origin.map(|origin| match origin {
-            mesh_export::Origin::Base => Origin::Base,
-            mesh_export::Origin::Center => Origin::Center,
-            mesh_export::Origin::Source => Origin::Source,
-        });
+        let origin = options.origin.map(Origin::from);
         // `options` limits the budget, which would change the description of files that are already saved.
         let triangles = settings.triangles.or(common.triangles);
         Self::Mesh(format, MeshArgs { triangles, size, height, origin, ..common })
