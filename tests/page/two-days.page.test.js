@@ -204,7 +204,8 @@ describe("two days of two colleagues", { skip }, () => {
         for (const name of NAMES.filter((_, index) => index % 10 !== 0)) {
             assert.ok(files.get(`${name}.glb`)?.equals(meshOf(promptOf(name, corrected))), name);
         }
-        assert.equal((await readdir(join(annsFolder, "previous"))).length, corrected.length);
+        const replaced = (await readdir(join(annsFolder, "previous"))).filter((name) => name !== ".gdignore");
+        assert.equal(replaced.length, corrected.length);
 
         assert.deepEqual([service.prompts.length, new Set(service.prompts).size], [PAID_CALLS, PAID_CALLS]);
         const { batches } = await annReads("/v1/batches");

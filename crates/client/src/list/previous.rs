@@ -1,6 +1,7 @@
 //! Moves the files that a new version replaces into the subfolder `previous`. Nothing is deleted or overwritten.
 
 use std::fs;
+use std::io::ErrorKind;
 
 use anyhow::Context as _;
 use sn17_domain::file_name::numbered;
@@ -10,6 +11,8 @@ use super::folder::Folder;
 use super::journal::SavedFile;
 
 const PREVIOUS: &str = "previous";
+/// Godot imports nothing from a folder that has this file.
+const GODOT_IGNORE: &str = ".gdignore";
 /// The code of the warning that says where a user's file is now.
 const FILE_MOVED: &str = "file_moved";
 
@@ -104,6 +107,7 @@ fn move_files(folder: &Folder, name: &str, companions: &[String], label: &str) -
         numbered(&labelled).map(|path| path + &ending).find(|path| !folder.has(path)).unwrap_or_default();
     let parent = if companions.is_empty() { previous } else { folder.path.join(&free) };
     fs::create_dir_all(&parent).with_context(|| format!("cannot create {}", parent.display()))?;
+    hide_from_godot(folder)?;
     let destination = if companions.is_empty() { free.clone() } else { format!("{free}/{name}") };
     // The main file goes first, because a later run takes that file as the sign that the companions are there too.
     folder.rename(name, &destination)?;
@@ -111,6 +115,17 @@ fn move_files(folder: &Folder, name: &str, companions: &[String], label: &str) -
         folder.rename(companion, &format!("{free}/{companion}"))?;
     }
     Ok(destination)
+}
+
+fn hide_from_godot(folder: &Folder) -> anyhow::Result<()> {
+    let path = folder.path.join(PREVIOUS).join(GODOT_IGNORE);
+    // Unlike `create`, this neither empties a user's file nor follows a link.
+    match fs::File::create_new(&path) {
+        Err(error) if error.kind() != ErrorKind::AlreadyExists => {
+            Err(error).with_context(|| format!("cannot create {}", path.display()))
+        }
+        Ok(_) | Err(_) => Ok(()),
+    }
 }
 
 #[cfg(test)]
@@ -168,6 +183,18 @@ mod tests {
         file.hashes.clear();
         assert_eq!(destination(&folder, &file), "previous/pot.v1/pot.obj");
         assert!(folder.has("previous/pot.v1/pot.obj.mtl") && folder.has("pot.obj.meta"));
+    }
+
+    #[test]
+    fn godot_skips_previous_files_and_an_existing_marker_is_kept() {
+        let place = tempfile::tempdir().unwrap();
+        let folder = Folder::open(place.path()).unwrap();
+        let marker = place.path().join("previous/.gdignore");
+        destination(&folder, &write_version(&folder, &["pot.obj", "pot.obj.mtl"]));
+        assert_eq!(fs::read(&marker).unwrap(), b"");
+        fs::write(&marker, "mine").unwrap();
+        destination(&folder, &write_version(&folder, &["chair.glb"]));
+        assert_eq!(fs::read(&marker).unwrap(), b"mine");
     }
 
     #[test]
