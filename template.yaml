@@ -1211,14 +1211,15 @@ Resources:
                 Effect: Allow
                 Action: [dynamodb:BatchGetItem, dynamodb:GetItem, dynamodb:PutItem]
                 Resource: !GetAtt Table.Arn
-              # Tasks that have been in the trash for 30 days. The list also has what the same transactions only update.
+              # Tasks that have been in the trash for 30 days, and the deletions that requests have left unfinished.
+              # The list also has what the same transactions only update.
               - Sid: TrashedItems
                 Effect: Allow
                 Action: dynamodb:DeleteItem
                 Resource: !GetAtt Table.Arn
                 Condition:
                   ForAllValues:StringLike:
-                    dynamodb:LeadingKeys: ["P#*", "T#*", "Z#asset", "Z#entry", "Z#generator-errors", "Z#library", "Z#originals", "Z#presence", "Z#trash"]
+                    dynamodb:LeadingKeys: ["P#*", "T#*", "Z#asset", "Z#deleted-task", "Z#entry", "Z#generator-errors", "Z#library", "Z#ordered-row", "Z#originals", "Z#pending-work", "Z#presence", "Z#trash"]
               - Sid: TrashedFiles
                 Effect: Allow
                 Action: s3:DeleteObject

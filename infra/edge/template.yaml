@@ -84,8 +84,10 @@ Resources:
                   - "Z#miner-bill"
                   - "Z#ordered-row"
                   - "Z#originals"
+                  - "Z#pending-work"
                   - "Z#performance"
                   - "Z#presence"
+                  - "Z#retry-allowance"
           - Sid: Uploads
             Effect: Allow
             Action: [s3:AbortMultipartUpload, s3:DeleteObject, s3:GetObject, s3:PutObject]

@@ -4,8 +4,8 @@ use sn17_core::TaskId;
 use sn17_core::state::KeyHash;
 use sn17_domain::asset::{Asset, AssetId, BatchId, versions};
 use sn17_domain::batch::model::BatchListing;
-use sn17_domain::batch::responses::AssetBody;
-use sn17_domain::record;
+use sn17_domain::pending::{self, PendingWork, Work};
+use sn17_domain::record::{self, RecordKey};
 use sn17_domain::stored::keys;
 
 use crate::App;
@@ -27,32 +27,43 @@ pub(crate) async fn refresh_versions(app: &App, task: TaskId, assets: &[AssetId]
     Ok(())
 }
 
-/// Like [`refresh_versions`], for a caller that has not loaded the task.
-pub(crate) async fn refresh_versions_of(app: &App, task: TaskId) -> PortResult<()> {
+/// Does the pending work of a task that a client has changed, if there is any.
+pub(crate) async fn update_assets(app: &App, task: TaskId) -> PortResult<()> {
+    let Some(seen) = pending_work(app, &Work::Task(task).key()).await? else { return Ok(()) };
     let assets =
         transact(app, move |tx| Ok(tx.task(task)?.map(|task| versions::assets_of(&task.metadata)))).await?;
-    refresh_versions(app, task, &assets.unwrap_or_default()).await
+    refresh_versions(app, task, &assets.unwrap_or_default()).await?;
+    finish_work(app, seen, None).await
 }
 
-/// Tells the asset that has paid for a task that `asset` has just begun to share the task.
-pub(crate) async fn announce_sharing(app: &App, asset: &AssetBody) -> PortResult<()> {
-    let task =
-        asset.versions.last().filter(|version| version.reused).and_then(|version| version.task.parse().ok());
-    match task {
-        Some(task) => refresh_versions_of(app, task).await,
-        None => Ok(()),
-    }
+pub(crate) async fn pending_work(app: &App, key: &RecordKey<PendingWork>) -> PortResult<Option<PendingWork>> {
+    app.record(&key.id).await
 }
 
-pub(crate) async fn page_of_assets(app: &App, batch: BatchId, cursor: &str) -> PortResult<Page<Asset>> {
-    page_with_prefix(app, &format!("{batch}-"), cursor, PAGE_RECORDS).await
+/// Ends the work that was read as `seen`, or leaves its `rest` to the next sweep.
+pub(crate) async fn finish_work(app: &App, seen: PendingWork, rest: Option<Work>) -> PortResult<()> {
+    transact(app, move |tx| pending::finish(tx, &seen, rest.as_ref())).await
+}
+
+/// The cursor of the assets that follow the asset with this key.
+pub(crate) fn cursor_after(key: Option<u64>) -> String {
+    key.map(|key| format!("{key:016x}")).unwrap_or_default()
+}
+
+pub(crate) async fn page_of_assets(
+    app: &App,
+    batch: BatchId,
+    cursor: &str,
+    limit: usize,
+) -> PortResult<Page<Asset>> {
+    page_with_prefix(app, &format!("{batch}-"), cursor, limit).await
 }
 
 pub(crate) async fn all_assets(app: &App, batch: BatchId) -> PortResult<Vec<Asset>> {
     let mut assets = Vec::new();
     let mut next = Some(String::new());
     while let Some(cursor) = next {
-        let (page, rest) = page_of_assets(app, batch, &cursor).await?;
+        let (page, rest) = page_of_assets(app, batch, &cursor, PAGE_RECORDS).await?;
         assets.extend(page);
         next = rest;
     }

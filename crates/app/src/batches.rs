@@ -1,8 +1,9 @@
 //! The use cases of batches and assets. `sn17_domain::batch` and `sn17_domain::asset` have the decisions.
 
-mod cancelling;
+pub(crate) mod cancelling;
 pub(crate) mod error;
 mod planning;
 mod reading;
 pub(crate) mod retrying;
-mod submitting;
+mod reuse;
+pub(crate) mod submitting;

@@ -1,10 +1,12 @@
 //! The use cases of clients: requesting, finding, downloading, sharing and deleting tasks.
 
 pub(crate) mod again;
-mod deletion;
+pub(crate) mod deletion;
 pub(crate) mod details;
 pub(crate) mod downloads;
+pub(crate) mod following;
 mod generators;
+mod labels;
 pub(crate) mod removal;
 pub(crate) mod requests;
 pub(crate) mod search;

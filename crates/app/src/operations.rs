@@ -1,6 +1,7 @@
 //! What an operator sets and sees, and the upkeep of a running network.
 
 pub(crate) mod network_info;
+mod pending;
 pub(crate) mod policy_kind;
 pub(crate) mod public_url;
 pub(crate) mod status;

@@ -20,7 +20,7 @@ pub const VALUE_BYTES_MAX: usize = 300 << 10;
 /// Maximum length of a record's id.
 pub const ID_BYTES_MAX: usize = 256;
 /// Maximum number of records in one commit.
-pub const JOINED_MAX: usize = 4;
+pub const JOINED_MAX: usize = 16;
 
 pub fn check_limits(write: &RecordWrite) -> PortResult<()> {
     let id = write.id.len();
@@ -94,6 +94,10 @@ pub trait Records: Send + Sync {
     /// Returns false, and changes nothing, if the condition does not hold. MUST be durable before it returns true, and MUST
     /// [check the limits](check_limits).
     async fn write_record(&self, now: UnixMs, write: RecordWrite) -> PortResult<bool>;
+
+    /// Waits before a write is repeated after this many conflicts. A store that several processes share MUST wait for a random
+    /// time, so that competing writers do not collide again.
+    async fn pause_before_retry(&self, _conflicts: u32) {}
 }
 
 pub async fn read<T: Record>(store: &dyn Records, now: UnixMs, id: &str) -> PortResult<Option<Versioned<T>>> {
@@ -124,7 +128,8 @@ pub async fn update<T: Record>(
     id: &str,
     change: impl Fn(Option<T>) -> Option<T> + Send + Sync,
 ) -> PortResult<bool> {
-    retry::until_done(&format!("record {}/{id}", T::KIND), ATTEMPTS_MAX, || async {
+    let pause = |conflicts| store.pause_before_retry(conflicts);
+    retry::until_done(&format!("record {}/{id}", T::KIND), ATTEMPTS_MAX, pause, || async {
         let (rev, old) = read(store, now, id).await?.map(|old| (old.rev, old.value)).unzip();
         let Some(new) = change(old) else { return Ok(Attempt::Done(false)) };
         Ok(if write(store, now, id, rev, Some(&new)).await? {

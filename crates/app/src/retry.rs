@@ -2,7 +2,7 @@
 
 use crate::port_error::{PortError, PortErrorKind, PortResult};
 
-/// Each round of conflicting writers has a winner, so this many concurrent writers all succeed.
+/// Each round of conflicting writers has a winner, and the pauses spread the others out.
 pub(crate) const ATTEMPTS_MAX: usize = 32;
 
 /// The outcome of work that is based on stored state.
@@ -12,15 +12,20 @@ pub(crate) enum Attempt<T> {
     Outdated,
 }
 
-/// Repeats `attempt` until it is done. `subject` names the changing state for the error.
+/// Repeats `attempt` until it is done. `subject` names the changing state for the error. `pause` is the store's
+/// [`pause_before_retry`](crate::records::Records::pause_before_retry).
 ///
 /// Use cases call this only if they do other I/O between reading and committing, such as copying files.
-pub(crate) async fn until_done<T, F: Future<Output = PortResult<Attempt<T>>>>(
+pub(crate) async fn until_done<T, P: Future<Output = ()>, F: Future<Output = PortResult<Attempt<T>>>>(
     subject: &str,
     attempts_max: usize,
+    pause: impl Fn(u32) -> P,
     attempt: impl Fn() -> F,
 ) -> PortResult<T> {
-    for _ in 0..attempts_max {
+    for conflicts in (0..).take(attempts_max) {
+        if conflicts > 0 {
+            pause(conflicts).await;
+        }
         if let Attempt::Done(value) = Box::pin(attempt()).await? {
             return Ok(value);
         }

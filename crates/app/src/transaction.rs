@@ -89,8 +89,9 @@ pub(crate) async fn latest_task(app: &App, id: TaskId) -> PortResult<Option<Task
 }
 
 async fn run(app: &App, decider: Arc<Decider>) -> PortResult<Vec<Event>> {
+    let pause = |conflicts| app.ports.ledger.pause_before_retry(conflicts);
     let events =
-        retry::until_done("a task or a record", ATTEMPTS_MAX, || attempt::run(app, &decider)).await?;
+        retry::until_done("a task or a record", ATTEMPTS_MAX, pause, || attempt::run(app, &decider)).await?;
     trace::log_stages(app, &events);
     Ok(events)
 }

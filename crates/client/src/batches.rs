@@ -6,7 +6,7 @@ use clap::{Args, Subcommand};
 use serde_json::json;
 use sn17_core::library::labels::read_tags;
 use sn17_domain::asset::Status;
-use sn17_domain::batch::responses::{AssetBody, BatchSummary};
+use sn17_domain::batch::responses::{AssetBody, BatchSummary, CancelResponse, RetryResponse};
 use sn17_program::runtime;
 use sn17_program::terminal::{print, print_json, printable};
 
@@ -118,7 +118,8 @@ struct DownloadArgs {
     /// Wait for the assets that are still being generated.
     #[arg(long)]
     wait: bool,
-    /// If the network has rejected every result of an asset, save the highest-scoring result anyway.
+    /// If the network has rejected every result of an asset, save the highest-scoring result anyway, and accept that
+    /// result for your team.
     #[arg(long)]
     refused: bool,
 }
@@ -177,8 +178,13 @@ async fn show(args: &OneBatch) -> anyhow::Result<()> {
 
 async fn cancel(args: &OneBatch, running: bool) -> anyhow::Result<()> {
     let (api, batch) = args.find().await?;
-    let batch = api.cancel_batch(batch.id, running).await?;
-    if batch.counts.open > 0 && !running {
+    let CancelResponse { batch, remaining, .. } = api.cancel_batch(batch.id, running).await?;
+    if remaining > 0 {
+        eprintln!(
+            "no further job is started; the network updates the other {} in the background",
+            counted(remaining, "asset")
+        );
+    } else if batch.counts.open > 0 && !running {
         eprintln!("tasks that generators have started will finish; --running cancels those too");
     }
     args.print(&json!({ "batch": batch }), &format!("cancelled {}: {}", batch.name, progress_of(&batch)))
@@ -186,7 +192,7 @@ async fn cancel(args: &OneBatch, running: bool) -> anyhow::Result<()> {
 
 async fn retry(args: &OneBatch, is_confirmed: bool, is_dry_run: bool) -> anyhow::Result<()> {
     let (api, batch) = args.find().await?;
-    let estimate = api.estimate_retry(batch.id).await?;
+    let RetryResponse { estimate, limit, .. } = api.estimate_retry(batch.id).await?;
     let mut lines: Vec<String> = estimate.warnings.iter().map(|warning| warnings::line(warning)).collect();
     lines.push(format!("{}: {} to retry", batch.name, counted(estimate.tasks, "asset")));
     lines.extend(estimate_lines(&estimate));
@@ -198,7 +204,7 @@ async fn retry(args: &OneBatch, is_confirmed: bool, is_dry_run: bool) -> anyhow:
         if estimate.at_most.calls > 0 && !is_confirmed {
             confirm()?;
         }
-        rows = api.retry_batch(batch.id).await?;
+        rows = api.retry_batch(batch.id, limit).await?;
     }
     let mut failures = 0;
     for (row, problem) in rows.iter().filter_map(|row| Some((row, row.problem.as_ref()?))) {

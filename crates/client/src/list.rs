@@ -16,6 +16,7 @@ pub(crate) mod naming;
 mod pace;
 mod polling;
 mod previous;
+mod receipts;
 pub(crate) mod report;
 mod rounds;
 mod row;

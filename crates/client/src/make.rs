@@ -50,6 +50,7 @@ pub fn run(args: &MakeArgs) -> anyhow::Result<()> {
         args.batch.is_none() && !args.new_batch && args.sheet.is_none(),
         "--batch, --new-batch and --sheet apply only to a list of prompts, such as props.csv"
     );
+    anyhow::ensure!(!args.overwrite, "--overwrite applies only to a list of prompts, such as props.csv");
     let image = views::front(args)?;
     let controls = Controls { side_views: views::sides(args)?, options: args.generator_options()? };
     format_for(args, args.name.as_deref())?;

@@ -43,9 +43,11 @@ pub fn charge(tx: &mut Transaction<'_>, calls: PaidCalls) -> Decision<Vec<AssetI
                 tx.put_task(task)?;
             }
         }
-        // The requester of a deleted task is unknown, so only the miner is charged.
+        // The requester of a deleted task is unknown, so only the miner and the asset are charged.
         None if is_current || bill.remembers(id) => {
-            bill.count(hotkey, spent, &mut Vec::new());
+            if let Some(new) = bill.count(hotkey, spent, &mut Vec::new()) {
+                versions::charge_deleted(tx, id, new)?;
+            }
         }
         // The calls for a parked task were counted in charges that were deleted with the task.
         None => return Ok(Vec::new()),

@@ -14,6 +14,8 @@ pub enum Event {
     TaskIdle(TaskId, Box<Task>),
     /// On demand, a task may have a free place, or no miner left to wait for.
     TaskNeedsReview(TaskId),
+    /// On demand, a miner has given up a task without a result. The task ends if nobody wants the task any more.
+    TaskReturned(TaskId),
     /// A miner's performance lists forfeits that are not rated yet.
     ForfeitsPending(Hotkey),
     /// A miner left the network, so another miner may take its task.

@@ -22,6 +22,7 @@ pub mod lifecycle;
 pub mod members;
 pub mod mesh_export;
 pub mod miner;
+pub mod pending;
 pub mod pull;
 pub mod queue;
 pub mod ranking;

@@ -7,6 +7,7 @@ pub mod handover;
 pub mod held_task;
 pub mod missing_results;
 pub mod overtaking;
+mod paid_calls;
 pub mod readiness;
 pub mod review;
 pub mod waiting;

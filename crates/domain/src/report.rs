@@ -51,6 +51,9 @@ pub struct Report {
     /// The paid calls for the miner's current or last task.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub spent: Option<Spent>,
+    /// In a heartbeat: the miner is about to make a paid call, unless the response no longer has the task.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub pays: bool,
     /// With `failed`: the generator rejected the request, as opposed to crashing or hanging.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub rejected: bool,

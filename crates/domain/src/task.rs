@@ -1,5 +1,6 @@
 //! The model of a client's task. [`crate::stored`] converts the model to and from the storage format.
 
+pub mod call_limit;
 pub mod depths;
 pub mod generated_image;
 pub mod inputs;

@@ -129,6 +129,11 @@ impl<'a> Transaction<'a> {
         }
     }
 
+    /// Whether this decision writes an item that did not exist.
+    pub fn creates(&self, key: Key) -> bool {
+        self.staged(key).is_some() && self.items.get(&key).is_none()
+    }
+
     pub fn emit(&mut self, event: Event) {
         self.changes.events.push(event);
     }
@@ -149,7 +154,7 @@ impl<'a> Transaction<'a> {
     }
 
     /// A record as this decision has written it, or else as it was before.
-    fn get_latest<T: Record>(&self, key: &RecordKey<T>) -> Decision<Option<T>> {
+    pub fn get_latest<T: Record>(&self, key: &RecordKey<T>) -> Decision<Option<T>> {
         match self.changes.records.iter().find(|write| write.kind == T::KIND && write.id == key.id) {
             Some(write) => {
                 let parsed = write.json.as_ref().map(|json| record::parse(&key.id, json));
@@ -168,9 +173,10 @@ impl<'a> Transaction<'a> {
         Ok(records)
     }
 
-    /// Writes a record. The commit fails if the record has changed since it was loaded.
+    /// Writes a record, in place of this decision's earlier write. The commit fails if the record has changed since it was loaded.
     pub fn put<T: Record>(&mut self, key: &RecordKey<T>, value: &T) -> Decision<()> {
         let revision = self.stored(key)?.map(|stored| stored.rev);
+        self.changes.records.retain(|write| write.kind != T::KIND || write.id != key.id);
         self.changes.records.push(RecordWrite::new(&key.id, revision, Some(value)));
         Ok(())
     }

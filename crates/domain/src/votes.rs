@@ -9,6 +9,7 @@ use sn17_core::choices::{self, CHOOSERS_MAX, Choice, Choices, NotChosen, Opinion
 use sn17_core::state::{Task, TaskState};
 
 use crate::access::Caller;
+use crate::pending;
 use crate::results::as_judged;
 use crate::stored::{self, keys};
 use crate::task::TaskModel;
@@ -140,5 +141,6 @@ fn replace_votes(tx: &mut Transaction<'_>, item: &Task, mut task: TaskModel, vot
     overruling::remove_unwanted_results(tx, &mut task, &votes)?;
     overruling::update_state(&mut task, &votes);
     task.metadata.votes = Some(votes).filter(|votes| !votes.made.is_empty());
+    pending::update_assets(tx, &task)?;
     tx.put_task(task)
 }

@@ -1,7 +1,7 @@
 //! Turns the cells of one row into a request, or into the reason why the row cannot be used.
 
 use sn17_core::library::labels::{read_name, read_tags};
-use sn17_domain::asset::MeshSettings;
+use sn17_domain::asset::{Field, MeshSettings};
 use sn17_domain::batch::api::ListRow;
 use sn17_domain::batch::list_file::{ParsedList, RowProblem};
 
@@ -22,7 +22,7 @@ const GENERATORS_MAX: usize = u8::MAX as usize;
 #[derive(Debug, Default)]
 pub(crate) struct Cells {
     pub(crate) line: usize,
-    /// Where the cells are. This tells an absent column from an empty cell.
+    /// Where the cells are.
     pub(crate) columns: Columns,
     pub(crate) name: String,
     pub(crate) prompt: String,
@@ -31,6 +31,8 @@ pub(crate) struct Cells {
     pub(crate) seed: String,
     pub(crate) generators: String,
     pub(crate) mesh: MeshSettings,
+    /// The fields whose cells are empty. An absent column and an unusable value clear nothing.
+    pub(crate) clear: Vec<Field>,
 }
 
 impl Cells {
@@ -113,6 +115,7 @@ impl Cells {
             seed: seed.map_err(|rule| format!("the seed `{}` {rule}", shortened(&self.seed)))?,
             generators: self.generator_names()?,
             mesh: self.mesh,
+            clear: self.clear.clone(),
             ..ListRow::default()
         })
     }

@@ -1,6 +1,6 @@
 //! Reads the rows of a table.
 
-use sn17_domain::asset::MeshSettings;
+use sn17_domain::asset::{Field, MeshSettings};
 use sn17_domain::batch::api::LIST_ROWS_MAX;
 use sn17_domain::batch::list_file::ParsedList;
 use sn17_input_file::columns::{Header, Row};
@@ -60,6 +60,7 @@ pub(crate) fn read(text: &str, header: &TableHeader, appearance: &Appearance) ->
         let heading = columns.prompt.map_or("", |place| &header.line.names[place]);
         if !repeats_header(&row, heading) {
             row.mesh = read_mesh(&row, [&size, &height, &origin, &triangles], &mut meshes, &mut review);
+            row.clear = cleared_fields(&row, [&size, &height, &origin, &triangles]);
             rows.push(row);
         }
     }
@@ -74,6 +75,19 @@ fn hidden_columns_note<const N: usize>(header: &Header<N>, appearance: &Appearan
     let names: Vec<&String> = hidden.map(|place| &header.names[*place]).collect();
     let what = "columns that are read although they are hidden (rename a column to ignore it)";
     (!names.is_empty()).then(|| format!("{what}: {}", listed(&names)))
+}
+
+fn cleared_fields(row: &Cells, [size, height, origin, triangles]: [&str; 4]) -> Vec<Field> {
+    let columns = &row.columns;
+    let cells = [
+        (Field::Seed, columns.seed.is_some() && row.seed.is_empty()),
+        (Field::Generators, columns.generators.is_some() && row.generators.is_empty()),
+        (Field::Tags, columns.tags.is_some() && row.tags.is_empty()),
+        (Field::Triangles, columns.triangles.is_some() && triangles.is_empty()),
+        (Field::Size, columns.size.or(columns.height).is_some() && size.is_empty() && height.is_empty()),
+        (Field::Origin, columns.origin.is_some() && origin.is_empty()),
+    ];
+    cells.into_iter().filter(|(_, is_empty)| *is_empty).map(|(field, _)| field).collect()
 }
 
 fn mesh_reader(columns: &Columns) -> MeshReader {

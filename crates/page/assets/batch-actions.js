@@ -23,17 +23,19 @@ export async function cancelBatch(batch, report) {
         ),
         field("Also stop running tasks, which may already be paid for", running),
     );
-    let remaining = isConfirmed ? batch.counts.open || 1 : 0;
-    while (remaining > 0) {
-        report(`Cancelling ${counted(remaining, "task")}…`);
-        ({ remaining } = await post(`${batchPath(batch.id)}/cancel`, { running: running.checked }));
+    if (isConfirmed) {
+        report("Cancelling…");
+        const { remaining } = await post(`${batchPath(batch.id)}/cancel`, { running: running.checked });
+        if (remaining > 0) {
+            notify("No further job is started. The network updates the remaining assets in the background.");
+        }
     }
 }
 
 /** @type {(batch: Batch, report: Report) => Promise<void>} */
 export async function retryBatch(batch, report) {
     const path = `${batchPath(batch.id)}/retry`;
-    const { estimate } = await post(path, { dry_run: true });
+    const { estimate, limit } = await post(path, { dry_run: true, binding: true });
     if (estimate.tasks === 0) {
         return notify(
             "Nothing can be retried now. A task is not retried while its paid job may still deliver.",
@@ -47,7 +49,7 @@ export async function retryBatch(batch, report) {
     let cursor;
     do {
         report(`Retrying ${counted(Math.max(estimate.tasks - outcomes.length, 1), "asset")}…`);
-        const response = await post(path, { cursor });
+        const response = await post(path, { cursor, limit });
         outcomes.push(...response.rows);
         cursor = response.next_cursor;
     } while (cursor);

@@ -1,25 +1,31 @@
 // Sends a list as a batch. The server knows what the team has ordered, so every step is safe to repeat.
 
 import { json, Problem, withPatience } from "./api.js";
-import { batchPath, post, problemsOf } from "./batch-api.js";
+import { batchPath, changeAsset, post, problemsOf } from "./batch-api.js";
 import { duration, localTime, sentence } from "./format.js";
-import { stored } from "./key.js";
+import { lastRunOf, recordRun } from "./list-receipts.js";
 import { wordsOf } from "./parts.js";
 import { uploadOf } from "./photo.js";
 import { sha256 } from "./sha256.js";
 
 /** @typedef {import("./list-dialog.js").Plan} Plan */
+/** @typedef {import("./list-dialog.js").PlannedRow} PlannedRow */
 /** @typedef {import("./list-source.js").Item} Item */
 /** @typedef {import("./list-source.js").RowProblem} RowProblem */
 /** @typedef {{ may_generate: boolean, row: import("./list-source.js").ListRow }} Submission */
+/**
+ * `pending` has the rows that the network has yet to accept.
+ * @typedef {{
+ *     plan: Plan, batch: import("./batch-api.js").Batch, items: Item[], pending: Set<PlannedRow>,
+ *     report: (accepted: number) => void, signal: AbortSignal
+ * }} Upload
+ */
 
 /** The limits of one request to `/rows`. A row that is larger by itself is sent alone. */
 const REQUEST_ROWS_MAX = 25;
 const REQUEST_BYTES_MAX = 4e6;
 const OFFERED_BATCHES_MAX = 30;
 
-/** The last list's batch id and name. Another list must not continue that batch because the two share a row. */
-const lastBatch = stored("localStorage", "sn17-batch");
 /** @type {WeakMap<File, string>} */
 const hashes = new WeakMap();
 
@@ -40,63 +46,81 @@ export class BatchSender {
     }
 
     /** @type {import("./list-dialog.js").Sender["plan"]} */
-    async plan(items, { name, listName, batch, isNew, remakesDeleted, isDryRun }, signal) {
+    async plan(items, { name, list, batch, isNew, remakesDeleted, overwrites, isDryRun }, signal) {
         const rows = [];
         for (const { row, file } of items) {
             const image_sha256 = file && (await hashOf(file));
             rows.push({ ...row, image_sha256, remake_deleted: remakesDeleted || undefined });
             signal.throwIfAborted();
         }
+        const lastRun = lastRunOf(list);
         const request = {
             name: name || this.#defaultName,
+            sheet: list.sheet ?? undefined,
+            other_sheets: list.sheets.filter((sheet) => sheet !== list.sheet),
             rows,
             defaults: this.#defaults,
             batch,
-            previous_batch: previousBatchOf(listName),
+            previous_batch: lastRun?.batch,
+            binding: true,
+            receipts: lastRun?.receipts,
+            overwrite: overwrites,
             new_batch: isNew,
             dry_run: isDryRun,
         };
-        /** @type {Plan} */
-        const plan = await post("/v1/batches", request, signal);
-        if (plan.batch && !isDryRun) {
-            lastBatch.set(`${plan.batch.id}\n${listName}`);
-        }
-        return plan;
+        return post("/v1/batches", request, signal);
     }
 
     /** @type {import("./list-dialog.js").Sender["send"]} */
-    async send({ batch, rows }, items, report, signal) {
+    async send(plan, list, report, signal) {
+        const { batch, rows, dropped = [] } = plan;
+        if (!batch) {
+            return [];
+        }
+        const pending = new Set(rows.filter((row) => row.submit));
+        const ordersTask = (/** @type {PlannedRow} */ row) =>
+            /** @type {Submission} */ (row.submit).may_generate;
+        const upload = { plan, batch, items: list.items, pending, report, signal };
+        // Dropped rows go after the rows that may take over their tasks, and before the generators get new work.
+        const problems = await this.#sendRows(upload, (row) => !ordersTask(row));
+        for (const { asset } of dropped) {
+            await withPatience(() => changeAsset(asset, { removed: true }));
+        }
+        try {
+            return [...problems, ...(await this.#sendRows(upload, ordersTask))];
+        } finally {
+            recordRun(list, batch.id, receiptsAfter(rows, pending, batch.id, lastRunOf(list)));
+        }
+    }
+
+    /** @type {(upload: Upload, isIncluded: (row: PlannedRow) => boolean) => Promise<RowProblem[]>} */
+    async #sendRows(upload, isIncluded) {
         /** @type {RowProblem[]} */
         const problems = [];
-        /** @type {Submission[]} */
-        let pending = [];
-        let pendingBytes = 0;
-        const flush = async () => {
-            if (batch && pending.length > 0) {
-                problems.push(...(await this.#submit(batch, pending, report, signal)));
-            }
-            pending = [];
-            pendingBytes = 0;
-        };
-        for (const [index, { submit, line, name }] of rows.entries()) {
-            const item = items[index];
-            if (!submit || !item) {
+        /** @type {Map<PlannedRow, Submission>} */
+        let chunk = new Map();
+        let chunkBytes = 0;
+        for (const [index, row] of upload.plan.rows.entries()) {
+            const item = upload.items[index];
+            if (!row.submit || !item || !isIncluded(row)) {
                 continue;
             }
-            const submission = await withImage(/** @type {Submission} */ (submit), item).catch((error) => {
-                problems.push({ line, name, message: wordsOf(error) });
-            });
+            const submission = await withImage(/** @type {Submission} */ (row.submit), item).catch(
+                (error) => {
+                    problems.push({ line: row.line, name: row.name, message: wordsOf(error) });
+                },
+            );
             if (submission) {
                 const bytes = JSON.stringify(submission).length;
-                if (pending.length === REQUEST_ROWS_MAX || pendingBytes + bytes > REQUEST_BYTES_MAX) {
-                    await flush();
+                if (chunk.size === REQUEST_ROWS_MAX || chunkBytes + bytes > REQUEST_BYTES_MAX) {
+                    problems.push(...(await this.#submit(upload, chunk)));
+                    [chunk, chunkBytes] = [new Map(), 0];
                 }
-                pending.push(submission);
-                pendingBytes += bytes;
+                chunk.set(row, submission);
+                chunkBytes += bytes;
             }
         }
-        await flush();
-        return problems;
+        return [...problems, ...(await this.#submit(upload, chunk))];
     }
 
     /** @param {Plan} plan */
@@ -106,16 +130,27 @@ export class BatchSender {
 
     /**
      * Throws if a quota has rejected rows, because the following rows would be rejected too.
-     * @param {import("./batch-api.js").Batch} batch
-     * @param {Submission[]} rows
-     * @param {(accepted: number) => void} report
-     * @param {AbortSignal} signal
+     * @type {(upload: Upload, chunk: Map<PlannedRow, Submission>) => Promise<RowProblem[]>}
      */
-    async #submit({ id, run }, rows, report, signal) {
+    async #submit({ plan, batch, pending, report, signal }, chunk) {
+        if (chunk.size === 0) {
+            return [];
+        }
         signal.throwIfAborted();
-        const response = await post(`${batchPath(id)}/rows`, { run, defaults: this.#defaults, rows });
+        const request = {
+            run: batch.run,
+            defaults: this.#defaults,
+            rows: [...chunk.values()],
+            limit: plan.limit,
+        };
+        const response = await post(`${batchPath(batch.id)}/rows`, request);
+        for (const [index, row] of [...chunk.keys()].entries()) {
+            if (response.rows[index]?.asset) {
+                pending.delete(row);
+            }
+        }
         const problems = problemsOf(response.rows);
-        report(rows.length - problems.length);
+        report(chunk.size - problems.length);
         if (response.retry_after_secs) {
             const advice = `Send the list again in ${duration(response.retry_after_secs)}.`;
             throw new Problem(
@@ -127,10 +162,18 @@ export class BatchSender {
     }
 }
 
-/** Pasted rows have no name. @param {string} listName */
-function previousBatchOf(listName) {
-    const [id, name] = lastBatch.get().split("\n");
-    return listName !== "" && name === listName ? id : undefined;
+/**
+ * A row that the network has not accepted keeps its earlier receipt, which begins with the key of the row's asset.
+ * @type {(rows: PlannedRow[], pending: Set<PlannedRow>, batch: string, lastRun?: import("./list-receipts.js").LastRun) => string[]}
+ */
+function receiptsAfter(rows, pending, batch, lastRun) {
+    const keyOf = (/** @type {string} */ receipt) => receipt.split("-")[0];
+    const earlier = new Map(
+        lastRun?.batch === batch ? lastRun.receipts.map((receipt) => [keyOf(receipt), receipt]) : [],
+    );
+    return rows.flatMap(
+        (row) => (row.receipt && pending.has(row) ? earlier.get(keyOf(row.receipt)) : row.receipt) ?? [],
+    );
 }
 
 /** The hash of the original file, which `sn17 make` also sends. @param {File} file */

@@ -6,7 +6,7 @@ import { openDialog } from "./dialog.js";
 import { aside, bar, block, button, element, field, fill, link, paragraph } from "./dom.js";
 import { ago, count, counted } from "./format.js";
 import { changes } from "./key.js";
-import { describePlan, problemTable } from "./list-plan.js";
+import { describePlan, hasConflict, problemTable } from "./list-plan.js";
 import { readList } from "./list-source.js";
 import { attempts, loading, wordsOf } from "./parts.js";
 import { IMAGE_TYPES } from "./picture-choice.js";
@@ -14,20 +14,31 @@ import { IMAGE_TYPES } from "./picture-choice.js";
 /** @typedef {import("./batch-api.js").Batch} Batch */
 /** @typedef {import("./list-source.js").Item} Item */
 /** @typedef {import("./list-source.js").List} List */
+/** @typedef {{ field: string, from: string, to: string, conflict?: boolean }} Change */
 /**
  * @typedef {{
- *     line: number, name: string, message?: string | null, submit?: unknown,
+ *     line: number, name: string, message?: string | null, submit?: unknown, changes?: Change[], receipt?: string,
  *     action: "new" | "changed" | "retry" | "reused" | "unchanged" | "superseded" | "deleted" | "invalid"
  * }} PlannedRow
  */
-/** @typedef {{ batch: Batch | null, rows: PlannedRow[], unlisted: string[], estimate: import("./batch-api.js").Estimate }} Plan */
-/** @typedef {{ name: string, listName: string, batch?: string, isNew: boolean, remakesDeleted: boolean, isDryRun: boolean }} Choice */
+/**
+ * @typedef {{
+ *     batch: Batch | null, rows: PlannedRow[], unlisted: string[], estimate: import("./batch-api.js").Estimate,
+ *     dropped?: { asset: string, name: string }[], ignore_defaults?: string[], limit?: unknown
+ * }} Plan
+ */
+/**
+ * @typedef {{
+ *     name: string, list: List, batch?: string, isNew: boolean, remakesDeleted: boolean, overwrites: boolean,
+ *     isDryRun: boolean
+ * }} Choice
+ */
 /**
  * @typedef {object} Sender
  * @property {boolean} keepsBatches
  * @property {(signal: AbortSignal) => Promise<Batch[]>} [recentBatches] the batches that a list can be added to
  * @property {(items: Item[], choice: Choice, signal: AbortSignal) => Promise<Plan>} plan
- * @property {(plan: Plan, items: Item[], report: (accepted: number) => void, signal: AbortSignal) =>
+ * @property {(plan: Plan, list: List, report: (accepted: number) => void, signal: AbortSignal) =>
  *     Promise<import("./list-source.js").RowProblem[]>} send
  * @property {(plan: Plan) => string} destination the view that shows the list's objects
  */
@@ -70,11 +81,13 @@ class ListDialog {
     #target = element("select", { onchange: () => this.#load() });
     #name = element("input", { dir: "auto", maxlength: 200 });
     #remake = element("input", { type: "checkbox", onchange: () => this.#load() });
+    #overwrite = element("input", { type: "checkbox", onchange: () => this.#load() });
     #fields = {
         sheet: field("Sheet", this.#sheet),
         target: field("Batch", this.#target),
         name: field("Name of the new batch", this.#name),
         remake: field("Generate the deleted rows again", this.#remake),
+        overwrite: field("Replace newer values with those of this list", this.#overwrite),
         images: block("row", this.#imagePicker("Add images"), this.#imagePicker("Add a folder", true)),
     };
     #controls = element("fieldset", { class: "plan-controls" }, Object.values(this.#fields));
@@ -161,10 +174,11 @@ class ListDialog {
         const selected = this.#recent?.find(({ id }) => id === this.#target.value) ?? this.#found;
         const choice = {
             name: this.#name.value.trim() || list.name,
-            listName: list.name,
+            list,
             batch: isNew ? undefined : selected?.id,
             isNew,
             remakesDeleted: this.#remake.checked,
+            overwrites: this.#overwrite.checked,
             isDryRun,
         };
         const plan = list.items.length > 0 ? await this.#sender.plan(list.items, choice, signal) : EMPTY_PLAN;
@@ -224,6 +238,7 @@ class ListDialog {
         fields.target.hidden = this.#target.length < 2;
         fields.name.hidden = !this.#sender.keepsBatches || plan?.batch !== null;
         fields.remake.hidden = !this.#remake.checked && !plan?.rows.some((row) => row.action === "deleted");
+        fields.overwrite.hidden = !this.#overwrite.checked && !plan?.rows.some(hasConflict);
         fields.images.hidden = !list?.lacksImages;
         this.#submit.ariaDisabled = "false";
         this.#submit.textContent = plan ? submitLabel(plan) : "";
@@ -251,7 +266,7 @@ class ListDialog {
         fill(this.#problems);
         try {
             const plan = await this.#requestPlan(list, false, signal);
-            if (costsMore(plan, shown)) {
+            if (costsMore(plan, shown) || changesMore(plan, shown)) {
                 await this.#show(list, plan, signal);
                 throw new Problem(
                     0,
@@ -280,7 +295,7 @@ class ListDialog {
         report(0);
         this.#outcome.destination = destination;
         try {
-            fill(this.#problems, problemTable(await this.#sender.send(plan, list.items, report, signal)));
+            fill(this.#problems, problemTable(await this.#sender.send(plan, list, report, signal)));
         } finally {
             if (accepted < total && this.#dialog.open) {
                 await this.#offerRest(destination);
@@ -324,11 +339,11 @@ function targetOptions(found, recent) {
 }
 
 /** Empty if there is nothing to do. @param {Plan} plan */
-function submitLabel({ estimate, rows, batch }) {
+function submitLabel({ estimate, rows, batch, dropped = [] }) {
     if (estimate.tasks > 0) {
         return `Generate ${counted(estimate.tasks, "object")}`;
     }
-    if (rows.some((row) => row.submit)) {
+    if (dropped.length > 0 || rows.some((row) => row.submit)) {
         return batch ? "Update the batch" : "Create the batch";
     }
     return batch ? "Open the batch" : "";
@@ -341,4 +356,18 @@ function costsMore({ estimate }, { estimate: shown }) {
         estimate.at_most.calls > shown.at_most.calls ||
         (estimate.at_most.usd ?? 0) > (shown.at_most.usd ?? 0)
     );
+}
+
+/** @type {(plan: Plan, shown: Plan) => boolean} */
+function changesMore(plan, shown) {
+    const seen = new Set(editsOf(shown));
+    return editsOf(plan).some((edit) => !seen.has(edit));
+}
+
+/** A text for each change that a plan makes to an existing asset. @param {Plan} plan */
+function editsOf({ rows, dropped = [] }) {
+    const edits = rows.flatMap(({ line, changes = [] }) =>
+        changes.filter((change) => !change.conflict).map((change) => JSON.stringify([line, change])),
+    );
+    return [...edits, ...dropped.map(({ asset }) => asset)];
 }

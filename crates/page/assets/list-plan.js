@@ -11,7 +11,9 @@ import { warningBox } from "./warnings.js";
 /** @typedef {import("./list-source.js").List} List */
 
 const ROWS_SHOWN = 8;
-const UNLISTED_SHOWN = 10;
+const NAMES_SHOWN = 10;
+/** On a phone, more notes would push the rows out of sight. */
+const NOTES_SHOWN = 1;
 /** In the order of the table: problems, then the rows that cost money. */
 const ACTIONS = {
     invalid: { label: "Problem", kind: "failed" },
@@ -40,7 +42,13 @@ export function describePlan(list, plan, quota) {
     const hasProblems = rows.some((row) => row.action === "invalid");
     const notes = [
         ...(hasProblems ? ["Rows with a problem are not sent. Correct them, and send the list again."] : []),
-        ...(plan.unlisted.length > 0 ? [describeUnlisted(plan.unlisted)] : []),
+        ...(rows.some(hasConflict) ? ["Where the batch has newer values than this list, they stay."] : []),
+        ...naming(
+            "No longer in this list, so their waiting tasks are cancelled",
+            plan.dropped?.map(({ name }) => name),
+        ),
+        ...naming("Not generated again with the selected generators and options", plan.ignore_defaults),
+        ...naming("Not in this list, but kept in the batch", plan.unlisted),
         ...list.notes.map(sentence),
     ];
     return [
@@ -50,15 +58,26 @@ export function describePlan(list, plan, quota) {
             paragraph(
                 `Your quota allows ${counted(quota, "task")} now. Send the list again later for the rest.`,
             ),
-        notes.length > 0 &&
-            element(
-                "ul",
-                { class: "plan-notes soft small" },
-                notes.map((note) => element("li", {}, note)),
-            ),
+        notes.length > 0 && describeNotes(notes),
         rows.length > 0 &&
             block("plan-rows", table("Rows", ["Line", "Action", "Object"], rows.map(cellsOf), ROWS_SHOWN)),
     ];
+}
+
+/** @param {PlannedRow} row */
+export function hasConflict({ changes = [] }) {
+    return changes.some((change) => change.conflict);
+}
+
+/** @param {string[]} notes */
+function describeNotes(notes) {
+    const items = notes.map((note) => element("li", {}, note));
+    const list = element("ul", { class: "plan-notes soft small" }, items);
+    if (notes.length <= NOTES_SHOWN || matchMedia("(min-width: 40rem)").matches) {
+        return list;
+    }
+    const title = `${counted(notes.length, "note")} about this list`;
+    return element("details", {}, element("summary", {}, title), list);
 }
 
 /** @param {import("./batch-api.js").Estimate} estimate */
@@ -87,24 +106,32 @@ function allRows({ items, problems }, plan) {
     return [...planned, ...unread].sort((one, other) => rankOf(one) - rankOf(other) || one.line - other.line);
 }
 
-/** The table shows only its first rows at first, so rows with a message come first. @param {PlannedRow} row */
-function rankOf({ action, message }) {
-    return ORDER.indexOf(action) + (message ? 0 : ORDER.length);
+/** The table shows only its first rows at first, so rows with a message or a change come first. @param {PlannedRow} row */
+function rankOf({ action, message, changes }) {
+    return ORDER.indexOf(action) + (message || changes ? 0 : ORDER.length);
 }
 
 /** @param {PlannedRow & { source?: string }} row */
-function cellsOf({ line, action, name, message, source }) {
+function cellsOf({ line, action, name, message, source, changes = [] }) {
     const { label, kind } = ACTIONS[action];
     const object = [
         element("bdi", {}, name),
         source !== name && source && element("div", { class: "soft small", dir: "auto" }, source),
+        ...changes.map((change) => element("div", { class: "small", dir: "auto" }, describeChange(change))),
         message && block(action === "invalid" ? "error small" : "small", sentence(reworded(message))),
     ];
     return [line, span(`label ${kind}`, label), object];
 }
 
-/** @param {string[]} names */
-function describeUnlisted(names) {
-    const more = names.length > UNLISTED_SHOWN ? ` and ${count(names.length - UNLISTED_SHOWN)} more` : "";
-    return `Not in this list, but kept in the batch: ${names.slice(0, UNLISTED_SHOWN).join(", ")}${more}.`;
+/** @param {import("./list-dialog.js").Change} change */
+function describeChange({ field, from, to, conflict }) {
+    const name = field === "origin" ? "Pivot" : field.charAt(0).toUpperCase() + field.slice(1);
+    const [old, listed] = [from || "none", to || "none"];
+    return conflict ? `${name} stays ${old}, not ${listed}` : `${name}: ${old} → ${listed}`;
+}
+
+/** No note if there are no names. @type {(label: string, names?: string[]) => string[]} */
+function naming(label, names = []) {
+    const more = names.length > NAMES_SHOWN ? ` and ${count(names.length - NAMES_SHOWN)} more` : "";
+    return names.length > 0 ? [`${label}: ${names.slice(0, NAMES_SHOWN).join(", ")}${more}.`] : [];
 }

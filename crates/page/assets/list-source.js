@@ -6,7 +6,8 @@ import { folded } from "./file-name.js";
 /**
  * @typedef {{
  *     line: number, name?: string, prompt?: string, image?: string, image_sha256?: string, tags?: string[],
- *     seed?: number, generators?: string[], options?: import("./send.js").Options, remake_deleted?: boolean
+ *     seed?: number, generators?: string[], options?: import("./send.js").Options, clear?: string[],
+ *     remake_deleted?: boolean
  * }} ListRow
  */
 /** A row with its image file, if the row names one. @typedef {{ row: ListRow, file?: File }} Item */

@@ -67,7 +67,7 @@ export class TaskSender {
     }
 
     /** @type {import("./list-dialog.js").Sender["send"]} */
-    async send({ rows }, items, report, signal) {
+    async send({ rows }, { items }, report, signal) {
         const problems = [];
         for (const [index, { submit, line, name }] of rows.entries()) {
             const item = items[index];

@@ -97,6 +97,7 @@ const ASSETS: &[Asset] = assets![
     "list-batch.js",
     "list-dialog.js",
     "list-plan.js",
+    "list-receipts.js",
     "list-source.js",
     "list-tasks.js",
     "listing.js",

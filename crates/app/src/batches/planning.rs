@@ -1,37 +1,42 @@
 //! Finds the batch that a list continues, and plans the list's rows.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 use futures_util::future::try_join_all;
-use futures_util::{StreamExt as _, TryStreamExt as _, stream};
-use sn17_core::TaskId;
-use sn17_core::library::labels::read_name;
-use sn17_domain::asset::{Asset, AssetId, BatchId};
-use sn17_domain::batch::api::{LIST_ROWS_MAX, ListRow, PlanRequest, RowDefaults};
-use sn17_domain::batch::estimate::{self, Estimator};
-use sn17_domain::batch::matching::{self, Relation};
+use sn17_core::library::labels::{NAME_CHARS_MAX, read_name};
+use sn17_domain::asset::{Asset, BatchId, orders};
+use sn17_domain::batch::api::{FOLDER_BATCHES_MAX, LIST_ROWS_MAX, Limit, ListRow, PlanRequest, RowDefaults};
+use sn17_domain::batch::estimate::{self, Estimate, Estimator};
 use sn17_domain::batch::model::OrderedRow;
+use sn17_domain::batch::pairing::{Comparison, List, is_same_list_name};
 use sn17_domain::batch::plan::{self, RowPlan};
-use sn17_domain::batch::responses::{PlanResponse, PlannedRow, RowAction};
+use sn17_domain::batch::responses::{DroppedRow, PlanResponse, PlannedRow, RowAction};
 use sn17_domain::batch::row::{self, ValidRow};
-use sn17_domain::batch::{Batch, submission};
+use sn17_domain::batch::{Batch, matching, submission};
 use sn17_domain::stored::keys;
 use sn17_wire::v1::GeneratorList;
 
 use super::error::BatchError;
 use super::reading::{find_batch, load_batch, summarise};
+use super::reuse::reuse_tasks;
 use crate::assets::{PAGE_RECORDS, all_assets, page_of_listings, refresh_versions};
 use crate::library::quota::library_for_new_task;
 use crate::ports::PortResult;
 use crate::transaction::transact;
 use crate::{App, Caller};
 
-/// Maximum number of batches of each [`Relation`] that a list is compared with.
+/// Maximum number of the latest batches with a list's name, and of further batches with its rows, that the list is compared with.
 const CANDIDATES_MAX: usize = 4;
-/// The number of rows whose earlier orders point to batches with other names.
+/// The number of rows whose earlier orders point to further batches.
 const SAMPLED_ROWS: usize = 16;
-/// The number of rows whose earlier orders are looked up concurrently.
-const PARALLEL_LOOKUPS: usize = 64;
+
+/// The batch that a list uses.
+struct Target {
+    batch: Batch,
+    assets: Vec<Asset>,
+    /// False in a dry run for a list that starts a batch.
+    is_stored: bool,
+}
 
 impl App {
     /// Says what each row of a list needs. Creates the batch unless the request is a dry run, but never creates a task.
@@ -49,37 +54,42 @@ impl App {
             .zip(&request.rows)
             .map(|(position, row)| check_row(self, position, row, &request.defaults))
             .collect();
-        let rows: Vec<&ValidRow> = checked.iter().flatten().collect();
-
-        let found = Box::pin(find_continued(self, caller, &request, &rows)).await?;
-        let new_id =
-            if request.new_batch { random_id(self) } else { matching::id_for(caller.task_owner, &rows) };
-        let (batch, assets) = match found {
-            Some((batch, assets)) => (Some(batch), assets),
-            None if request.dry_run || rows.is_empty() => (None, Vec::new()),
-            None => {
-                let batch = open_batch(self, caller, new_id, &name).await?;
-                let assets = all_assets(self, batch.id).await?;
-                (Some(batch), assets)
-            }
+        let rows = checked.iter().flatten().collect();
+        let list = List {
+            request: &request,
+            rows,
+            flags: row::flags_of(&request.defaults),
+            account: caller.account,
         };
-        let id = batch.as_ref().map_or(new_id, |batch| batch.id);
-        let mut assets = without_stale_versions(self, id, assets).await?;
-        for asset in &mut assets {
-            asset.allow_renaming_back(caller.account, None);
-        }
-        let mut plans = plan::plan(id, &rows, &assets);
-        Box::pin(find_existing_tasks(self, caller, &mut plans)).await?;
+
+        let Target { batch, mut assets, is_stored } =
+            Box::pin(find_target(self, caller, &list, name)).await?;
+        refresh_awaited_versions(self, &mut assets).await?;
+        let comparison = Comparison::new(&list, &batch, &assets);
+        let mut plans = plan::plan(&comparison);
+        Box::pin(reuse_tasks(self, caller, &mut plans)).await?;
 
         let mut estimator = Estimator::new(&generators);
         let valid_rows =
             plans.iter().map(|plan| describe(plan, &request.defaults, &generators, &mut estimator));
         let planned_rows = in_list_order(&checked, valid_rows);
+        if request.binding {
+            estimator.allow_retries();
+        }
+        let estimate = estimator.finish(request.defaults.queue_secs.or(self.regime.queue_secs(&self.policy)));
+        let dropped = Box::pin(dropped_rows(self, caller, &comparison, &plans)).await?;
+        let leaving: BTreeSet<_> = dropped.iter().map(|row| row.asset).collect();
+        let staying =
+            plan::unlisted(&plans, &assets).into_iter().filter(|asset| !leaving.contains(&asset.id));
+        let ignoring = plans.iter().filter(|plan| plan.ignores_flags());
         Ok(PlanResponse {
-            batch: batch.map(|batch| summarise(self, &batch)),
+            batch: is_stored.then(|| summarise(self, &batch)),
             rows: planned_rows,
-            unlisted: plan::unlisted(&plans, &assets),
-            estimate: estimator.finish(request.defaults.queue_secs.or(self.regime.queue_secs(&self.policy))),
+            unlisted: staying.map(|asset| asset.name.clone()).collect(),
+            dropped,
+            ignore_defaults: ignoring.map(|plan| plan.asset.name.clone()).collect(),
+            limit: request.binding.then(|| new_limit(self, &batch, &estimate)),
+            estimate,
         })
     }
 }
@@ -89,29 +99,22 @@ pub(super) async fn require_library(app: &App, caller: &Caller) -> Result<(), Ba
     library_for_new_task(app, caller).await?.map(drop).ok_or(BatchError::NoLibrary)
 }
 
+pub(super) fn new_limit(app: &App, batch: &Batch, estimate: &Estimate) -> Limit {
+    Limit { id: (app.random() >> 96) as u32, retries: estimate.retries, revision: batch.revision }
+}
+
 /// A version that awaits a paid job stops waiting when its time is up, which no commit announces.
-pub(super) async fn without_stale_versions(
-    app: &App,
-    batch: BatchId,
-    assets: Vec<Asset>,
-) -> PortResult<Vec<Asset>> {
-    let mut awaited: Vec<(TaskId, AssetId)> = Vec::new();
-    for asset in &assets {
-        awaited.extend(
-            asset
-                .versions
-                .iter()
-                .filter(|version| version.is_awaited)
-                .map(|version| (version.task, asset.id)),
-        );
+pub(super) async fn refresh_awaited_versions(app: &App, assets: &mut [Asset]) -> PortResult<()> {
+    for asset in assets {
+        let awaited = Vec::from_iter(asset.versions.iter().filter(|own| own.is_awaited).map(|own| own.task));
+        for task in awaited {
+            refresh_versions(app, task, &[asset.id]).await?;
+            if let Some(refreshed) = app.record(&keys::asset(asset.id).id).await? {
+                *asset = refreshed;
+            }
+        }
     }
-    if awaited.is_empty() {
-        return Ok(assets);
-    }
-    for (task, asset) in awaited {
-        refresh_versions(app, task, &[asset]).await?;
-    }
-    all_assets(app, batch).await
+    Ok(())
 }
 
 /// Returns the list's name.
@@ -127,6 +130,18 @@ fn check_request(request: &PlanRequest) -> Result<String, BatchError> {
     }
     if request.new_batch && request.batch.is_some() {
         return Err(BatchError::Invalid("new_batch", "cannot be combined with `batch`".to_owned()));
+    }
+    if request.folder_batches.len() > FOLDER_BATCHES_MAX {
+        return Err(BatchError::Invalid(
+            "folder_batches",
+            format!("must have at most {FOLDER_BATCHES_MAX} ids"),
+        ));
+    }
+    if request.sheet.as_ref().is_some_and(|sheet| sheet.chars().count() > NAME_CHARS_MAX) {
+        return Err(BatchError::Invalid("sheet", format!("must have at most {NAME_CHARS_MAX} characters")));
+    }
+    if !request.binding && (request.overwrite || !request.receipts.is_empty()) {
+        return Err(BatchError::Invalid("binding", "must be true with `overwrite` or `receipts`".to_owned()));
     }
     let name = read_name(&request.name).map_err(|error| BatchError::Invalid("name", error.to_string()))?;
     name.ok_or_else(|| BatchError::Invalid("name", "must not be empty".to_owned()))
@@ -169,6 +184,9 @@ const fn invalid(line: u32, name: String, message: String) -> PlannedRow {
         file: None,
         version: None,
         message: Some(message),
+        changes: Vec::new(),
+        mesh: None,
+        receipt: None,
         submit: None,
     }
 }
@@ -180,40 +198,66 @@ fn describe(
     generators: &GeneratorList,
     estimator: &mut Estimator<'_>,
 ) -> PlannedRow {
-    let order = &plan.row.order;
-    if plan.action.generates()
-        && let Err(fault) = estimate::with_takers(generators, order, &plan.row.options(defaults))
-            .and_then(|order| estimator.add(&order))
-    {
-        return invalid(plan.row.row.line, plan.row.title.clone(), fault);
+    if !plan.action().generates() {
+        return plan.describe(0);
     }
-    plan.describe(defaults)
+    let order = plan.row.order(&plan.request, defaults);
+    let order = estimate::with_takers(generators, &order, &plan.request.settings().options);
+    match order.and_then(|order| estimator.add(&order)) {
+        Ok(calls) => plan.describe(calls),
+        Err(fault) => invalid(plan.row.row.line, plan.row.title.clone(), fault),
+    }
+}
+
+async fn find_target(
+    app: &App,
+    caller: &Caller,
+    list: &List<'_>,
+    name: String,
+) -> Result<Target, BatchError> {
+    let request = list.request;
+    let continued = match request.batch {
+        Some(id) => Some((load_batch(app, caller, id).await?, all_assets(app, id).await?)),
+        None if request.new_batch => None,
+        None => find_continued(app, caller, list).await?,
+    };
+    let creates = !request.dry_run && !list.rows.is_empty();
+    let id = match continued {
+        Some((batch, assets)) => {
+            let is_namesake = Comparison::new(list, &batch, &[]).is_namesake();
+            if !creates || !is_namesake || request.sheet.as_ref().is_none_or(|own| batch.sheets.contains(own))
+            {
+                return Ok(Target { batch, assets, is_stored: true });
+            }
+            batch.id
+        }
+        None if request.new_batch => BatchId::new((app.random() >> 64) as u64),
+        None => matching::id_for(caller.task_owner, list),
+    };
+    let (creator, sheet) = (caller.clone(), request.sheet.clone());
+    let (batch, is_stored) = transact(app, move |tx| {
+        if creates {
+            return Ok((submission::open_batch(tx, &creator, id, &name, sheet.as_ref())?, true));
+        }
+        let batch = submission::existing_or_new(tx, &creator, id, &name)?;
+        let is_stored = tx.get(&keys::batch(batch.id))?.is_some();
+        Ok((batch, is_stored))
+    })
+    .await?;
+    let assets = if is_stored { all_assets(app, batch.id).await? } else { Vec::new() };
+    Ok(Target { batch, assets, is_stored })
 }
 
 async fn find_continued(
     app: &App,
     caller: &Caller,
-    request: &PlanRequest,
-    rows: &[&ValidRow],
-) -> Result<Option<(Batch, Vec<Asset>)>, BatchError> {
-    if let Some(id) = request.batch {
-        return Ok(Some((load_batch(app, caller, id).await?, all_assets(app, id).await?)));
-    }
-    if request.new_batch {
-        return Ok(None);
-    }
+    list: &List<'_>,
+) -> PortResult<Option<(Batch, Vec<Asset>)>> {
     let mut best = None;
-    for (id, relation) in candidates(app, caller, request, rows).await? {
+    for id in candidates(app, caller, list).await? {
         let Some(batch) = find_batch(app, caller, id).await? else { continue };
         let assets = all_assets(app, id).await?;
-        let Some(shared) = matching::shared_rows(rows, &assets, relation) else { continue };
-        // Among equally similar batches the oldest wins, so that all colleagues agree.
-        let rank = (
-            relation == Relation::Previous && shared > 0,
-            shared,
-            relation,
-            std::cmp::Reverse(batch.created),
-        );
+        let Some(rank) = matching::rank(&Comparison::new(list, &batch, &assets)) else { continue };
         if best.as_ref().is_none_or(|(best_rank, _)| rank > *best_rank) {
             best = Some((rank, (batch, assets)));
         }
@@ -221,64 +265,55 @@ async fn find_continued(
     Ok(best.map(|(_, found)| found))
 }
 
-async fn candidates(
-    app: &App,
-    caller: &Caller,
-    request: &PlanRequest,
-    rows: &[&ValidRow],
-) -> PortResult<BTreeMap<BatchId, Relation>> {
-    let sample = rows.iter().step_by(rows.len().div_ceil(SAMPLED_ROWS).max(1));
-    let record_ids: Vec<String> =
-        sample.map(|row| keys::ordered_row(caller.task_owner, &row.stem, &row.fingerprint).id).collect();
-    let orders = try_join_all(record_ids.iter().map(|id| app.record::<OrderedRow>(id))).await?;
-    let mut candidates = BTreeMap::new();
-    for batch in orders.into_iter().flatten().filter_map(|order| order.asset.batch) {
-        if candidates.len() < CANDIDATES_MAX {
-            candidates.insert(batch, Relation::None);
-        }
-    }
+async fn candidates(app: &App, caller: &Caller, list: &List<'_>) -> PortResult<BTreeSet<BatchId>> {
+    let request = list.request;
     let (listings, _) = page_of_listings(app, caller.task_owner, "", PAGE_RECORDS).await?;
-    let namesakes =
-        listings.iter().filter(|listing| matching::is_same_list_name(&listing.name, &request.name));
-    for (place, listing) in namesakes.enumerate() {
-        if place < CANDIDATES_MAX || candidates.contains_key(&listing.batch) {
-            candidates.insert(listing.batch, Relation::SameName);
+    let namesakes = listings.iter().filter(|listing| is_same_list_name(&listing.name, &request.name));
+    let namesakes: Vec<BatchId> = namesakes.map(|listing| listing.batch).collect();
+    let mut candidates = BTreeSet::new();
+    if namesakes.len() > CANDIDATES_MAX || !request.binding {
+        for batch in batches_with_rows(app, caller, &list.rows).await? {
+            if candidates.len() < CANDIDATES_MAX && (namesakes.contains(&batch) || !request.binding) {
+                candidates.insert(batch);
+            }
         }
     }
-    candidates.extend(request.previous_batch.map(|id| (id, Relation::Previous)));
+    candidates.extend(namesakes.into_iter().take(CANDIDATES_MAX));
+    candidates.extend(request.previous_batch.iter().chain(&request.folder_batches));
     Ok(candidates)
 }
 
-fn random_id(app: &App) -> BatchId {
-    BatchId::new((app.random() >> 64) as u64)
+/// The batches that have ordered some of a sample of the rows.
+async fn batches_with_rows(app: &App, caller: &Caller, rows: &[&ValidRow]) -> PortResult<Vec<BatchId>> {
+    let sample = rows.iter().step_by(rows.len().div_ceil(SAMPLED_ROWS).max(1));
+    let ids =
+        Vec::from_iter(sample.map(|row| orders::key(caller.task_owner, &row.title, &row.values.content).id));
+    let mut batches = Vec::new();
+    for row in try_join_all(ids.iter().map(|id| app.record::<OrderedRow>(id))).await?.into_iter().flatten() {
+        let earlier = row.earlier.into_iter().map(|(asset, _)| asset);
+        batches.extend([row.asset].into_iter().chain(earlier).filter_map(|asset| asset.batch));
+    }
+    Ok(batches)
 }
 
-async fn open_batch(app: &App, caller: &Caller, mut id: BatchId, name: &str) -> PortResult<Batch> {
-    loop {
-        let creator = caller.clone();
-        let name = name.to_owned();
-        if let Some(batch) = transact(app, move |tx| submission::open_batch(tx, &creator, id, &name)).await? {
-            return Ok(batch);
-        }
-        // The batch with this id has moved to a team that the caller has left since.
-        id = random_id(app);
+/// A text list whose every line was corrected shares no row with its batch, and so drops the rows of another batch.
+async fn dropped_rows(
+    app: &App,
+    caller: &Caller,
+    comparison: &Comparison<'_>,
+    plans: &[RowPlan<'_>],
+) -> PortResult<Vec<DroppedRow>> {
+    let request = comparison.list.request;
+    let Some(previous) = request.previous_batch.filter(|_| !request.receipts.is_empty()) else {
+        return Ok(Vec::new());
+    };
+    if previous == comparison.batch.id {
+        return Ok(plan::dropped(comparison, plans));
     }
-}
-
-async fn find_existing_tasks(app: &App, caller: &Caller, plans: &mut [RowPlan<'_>]) -> PortResult<()> {
-    let mut lookups = Vec::new();
-    for plan in plans.iter().filter(|plan| plan.action.generates()) {
-        let caller = caller.clone();
-        let row = plan.row.clone();
-        let file = plan.file.clone();
-        let asset = plan.id;
-        lookups.push(transact(app, move |tx| {
-            Ok(submission::existing_task(tx, &caller, asset, &file, &row)?.map(|task| task.id))
-        }));
-    }
-    let tasks: Vec<Option<TaskId>> = stream::iter(lookups).buffered(PARALLEL_LOOKUPS).try_collect().await?;
-    for (plan, task) in plans.iter_mut().filter(|plan| plan.action.generates()).zip(tasks) {
-        plan.reuse(task);
-    }
-    Ok(())
+    let is_rewritten = request.batch.is_none() && !request.new_batch && comparison.assets.is_empty();
+    let Some(batch) = find_batch(app, caller, previous).await?.filter(|_| is_rewritten) else {
+        return Ok(Vec::new());
+    };
+    let assets = all_assets(app, previous).await?;
+    Ok(plan::dropped(&Comparison::new(comparison.list, &batch, &assets), plans))
 }

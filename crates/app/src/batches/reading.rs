@@ -8,7 +8,8 @@ use sn17_domain::batch::responses::{AssetBody, AssetPage, BatchPage, BatchSummar
 use sn17_domain::batch::submission::RowRejection;
 
 use super::error::BatchError;
-use crate::assets::{page_of_assets, page_of_listings};
+use crate::assets::{PAGE_RECORDS, page_of_assets, page_of_listings};
+use crate::clients::following::update_tasks;
 use crate::ports::PortResult;
 use crate::transaction::transact;
 use crate::{App, Caller};
@@ -37,7 +38,7 @@ impl App {
         cursor: &str,
     ) -> Result<AssetPage, BatchError> {
         load_batch(self, caller, id).await?;
-        let (assets, next_cursor) = page_of_assets(self, id, cursor).await?;
+        let (assets, next_cursor) = page_of_assets(self, id, cursor, PAGE_RECORDS).await?;
         let assets = assets.iter().filter(|asset| asset.revision > since).map(AssetBody::from).collect();
         Ok(AssetPage { assets, next_cursor })
     }
@@ -55,9 +56,12 @@ impl App {
         id: AssetId,
         change: AssetChange,
     ) -> PortResult<Result<AssetBody, ChangeRejection>> {
-        let caller = caller.clone();
-        let changed = transact(self, move |tx| changes::apply(tx, &caller, id, &change)).await?;
-        Ok(changed.map(|asset| AssetBody::from(&asset)))
+        let changer = caller.clone();
+        if let Err(rejection) = transact(self, move |tx| changes::apply(tx, &changer, id, &change)).await? {
+            return Ok(Err(rejection));
+        }
+        Box::pin(update_tasks(self, id)).await?;
+        Ok(self.asset_details(caller, id).await?.ok_or(ChangeRejection::UnknownAsset))
     }
 }
 

@@ -1,10 +1,12 @@
 //! Applies the planned rows of a list, and creates the tasks that the rows need.
 
 use serde_json::Value;
+use sn17_core::library::Labels;
 use sn17_core::library::labels::TAG_CHARS_MAX;
-use sn17_domain::asset::changes::{self, RowLabels, add_tags};
+use sn17_domain::asset::links::add_tags;
+use sn17_domain::asset::request::Request;
 use sn17_domain::asset::{Asset, BatchId};
-use sn17_domain::batch::api::{RowSubmission, SubmitRequest};
+use sn17_domain::batch::api::{ListRow, RowSubmission, SubmitRequest};
 use sn17_domain::batch::responses::AssetBody;
 use sn17_domain::batch::row;
 use sn17_domain::batch::submission::{self, Applied, RowRejection, SubmittedRow};
@@ -12,14 +14,22 @@ use sn17_domain::batch::submission::{self, Applied, RowRejection, SubmittedRow};
 use super::error::BatchError;
 use super::planning::require_library;
 use super::reading::load_batch;
-use crate::assets::announce_sharing;
+use crate::clients::following::update_tasks;
 use crate::clients::requests::{AddTask, accept_request, discard};
 use crate::queue::review::review_new_task;
 use crate::transaction::{transact, transact_at};
 use crate::{App, Caller};
 
+/// The outcome of a row without a new task.
+#[derive(Debug)]
+pub enum AppliedRow {
+    Done(Box<AssetBody>),
+    /// Nothing has changed. The value is the body of `POST /v1/tasks` for the request, without an inline image.
+    NeedsTask(Request, Value),
+}
+
 impl App {
-    /// Checks that a batch still takes the rows of this request. Returns the tags that every new task gets.
+    /// Checks that a batch still takes the rows of this request. Returns the tags that every task of the batch gets.
     pub async fn begin_submission(
         &self,
         caller: &Caller,
@@ -41,89 +51,74 @@ impl App {
         Ok(vec![batch_tag.trim().to_owned()])
     }
 
-    /// Validates a submitted row. Also returns the body of `POST /v1/tasks` for the row, in case the row needs a task.
     pub fn read_submitted_row(
         &self,
         request: &SubmitRequest,
         submitted: &RowSubmission,
         batch_tags: &[String],
-    ) -> Result<(SubmittedRow, Value), BatchError> {
+    ) -> Result<SubmittedRow, BatchError> {
         let row = row::validate(&submitted.row, &request.defaults, &self.policy.tasks)
             .map_err(|fault| BatchError::Invalid("rows", fault))?;
-        let mut tags = batch_tags.to_vec();
-        add_tags(&mut tags, &request.defaults.tags);
-        add_tags(&mut tags, &row.row.tags);
-        let mut task = row.task_request(&request.defaults, &tags);
-        if row.order.is_image {
-            task["image"] = submitted.row.image.clone().into();
-        }
-        let submitted = SubmittedRow {
-            asset: submitted.asset,
+        let limit = request.limit.zip(submitted.asset.batch);
+        Ok(SubmittedRow {
+            // The row may have a large image, which the valid row no longer has.
+            planned: RowSubmission { row: ListRow::default(), edits: submitted.edits.clone(), ..*submitted },
             row,
             run: request.run,
-            last_version: submitted.last_version,
-            may_generate: submitted.may_generate,
-            common_tags: request.defaults.tags.clone(),
-        };
-        Ok((submitted, task))
+            defaults: request.defaults.clone(),
+            flags: row::flags_of(&request.defaults),
+            limit: limit.map(|(limit, batch)| limit.for_task(batch, request.run, submitted.calls)),
+            batch_tags: batch_tags.to_vec(),
+        })
     }
 
-    /// Applies a row that needs no new task. Returns `None`, and changes nothing, if the row needs a task.
-    pub async fn apply_row(
-        &self,
-        caller: &Caller,
-        row: &SubmittedRow,
-    ) -> Result<Option<AssetBody>, BatchError> {
-        let caller = caller.clone();
-        let row = row.clone();
-        let applied = transact(self, move |tx| submission::apply(tx, &caller, &row, None)).await?;
-        finish(self, applied).await
+    /// Applies a row unless the row needs a new task.
+    pub async fn apply_row(&self, caller: &Caller, row: &SubmittedRow) -> Result<AppliedRow, BatchError> {
+        let (submitter, submitted) = (caller.clone(), row.clone());
+        match transact(self, move |tx| submission::apply(tx, &submitter, &submitted, None)).await? {
+            Applied::Done(asset) => Ok(AppliedRow::Done(Box::new(finish(self, caller, &asset).await?))),
+            Applied::NeedsTask(asset) => {
+                let mut labels = Labels { name: asset.values().name, tags: row.batch_tags.clone() };
+                add_tags(&mut labels.tags, &[&asset.common_tags[..], &asset.tags].concat());
+                let request = asset.request(&row.flags);
+                let task = row.row.task_request(&request, &row.defaults, &labels);
+                Ok(AppliedRow::NeedsTask(request, task))
+            }
+            Applied::Rejected(rejection) => Err(rejection.into()),
+        }
     }
 
-    /// Applies a row with a new task, unless a colleague has ordered the same row meanwhile.
+    /// Applies a row with a new task for `request`, unless a colleague has ordered the same row meanwhile.
     pub async fn order_row(
         &self,
         caller: &Caller,
         row: &SubmittedRow,
+        request: Request,
         task: AddTask,
     ) -> Result<AssetBody, BatchError> {
         let now = self.now();
         let accepted = Box::pin(accept_request(self, caller, AddTask { is_bulk: true, ..task }, now)).await?;
         let id = accepted.task.id;
-        let caller = caller.clone();
-        let row = row.clone();
-        let request = accepted.clone();
+        let (submitter, row, task) = (caller.clone(), row.clone(), (accepted.clone(), request));
         let applied =
-            transact_at(self, now, move |tx| submission::apply(tx, &caller, &row, Some(&request))).await?;
-        if matches!(&applied, Applied::Done { asset, .. } if asset.has_task(id)) {
+            transact_at(self, now, move |tx| submission::apply(tx, &submitter, &row, Some(&task))).await?;
+        let is_created = matches!(&applied, Applied::Done(asset) if asset.has_task(id));
+        if is_created {
             review_new_task(self, id).await;
         } else {
             discard(self, &accepted).await;
         }
-        Ok(finish(self, applied).await?.ok_or(RowRejection::PlanOutdated)?)
-    }
-}
-
-async fn finish(app: &App, applied: Applied) -> Result<Option<AssetBody>, BatchError> {
-    match applied {
-        Applied::Done { asset, labels } => {
-            relabel_tasks(app, &asset, &labels).await?;
-            let asset = AssetBody::from(&*asset);
-            announce_sharing(app, &asset).await?;
-            Ok(Some(asset))
+        match applied {
+            Applied::Done(asset) if is_created && asset.versions.len() == 1 => Ok(AssetBody::from(&*asset)),
+            Applied::Done(asset) => finish(self, caller, &asset).await,
+            Applied::NeedsTask(_) => Err(RowRejection::PlanOutdated.into()),
+            Applied::Rejected(rejection) => Err(rejection.into()),
         }
-        Applied::NeedsTask => Ok(None),
-        Applied::Rejected(rejection) => Err(rejection.into()),
     }
 }
 
-async fn relabel_tasks(app: &App, asset: &Asset, labels: &RowLabels) -> Result<(), BatchError> {
-    if *labels == RowLabels::default() {
-        return Ok(());
-    }
-    for task in submission::labelled_tasks(asset) {
-        let labels = labels.clone();
-        transact(app, move |tx| changes::relabel_task(tx, task, &labels)).await?;
-    }
-    Ok(())
+/// Returns the asset after its tasks have followed the row.
+async fn finish(app: &App, caller: &Caller, asset: &Asset) -> Result<AssetBody, BatchError> {
+    Box::pin(update_tasks(app, asset.id)).await?;
+    Ok(app.asset_details(caller, asset.id).await?.ok_or(RowRejection::UnknownBatch)?)
 }

@@ -7,9 +7,12 @@ use sn17_core::{Hotkey, TaskId, task};
 use sn17_domain::access::Caller;
 use sn17_domain::asset::{AssetId, versions};
 use sn17_domain::lifecycle::deletion;
+use sn17_domain::pending::{self, PendingWork, Work};
 use sn17_domain::task::Retention;
+use sn17_domain::transaction::{Decision, Transaction};
 
 use crate::App;
+use crate::assets::finish_work;
 use crate::files::attached_images::uploaded_attachments;
 use crate::files::blobs::delete_blobs;
 use crate::files::input_images::prompt_key;
@@ -61,7 +64,26 @@ async fn cancel_any_task(app: &App, id: TaskId) -> PortResult<()> {
     apply_rule(app, now, LoadSpec::keys([Key::Task(id)]), decide).await.map(drop)
 }
 
+/// The deletion of a task in the library is finished even if the request is interrupted, and rules out a restore (LB-4).
 pub(crate) async fn delete_any_task(app: &App, id: TaskId) -> PortResult<bool> {
+    let pending = transact(app, move |tx| begin_deletion(tx, id)).await?;
+    let was_there = Box::pin(delete_with_files(app, id)).await?;
+    if let Some(pending) = pending {
+        finish_work(app, pending, None).await?;
+    }
+    Ok(was_there)
+}
+
+fn begin_deletion(tx: &mut Transaction<'_>, id: TaskId) -> Decision<Option<PendingWork>> {
+    let work = Work::TaskDeletion(id);
+    match tx.task_item(id)? {
+        Some(task) if Retention::of(task).is_library() => pending::add(tx, work).map(Some),
+        Some(_) => Ok(None),
+        None => tx.get(&work.key()),
+    }
+}
+
+async fn delete_with_files(app: &App, id: TaskId) -> PortResult<bool> {
     cancel_any_task(app, id).await?;
     let view = app.ports.ledger.read(app.now(), LoadSpec::keys([Key::Task(id)])).await?;
     let Some(task) = view.task(id).map(|(_, task)| task.clone()) else { return Ok(false) };

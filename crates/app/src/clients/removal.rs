@@ -5,7 +5,7 @@ use std::ops::AddAssign;
 use serde::{Deserialize, Serialize};
 use sn17_core::index::OpenPosition;
 use sn17_core::state::{Item, KeyHash, Task, TaskState};
-use sn17_domain::asset::versions;
+use sn17_domain::asset::{versions, wishes};
 use sn17_domain::task::metadata::TaskMetadata;
 use sn17_domain::teams::removal;
 
@@ -121,7 +121,7 @@ impl RemovalCounts {
         self.public_links += usize::from(task.share_key().is_some());
         if task.state != TaskState::Open {
             self.objects += usize::from(!task.results.is_empty());
-        } else if removal::has_begun(task) {
+        } else if wishes::has_begun(task) {
             self.running += 1;
         } else {
             self.queued += 1;

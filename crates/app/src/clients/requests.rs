@@ -20,6 +20,7 @@ use sn17_domain::task::inputs::{OptionValues, TaskInputs, View};
 use sn17_domain::task::metadata::TaskMetadata;
 use sn17_wire::v1::{LibraryState, TaskOptions, WrongField};
 
+use crate::clients::following::update_tasks_beside;
 use crate::files::attached_images::view_key;
 use crate::files::blobs::{delete_blobs, put};
 use crate::files::input_images::prompt_key;
@@ -214,18 +215,23 @@ async fn take_task(
     name: Option<RequestName>,
     now: UnixMs,
 ) -> Result<TaskId, AddTaskError> {
-    let predecessor = request.predecessor;
+    let predecessor = request.predecessor.clone();
+    let is_version = predecessor.is_some();
     let admitted = Box::pin(admit(app, caller, new, request, now)).await?;
     let accepted = AcceptedRequest { idempotency_key: name, ..admitted };
     let caller = caller.clone();
     let request = accepted.clone();
-    let made = transact_at(app, now, move |tx| match predecessor {
+    let made = transact_at(app, now, move |tx| match &predecessor {
         Some(predecessor) => versions::create_successor(tx, &caller, predecessor, &request),
         None => creation::create(tx, &request),
     })
     .await?;
     if made != accepted.task.id {
         discard(app, &accepted).await;
+    }
+    // The task is paid for, so its client must get its id.
+    if is_version && let Err(error) = Box::pin(update_tasks_beside(app, made)).await {
+        tracing::warn!(task.id = %made, %error, "the asset's other versions could not be updated; the next sweep does it");
     }
     Ok(made)
 }

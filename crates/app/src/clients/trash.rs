@@ -2,11 +2,11 @@
 
 use futures_util::{StreamExt as _, stream};
 use sn17_core::TaskId;
-use sn17_domain::batch::cancellation::stop_task;
+use sn17_domain::asset::wishes;
 use sn17_domain::library::trash::{self, TrashEntry, TrashRejection};
 use sn17_domain::record;
 
-use crate::assets::refresh_versions_of;
+use crate::assets::update_assets;
 use crate::clients::deletion::{delete_any_task, log_change};
 use crate::ports::PortResult;
 use crate::queue::follow_up::transact_and_follow_up;
@@ -30,8 +30,8 @@ impl App {
             Ok(false) => {}
             Err(rejection) => return Ok(Err(rejection)),
         }
-        transact_and_follow_up(self, move |tx| stop_task(tx, id, false)).await?;
-        refresh_versions_of(self, id).await.map(Ok)
+        transact_and_follow_up(self, move |tx| wishes::stop_unless_wanted(tx, id, false).map(drop)).await?;
+        update_assets(self, id).await.map(Ok)
     }
 
     /// Takes a task out of the trash. Safe to repeat.
@@ -42,7 +42,7 @@ impl App {
             Ok(false) => {}
             Err(rejection) => return Ok(Err(rejection)),
         }
-        refresh_versions_of(self, id).await.map(Ok)
+        update_assets(self, id).await.map(Ok)
     }
 
     /// Deletes a task only if the task is still in the trash.

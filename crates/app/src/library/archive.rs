@@ -43,7 +43,8 @@ fn blobs_beside(splat: &str) -> Vec<BlobKey> {
 
 /// Does nothing unless the task is in the library and has ended.
 pub(crate) async fn archive_task(app: &App, id: TaskId) -> PortResult<()> {
-    retry::until_done("a task", ATTEMPTS_MAX, || try_to_archive(app, id)).await
+    let pause = |conflicts| app.ports.ledger.pause_before_retry(conflicts);
+    retry::until_done("a task", ATTEMPTS_MAX, pause, || try_to_archive(app, id)).await
 }
 
 async fn try_to_archive(app: &App, id: TaskId) -> PortResult<Attempt<()>> {

@@ -69,7 +69,8 @@ pub(crate) async fn keep_late_results(app: &App, id: TaskId, task: &Task) -> Por
 
 /// Retries if a late result arrives during the copy.
 async fn keep_files(app: &App, owner: KeyHash, id: TaskId) -> PortResult<Result<(), NotKept>> {
-    retry::until_done("a task", ATTEMPTS_MAX, || try_to_keep_files(app, owner, id)).await
+    let pause = |conflicts| app.ports.ledger.pause_before_retry(conflicts);
+    retry::until_done("a task", ATTEMPTS_MAX, pause, || try_to_keep_files(app, owner, id)).await
 }
 
 async fn try_to_keep_files(

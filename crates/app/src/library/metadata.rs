@@ -1,20 +1,17 @@
-//! Reads task metadata and changes labels. The metadata records of one owner are adjacent, latest first.
+//! Reads task metadata. The metadata records of one owner are adjacent, latest first.
 
 use std::collections::BTreeMap;
 
 use futures_util::future::try_join_all;
 use sn17_core::TaskId;
-use sn17_core::library::LabelError;
 use sn17_core::state::{KeyHash, Task};
-use sn17_domain::library::labels::{self, LabelChange};
 use sn17_domain::record;
 use sn17_domain::stored::{self, keys};
 use sn17_domain::task::metadata::TaskMetadata;
 
+use crate::App;
 use crate::ports::PortResult;
 use crate::records::{Record, RecordRange};
-use crate::transaction::transact;
-use crate::{App, Caller};
 
 /// Number of extra records that a range read allows for. Records that outlived their tasks can lie between a page's records.
 const STRANGERS_MAX: usize = 16;
@@ -28,18 +25,6 @@ impl App {
     /// Whether a task can have a name and tags. A task in the library keeps both if the network becomes a competition.
     pub fn takes_labels(&self, task: &Task) -> bool {
         stored::has_labels(task, &self.regime)
-    }
-
-    /// Changes the name or tags of a task that [takes labels](Self::takes_labels). Does nothing if the caller cannot see the task.
-    pub async fn relabel(
-        &self,
-        caller: &Caller,
-        id: TaskId,
-        change: &LabelChange,
-    ) -> PortResult<Result<(), LabelError>> {
-        let caller = caller.clone();
-        let change = change.clone();
-        transact(self, move |tx| labels::relabel(tx, &caller, id, &change)).await
     }
 }
 

@@ -80,7 +80,8 @@ impl App {
 /// finds every miner to remove.
 async fn apply_until_done(app: &App, new: Roster) -> PortResult<Refreshed> {
     // One writer wins each conflict, so the attempts suffice even if all miners of a network join at once.
-    retry::until_done("the roster", NEURONS_MAX, || try_to_apply(app, new.clone())).await
+    let pause = |conflicts| app.ports.ledger.pause_before_retry(conflicts);
+    retry::until_done("the roster", NEURONS_MAX, pause, || try_to_apply(app, new.clone())).await
 }
 
 async fn try_to_apply(app: &App, mut new: Roster) -> PortResult<Attempt<Refreshed>> {

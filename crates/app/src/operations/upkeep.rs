@@ -14,6 +14,7 @@ use crate::clients::webhooks::notify;
 use crate::competition::duels::look_after_duel;
 use crate::library::keeping::keep_late_results;
 use crate::miners::verdicts::verdict_note;
+use crate::operations::pending::finish_pending_work;
 use crate::ports::{Due, PortResult};
 use crate::queue::follow_up::{finalise, transact_and_follow_up};
 use crate::queue::upkeep::sweep_queue;
@@ -91,6 +92,11 @@ impl App {
         }
         if let Err(error) = Box::pin(purge_due_tasks(self)).await {
             tracing::error!(%error, "the trash could not be read; the next sweep retries");
+        }
+        if self.regime.has_entries()
+            && let Err(error) = Box::pin(finish_pending_work(self)).await
+        {
+            tracing::error!(%error, "the pending work could not be read; the next sweep retries");
         }
         match failed.pop() {
             Some(error) if count > 1 && failed.len() + 1 == count => Err(error),

@@ -4,6 +4,7 @@
 
 use sn17_core::state::{Key, Task};
 use sn17_core::{Hotkey, TaskId, task};
+use sn17_domain::asset::wishes;
 use sn17_domain::event::Event;
 use sn17_domain::ratings;
 use sn17_domain::task::Retention;
@@ -39,6 +40,15 @@ pub(crate) async fn follow_up(app: &App, events: Vec<Event>) {
                 }
             }
             Event::TaskNeedsReview(id) => review_after_commit(app, id).await,
+            Event::TaskReturned(id) => {
+                // The review below is the only follow-up that the stop can ask for.
+                let stop =
+                    commit(app, app.now(), move |tx| wishes::stop_unless_wanted(tx, id, false).map(drop));
+                if let Err(error) = stop.await {
+                    tracing::warn!(task.id = %id, %error, "an unwanted task may still be open; the next pull ends it");
+                }
+                review_after_commit(app, id).await;
+            }
             Event::MinerLeft => announce_place(app),
             Event::Stage { .. } => {}
         }

@@ -155,7 +155,7 @@ async fn move_batches(app: &App, key: &FoundKey) -> Result<(), KeyError> {
 async fn remember_rows(app: &App, batch: BatchId, team: KeyHash) -> PortResult<()> {
     let mut writes = Vec::new();
     for asset in all_assets(app, batch).await? {
-        writes.push(transact(app, move |tx| orders::remember(tx, team, &asset, &asset.listed)));
+        writes.push(transact(app, move |tx| orders::remember(tx, team, &asset)));
     }
     stream::iter(writes).buffer_unordered(PARALLEL_ROWS).try_collect().await
 }

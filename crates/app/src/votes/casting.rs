@@ -4,7 +4,7 @@ use sn17_core::TaskId;
 use sn17_core::choices::Opinion;
 use sn17_domain::votes::{self, Ballot, VoteRejection};
 
-use crate::assets::refresh_versions_of;
+use crate::assets::update_assets;
 use crate::ports::PortResult;
 use crate::transaction::transact;
 use crate::{App, Caller};
@@ -22,13 +22,13 @@ impl App {
         let caller = caller.clone();
         let ballot = Ballot { opinion, is_blind, results_seen };
         let outcome = transact(self, move |tx| votes::cast(tx, &caller, id, ballot)).await?;
-        refresh_versions_of(self, id).await.map(|()| outcome)
+        update_assets(self, id).await.map(|()| outcome)
     }
 
     /// Removes the caller's vote, if there is one.
     pub async fn withdraw_vote(&self, caller: &Caller, id: TaskId) -> PortResult<()> {
         let caller = caller.clone();
         transact(self, move |tx| votes::withdraw(tx, &caller, id)).await?;
-        refresh_versions_of(self, id).await
+        update_assets(self, id).await
     }
 }

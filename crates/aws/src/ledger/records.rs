@@ -22,6 +22,10 @@ use crate::schema::{DECISION, EXPIRES, PARTITION_KEY, REVISION, SORT_KEY, VALUE}
 
 #[async_trait]
 impl Records for DynamoLedger {
+    async fn pause_before_retry(&self, conflicts: u32) {
+        self.pause_before(conflicts).await;
+    }
+
     async fn read_record(&self, now: UnixMs, kind: &str, id: &str) -> PortResult<Option<Versioned<String>>> {
         let found = self.attributes(&Place::of_record(kind, id), Consistency::Strong).await?;
         found.filter(|found| !is_expired(found, now)).map(|found| versioned(kind, &found)).transpose()

@@ -4,8 +4,7 @@ use reqwest::{Method, Url};
 use serde_json::json;
 use sn17_domain::asset::changes::AssetChange;
 use sn17_domain::asset::{AssetId, BatchId};
-use sn17_domain::batch::api::{CancelRequest, PlanRequest, RetryRequest, SubmitRequest};
-use sn17_domain::batch::estimate::Estimate;
+use sn17_domain::batch::api::{CancelRequest, Limit, PlanRequest, RetryRequest, SubmitRequest};
 use sn17_domain::batch::responses::{
     AssetBody, AssetPage, BatchPage, BatchSummary, CancelResponse, PlanResponse, RetryResponse, RowOutcome,
     SubmitResponse,
@@ -27,9 +26,13 @@ const PAGE_BATCHES_MAX: usize = 100;
 const STALLED_CANCELS_MAX: u32 = 5;
 
 impl Api {
-    /// Returns `None` if the network stores no batches.
-    pub(crate) async fn plan_batch(&self, request: &PlanRequest) -> anyhow::Result<Option<PlanResponse>> {
-        let planned = self.call(self.request(Method::POST, "/v1/batches")?.json(request)).await;
+    /// Returns `None` if the network stores no batches. For a network of release 0.7.0, the request loses its newer fields.
+    pub(crate) async fn plan_batch(&self, request: &mut PlanRequest) -> anyhow::Result<Option<PlanResponse>> {
+        let mut planned = self.call(self.request(Method::POST, "/v1/batches")?.json(request)).await;
+        if request.binding && planned.as_ref().is_err_and(is_unknown_field) {
+            remove_newer_fields(request);
+            planned = self.call(self.request(Method::POST, "/v1/batches")?.json(request)).await;
+        }
         match planned.as_ref().err().and_then(status_of) {
             Some(404 | 405 | 409) if request.batch.is_none() => Ok(None),
             Some(413) => anyhow::bail!(TOO_LARGE),
@@ -115,16 +118,17 @@ impl Api {
         }
     }
 
-    /// Cancels every waiting task. With `running`, also cancels the tasks that generators are working on.
-    pub(crate) async fn cancel_batch(&self, id: BatchId, running: bool) -> anyhow::Result<BatchSummary> {
+    /// Cancels the batch, and returns once the network has counted its tasks or leaves that to the background. With `running`, also cancels the tasks that generators are working on.
+    pub(crate) async fn cancel_batch(&self, id: BatchId, running: bool) -> anyhow::Result<CancelResponse> {
         let mut fewest = u32::MAX;
         let mut stalled = 0;
         loop {
             let request = self.request(Method::POST, &format!("/v1/batches/{id}/cancel"))?;
-            let CancelResponse { batch, remaining } =
-                self.call(request.json(&CancelRequest { running })).await?;
-            if remaining == 0 {
-                return Ok(batch);
+            let response: CancelResponse = self.call(request.json(&CancelRequest { running })).await?;
+            let remaining = response.remaining;
+            // A network of release 0.7.0 stops only some tasks in each request.
+            if remaining == 0 || response.finishes_alone {
+                return Ok(response);
             }
             stalled += u32::from(remaining >= fewest);
             fewest = fewest.min(remaining);
@@ -136,13 +140,21 @@ impl Api {
     }
 
     /// What [`retry_batch`](Self::retry_batch) would cost.
-    pub(crate) async fn estimate_retry(&self, id: BatchId) -> anyhow::Result<Estimate> {
-        Ok(self.retry_page(id, &RetryRequest { dry_run: true, cursor: None }).await?.estimate)
+    pub(crate) async fn estimate_retry(&self, id: BatchId) -> anyhow::Result<RetryResponse> {
+        let request = RetryRequest { dry_run: true, ..RetryRequest::default() };
+        match self.retry_page(id, &RetryRequest { binding: true, ..request.clone() }).await {
+            Err(error) if is_unknown_field(&error) => self.retry_page(id, &request).await,
+            response => response,
+        }
     }
 
-    /// Adds a version to every failed or cancelled asset.
-    pub(crate) async fn retry_batch(&self, id: BatchId) -> anyhow::Result<Vec<RowOutcome>> {
-        let mut request = RetryRequest::default();
+    /// Adds a version to every failed or cancelled asset, within the `limit` of the estimate.
+    pub(crate) async fn retry_batch(
+        &self,
+        id: BatchId,
+        limit: Option<Limit>,
+    ) -> anyhow::Result<Vec<RowOutcome>> {
+        let mut request = RetryRequest { limit, ..RetryRequest::default() };
         let mut rows = Vec::new();
         loop {
             let page = self.retry_page(id, &request).await?;
@@ -214,6 +226,34 @@ impl Api {
         *cursor = next;
         Ok(cursor.is_some())
     }
+}
+
+/// Takes `excess` calls out of a plan's allowance for retries. Returns false if the allowance is smaller.
+pub(crate) fn shorten_retries(limit: &mut Limit, excess: u64) -> bool {
+    let left = u32::try_from(excess).ok().and_then(|excess| limit.retries.checked_sub(excess));
+    limit.retries = left.unwrap_or(limit.retries);
+    left.is_some()
+}
+
+fn is_unknown_field(error: &anyhow::Error) -> bool {
+    CallError::of(error)
+        .is_some_and(|call| matches!(call.status, Some(400 | 422)) && call.words.contains("unknown field"))
+}
+
+fn remove_newer_fields(request: &mut PlanRequest) {
+    let PlanRequest { name, mut rows, defaults, batch, previous_batch, new_batch, dry_run, .. } =
+        std::mem::take(request);
+    rows.iter_mut().for_each(|row| row.clear.clear());
+    *request = PlanRequest {
+        name,
+        rows,
+        defaults,
+        batch,
+        previous_batch,
+        new_batch,
+        dry_run,
+        ..PlanRequest::default()
+    };
 }
 
 fn status_of(error: &anyhow::Error) -> Option<u16> {

@@ -1,6 +1,7 @@
 //! Runs a list as a batch on the network, which knows what the team has ordered and paid for.
 
 mod adoption;
+mod announcement;
 mod following;
 mod oversized;
 mod planning;
@@ -11,15 +12,14 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use sn17_domain::asset::BatchId;
-use sn17_domain::batch::responses::{AssetBody, BatchSummary, RowAction};
+use sn17_domain::batch::responses::{AssetBody, BatchSummary};
 
 use super::batch_state::{AssetLink, Batch};
-use super::item::{Item, State, inherit_files};
+use super::item::{Item, inherit_files};
 use super::run::{ListRun, Settings};
 use super::source::list_tag;
 use crate::api::Api;
 use crate::saved::Saved;
-use crate::wording::{counted, some_of};
 
 impl<'a> ListRun<'a> {
     /// A run that saves a batch's current versions without the list. Such a run never creates a task.
@@ -101,54 +101,5 @@ impl<'a> ListRun<'a> {
     /// Sentences about files and votes, for a run without an announcement.
     pub(crate) fn notes(&self) -> &[String] {
         &self.notes
-    }
-
-    /// Says which batch the list continues, and how the list differs from the batch.
-    pub(super) fn batch_lines(&self) -> Vec<String> {
-        let Some(batch) = self.batch.as_ref().filter(|batch| !batch.places.is_empty()) else {
-            return Vec::new();
-        };
-        let mut lines = Vec::new();
-        for item in self.items.iter().filter(|item| !matches!(item.state, State::Failed(_))) {
-            let Some(link) = &item.link else { continue };
-            if let Some(version) = link.version.filter(|_| link.is_reverted) {
-                lines.push(format!(
-                    "row {} ({}) returns to version {version}, at no cost",
-                    item.line, item.title
-                ));
-            } else if let Some(message) = &link.message {
-                lines.push(format!("row {} ({}): {message}", item.line, item.title));
-            }
-        }
-        lines.push(match &batch.summary {
-            Some(BatchSummary { name, id, created_by, created_at, .. }) => {
-                let day = created_at.split('T').next().unwrap_or_default();
-                format!("this list continues the batch {name} ({id}), which {created_by} started on {day}")
-            }
-            None => "this list starts a new batch".to_owned(),
-        });
-        if let Some(person) = batch.summary.as_ref().and_then(|summary| summary.cancelled_by.as_ref()) {
-            lines.push(format!("{person} has cancelled this batch"));
-        }
-        for (action, label) in [
-            (RowAction::New, "new"),
-            (RowAction::Changed, "changed"),
-            (RowAction::Retry, "retried"),
-            (RowAction::Reused, "already paid for"),
-        ] {
-            let has_action =
-                |item: &&Item| item.link.as_ref().is_some_and(|link| link.action == Some(action));
-            let titles: Vec<&str> =
-                self.items.iter().filter(has_action).map(|item| item.title.as_str()).collect();
-            if !titles.is_empty() {
-                lines.push(format!("{label}: {} ({})", counted(titles.len(), "row"), some_of(&titles)));
-            }
-        }
-        if !batch.unlisted.is_empty() {
-            let names: Vec<&str> = batch.unlisted.iter().map(String::as_str).collect();
-            let assets = counted(names.len(), "asset");
-            lines.push(format!("not in the list, but kept in the batch: {assets} ({})", some_of(&names)));
-        }
-        lines
     }
 }

@@ -1,8 +1,10 @@
 //! What a run and its rows know about their batch.
 
 use sn17_domain::asset::AssetId;
-use sn17_domain::batch::api::{PlanRequest, RowSubmission};
-use sn17_domain::batch::responses::{AssetBody, BatchSummary, RowAction};
+use sn17_domain::batch::api::{Limit, PlanRequest, RowSubmission};
+use sn17_domain::batch::patch::Change;
+use sn17_domain::batch::receipt::Receipt;
+use sn17_domain::batch::responses::{AssetBody, BatchSummary, DroppedRow, RowAction};
 use tokio::time::Instant;
 
 /// What a run knows about its batch.
@@ -18,6 +20,12 @@ pub(super) struct Batch {
     /// The revision up to which the assets have been read.
     pub(super) revision: u64,
     pub(super) unlisted: Vec<String>,
+    /// The rows whose assets are yet to be removed.
+    pub(super) dropped: Vec<DroppedRow>,
+    /// `None` on a network of release 0.7.0.
+    pub(super) limit: Option<Limit>,
+    /// Whether the network has created the batch and knows the list's sheet.
+    pub(super) is_opened: bool,
     /// When the expected end was last printed.
     pub(super) told_end_at: Option<Instant>,
 }
@@ -36,10 +44,11 @@ pub(super) struct AssetLink {
     pub(super) message: Option<String>,
     /// Set until the network has accepted the row.
     pub(super) submission: Option<RowSubmission>,
-    /// Set until the row's version is selected, if the user has changed the row back to that version.
-    pub(super) is_reverted: bool,
-    /// The failed task that has turned out to have no rejected result to save.
-    pub(super) empty_task: Option<String>,
+    pub(super) changes: Vec<Change>,
+    /// What the journal records once the network has accepted the row. `None` for a rejected row.
+    pub(super) receipt: Option<Receipt>,
+    /// The failed task whose rejected results this run has already saved or found missing.
+    pub(super) examined_task: Option<String>,
 }
 
 impl AssetLink {
@@ -51,13 +60,14 @@ impl AssetLink {
             version: None,
             message: None,
             submission: None,
-            is_reverted: false,
-            empty_task: None,
+            changes: Vec::new(),
+            receipt: None,
+            examined_task: None,
         }
     }
 
     /// Whether the network does not match the row yet.
     pub(super) const fn is_pending(&self) -> bool {
-        self.submission.is_some() || self.is_reverted
+        self.submission.is_some()
     }
 }

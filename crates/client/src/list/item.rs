@@ -11,6 +11,7 @@ use tokio::time::Instant;
 use super::batch_state::AssetLink;
 use super::folder::Folder;
 use super::journal::{Job, Object, SavedFile};
+use super::receipts::Receipts;
 use super::row::{Locate, Row, Wish};
 use super::source::list_tag;
 use crate::api::{blocked, is_open};
@@ -200,6 +201,7 @@ impl Item {
     /// The warnings about the row, its task and its saved file.
     pub(super) fn warnings(&self) -> Vec<Warning> {
         let mut all = Vec::from_iter(self.ignored_prompt.clone());
+        all.extend(self.link.as_ref().and_then(AssetLink::conflicts));
         all.extend_from_slice(&self.job.warnings.request);
         all.extend_from_slice(&self.job.warnings.network);
         if self.state == State::Saved
@@ -288,7 +290,7 @@ impl Item {
 }
 
 /// Gives each row the job that requested the same object, wherever the row is now. Returns the jobs that have no row.
-pub(super) fn pair(items: &mut [Item], jobs: Vec<Job>, list_tag: &str) -> Vec<Job> {
+pub(super) fn pair(items: &mut [Item], jobs: Vec<Job>, list_tag: &str, receipts: &Receipts) -> Vec<Job> {
     let mut unpaired: BTreeMap<String, Vec<Job>> = BTreeMap::new();
     for job in jobs {
         unpaired.entry(job.fingerprint.clone()).or_default().push(job);
@@ -303,7 +305,9 @@ pub(super) fn pair(items: &mut [Item], jobs: Vec<Job>, list_tag: &str) -> Vec<Jo
             // Another list's asset must keep its file.
             let fits = |job: &Job| {
                 (is_renamed || job.labels.name == item.wish.labels.name)
-                    && (job.asset.is_none() || job.is_of_list(list_tag))
+                    && job
+                        .asset
+                        .is_none_or(|asset| job.is_of_list(list_tag) && !receipts.is_in_foreign_batch(asset))
             };
             let Some(place) = jobs.iter().position(fits) else {
                 return true;
@@ -394,7 +398,7 @@ mod tests {
         let mut after =
             [("new", "a rock"), ("d", "a red cup"), ("b", "a rock"), ("pot", "a pot"), ("a", "a rock")]
                 .map(item);
-        let left = pair(&mut after, jobs.into(), "");
+        let left = pair(&mut after, jobs.into(), "", &Receipts::default());
         let tasks = after.map(|item| item.job.task.unwrap_or_default());
         assert_eq!(tasks, ["", "", "b", "c", "a"]);
         assert_eq!(left.into_iter().filter_map(|job| job.task).collect::<Vec<_>>(), ["d"]);

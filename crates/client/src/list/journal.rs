@@ -10,7 +10,7 @@ use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
 use sn17_core::library::Labels;
 use sn17_domain::asset::AssetId;
-use sn17_domain::batch::matching::is_same_list_name;
+use sn17_domain::batch::pairing::is_same_list_name;
 use sn17_domain::cost;
 use sn17_domain::file_name::stem_of_prompt;
 use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
@@ -52,9 +52,6 @@ pub(super) struct Job {
     /// Set once a batch has the row.
     #[serde(default)]
     pub(super) asset: Option<AssetId>,
-    /// The highest version of the asset that this folder's list has described.
-    #[serde(default)]
-    pub(super) version: u32,
     /// Whether the task has become an earlier version of another job's asset.
     #[serde(default)]
     pub(super) is_adopted: bool,

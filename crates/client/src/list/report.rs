@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use serde::Serialize;
 use serde_json::{Value, json};
 use sn17_domain::asset::AssetId;
+use sn17_domain::batch::patch::Change;
 use sn17_domain::batch::responses::RowAction;
 use sn17_domain::cost;
 use sn17_wire::v1::{Cost, Warning};
@@ -66,6 +67,7 @@ struct JsonRow<'a> {
     /// The number of the version in the file.
     version: Option<u32>,
     action: Option<RowAction>,
+    changes: &'a [Change],
 }
 
 impl<'a> JsonRow<'a> {
@@ -77,6 +79,7 @@ impl<'a> JsonRow<'a> {
             asset: link.and_then(|link| link.body.as_ref()).map(|asset| asset.id),
             version: version.map(|version| version.number),
             action: link.and_then(|link| link.action),
+            changes: link.map_or(&[], |link| &link.changes),
         }
     }
 }

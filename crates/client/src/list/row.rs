@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 use sn17_core::library::Labels;
 use sn17_core::library::labels::{read_name, read_tags};
-use sn17_domain::asset::MeshSettings;
+use sn17_domain::asset::{Field, MeshSettings};
 use sn17_domain::batch::api::ListRow;
 use sn17_domain::batch::list_file::RowProblem;
 use sn17_domain::batch::row::check_mesh;
@@ -38,6 +38,8 @@ pub(super) struct Row {
     pub(super) generators: Vec<String>,
     pub(super) options: BTreeMap<String, Value>,
     pub(super) mesh: MeshSettings,
+    /// The fields whose cells are empty, as opposed to absent.
+    pub(super) clear: Vec<Field>,
     /// Why the list reader has rejected the row.
     pub(super) problem: Option<String>,
 }
@@ -54,6 +56,7 @@ impl From<ListRow> for Row {
             generators: row.generators,
             options: row.options,
             mesh: row.mesh,
+            clear: row.clear,
             problem: None,
         }
     }
@@ -79,6 +82,7 @@ pub(super) struct Wish {
     pub(super) generators: Vec<String>,
     pub(super) options: BTreeMap<String, Value>,
     pub(super) mesh: MeshSettings,
+    pub(super) clear: Vec<Field>,
     /// The same for rows that ask for the same object, whatever they call it. Journals hold it, so it must never change.
     pub(super) fingerprint: String,
 }
@@ -152,6 +156,7 @@ impl Row {
             generators,
             options: self.options.clone(),
             mesh: self.mesh,
+            clear: self.clear.clone(),
             ..Wish::default()
         };
         wish.identify()?;

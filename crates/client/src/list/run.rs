@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use serde_json::Value;
 use sn17_core::library::labels::read_tags;
+use sn17_domain::asset::BatchId;
 use sn17_domain::batch::estimate::Estimate;
 use sn17_program::terminal::printable;
 use sn17_wire::v1::{TaskReply, UsageReply, Warning};
@@ -17,8 +18,10 @@ use super::folder::Folder;
 use super::item::{self, Item, State};
 use super::journal::{self, Job, Request};
 use super::pace::Pace;
+use super::receipts::Receipts;
 use super::row::Locate;
 use super::source::{List, list_tag};
+use crate::api::batches::shorten_retries;
 use crate::api::error::CallError;
 use crate::api::{Api, OWN_CLOCK, warning};
 use crate::saved::Saved;
@@ -40,6 +43,8 @@ pub(crate) struct Settings {
     /// The name or id of the batch that the list continues. By default, the network finds the batch.
     pub(crate) batch: Option<String>,
     pub(crate) new_batch: bool,
+    /// Whether the list's outdated values replace newer values.
+    pub(crate) overwrites: bool,
     /// Whether the rows are additions to the folder's batch, however little they have in common with that batch.
     pub(crate) extends_folder: bool,
     /// Whether to outlast pauses, outages, quotas and a full library.
@@ -66,6 +71,9 @@ pub(crate) struct ListRun<'a> {
     pub(super) items: Vec<Item>,
     /// The jobs of other lists, and of rows that were edited or removed.
     pub(super) rowless: Vec<Job>,
+    pub(super) receipts: Receipts,
+    /// The batches in the journal that the network has for this login.
+    pub(super) known_batches: BTreeSet<BatchId>,
     pub(super) account: UsageReply,
     /// `None` if the network has no batches.
     pub(super) batch: Option<Batch>,
@@ -116,13 +124,14 @@ impl<'a> ListRun<'a> {
 
         let mut run = Self::open(api, list.name, out, format, settings).await?;
         anyhow::ensure!(run.has_library() || run.settings.queue_secs.is_none(), OWN_CLOCK);
-        run.rowless = item::pair(&mut items, std::mem::take(&mut run.rowless), &own_tag);
+        run.receipts = Receipts::read(&run.folder, &run.name, list.sheet.as_deref())?;
+        run.rowless = item::pair(&mut items, std::mem::take(&mut run.rowless), &own_tag, &run.receipts);
         run.items = items;
         run.warnings = list.notes.iter().map(|note| Warning::new(INPUT_IGNORED, note)).collect();
         run.notes = list.notes;
         run.keep_unscaled_files();
         run.note_changed_votes().await?;
-        if !Box::pin(run.plan_batch()).await? {
+        if !Box::pin(run.plan_batch(list.sheet, list.other_sheets)).await? {
             Box::pin(run.plan_unbatched()).await?;
         }
         Ok(run)
@@ -144,6 +153,8 @@ impl<'a> ListRun<'a> {
             format,
             items: Vec::new(),
             rowless: journal::read(&folder)?,
+            receipts: Receipts::default(),
+            known_batches: BTreeSet::new(),
             folder,
             account: api.account().await?,
             batch: None,
@@ -187,6 +198,15 @@ impl<'a> ListRun<'a> {
 
     pub(crate) fn paid_calls_max(&self) -> u64 {
         self.estimate.as_ref().map_or(0, |estimate| estimate.at_most.calls)
+    }
+
+    /// Shortens the allowance for retries, so that the run makes at most `calls`. Returns false if the first attempts need more.
+    pub(crate) fn limit_paid_calls(&mut self, calls: u64) -> bool {
+        let excess = self.paid_calls_max().saturating_sub(calls);
+        let Some(limit) = self.batch.as_mut().and_then(|batch| batch.limit.as_mut()) else {
+            return excess == 0;
+        };
+        shorten_retries(limit, excess)
     }
 
     pub(crate) fn pays_several_for_a_row(&self) -> bool {

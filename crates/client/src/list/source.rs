@@ -16,6 +16,9 @@ use crate::wording::counted;
 pub(crate) struct List {
     /// The name of a new batch, and a tag of the tasks.
     pub(crate) name: String,
+    /// The sheet of a workbook that the rows are from.
+    pub(super) sheet: Option<String>,
+    pub(super) other_sheets: Vec<String>,
     /// The folder from which the paths of its pictures start.
     pub(super) base: PathBuf,
     pub(super) rows: Vec<Row>,
@@ -104,6 +107,9 @@ impl List {
         self.rows.extend(parsed.problems.into_iter().map(Row::from));
         self.rows.sort_by_key(|row| row.line);
         self.notes = parsed.notes;
+        self.other_sheets = parsed.sheets;
+        self.other_sheets.retain(|other| Some(other) != parsed.sheet.as_ref());
+        self.sheet = parsed.sheet;
         Ok(())
     }
 }

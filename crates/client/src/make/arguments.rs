@@ -119,7 +119,8 @@ pub struct MakeArgs {
     /// Requires an on-demand network.
     #[arg(long, value_name = "TIME", conflicts_with = "task", value_parser = numbers::queue_secs)]
     pub(super) wait_for: Option<u64>,
-    /// If the network rejects every result, save the highest-scoring result anyway. Requires an on-demand network.
+    /// If the network rejects every result, save the highest-scoring result anyway. For a list, this accepts the result
+    /// for your team. Requires an on-demand network.
     #[arg(long, conflicts_with_all = ["keep", "share", "json"])]
     pub(super) refused: bool,
     /// Keep the task on the network instead of letting it expire after a day. Tasks in a team's library are always
@@ -145,6 +146,9 @@ pub struct MakeArgs {
     /// Start a new batch for a list of prompts, even if an existing batch has the same rows.
     #[arg(long)]
     pub(super) new_batch: bool,
+    /// Apply a list's values even where a colleague or another list has replaced them since.
+    #[arg(long)]
+    pub(super) overwrite: bool,
     /// The worksheet to read, if the list of prompts is an Excel workbook.
     #[arg(long, value_name = "NAME")]
     pub(super) sheet: Option<String>,

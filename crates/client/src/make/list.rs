@@ -57,7 +57,7 @@ fn wants_one_object(args: &MakeArgs) -> bool {
 fn wants_list(args: &MakeArgs) -> bool {
     let out = args.out.as_ref().and_then(Output::file);
     let names_folder = out.is_some_and(|out| out.is_dir() || (!is_object_file(out) && args.to.is_none()));
-    let names_batch = args.batch.is_some() || args.new_batch || args.sheet.is_some();
+    let names_batch = args.batch.is_some() || args.new_batch || args.overwrite || args.sheet.is_some();
     args.yes || args.dry_run || args.remake_missing || names_batch || names_folder
 }
 
@@ -102,6 +102,7 @@ pub(super) fn run(args: &MakeArgs, list: List) -> anyhow::Result<()> {
         options: args.generator_options()?,
         batch: args.batch.clone(),
         new_batch: args.new_batch,
+        overwrites: args.overwrite,
         queue_secs: args.wait_for,
         waits: args.terms().waits,
         takes_refused: args.refused,

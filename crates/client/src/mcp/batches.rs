@@ -5,12 +5,14 @@ use std::sync::Arc;
 
 use anyhow::Context as _;
 use serde::Deserialize;
+use sn17_domain::batch::responses::RetryResponse;
 use sn17_program::terminal::printable;
 use tokio::time::Instant;
 
 use super::folder::Folder;
 use super::several::{Advice, WORK, work_until};
 use crate::api::Api;
+use crate::api::batches::shorten_retries;
 use crate::batches::{describe_batch, describe_batches};
 use crate::list::run::{ListRun, Settings};
 use crate::mesh::MeshArgs;
@@ -64,27 +66,28 @@ pub(super) async fn show(api: &Api, batch: &str) -> anyhow::Result<String> {
 
 pub(super) async fn cancel(api: &Api, batch: &str, running: bool) -> anyhow::Result<String> {
     let batch = api.find_batch(batch).await.context("`batch`")?;
-    let batch = api.cancel_batch(batch.id, running).await?;
+    let batch = api.cancel_batch(batch.id, running).await?.batch;
     let note = if batch.counts.open > 0 { " Tasks that a generator has started will finish." } else { "" };
     Ok(format!("The batch is cancelled.{note}\n{}", describe_batches(&[batch])))
 }
 
-/// Creates no task unless `paid_calls` covers the estimate.
+/// Creates no task unless `paid_calls` covers the first attempts. Retries get what is left of `paid_calls`.
 pub(super) async fn retry(api: &Api, batch: &str, paid_calls: u64) -> anyhow::Result<String> {
     let id = api.find_batch(batch).await.context("`batch`")?.id;
-    let estimate = api.estimate_retry(id).await?;
+    let RetryResponse { estimate, mut limit, .. } = api.estimate_retry(id).await?;
     if estimate.tasks == 0 {
         return Ok("No asset of this batch needs a retry.".to_owned());
     }
     let calls = estimate.at_most.calls;
+    let excess = calls.saturating_sub(paid_calls);
     anyhow::ensure!(
-        calls <= paid_calls,
+        limit.as_mut().map_or(excess == 0, |limit| shorten_retries(limit, excess)),
         "nothing was retried. If the user agrees to the cost, call again with `paid_calls`: {calls}.\n{}: {}\n{}",
         counted(estimate.tasks, "asset"),
         printable(&estimate.summary),
         printable(&estimate.warnings.join(" "))
     );
-    let rows = api.retry_batch(id).await?;
+    let rows = api.retry_batch(id, limit).await?;
     let retried = rows.iter().filter(|row| row.problem.is_none()).count();
     let mut lines = vec![format!("Retrying {}. show_batch reports the progress.", counted(retried, "asset"))];
     for row in &rows {

@@ -46,6 +46,8 @@ pub(super) struct Several {
     #[serde(default)]
     new_batch: bool,
     #[serde(default)]
+    overwrite: bool,
+    #[serde(default)]
     options: BTreeMap<String, Value>,
 }
 
@@ -91,6 +93,7 @@ impl Several {
             generators: self.generators,
             batch: self.batch,
             new_batch: self.new_batch,
+            overwrites: self.overwrite,
             // An assistant names only the new and corrected objects in each call.
             extends_folder: self.list.is_none(),
             options: self.options,
@@ -104,7 +107,7 @@ impl Several {
         let announcement = batch.announcement().join("\n");
         let calls = batch.paid_calls_max();
         anyhow::ensure!(
-            calls <= self.paid_calls,
+            batch.limit_paid_calls(self.paid_calls),
             "nothing was asked for. If the user agrees to the cost, call again with `paid_calls`: {calls}.\n{announcement}"
         );
         let advice = Advice {

@@ -1,12 +1,15 @@
 //! The changes that a client can make to an asset without generating anything.
 
-use sn17_core::TaskId;
-use sn17_core::library::labels::{TAGS_MAX, is_same_tag};
+use std::collections::BTreeSet;
 
 use crate::access::Caller;
+use crate::asset::editing::Values;
+use crate::asset::field::Field;
 use crate::asset::id::AssetId;
-use crate::asset::model::{Asset, MeshSettings};
-use crate::asset::store;
+use crate::asset::model::{Asset, MeshSettings, Status};
+use crate::asset::request::GeneratorSettings;
+use crate::asset::{links, orders, store};
+use crate::file_name::{folded, numbered, stem_of_name};
 use crate::transaction::{Decision, Transaction};
 
 /// A change of an asset. Fields that are left out stay unchanged.
@@ -20,7 +23,8 @@ pub struct AssetChange {
     /// Replaces all mesh settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mesh: Option<MeshSettings>,
-    /// Takes the asset out of its batch, or puts the asset back. The asset's tasks stay in the library.
+    /// Takes the asset out of its batch, or puts the asset back. The asset's tasks stay in the library, and its
+    /// waiting tasks are cancelled.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub removed: Option<bool>,
 }
@@ -32,14 +36,6 @@ pub enum ChangeRejection {
     NoObject(u32),
 }
 
-/// The labels that an asset's tasks get when the asset's row changes.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct RowLabels {
-    pub name: Option<String>,
-    pub added_tags: Vec<String>,
-    pub removed_tags: Vec<String>,
-}
-
 pub fn apply(
     tx: &mut Transaction<'_>,
     caller: &Caller,
@@ -49,40 +45,45 @@ pub fn apply(
     let Some(mut asset) = store::load_visible(tx, caller, id)? else {
         return Ok(Err(ChangeRejection::UnknownAsset));
     };
-    if let Some(number) = change.current
-        && !asset.select(number)
-    {
-        return Ok(Err(ChangeRejection::NoObject(number)));
-    }
-    asset.mesh = change.mesh.unwrap_or(asset.mesh);
-    asset.is_removed = change.removed.unwrap_or(asset.is_removed);
-    store::save(tx, asset).map(Ok)
-}
-
-/// Applies a row's new name and tags to one of its tasks. Tags that colleagues have added to the task stay.
-pub fn relabel_task(tx: &mut Transaction<'_>, id: TaskId, labels: &RowLabels) -> Decision<()> {
-    let Some(mut task) = tx.task(id)? else { return Ok(()) };
-    let before = task.metadata.labels.clone();
-    let tags = &mut task.metadata.labels.tags;
-    tags.retain(|tag| !has_tag(&labels.removed_tags, tag));
-    add_tags(tags, &labels.added_tags);
-    task.metadata.labels.name = labels.name.clone().or_else(|| before.name.clone());
-    if task.metadata.labels == before {
-        return Ok(());
-    }
-    task.metadata.index(&task.prompt);
-    tx.put_task(task)
-}
-
-pub fn has_tag(tags: &[String], tag: &str) -> bool {
-    tags.iter().any(|known| is_same_tag(known, tag))
-}
-
-/// Adds the tags that are missing, as far as the limit allows.
-pub fn add_tags(tags: &mut Vec<String>, more: &[String]) {
-    for tag in more {
-        if !has_tag(tags, tag) && tags.len() < TAGS_MAX {
-            tags.push(tag.clone());
+    asset.upgrade(&GeneratorSettings::default());
+    if let Some(number) = change.current {
+        if asset.version(number).is_none_or(|version| version.status != Status::Done) {
+            return Ok(Err(ChangeRejection::NoObject(number)));
         }
+        asset.follow(number);
+        asset.choose(number, store::run_of(tx, id)?);
     }
+    let values = Values { mesh: change.mesh.unwrap_or(asset.mesh), ..Values::default() };
+    for field in Field::MESH {
+        asset.edit(field, &values);
+    }
+    asset.is_removed = change.removed.unwrap_or(asset.is_removed);
+    if asset.is_removed && id.batch.is_some() {
+        asset.withdraw_wishes();
+    }
+    links::save(tx, asset, &[]).map(Ok)
+}
+
+/// The file name for an asset that gets `name`. `batch` has the assets whose file names are taken.
+pub fn file_for(id: AssetId, name: &str, batch: &[Asset]) -> String {
+    let others = batch.iter().filter(|other| other.id != id);
+    let taken: BTreeSet<String> = others.map(|other| folded(&other.file)).collect();
+    numbered(&stem_of_name(name)).find(|file| !taken.contains(&folded(file))).unwrap_or_default()
+}
+
+pub fn rename(
+    tx: &mut Transaction<'_>,
+    caller: &Caller,
+    id: AssetId,
+    name: &str,
+    file: &str,
+) -> Decision<()> {
+    let Some(mut asset) = store::load_visible(tx, caller, id)? else { return Ok(()) };
+    if asset.name != name {
+        file.clone_into(&mut asset.file);
+    }
+    asset.upgrade(&GeneratorSettings::default());
+    asset.edit(Field::Name, &Values { name: Some(name.to_owned()), ..Values::default() });
+    orders::remember(tx, caller.task_owner, &asset)?;
+    links::save(tx, asset, &[]).map(drop)
 }

@@ -1,18 +1,19 @@
 //! The stored form of an asset, and the rule that selects its current version.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use sn17_core::state::KeyHash;
 use sn17_core::{TaskId, UnixMs};
 use sn17_wire::v1::Cost;
 
+use super::field::{Digest, Field};
 use super::id::{AssetId, Fingerprint};
-use crate::file_name::folded;
+use super::request::{GeneratorSettings, Request};
 use crate::mesh_export::{ExportOptions, Origin, Scale};
 
 /// Maximum number of versions that an asset lists. The tasks of older versions stay in the library.
 const VERSIONS_MAX: usize = 100;
-/// Maximum number of former names by which a row still finds an asset.
-const FORMER_NAMES_MAX: usize = 8;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Asset {
@@ -26,15 +27,27 @@ pub struct Asset {
     /// A colleague's older copy of the list may still use these names.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub former_names: Vec<String>,
-    /// The account that last renamed the asset.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub renamed_by: Option<KeyHash>,
+    /// The values that the settings have had before. A list with such a value may be an old copy.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub earlier_values: Vec<(Field, Digest)>,
+    /// For the fields that a client without receipts has edited last: a digest of that client's account.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub edited_by: BTreeMap<Field, Digest>,
     /// The file name without an extension, unique within the batch.
     pub file: String,
     /// The asset's line in the list that added the asset.
     pub position: u32,
-    /// The fingerprint of the row that last added a version.
+    /// Whether a list other than the batch's own list has added the asset.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_addition: bool,
+    /// The prompt or image that the asset asks for, and the hash of `settings`.
     pub listed: Fingerprint,
+    /// The row's own generator settings. `None` until an asset of release 0.7.0 is [upgraded](Self::upgrade).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub settings: Option<GeneratorSettings>,
+    /// The flags with which a list last ordered the asset. Release 0.7.0 did not record the flags.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub flags: Option<GeneratorSettings>,
     /// The row's own tags, which the list may remove again.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<String>,
@@ -43,10 +56,10 @@ pub struct Asset {
     pub common_tags: Vec<String>,
     #[serde(default)]
     pub mesh: MeshSettings,
-    /// The mesh settings in the list's row. Settings that a person has changed since stay until the row changes too.
-    #[serde(default)]
-    listed_mesh: MeshSettings,
-    /// Ordered by when each version was added or selected. The last version that has an object is current.
+    /// Release 0.7.0's copy of the mesh settings in the list's row.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) listed_mesh: Option<MeshSettings>,
+    /// Ordered by when each version was added or selected.
     pub versions: Vec<Version>,
     /// The cost of all versions that were generated for this asset, including deleted versions.
     pub cost: Cost,
@@ -65,6 +78,18 @@ pub struct Version {
     pub created: UnixMs,
     pub created_by: String,
     pub order: Order,
+    /// What the task was asked for, by the row and by flags. Release 0.7.0 recorded only the `fingerprint` and the `order`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub settings: Option<GeneratorSettings>,
+    /// The batch's `run` when the asset last chose this version. A later cancellation withdraws the wish.
+    #[serde(default)]
+    pub run: u32,
+    /// Whether the asset no longer wants the task.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_withdrawn: bool,
+    /// Whether another version was chosen before this version had finished. The version then replaces no object.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_overtaken: bool,
     /// Whether another asset requested the task, and bears its cost.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_reused: bool,
@@ -85,12 +110,9 @@ pub struct Version {
     /// Whether a paid job may still deliver a result, although the task has ended.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_awaited: bool,
-    /// Whether the batch was cancelled while a generator was working on the task.
+    /// Whether nobody wants the task, which only finishes the jobs that have begun.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_stopped: bool,
-    /// Whether the task has outlived its batch's cancellation, because another batch has the same row.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub is_spared: bool,
     /// Whether a cancellation has left the task with fewer results than were requested.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_cut_short: bool,
@@ -163,9 +185,42 @@ impl Version {
         matches!(self.status, Status::Open | Status::Done) || self.is_awaited
     }
 
-    /// Whether the task has ended without an object, and a new task would not pay for the same job twice.
+    /// Whether a list leaves the version alone. After a vote against every result, a person decides what to try next.
+    pub fn is_usable(&self) -> bool {
+        self.is_promising() || self.status == Status::Rejected
+    }
+
+    /// The status for this version's asset. An unwanted task that continues for another batch counts as cancelled.
+    pub fn own_status(&self) -> Status {
+        let is_given_up = self.status == Status::Open && self.is_withdrawn && !self.is_stopped;
+        if is_given_up { Status::Cancelled } else { self.status }
+    }
+
+    /// Whether the version has no object, and a new task would not pay for the same job twice.
     pub fn can_be_retried(&self) -> bool {
-        matches!(self.status, Status::Failed | Status::Cancelled) && !self.is_awaited
+        matches!(self.own_status(), Status::Failed | Status::Cancelled) && !self.is_awaited
+    }
+
+    pub fn fulfils(&self, request: &Request) -> bool {
+        let asked = request.settings();
+        let has_settings = if let Some(used) = &self.settings {
+            asked.are_fulfilled_by(used)
+        } else {
+            // The seed and the options of release 0.7.0's flags are unknown. They count as equal, so that nothing is paid again.
+            let own = request.own.hash();
+            let used = GeneratorSettings { generators: self.order.generators.clone(), ..asked.clone() };
+            (own.is_empty() || own == self.fingerprint.settings)
+                && (!request.own.generators.is_empty() || asked.are_fulfilled_by(&used))
+        };
+        self.fingerprint.content == request.content && has_settings
+    }
+
+    /// Whether the task was asked for nothing beyond a request that it fulfils.
+    pub fn is_exactly(&self, request: &Request) -> bool {
+        match &self.settings {
+            Some(used) => used.are_fulfilled_by(&request.settings()),
+            None => self.fingerprint.settings == request.own.hash(),
+        }
     }
 }
 
@@ -178,14 +233,18 @@ impl Asset {
             name,
             is_named,
             former_names: Vec::new(),
-            renamed_by: None,
+            earlier_values: Vec::new(),
+            edited_by: BTreeMap::new(),
             file,
             position: 0,
+            is_addition: false,
             listed: Fingerprint::default(),
+            settings: Some(GeneratorSettings::default()),
+            flags: None,
             tags: Vec::new(),
             common_tags: Vec::new(),
             mesh: MeshSettings::default(),
-            listed_mesh: MeshSettings::default(),
+            listed_mesh: None,
             versions: Vec::new(),
             cost: Cost::default(),
             is_removed: false,
@@ -195,7 +254,8 @@ impl Asset {
 
     /// The version that clients download. A new version becomes current only when it has an object.
     pub fn current(&self) -> Option<&Version> {
-        self.versions.iter().rfind(|version| version.status == Status::Done)
+        let done = self.versions.iter().filter(|version| version.status == Status::Done);
+        done.max_by_key(|version| !version.is_overtaken)
     }
 
     /// The version that was last added or selected, apart from the versions that people have discarded.
@@ -205,11 +265,13 @@ impl Asset {
     }
 
     pub fn status(&self) -> Status {
-        let has = |status| self.versions.iter().any(|version| version.status == status);
+        let is_awaited = |version: &Version| version.own_status() == Status::Open && !version.is_overtaken;
         match self.latest() {
-            _ if has(Status::Open) => Status::Open,
-            Some(latest) => latest.status,
-            None if has(Status::Rejected) => Status::Rejected,
+            _ if self.versions.iter().any(is_awaited) => Status::Open,
+            Some(latest) => latest.own_status(),
+            None if self.versions.iter().any(|version| version.status == Status::Rejected) => {
+                Status::Rejected
+            }
             None => Status::Deleted,
         }
     }
@@ -219,19 +281,17 @@ impl Asset {
         self.versions.iter().map(|version| version.number).max().unwrap_or(0)
     }
 
-    pub fn versions_with<'a>(
-        &'a self,
-        fingerprint: &'a Fingerprint,
-    ) -> impl DoubleEndedIterator<Item = &'a Version> {
-        self.versions.iter().filter(move |version| version.fingerprint == *fingerprint)
+    pub fn version(&self, number: u32) -> Option<&Version> {
+        self.versions.iter().find(|version| version.number == number)
     }
 
-    /// The task that best fulfils a row with this fingerprint.
-    pub fn task_for(&self, fingerprint: &Fingerprint) -> Option<TaskId> {
-        let done = self.versions_with(fingerprint).rfind(|version| version.status == Status::Done);
-        let version =
-            done.or_else(|| self.versions_with(fingerprint).rfind(|version| version.is_promising()));
-        version.map(|version| version.task)
+    pub fn has_content(&self, content: &str) -> bool {
+        self.versions.iter().any(|version| version.fingerprint.content == content)
+    }
+
+    /// The last chosen version that fulfils a request, and that has an object or may still get an object.
+    pub fn usable_version(&self, request: &Request) -> Option<&Version> {
+        self.versions.iter().rfind(|version| version.is_usable() && version.fulfils(request))
     }
 
     /// The version that a retry of the whole batch repeats.
@@ -240,53 +300,15 @@ impl Asset {
             .filter(|latest| latest.can_be_retried() && !self.is_removed && self.status() != Status::Open)
     }
 
-    /// The open versions that have outlived their batch's cancellation.
-    pub fn spared_versions(&self) -> impl Iterator<Item = &Version> {
-        self.versions.iter().filter(|version| version.is_spared && version.status == Status::Open)
-    }
-
     pub fn has_task(&self, task: TaskId) -> bool {
         self.versions.iter().any(|version| version.task == task)
-    }
-
-    /// A former name in a colleague's list means an old copy. In the list of the account that renamed the asset, a former name
-    /// undoes the rename. `None` allows every former name.
-    pub fn allow_renaming_back(&mut self, account: KeyHash, name: Option<&str>) {
-        if self.renamed_by == Some(account) {
-            self.former_names.retain(|former| name.is_some_and(|name| folded(name) != folded(former)));
-        }
-    }
-
-    pub fn had_name(&self, name: &str) -> bool {
-        let name = folded(name);
-        folded(&self.name) != name && self.former_names.iter().any(|former| folded(former) == name)
-    }
-
-    pub fn rename(&mut self, name: &str) {
-        if self.name == name {
-            return;
-        }
-        let former = std::mem::replace(&mut self.name, name.to_owned());
-        self.former_names.retain(|known| *known != former && known != name);
-        self.former_names.push(former);
-        if self.former_names.len() > FORMER_NAMES_MAX {
-            self.former_names.remove(0);
-        }
-    }
-
-    pub fn set_listed_mesh(&mut self, mesh: MeshSettings) {
-        if self.listed_mesh != mesh {
-            self.listed_mesh = mesh;
-            self.mesh = mesh;
-        }
     }
 
     pub fn add_version(&mut self, version: Version) {
         if self.versions.len() >= VERSIONS_MAX {
             let kept = [self.current().map(|current| current.number), Some(self.last_number())];
-            // The first version with the row's fingerprint stays, or the list would order the row again.
-            let of_row = self.versions_with(&self.listed).next().map(|version| version.number);
-            let is_spare = |old: &Version| !kept.contains(&Some(old.number)) && of_row != Some(old.number);
+            // The first version stays, or the list that added the asset would order its row again.
+            let is_spare = |old: &Version| !kept.contains(&Some(old.number)) && old.number != 1;
             if let Some(oldest) = self.versions.iter().position(is_spare) {
                 self.versions.remove(oldest);
             }
@@ -294,12 +316,27 @@ impl Asset {
         self.versions.push(version);
     }
 
-    /// Makes a version current. Returns false unless the version exists and has an object.
-    pub fn select(&mut self, number: u32) -> bool {
-        let is_meant = |version: &Version| version.number == number && version.status == Status::Done;
-        let Some(place) = self.versions.iter().position(is_meant) else { return false };
-        self.versions[place..].rotate_left(1);
-        true
+    /// Makes a version the last one, which the asset wants from the batch's run `run` on.
+    pub fn wish_for(&mut self, number: u32, run: u32) {
+        let Some(place) = self.versions.iter().position(|version| version.number == number) else { return };
+        let chosen = self.versions.remove(place);
+        self.versions.push(Version { run, is_withdrawn: false, is_overtaken: false, ..chosen });
+    }
+
+    /// Like [`Self::wish_for`], and gives up the other versions. Outside a batch, each task's client still waits for its task.
+    pub fn choose(&mut self, number: u32, run: u32) {
+        if self.id.batch.is_some() {
+            for version in self.versions.iter_mut().filter(|version| version.status == Status::Open) {
+                (version.is_withdrawn, version.is_overtaken) = (true, true);
+            }
+        }
+        self.wish_for(number, run);
+    }
+
+    pub fn withdraw_wishes(&mut self) {
+        for version in self.versions.iter_mut().filter(|version| version.status == Status::Open) {
+            version.is_withdrawn = true;
+        }
     }
 }
 
@@ -321,6 +358,10 @@ pub(crate) mod tests {
             created: UnixMs(0),
             created_by: "ann".to_owned(),
             order: Order::default(),
+            settings: Some(GeneratorSettings::default()),
+            run: 1,
+            is_withdrawn: false,
+            is_overtaken: false,
             is_reused: false,
             is_shared: false,
             status,
@@ -331,13 +372,13 @@ pub(crate) mod tests {
             cost: Cost::default(),
             is_awaited: false,
             is_stopped: false,
-            is_spared: false,
             is_cut_short: false,
         }
     }
 
-    fn asset_with(statuses: &[Status]) -> Asset {
-        let mut asset = Asset::new(AssetId { batch: None, key: 1 }, "chair".into(), true, "chair".into());
+    pub(crate) fn asset_with(statuses: &[Status]) -> Asset {
+        let id = AssetId { batch: Some(crate::asset::BatchId::new(1)), key: 1 };
+        let mut asset = Asset::new(id, "chair".into(), true, "chair".into());
         for (number, status) in (1..).zip(statuses) {
             asset.add_version(version(number, "a chair", *status));
         }
@@ -368,7 +409,7 @@ pub(crate) mod tests {
     #[test]
     fn a_selected_version_stays_current_until_a_later_version_has_an_object() {
         let mut asset = asset_with(&[Status::Done, Status::Done, Status::Failed]);
-        assert!(!asset.select(3) && !asset.select(4) && asset.select(1));
+        asset.choose(1, 1);
         asset.add_version(version(4, "a chair", Status::Open));
         assert_eq!(current(&asset), Some(1));
         asset.versions[3].status = Status::Done;
@@ -376,14 +417,15 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn an_asset_forgets_its_oldest_former_name() {
-        let mut asset = asset_with(&[]);
-        for number in 1..=FORMER_NAMES_MAX {
-            asset.rename(&format!("chair {number}"));
-        }
-        assert!(asset.had_name("chair"));
-        asset.rename("stool");
-        assert!(!asset.had_name("chair") && asset.had_name("chair 1"));
+    fn an_overtaken_version_replaces_no_object_and_keeps_nobody_waiting() {
+        let mut asset = asset_with(&[Status::Done, Status::Open, Status::Failed]);
+        asset.choose(3, 1);
+        asset.versions[1].is_stopped = true;
+        assert_eq!(asset.status(), Status::Failed);
+        asset.versions[1].status = Status::Done;
+        assert_eq!(current(&asset), Some(1));
+        asset.versions[0].status = Status::Deleted;
+        assert_eq!(current(&asset), Some(2));
     }
 
     #[test]

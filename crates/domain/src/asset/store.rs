@@ -31,15 +31,25 @@ pub fn load_visible(tx: &Transaction<'_>, caller: &Caller, id: AssetId) -> Decis
     Ok(is_visible.then_some(asset))
 }
 
+/// The batch of an asset. `None` outside a batch.
+pub fn batch_of(tx: &Transaction<'_>, id: AssetId) -> Decision<Option<Batch>> {
+    Ok(id.batch.map(|batch| tx.get(&keys::batch(batch))).transpose()?.flatten())
+}
+
+/// The run in which an asset now wishes for a version.
+pub fn run_of(tx: &Transaction<'_>, id: AssetId) -> Decision<u32> {
+    Ok(batch_of(tx, id)?.map_or(0, |batch| batch.run))
+}
+
 /// Writes an asset if it has changed, and returns the asset as it is stored.
 pub fn save(tx: &mut Transaction<'_>, mut asset: Asset) -> Decision<Asset> {
-    let before = tx.get(&keys::asset(asset.id))?;
+    let before = tx.get_latest(&keys::asset(asset.id))?;
     if before.as_ref() == Some(&asset) {
         return Ok(asset);
     }
     asset.revision += 1;
     if let Some(id) = asset.id.batch
-        && let Some(mut batch) = tx.get(&keys::batch(id))?
+        && let Some(mut batch) = tx.get_latest(&keys::batch(id))?
     {
         batch.count_change(before.as_ref(), &asset, tx.now);
         asset.revision = batch.revision;

@@ -2,17 +2,19 @@
 
 use sn17_core::TaskId;
 use sn17_core::choices::Opinion;
-use sn17_core::spending::{self, MicroUsd};
+use sn17_core::spending::{self, MicroUsd, Spending};
 use sn17_core::state::{Key, Prompt, TaskState};
 use sn17_wire::v1::Cost;
 
 use crate::access::Caller;
 use crate::asset::id::{AssetId, Fingerprint, short_hash};
 use crate::asset::model::{Asset, Order, Status, Version};
-use crate::asset::{orders, store};
+use crate::asset::request::GeneratorSettings;
+use crate::asset::{links, orders, store, wishes};
 use crate::lifecycle::creation::{self, AcceptedRequest};
 use crate::stored::{self, keys};
 use crate::task::TaskModel;
+use crate::task::call_limit::CallLimit;
 use crate::task::metadata::{TaskMetadata, VersionLink};
 use crate::transaction::{Decision, Transaction};
 use crate::{cost, file_name, warnings};
@@ -23,7 +25,7 @@ const SUMMARY_CHARS_MAX: usize = 300;
 const DELETED_NAME: &str = "deleted object";
 
 /// The task that a new task repeats or corrects.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Predecessor {
     pub task: TaskId,
     /// Selects among the assets that share the task. `None` selects the first asset.
@@ -33,10 +35,11 @@ pub struct Predecessor {
 }
 
 /// What a batch's retry has seen. The retry creates no task if a colleague has retried or cancelled since.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BatchRetry {
     pub run: u32,
     pub last_number: u32,
+    pub limit: Option<CallLimit>,
 }
 
 /// Creates a task as the next version of its predecessor's asset. A predecessor without an asset becomes version 1 of a new
@@ -44,14 +47,14 @@ pub struct BatchRetry {
 pub fn create_successor(
     tx: &mut Transaction<'_>,
     caller: &Caller,
-    predecessor: Predecessor,
+    predecessor: &Predecessor,
     request: &AcceptedRequest,
 ) -> Decision<TaskId> {
     let first =
         tx.task(predecessor.task)?.filter(|first| first.retention.is_library() && request.is_for_library);
     let Some(mut first) = first else { return creation::create(tx, request) };
     let found = asset_of(tx, caller, &first, predecessor.asset)?;
-    if let Some(retry) = predecessor.retry
+    if let Some(retry) = &predecessor.retry
         && !is_retry_current(tx, found.as_ref(), retry)?
     {
         return Ok(first.id);
@@ -61,63 +64,113 @@ pub fn create_successor(
         Some(asset) => asset,
         None => standalone_asset(tx, &first, request)?,
     };
-    let earlier = asset.versions.iter().find(|version| version.task == first.id);
-    let mut fingerprint = earlier.map_or(&asset.listed, |version| &version.fingerprint).clone();
+    let repeated = asset.versions.iter().find(|version| version.task == first.id).cloned();
+    asset.upgrade(&GeneratorSettings::default());
+    let earlier_request = asset.listed.clone();
+    if let Some(repeated) = &repeated {
+        asset.follow(repeated.number);
+    }
     if let Prompt::Text(prompt) = &request.task.prompt
         && request.task.prompt != first.prompt
     {
-        fingerprint.content = Fingerprint::content_of_prompt(prompt);
+        asset.listed.content = Fingerprint::content_of_prompt(prompt);
     }
+    let settings = repeated.and_then(|repeated| repeated.settings);
+    let run = store::run_of(tx, asset.id)?;
     if predecessor.retry.is_some()
-        && let Some(shared) = orders::find(tx, caller, asset.id, &asset.file, &fingerprint)?
-        && !asset.has_task(shared.id)
+        && let Some(id) = retry_without_task(tx, caller, &mut asset, &first, run)?
     {
-        // Another batch with the same row has retried first.
-        let id = shared.id;
-        adopt(tx, &mut asset, fingerprint, shared)?;
-        return store::save(tx, asset).map(|_| id);
+        return links::save(tx, asset, &[]).map(|_| id);
     }
-    let id = create(tx, &mut asset, fingerprint.clone(), request)?;
-    if tx.staged(Key::Task(id)).is_some() {
-        if is_new_asset {
-            first.metadata.versions.insert(0, VersionLink { asset: asset.id, number: 1 });
-            tx.put_task(first)?;
-        }
-        orders::remember(tx, caller.task_owner, &asset, &fingerprint)?;
-        store::save(tx, asset)?;
+    let limit = predecessor.retry.as_ref().and_then(|retry| retry.limit.clone());
+    let id = create(tx, &mut asset, settings, request, limit)?;
+    if tx.staged(Key::Task(id)).is_none() {
+        return Ok(id);
     }
-    Ok(id)
+    // People request several variations of one prompt at once, so only a correction gives up the other versions.
+    if asset.listed == earlier_request {
+        asset.wish_for(asset.last_number(), run);
+    } else {
+        asset.choose(asset.last_number(), run);
+    }
+    if is_new_asset {
+        first.metadata.versions.insert(0, VersionLink { asset: asset.id, number: 1 });
+        tx.put_task(first)?;
+    }
+    orders::remember(tx, caller.task_owner, &asset)?;
+    links::save(tx, asset, &[]).map(|_| id)
 }
 
-/// Creates a task, and adds the task to `asset` as a version. The caller saves the asset.
+/// Retries a row with a task that exists: the row's own task if another batch has kept it open, or that batch's earlier retry.
+fn retry_without_task(
+    tx: &mut Transaction<'_>,
+    caller: &Caller,
+    asset: &mut Asset,
+    failed: &TaskModel,
+    run: u32,
+) -> Decision<Option<TaskId>> {
+    let found = if failed.state == TaskState::Open {
+        Some(failed.clone())
+    } else {
+        orders::find_concurrent(tx, caller, asset, &asset.request(&asset.flags.clone().unwrap_or_default()))?
+    };
+    let Some(task) = found else { return Ok(None) };
+    let id = task.id;
+    choose_task(tx, asset, task, run).map(|()| Some(id))
+}
+
+/// Creates a task, and adds the task to `asset` as a version. The caller chooses the version, and saves the asset.
 pub(crate) fn create(
     tx: &mut Transaction<'_>,
     asset: &mut Asset,
-    fingerprint: Fingerprint,
+    settings: Option<GeneratorSettings>,
     request: &AcceptedRequest,
+    limit: Option<CallLimit>,
 ) -> Decision<TaskId> {
     let number = asset.last_number() + 1;
     let mut request = request.clone();
     request.metadata.versions.push(VersionLink { asset: asset.id, number });
+    request.metadata.call_limit = limit;
     let id = creation::create(tx, &request)?;
     let mut version = open_version(tx, number, id, &request.task.prompt, &request.metadata);
-    version.fingerprint = fingerprint;
+    version.fingerprint = asset.listed.clone();
+    version.settings = settings;
     version.order.results = request.results;
     asset.add_version(version);
     asset.is_removed = false;
     Ok(id)
 }
 
-/// Adds an existing task to `asset` as a version. The caller saves the asset.
-pub(crate) fn adopt(
+/// Makes an existing task the version that `asset` wants, and adds the version if necessary. The caller saves the asset.
+pub(crate) fn choose_task(
     tx: &mut Transaction<'_>,
     asset: &mut Asset,
-    fingerprint: Fingerprint,
     mut task: TaskModel,
+    run: u32,
 ) -> Decision<()> {
-    let number = add_existing(tx, asset, fingerprint, &task);
-    task.metadata.versions.push(VersionLink { asset: asset.id, number });
+    wishes::resume(&mut task);
+    copy_progress(tx, asset, &task);
+    let own = asset.versions.iter().find(|version| version.task == task.id).map(|version| version.number);
+    let number = own.unwrap_or_else(|| add_existing(tx, asset, &task));
+    if own.is_none() {
+        task.metadata.versions.push(VersionLink { asset: asset.id, number });
+    }
+    asset.choose(number, run);
+    // The write also conflicts with a concurrent decision that finds the task unwanted.
     tx.put_task(task)
+}
+
+/// Adds paid calls that were reported after their task's deletion to the asset that has ordered the task.
+pub(crate) fn charge_deleted(tx: &mut Transaction<'_>, task: TaskId, new: Spending) -> Decision<()> {
+    for id in tx.get(&keys::deleted_task(task))?.map(|deleted| deleted.assets).unwrap_or_default() {
+        let Some(mut asset) = store::load(tx, id)? else { continue };
+        if let Some(version) = asset.versions.iter_mut().find(|own| own.task == task && !own.is_reused) {
+            version.cost = cost::sum([version.cost, cost_of(new)]);
+            asset.cost = cost::sum([asset.cost, cost_of(new)]);
+            return store::save(tx, asset).map(drop);
+        }
+    }
+    Ok(())
 }
 
 /// Copies a task's status, best result and cost into its version. Safe to repeat.
@@ -166,11 +219,16 @@ fn forget_task(asset: &mut Asset, task: TaskId) {
         };
     }
     // Other versions keep the asset's file in use, and with the file its name.
-    if !asset.is_named && asset.versions.iter().all(is_forgotten) {
+    if has_forgotten_name(asset) {
         DELETED_NAME.clone_into(&mut asset.name);
         asset.file = format!("{:016x}", asset.id.key);
         asset.former_names.clear();
     }
+}
+
+/// Whether an asset was named after a prompt that no task has any more.
+pub(crate) fn has_forgotten_name(asset: &Asset) -> bool {
+    !asset.is_named && asset.versions.iter().all(is_forgotten)
 }
 
 /// False for a version in the trash, which still has its prompt or its result.
@@ -194,12 +252,11 @@ fn asset_of(
     Ok(None)
 }
 
-fn is_retry_current(tx: &Transaction<'_>, asset: Option<&Asset>, retry: BatchRetry) -> Decision<bool> {
+fn is_retry_current(tx: &Transaction<'_>, asset: Option<&Asset>, retry: &BatchRetry) -> Decision<bool> {
     let Some(asset) = asset.filter(|asset| asset.last_number() == retry.last_number) else {
         return Ok(false);
     };
-    let Some(batch) = asset.id.batch else { return Ok(false) };
-    Ok(tx.get(&keys::batch(batch))?.is_some_and(|batch| batch.run == retry.run))
+    Ok(store::batch_of(tx, asset.id)?.is_some_and(|batch| batch.run == retry.run))
 }
 
 fn standalone_asset(tx: &Transaction<'_>, first: &TaskModel, request: &AcceptedRequest) -> Decision<Asset> {
@@ -217,15 +274,16 @@ fn standalone_asset(tx: &Transaction<'_>, first: &TaskModel, request: &AcceptedR
     };
     asset.owner = Some(first.owner);
     asset.listed.content = prompt.map(Fingerprint::content_of_prompt).unwrap_or_default();
-    let fingerprint = asset.listed.clone();
-    add_existing(tx, &mut asset, fingerprint, first);
+    add_existing(tx, &mut asset, first);
     Ok(asset)
 }
 
-fn add_existing(tx: &Transaction<'_>, asset: &mut Asset, fingerprint: Fingerprint, task: &TaskModel) -> u32 {
+fn add_existing(tx: &Transaction<'_>, asset: &mut Asset, task: &TaskModel) -> u32 {
     let number = asset.last_number() + 1;
     let mut version = open_version(tx, number, task.id, &task.prompt, &task.metadata);
-    version.fingerprint = fingerprint;
+    version.fingerprint = asset.listed.clone();
+    // The version must fulfil the asset's request, or the next run would order the row again.
+    version.settings = Some(asset.values().settings.or(&GeneratorSettings::of_task(task)));
     version.created = task.created;
     version.order.results = Some(task.work.copies);
     version.is_reused = !task.metadata.versions.is_empty();
@@ -249,6 +307,10 @@ fn open_version(
         created: tx.now,
         created_by: metadata.requester.as_ref().map(|requester| requester.owner.clone()).unwrap_or_default(),
         order: Order { is_image: text_of(prompt).is_none(), results: None, generators },
+        settings: None,
+        run: 0,
+        is_withdrawn: false,
+        is_overtaken: false,
         is_reused: false,
         is_shared: false,
         status: Status::Open,
@@ -259,18 +321,21 @@ fn open_version(
         cost: Cost::default(),
         is_awaited: false,
         is_stopped: false,
-        is_spared: false,
         is_cut_short: false,
     }
 }
 
-fn copy_progress(tx: &Transaction<'_>, asset: &mut Asset, task: &TaskModel) {
+pub(crate) fn copy_progress(tx: &Transaction<'_>, asset: &mut Asset, task: &TaskModel) {
     let item = stored::encode(task.clone());
     let best = item.best().map(|best| best.hotkey);
     let result = (1..).zip(&item.results).find(|(_, result)| Some(result.hotkey) == best);
-    let spent = spending::total(&task.metadata.charges);
-    let spent = cost::new(spent.calls, spent.micro_usd.map(MicroUsd::usd));
+    let spent = cost_of(spending::total(&task.metadata.charges));
+    let mut accepted = None;
     for version in asset.versions.iter_mut().filter(|version| version.task == task.id) {
+        if version.status == Status::Failed && task.metadata.overruled_failure.is_some() {
+            accepted = Some(version.clone());
+        }
+        version.is_withdrawn |= task.metadata.trashed.is_some();
         version.status = status_of(task);
         version.prompt = text_of(&task.prompt).map(summary);
         version.result = result.map(|(number, _)| number);
@@ -287,6 +352,19 @@ fn copy_progress(tx: &Transaction<'_>, asset: &mut Asset, task: &TaskModel) {
             version.cost = spent;
         }
     }
+    // Accepting a rejected result makes a retry needless, but must not undo a correction.
+    let is_needed = |accepted: &Version| {
+        asset
+            .latest()
+            .is_some_and(|latest| latest.fingerprint == accepted.fingerprint && latest.result.is_none())
+    };
+    if let Some(accepted) = accepted.filter(is_needed) {
+        asset.choose(accepted.number, accepted.run);
+    }
+}
+
+fn cost_of(spent: Spending) -> Cost {
+    cost::new(spent.calls, spent.micro_usd.map(MicroUsd::usd))
 }
 
 fn status_of(task: &TaskModel) -> Status {
@@ -309,7 +387,7 @@ fn text_of(prompt: &Prompt) -> Option<&str> {
     }
 }
 
-fn summary(text: &str) -> String {
+pub(crate) fn summary(text: &str) -> String {
     if text.chars().count() <= SUMMARY_CHARS_MAX {
         return text.to_owned();
     }

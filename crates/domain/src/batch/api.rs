@@ -5,8 +5,11 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::asset::field::{Digests, Field};
 use crate::asset::id::{AssetId, BatchId};
 use crate::asset::model::MeshSettings;
+use crate::batch::receipt::Receipt;
+use crate::task::call_limit::CallLimit;
 
 /// Maximum number of rows in a list.
 pub const LIST_ROWS_MAX: usize = 10_000;
@@ -14,6 +17,8 @@ pub const LIST_ROWS_MAX: usize = 10_000;
 pub const LIST_BYTES_MAX: u64 = 5 << 20;
 /// Maximum number of rows in one submission. A submission must finish within one invocation of a function.
 pub const SUBMITTED_ROWS_MAX: usize = 25;
+/// Maximum number of batches that a plan request names for its output folder.
+pub const FOLDER_BATCHES_MAX: usize = 8;
 
 /// A whole list, to be compared with the team's batches.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -25,6 +30,13 @@ pub struct PlanRequest {
     pub name: String,
     #[cfg_attr(feature = "openapi", schema(min_items = 1, max_items = 10000))]
     pub rows: Vec<ListRow>,
+    /// The sheet of a workbook that the rows are from.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(max_length = 200))]
+    pub sheet: Option<String>,
+    /// The workbook's other sheets, whose batches the list does not continue.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub other_sheets: Vec<String>,
     #[serde(default)]
     pub defaults: RowDefaults,
     /// The batch that the list continues. By default, the server finds the batch by the list's rows.
@@ -35,6 +47,23 @@ pub struct PlanRequest {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(value_type = Option<String>, pattern = "^[0-9a-f]{16}$"))]
     pub previous_batch: Option<BatchId>,
+    /// The batches that have files in the client's output folder.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>, max_items = 8))]
+    pub folder_batches: Vec<BatchId>,
+    /// Asks for a plan that its submission cannot exceed, with a `limit` on the paid calls and a `receipt` for each row.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub binding: bool,
+    /// With `binding`: the receipts of the list's last submission to `previous_batch`, in the order of their rows.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>))]
+    pub receipts: Vec<Receipt>,
+    /// With `binding`: resolves conflicts in favour of the list.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub overwrite: bool,
+    /// The rows are only a part of the list, so an absent row has been neither renamed nor dropped.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub partial: bool,
     /// Starts a new batch, even if the list resembles an existing batch.
     #[serde(default)]
     pub new_batch: bool,
@@ -43,7 +72,7 @@ pub struct PlanRequest {
     pub dry_run: bool,
 }
 
-/// The settings for all rows. They apply only to new tasks, so changing them generates nothing again.
+/// The settings for all rows. Changing them generates nothing again that the batch already has.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
@@ -62,7 +91,8 @@ pub struct RowDefaults {
     pub queue_secs: Option<u64>,
 }
 
-/// One row of a list. A row needs a `prompt`, an `image` or an `image_sha256`.
+/// One row of a list. A row needs a `prompt`, an `image` or an `image_sha256`. A field that is absent or empty
+/// leaves the asset's value unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
@@ -92,6 +122,9 @@ pub struct ListRow {
     #[cfg_attr(feature = "openapi", schema(value_type = Object))]
     pub options: BTreeMap<String, Value>,
     pub mesh: MeshSettings,
+    /// The fields whose cells are empty, and which the row therefore clears.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub clear: Vec<Field>,
     /// An existing task that was generated for this row. If the row is new, the row adopts the task instead of paying again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub task: Option<String>,
@@ -118,6 +151,32 @@ pub struct RowSubmission {
     /// Whether the plan's estimate includes the row. Any other row is rejected if it turns out to need a new task.
     pub may_generate: bool,
     pub row: ListRow,
+    /// The edits that a binding plan has shown. The row is rejected if it turns out to make another edit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
+    pub edits: Option<Digests>,
+    /// The paid calls that a binding plan has reserved for the row.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub calls: u32,
+    /// The number of the waiting version that the row orders again with other `defaults`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replaces: Option<u32>,
+    /// Whether the row adds an asset to the batch of another list.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub addition: bool,
+}
+
+/// Limits the paid calls of the tasks that one plan creates. Each task has its row's `calls`, and all share `retries`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = PlanLimit))]
+#[serde(deny_unknown_fields)]
+pub struct Limit {
+    /// Identifies the plan.
+    pub id: u32,
+    /// The paid calls for repeating failed jobs. A client may change this number.
+    pub retries: u32,
+    /// The batch's `revision` in the plan. A retry leaves out the assets that have changed since.
+    pub revision: u64,
 }
 
 /// Some of the rows of a plan.
@@ -131,6 +190,9 @@ pub struct SubmitRequest {
     pub defaults: RowDefaults,
     #[cfg_attr(feature = "openapi", schema(min_items = 1, max_items = 25))]
     pub rows: Vec<RowSubmission>,
+    /// The `limit` of a binding plan. Without a limit, a generator repeats failed jobs by its own rules.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub limit: Option<Limit>,
 }
 
 /// How a batch is cancelled.
@@ -151,4 +213,38 @@ pub struct RetryRequest {
     pub dry_run: bool,
     /// `next_cursor` of the previous response.
     pub cursor: Option<String>,
+    /// With `dry_run`: asks for a `limit`, whose retries the estimate includes.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub binding: bool,
+    /// The `limit` of a binding dry run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub limit: Option<Limit>,
+}
+
+impl RowSubmission {
+    /// A submission that no plan binds.
+    pub const fn new(asset: AssetId, last_version: u32, may_generate: bool, row: ListRow) -> Self {
+        Self {
+            asset,
+            last_version,
+            may_generate,
+            row,
+            edits: None,
+            calls: 0,
+            replaces: None,
+            addition: false,
+        }
+    }
+}
+
+impl Limit {
+    /// The limit for one task, for which the plan has reserved `calls`.
+    pub const fn for_task(self, batch: BatchId, run: u32, calls: u32) -> CallLimit {
+        CallLimit { reserved: calls, grants: Vec::new(), batch, run, plan: self.id, allowance: self.retries }
+    }
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+const fn is_zero(number: &u32) -> bool {
+    *number == 0
 }

@@ -1,112 +1,116 @@
-//! Cancels a batch without discarding work that may already be paid for.
+//! Cancels and deletes batches. One commit withdraws all wishes, and pending work then visits the assets.
 
-use sn17_core::library::Maker;
-use sn17_core::state::{Key, TaskState};
-use sn17_core::{TaskId, task};
-use sn17_wire::ss58;
+use sn17_core::TaskId;
+use sn17_core::state::{Key, KeyHash};
 
 use crate::access::Caller;
 use crate::asset::id::{AssetId, BatchId};
 use crate::asset::model::{Asset, Status, Version};
-use crate::asset::{orders, store, versions};
-use crate::batch::model::Batch;
-use crate::event::Event;
-use crate::members::names_by_hotkey;
+use crate::asset::{orders, store, versions, wishes};
+use crate::batch::model::{Batch, DeletedBatch};
+use crate::pending::{self, Ending, PendingWork, Work};
 use crate::stored::keys;
 use crate::transaction::{Decision, Transaction};
 
-/// Rejects every submission that was planned before now (BT-3). Returns `None` if the caller has no such batch.
-pub fn begin(tx: &mut Transaction<'_>, caller: &Caller, id: BatchId) -> Decision<Option<Batch>> {
+/// The versions of one commit. Each version writes an asset and at most a task's metadata, and all write the batch.
+pub const VERSIONS_PER_COMMIT: usize = 7;
+/// How long a deleted batch's id stays unused: 30 days, which no plan and no deletion takes.
+const ID_BLOCKED_SECS: u64 = 30 * 24 * 3600;
+
+/// Withdraws the batch's wishes (BT-4), and rejects the rows that were planned before (BT-3). Returns `None` if the caller has no
+/// such batch.
+pub fn cancel(
+    tx: &mut Transaction<'_>,
+    caller: &Caller,
+    id: BatchId,
+    includes_running: bool,
+) -> Decision<Option<PendingWork>> {
     let Some(mut batch) = store::visible_batch(tx, caller, id)? else { return Ok(None) };
+    let mut work = Work::Batch { id, ending: Ending::Cancellation { includes_running }, cursor: None };
+    // Clients of release 0.7.0 repeat the request, which must not start the work from the beginning.
+    if let Some(unfinished) = tx.get(&pending::batch_key(id))?.map(|pending| pending.work)
+        && let Work::Batch { ending: Ending::Cancellation { includes_running: included }, .. } = unfinished
+        && batch.cancelled_by.is_some()
+        && (included || !includes_running)
+    {
+        work = unfinished;
+    }
     batch.run += 1;
     batch.revision += 1;
     batch.cancelled_by = Some(caller.key.owner.clone());
     tx.put(&keys::batch(id), &batch)?;
-    Ok(Some(batch))
+    pending::add(tx, work).map(Some)
 }
 
-/// The open tasks that a cancellation must still stop, oldest first, because generators take the oldest task next.
-pub fn tasks_to_stop(assets: &[Asset], includes_running: bool) -> Vec<(TaskId, AssetId)> {
+/// The tasks that a cancellation has yet to stop for an asset.
+pub fn tasks_to_stop(batch: &Batch, asset: &Asset, includes_running: bool) -> Vec<TaskId> {
     let is_left = |version: &&Version| {
-        version.status == Status::Open && !version.is_spared && (includes_running || !version.is_stopped)
+        version.status == Status::Open
+            && !wishes::wants(Some(batch), asset, version)
+            && (includes_running || !version.is_withdrawn)
     };
-    let mut tasks = Vec::new();
-    for asset in assets {
-        tasks.extend(asset.versions.iter().filter(is_left).map(|version| (version.task, asset.id)));
-    }
-    tasks.sort();
-    tasks
+    asset.versions.iter().filter(is_left).map(|version| version.task).collect()
 }
 
-/// The open tasks that an earlier cancellation has left to other batches. Those batches may be gone by now.
-pub fn spared_tasks(assets: &[Asset]) -> Vec<(TaskId, AssetId)> {
-    let mut tasks = Vec::new();
-    for asset in assets {
-        tasks.extend(asset.spared_versions().map(|version| (version.task, asset.id)));
-    }
-    tasks
-}
-
-/// Stops a task of a cancelled batch, unless a batch that is not cancelled has the same task.
-pub fn stop_unless_shared(tx: &mut Transaction<'_>, id: TaskId, includes_running: bool) -> Decision<()> {
-    if is_wanted(tx, id)? { Ok(()) } else { stop_task(tx, id, includes_running) }
-}
-
-/// Enters the outcome of [`stop_unless_shared`] into the asset, which takes the task off the [`tasks_to_stop`].
-pub fn count_stop(tx: &mut Transaction<'_>, asset: AssetId, task: TaskId) -> Decision<()> {
-    let Some(mut asset) = store::load(tx, asset)? else { return Ok(()) };
-    versions::copy_task(tx, &mut asset, task)?;
-    let is_spared = is_wanted(tx, task)?;
-    for version in asset.versions.iter_mut().filter(|version| version.task == task) {
-        version.is_spared = is_spared;
-    }
-    store::save(tx, asset).map(drop)
-}
-
-/// Whether an open task is a version of an asset that nobody has cancelled or removed.
-fn is_wanted(tx: &Transaction<'_>, id: TaskId) -> Decision<bool> {
-    let Some(task) = tx.task(id)?.filter(|task| task.state == TaskState::Open) else { return Ok(false) };
-    let links = &task.metadata.versions;
-    // Nearly every task has only the asset of the batch that is being cancelled.
-    for link in links.iter().filter(|_| links.len() > 1) {
-        let is_listed = store::load(tx, link.asset)?.is_some_and(|asset| !asset.is_removed);
-        let batch = link.asset.batch.map(|batch| tx.get(&keys::batch(batch))).transpose()?.flatten();
-        if is_listed && batch.is_none_or(|batch| batch.cancelled_by.is_none()) {
-            return Ok(true);
+/// Stops tasks and counts them in one commit. The timers of their ends then find nothing to write to the batch's record.
+pub fn stop_tasks(
+    tx: &mut Transaction<'_>,
+    tasks: &[(AssetId, TaskId)],
+    includes_running: bool,
+) -> Decision<()> {
+    prefetch(tx, tasks)?;
+    for &(id, task) in tasks {
+        let Some((mut asset, batch)) = tx.get_latest(&keys::asset(id))?.zip(store::batch_of(tx, id)?) else {
+            continue;
+        };
+        if !tasks_to_stop(&batch, &asset, includes_running).contains(&task) {
+            continue;
         }
+        for version in asset.versions.iter_mut().filter(|version| version.task == task) {
+            version.is_withdrawn = true;
+        }
+        // Two assets of a batch share a task after their rows have swapped names.
+        if tx.staged(Key::Task(task)).is_none()
+            && let Some(task) = wishes::stop_unless_wanted(tx, task, includes_running)?
+        {
+            versions::copy_progress(tx, &mut asset, &task);
+        }
+        store::save(tx, asset)?;
     }
-    Ok(false)
+    Ok(())
 }
 
-/// Deletes an asset of a batch that is being deleted. A later list still finds the row's task.
-pub fn delete_asset(tx: &mut Transaction<'_>, batch: &Batch, id: AssetId) -> Decision<()> {
+fn prefetch(tx: &Transaction<'_>, tasks: &[(AssetId, TaskId)]) -> Decision<()> {
+    let view = tx.load_keys(tasks.iter().map(|(_, task)| Key::Task(*task)))?;
+    let mut names =
+        Vec::from_iter(tasks.first().and_then(|(asset, _)| Some(keys::batch(asset.batch?).name())));
+    for &(asset, task) in tasks {
+        names.push(keys::asset(asset).name());
+        names.extend(view.task(task).map(|(_, item)| keys::metadata(item.owner, task).name()));
+    }
+    tx.prefetch(names)
+}
+
+/// Whether a batch's own task is still wanted or running. Deleting the batch would lose sight of that task.
+pub fn has_own_open_task(batch: &Batch, asset: &Asset) -> bool {
+    let mut own =
+        asset.versions.iter().filter(|version| version.status == Status::Open && !version.is_reused);
+    own.any(|version| version.is_stopped || wishes::wants(Some(batch), asset, version))
+}
+
+/// Deletes a batch's own records, after which its assets count as deleted. Returns `None` if the caller has no such batch.
+pub fn delete(tx: &mut Transaction<'_>, caller: &Caller, id: BatchId) -> Decision<Option<PendingWork>> {
+    let Some(batch) = store::visible_batch(tx, caller, id)? else { return Ok(None) };
+    tx.delete(&keys::batch_listing(batch.owner, batch.created, id))?;
+    tx.delete(&keys::batch(id))?;
+    tx.put(&keys::deleted_batch(id), &DeletedBatch { until: tx.now.plus_secs(ID_BLOCKED_SECS) })?;
+    let ending = Ending::Deletion { owner: batch.owner };
+    pending::add(tx, Work::Batch { id, ending, cursor: None }).map(Some)
+}
+
+/// Deletes an asset of a deleted batch. A later list still finds the row's task.
+pub fn delete_asset(tx: &mut Transaction<'_>, owner: KeyHash, id: AssetId) -> Decision<()> {
     let Some(asset) = tx.get(&keys::asset(id))? else { return Ok(()) };
-    orders::remember(tx, batch.owner, &asset, &asset.listed)?;
+    orders::remember(tx, owner, &asset)?;
     tx.delete(&keys::asset(id))
-}
-
-/// Cancels a task that only waits. A task that has a result or a working miner ends with what those miners deliver.
-pub fn stop_task(tx: &mut Transaction<'_>, id: TaskId, includes_running: bool) -> Decision<()> {
-    let Some(mut task) = tx.task(id)?.filter(|task| task.state == TaskState::Open) else { return Ok(()) };
-    let has_begun = !task.work.results.is_empty() || task.work.holders.iter().any(|holder| !holder.finished);
-    if includes_running || !has_begun {
-        return tx.apply(task::cancel(tx.load_keys([Key::Task(id)])?, id, tx.now, tx.policy));
-    }
-    if task.metadata.miners_before_stop.is_some() {
-        return Ok(());
-    }
-    let mut names = names_by_hotkey(tx.list()?);
-    let hotkeys = task.work.holders.iter().map(|holder| holder.hotkey);
-    let holders = hotkeys
-        .map(|hotkey| Maker { hotkey, name: names.remove(&hotkey).unwrap_or_else(|| ss58::encode(&hotkey)) });
-    task.metadata.miners_before_stop =
-        Some(std::mem::replace(&mut task.metadata.allowed_miners, holders.collect()));
-    tx.emit(Event::TaskNeedsReview(id));
-    tx.put_task(task)
-}
-
-/// Deletes a batch's own records. Its assets then count as deleted, and the host removes their records.
-pub fn delete(tx: &mut Transaction<'_>, batch: &Batch) -> Decision<()> {
-    tx.delete(&keys::batch_listing(batch.owner, batch.created, batch.id))?;
-    tx.delete(&keys::batch(batch.id))
 }

@@ -11,6 +11,8 @@ use crate::cost;
 use crate::miner::capabilities::supporting_options;
 
 const DAY_SECS: f64 = 24.0 * 3600.0;
+/// A binding plan allows one retry for this many first attempts, and at least one whole job.
+const CALLS_PER_RETRY: u64 = 10;
 
 /// The cost and duration of new tasks, by the operator's prices and the generators' recent speed.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -18,8 +20,11 @@ const DAY_SECS: f64 = 24.0 * 3600.0;
 pub struct Estimate {
     /// The number of new tasks.
     pub tasks: u32,
-    /// The cost if every generator that may take a task is paid, as happens when the other generators fail.
+    /// The cost if every generator that may take a task is paid, as happens when the other generators fail. Includes `retries`.
     pub at_most: Cost,
+    /// The paid calls that a binding plan allows for repeating failed jobs.
+    #[serde(default)]
+    pub retries: u32,
     /// The cost if the most expensive generators make the requested results, and none fails.
     pub without_failures: Cost,
     /// Whether some task pays more than one generator even without a failure.
@@ -39,6 +44,9 @@ pub struct Estimator<'a> {
     estimate: Estimate,
     has_unpriced_calls: bool,
     has_unknown_speed: bool,
+    /// The most calls that one job takes, and the highest price of a call.
+    largest_job_calls: u32,
+    highest_usd: Option<f64>,
     /// The expected work of each generator, by hotkey.
     loads: BTreeMap<&'a str, Load>,
 }
@@ -56,20 +64,33 @@ impl<'a> Estimator<'a> {
             estimate: Estimate::default(),
             has_unpriced_calls: false,
             has_unknown_speed: false,
+            largest_job_calls: 0,
+            highest_usd: None,
             loads: BTreeMap::new(),
         }
     }
 
-    /// Adds a task. The error is a message for the client, if the task names an unknown generator.
-    pub fn add(&mut self, order: &Order) -> Result<(), String> {
+    /// Adds a task, and returns the paid calls of all its generators' first attempts. The error is a message for the client, if
+    /// the task names an unknown generator.
+    pub fn add(&mut self, order: &Order) -> Result<u32, String> {
         let candidates = chosen(self.list, &order.generators)?.into_iter();
         let takers: Vec<(&Generator, u32)> =
             candidates.filter_map(|generator| Some((generator, calls_for(generator, order)?))).collect();
         let results = usize::from(order.results.unwrap_or(u8::MAX).min(self.list.results_max));
         self.estimate.tasks += 1;
         self.add_cost(&takers, results);
+        let calls = takers.iter().fold(0, |sum: u32, (_, calls)| sum.saturating_add(*calls));
         self.add_work(takers, results);
-        Ok(())
+        Ok(calls)
+    }
+
+    /// Adds the allowance for retries, after the last task.
+    pub fn allow_retries(&mut self) {
+        let estimate = &mut self.estimate;
+        let share = u32::try_from(estimate.at_most.calls.div_ceil(CALLS_PER_RETRY)).unwrap_or(u32::MAX);
+        estimate.retries = share.max(self.largest_job_calls);
+        let usd = self.highest_usd.map(|usd| usd * f64::from(estimate.retries));
+        estimate.at_most = cost::sum([estimate.at_most, cost::new(estimate.retries.into(), usd)]);
     }
 
     /// `queue_secs` is how long a task may wait for a generator.
@@ -92,6 +113,10 @@ impl<'a> Estimator<'a> {
 
     fn add_cost(&mut self, takers: &[(&Generator, u32)], results: usize) {
         let paid = takers.iter().filter(|(_, calls)| *calls > 0);
+        for (generator, calls) in paid.clone() {
+            self.largest_job_calls = self.largest_job_calls.max(*calls);
+            self.highest_usd = self.highest_usd.into_iter().chain(generator.usd_per_call).reduce(f64::max);
+        }
         let mut calls: Vec<u64> = paid.clone().map(|(_, calls)| u64::from(*calls)).collect();
         let mut prices: Vec<f64> =
             paid.filter_map(|(generator, calls)| Some(generator.usd_per_call? * f64::from(*calls))).collect();
@@ -134,11 +159,14 @@ impl<'a> Estimator<'a> {
     }
 
     fn summary(&self) -> String {
-        let Estimate { at_most, without_failures, .. } = self.estimate;
+        let Estimate { at_most, without_failures, retries, .. } = self.estimate;
         if at_most.calls == 0 {
             return "no paid calls".to_owned();
         }
         let mut summary = format!("at most {}", cost::describe(at_most));
+        if retries > 0 {
+            summary += &format!(", including {retries} for retries");
+        }
         if without_failures.calls < at_most.calls {
             summary += &format!("; if no generator fails, at most {}", cost::describe(without_failures));
         }
@@ -235,7 +263,7 @@ mod tests {
         let list = generators();
         let mut estimator = Estimator::new(&list);
         let order = Order { is_image, results, generators: names.iter().map(ToString::to_string).collect() };
-        (0..tasks).try_for_each(|_| estimator.add(&order))?;
+        (0..tasks).try_for_each(|_| estimator.add(&order).map(drop))?;
         Ok(estimator.finish(Some(WEEK_SECS)))
     }
 
@@ -250,6 +278,24 @@ mod tests {
         let unpriced = estimate(2, &[], None, true).unwrap().summary;
         assert!(unpriced.starts_with("at most 2 paid calls; the operator has not"), "{unpriced}");
         assert!(estimate(2, &["onw"], None, false).unwrap_err().ends_with("own, twice, dear"));
+    }
+
+    #[test]
+    fn the_allowance_covers_a_tenth_of_the_calls_and_at_least_one_whole_job() {
+        let list = generators();
+        let with_retries = |tasks, name: &str| {
+            let mut estimator = Estimator::new(&list);
+            let order = Order { generators: vec![name.to_owned()], ..Order::default() };
+            (0..tasks).try_for_each(|_| estimator.add(&order).map(drop)).unwrap();
+            estimator.allow_retries();
+            estimator.finish(None)
+        };
+        let cases = [(10, "dear"), (11, "dear"), (1, "twice"), (9, "own")];
+        assert_eq!(cases.map(|(tasks, name)| with_retries(tasks, name).retries), [1, 2, 2, 0]);
+        assert_eq!(
+            with_retries(2, "dear").summary,
+            "at most 3 paid calls, about $1.50, including 1 for retries; if no generator fails, at most 2 paid calls, about $1.00"
+        );
     }
 
     #[test]

@@ -6,7 +6,7 @@ use sn17_core::{TaskId, UnixMs};
 use sn17_wire::v1::Cost;
 
 use crate::asset::id::{AssetId, BatchId};
-use crate::asset::model::{Asset, Status};
+use crate::asset::model::{Asset, Status, Version};
 use crate::cost;
 
 /// A batch has stalled if nothing has finished in the usual time for this many assets, and for at least a minute.
@@ -19,12 +19,18 @@ pub struct Batch {
     /// The team, or the account of an API key without a team.
     pub owner: KeyHash,
     pub name: String,
+    /// The sheets of the workbook with the batch's name that have started or continued the batch.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub sheets: Vec<String>,
     pub created: UnixMs,
     pub created_by: String,
     /// Each cancellation increments this number, which stops the submissions that were planned earlier.
     pub run: u32,
-    /// Who cancelled the batch. Cleared when an asset gets a new task, or a list requests a spared task again.
+    /// Who cancelled the batch. Cleared when an asset wishes for a task again.
     pub cancelled_by: Option<String>,
+    /// The wishes of earlier runs are cancelled.
+    #[serde(default)]
+    resumed_in_run: u32,
     /// Each change of an asset increments this number.
     pub revision: u64,
     pub counts: Counts,
@@ -59,11 +65,21 @@ pub struct BatchListing {
     pub name: String,
 }
 
-/// Records that a team has ordered a row, so that no other list pays for the same row (BT-1). Holds no prompt.
+/// Keeps a deleted batch's id from being used again, so that an earlier plan fits no new batch (BT-3).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeletedBatch {
+    pub until: UnixMs,
+}
+
+/// Records that a team has ordered a name and a prompt, so that no other list pays for the same row (BT-1). Holds no prompt.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OrderedRow {
+    /// The latest order.
     pub asset: AssetId,
     pub task: TaskId,
+    /// The orders before, latest first: identical rows, retries, and rows with other generator settings.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub earlier: Vec<(AssetId, TaskId)>,
 }
 
 impl Counts {
@@ -89,15 +105,22 @@ impl Batch {
             id,
             owner,
             name,
+            sheets: Vec::new(),
             created: now,
             created_by,
             run: 1,
             cancelled_by: None,
+            resumed_in_run: 0,
             revision: 0,
             counts: Counts::default(),
             cost: Cost::default(),
             pace: Pace { since: now, finished: 0, last_finished: now },
         }
+    }
+
+    /// Whether no cancellation has withdrawn the wish for a version. One commit thus withdraws any number of wishes.
+    pub const fn keeps_wish(&self, version: &Version) -> bool {
+        self.cancelled_by.is_none() && version.run >= self.resumed_in_run
     }
 
     /// Updates the totals after an asset has changed. `before` is `None` for a new asset.
@@ -117,11 +140,9 @@ impl Batch {
         if let Some(status) = new {
             *self.counts.of(status) += 1;
         }
-        let has_new_version = before.map_or(0, Asset::last_number) < after.last_number();
-        let is_resumed = before.is_some_and(|before| has_resumed_version(before, after));
-        let is_wanted_again = has_new_version || is_resumed;
-        if new == Some(Status::Open) && is_wanted_again {
-            self.cancelled_by = None;
+        let is_new_wish = |version: &Version| version.status == Status::Open && version.run == self.run;
+        if after.versions.iter().any(is_new_wish) && self.cancelled_by.take().is_some() {
+            self.resumed_in_run = self.run;
         }
         let earlier_cost = before.map(|asset| asset.cost).unwrap_or_default();
         self.cost = cost::sum([self.cost, cost::increase(earlier_cost, after.cost)]);
@@ -142,12 +163,6 @@ impl Batch {
         let next_end = self.pace.last_finished.plus_ms(ms_per_asset).max(now);
         Some(next_end.plus_ms(ms_per_asset.saturating_mul(later_assets)))
     }
-}
-
-fn has_resumed_version(before: &Asset, after: &Asset) -> bool {
-    let mut wanted =
-        after.versions.iter().filter(|version| version.status == Status::Open && !version.is_spared);
-    wanted.any(|version| before.spared_versions().any(|spared| spared.number == version.number))
 }
 
 fn counted_status(asset: &Asset) -> Option<Status> {

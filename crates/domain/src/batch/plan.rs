@@ -1,4 +1,4 @@
-//! Pairs the rows of a list with the assets of a batch, and says what each row needs.
+//! Rule 5: says everything that a list changes, and which rows need a task.
 
 #[cfg(test)]
 mod tests;
@@ -7,250 +7,105 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sn17_core::TaskId;
 
-use crate::asset::id::{AssetId, BatchId, Fingerprint, short_hash};
-use crate::asset::model::Asset;
-use crate::batch::api::{RowDefaults, RowSubmission};
-use crate::batch::responses::{PlannedRow, RowAction};
+use crate::asset::field::{Digests, Field};
+use crate::asset::id::{AssetId, BatchId, short_hash};
+use crate::asset::links::add_tags;
+use crate::asset::model::{Asset, MeshSettings, Status, Version};
+use crate::asset::request::{GeneratorSettings, Request};
+use crate::asset::{versions, wishes};
+use crate::batch::api::RowSubmission;
+use crate::batch::need::{Need, PatchedRow};
+use crate::batch::pairing::{Comparison, assign_files};
+use crate::batch::patch::{self, Change, Reverts};
+use crate::batch::receipt::Receipt;
+use crate::batch::responses::{DroppedRow, PlannedRow, RowAction};
 use crate::batch::row::ValidRow;
-use crate::batch::submission;
-use crate::file_name::{folded, numbered};
+use crate::batch::submission::new_asset;
+use crate::file_name::folded;
 
 /// The plan for one valid row.
 #[derive(Clone, Debug)]
 pub struct RowPlan<'a> {
+    comparison: &'a Comparison<'a>,
     pub row: &'a ValidRow,
     /// `None` if the row gets a new asset.
-    pub asset: Option<&'a Asset>,
-    pub id: AssetId,
-    pub file: String,
-    pub action: RowAction,
-    /// The existing task that a `Reused` row gets.
-    pub task: Option<TaskId>,
+    before: Option<&'a Asset>,
+    /// The asset after the row's patch.
+    pub asset: Asset,
+    changes: Vec<Change>,
+    pub request: Request,
+    /// The version that this client has ordered with other flags, and that the row replaces unless its task has begun.
+    replaced: Option<(u32, TaskId)>,
+    loan: Option<Loan>,
 }
 
-/// Returns one plan for each row, in the same order.
-pub fn plan<'a>(batch: BatchId, rows: &[&'a ValidRow], assets: &'a [Asset]) -> Vec<RowPlan<'a>> {
-    let paired = pair(rows, assets);
-    let files = assign_files(rows, &paired, assets);
-    let mut spare = spare_tasks(rows, &paired, assets);
-    let mut keys: BTreeSet<u64> = assets.iter().map(|asset| asset.id.key).collect();
-    let mut plans = Vec::new();
-    for ((row, asset), file) in rows.iter().copied().zip(paired).zip(files) {
-        let id = asset.map_or_else(|| new_id(batch, &file, &mut keys), |asset| asset.id);
-        let action = asset.map_or(RowAction::New, |asset| row.action_for(asset));
-        let mut plan = RowPlan { row, asset, id, file, action, task: None };
-        if action.generates() {
-            plan.reuse(spare.get_mut(&row.fingerprint).and_then(Vec::pop));
+/// Another asset's task that a row gets instead of a new task.
+#[derive(Clone, Copy, Debug)]
+pub struct Loan {
+    pub task: TaskId,
+    /// False for a waiting task that its own row withdraws. The task may be cancelled before this row is submitted.
+    pub is_certain: bool,
+    pub fulfils_flags: bool,
+}
+
+/// Returns one plan for each row, in the same order. Only the tasks of the same batch are reused so far.
+pub fn plan<'a>(comparison: &'a Comparison<'a>) -> Vec<RowPlan<'a>> {
+    let rows = &comparison.list.rows;
+    let paired = rows.iter().zip(comparison.pair());
+    let mut plans: Vec<RowPlan<'_>> =
+        paired.map(|(row, asset)| RowPlan::new(comparison, row, asset)).collect();
+    let files = assign_files(rows, plans.iter().map(RowPlan::kept_file).collect(), comparison.assets);
+    let mut keys: BTreeSet<u64> = comparison.assets.iter().map(|asset| asset.id.key).collect();
+    for (plan, file) in plans.iter_mut().zip(files) {
+        if plan.before.is_none() {
+            plan.asset.id = new_id(comparison.batch.id, &file, &mut keys);
         }
-        plans.push(plan);
+        plan.asset.file = file;
     }
+    swap_tasks(comparison, &mut plans);
     plans
 }
 
-/// The names of the assets that no row has claimed.
-pub fn unlisted(plans: &[RowPlan<'_>], assets: &[Asset]) -> Vec<String> {
-    let claimed: BTreeSet<AssetId> = plans.iter().map(|plan| plan.id).collect();
+/// The assets that no row has claimed, in the order of their lists.
+pub fn unlisted<'a>(plans: &[RowPlan<'_>], assets: &'a [Asset]) -> Vec<&'a Asset> {
+    let claimed: BTreeSet<AssetId> = plans.iter().map(|plan| plan.asset.id).collect();
     let mut left: Vec<&Asset> =
         assets.iter().filter(|asset| !asset.is_removed && !claimed.contains(&asset.id)).collect();
     left.sort_by_key(|asset| asset.position);
-    left.into_iter().map(|asset| asset.name.clone()).collect()
+    left
 }
 
-impl RowPlan<'_> {
-    /// Gives the row an existing task instead of a new task, unless the row's asset already has that task.
-    pub fn reuse(&mut self, task: Option<TaskId>) {
-        if task.is_some_and(|task| !self.asset.is_some_and(|asset| asset.has_task(task))) {
-            self.action = RowAction::Reused;
-            self.task = task;
-        }
-    }
-
-    pub fn describe(&self, defaults: &RowDefaults) -> PlannedRow {
-        let mut row = self.row.row.clone();
-        row.task = self.task.map(|task| task.to_string());
-        row.file = Some(self.file.clone());
-        let last_version = self.asset.map_or(0, Asset::last_number);
-        let may_generate = self.action.generates();
-        let needs_submission =
-            may_generate || self.action == RowAction::Reused || self.changes_labels(defaults);
-        let own_version = self.asset.and_then(|asset| asset.versions_with(&self.row.fingerprint).next_back());
-        let keeps_name = self.asset.filter(|asset| asset.had_name(&self.row.title));
-        PlannedRow {
-            line: row.line,
-            action: self.action,
-            name: keeps_name.map_or(&self.row.title, |asset| &asset.name).clone(),
-            asset: Some(self.id),
-            file: Some(self.file.clone()),
-            version: own_version.map(|version| version.number),
-            message: self.message(defaults),
-            submit: needs_submission.then_some(RowSubmission {
-                asset: self.id,
-                last_version,
-                may_generate,
-                row,
-            }),
-        }
-    }
-
-    fn changes_labels(&self, defaults: &RowDefaults) -> bool {
-        let Some(asset) = self.asset.filter(|_| self.action != RowAction::Deleted) else { return false };
-        let mut updated = asset.clone();
-        submission::copy_row(&mut updated, self.row, &self.file, &defaults.tags);
-        updated != *asset
-    }
-
-    fn message(&self, defaults: &RowDefaults) -> Option<String> {
-        let has_wishes = !defaults.options.is_empty() || !defaults.generators.is_empty();
-        if self.action == RowAction::Reused && has_wishes && self.row.adopted_task.is_none() {
-            let advice = "the team already has this object, so the requested generators and options do not apply; \
-                          give the row a seed to generate another object";
-            return Some(advice.to_owned());
-        }
-        let asset = self.asset?;
-        let latest = asset.latest();
-        if self.action == RowAction::Superseded {
-            let latest = latest?;
-            let prompt = latest.prompt.as_ref().map(|prompt| format!(": {prompt}")).unwrap_or_default();
-            if !latest.is_promising() {
-                return Some(format!(
-                    "version {}, which {} requested, has no object and is repeated by a retry of the batch{prompt}",
-                    latest.number, latest.created_by
-                ));
-            }
-            return Some(format!(
-                "the asset now uses version {}, which {} requested{prompt}",
-                latest.number, latest.created_by
-            ));
-        }
-        if self.action == RowAction::Deleted {
-            return Some("the row's task was deleted, or is in the trash".to_owned());
-        }
-        if latest.is_some_and(|latest| latest.is_awaited) {
-            return Some("a paid job may still deliver this row, so the row is not retried yet".to_owned());
-        }
-        if asset.current().is_some_and(|current| current.is_cut_short) && !self.action.generates() {
-            let advice = "the row was cancelled before all of its generators had delivered; add a version to get \
-                          each generator's result";
-            return Some(advice.to_owned());
-        }
-        asset.had_name(&self.row.title).then(|| format!("the asset has been renamed to {}", asset.name))
-    }
+/// The unnamed rows that the client's list has dropped while their tasks were open. Correcting such a row drops it, and the
+/// uncorrected prompt must not be paid for. `previous` has the batch of the list's last run.
+pub fn dropped(previous: &Comparison<'_>, plans: &[RowPlan<'_>]) -> Vec<DroppedRow> {
+    let is_dropped = |asset: &&Asset| {
+        let is_awaited =
+            |own: &Version| own.status == Status::Open && wishes::wants(Some(previous.batch), asset, own);
+        !asset.is_named && previous.receipt(asset).is_some() && asset.versions.iter().any(is_awaited)
+    };
+    let left = unlisted(plans, previous.assets).into_iter().filter(|_| !previous.list.request.partial);
+    left.filter(is_dropped).map(|asset| DroppedRow { asset: asset.id, name: asset.name.clone() }).collect()
 }
 
-/// The assets that no row has claimed yet, indexed for the passes of [`pair`].
-struct Unclaimed<'a> {
-    by_name: BTreeMap<String, Vec<&'a Asset>>,
-    by_former_name: BTreeMap<String, Vec<&'a Asset>>,
-    by_fingerprint: BTreeMap<&'a Fingerprint, Vec<&'a Asset>>,
-    claimed: BTreeSet<AssetId>,
-}
-
-/// The ways in which a row finds its asset, from the most to the least certain.
-#[derive(Clone, Copy)]
-enum Pass {
-    Unchanged,
-    /// The row is from a copy of the list that is older than a rename.
-    FormerName,
-    Edited,
-    Renamed,
-    /// Both: the row is from an older copy of the list, and was edited there.
-    EditedUnderFormerName,
-}
-
-fn pair<'a>(rows: &[&ValidRow], assets: &'a [Asset]) -> Vec<Option<&'a Asset>> {
-    let mut unclaimed = Unclaimed::new(assets);
-    let mut paired = vec![None; rows.len()];
-    for pass in [Pass::Unchanged, Pass::FormerName, Pass::Edited, Pass::Renamed, Pass::EditedUnderFormerName]
-    {
-        for (row, asset) in rows.iter().zip(&mut paired).filter(|(_, asset)| asset.is_none()) {
-            *asset = unclaimed.claim(row, pass);
+/// Rows that swap or renumber their names take each other's objects.
+fn swap_tasks(comparison: &Comparison<'_>, plans: &mut [RowPlan<'_>]) {
+    let dropped = unlisted(plans, comparison.assets).into_iter().filter(|asset| comparison.was_listed(asset));
+    let is_edited =
+        |plan: &&RowPlan<'_>| patch::edits(&plan.changes, Field::Prompt) && plan.need() != Need::Deleted;
+    let mut given_up: BTreeMap<String, Vec<Version>> = BTreeMap::new();
+    for giver in plans.iter().filter(is_edited).filter_map(|plan| plan.before).chain(dropped) {
+        let mut giver = giver.clone();
+        giver.upgrade(&GeneratorSettings::default());
+        let usable = giver.usable_version(&giver.request(&GeneratorSettings::default())).cloned();
+        given_up.entry(giver.listed.content).or_default().extend(usable);
+    }
+    for plan in plans.iter_mut().filter(|plan| plan.need() == Need::Task) {
+        let Some(versions) = given_up.get_mut(&plan.request.content) else { continue };
+        if let Some(place) = versions.iter().position(|version| version.fulfils(&plan.request)) {
+            let Version { task, status, .. } = versions.remove(place);
+            plan.borrow(Loan { task, is_certain: status != Status::Open, fulfils_flags: true });
         }
     }
-    paired
-}
-
-impl<'a> Unclaimed<'a> {
-    fn new(assets: &'a [Asset]) -> Self {
-        let mut index = Self {
-            by_name: BTreeMap::new(),
-            by_former_name: BTreeMap::new(),
-            by_fingerprint: BTreeMap::new(),
-            claimed: BTreeSet::new(),
-        };
-        let mut in_order: Vec<&Asset> = assets.iter().collect();
-        in_order.sort_by_key(|asset| (asset.is_removed, asset.position));
-        for asset in in_order {
-            index.by_name.entry(folded(&asset.name)).or_default().push(asset);
-            for former in &asset.former_names {
-                index.by_former_name.entry(folded(former)).or_default().push(asset);
-            }
-            // A row may be renamed together with copying a colleague's correction into the list, or undoing a failed edit.
-            let versions = asset.latest().into_iter().chain(asset.current());
-            let fingerprints: BTreeSet<&Fingerprint> =
-                versions.map(|version| &version.fingerprint).chain([&asset.listed]).collect();
-            for fingerprint in fingerprints {
-                index.by_fingerprint.entry(fingerprint).or_default().push(asset);
-            }
-        }
-        index
-    }
-
-    fn claim(&mut self, row: &ValidRow, pass: Pass) -> Option<&'a Asset> {
-        let name = folded(&row.title);
-        let (candidates, needs_fingerprint) = match pass {
-            Pass::Unchanged => (self.by_name.get(&name), true),
-            Pass::FormerName => (self.by_former_name.get(&name), true),
-            Pass::Edited => (self.by_name.get(&name), false),
-            Pass::Renamed => (self.by_fingerprint.get(&row.fingerprint), true),
-            Pass::EditedUnderFormerName => (self.by_former_name.get(&name), false),
-        };
-        let fits = |asset: &&Asset| {
-            !self.claimed.contains(&asset.id)
-                && (!needs_fingerprint || asset.versions_with(&row.fingerprint).next().is_some())
-        };
-        let asset = candidates?.iter().copied().find(fits)?;
-        self.claimed.insert(asset.id);
-        Some(asset)
-    }
-}
-
-/// Each row's file name. An asset keeps its file name unless its row is renamed.
-fn assign_files(rows: &[&ValidRow], paired: &[Option<&Asset>], assets: &[Asset]) -> Vec<String> {
-    let mut taken: BTreeSet<String> = assets.iter().map(|asset| folded(&asset.file)).collect();
-    let mut files: Vec<Option<String>> = vec![None; rows.len()];
-    for ((row, asset), file) in rows.iter().zip(paired).zip(&mut files) {
-        let Some(asset) = asset else { continue };
-        if asset.name == row.title || asset.had_name(&row.title) {
-            *file = Some(asset.file.clone());
-        } else if folded(&asset.file) == folded(&row.stem) {
-            *file = Some(row.stem.clone());
-        }
-    }
-    // A second "rock" must not take the name of a later row "rock-2", so the names without a number are given out first.
-    for (row, file) in rows.iter().zip(&mut files).filter(|(_, file)| file.is_none()) {
-        *file = taken.insert(folded(&row.stem)).then(|| row.stem.clone());
-    }
-    let mut suffixes = BTreeMap::new();
-    for (row, file) in rows.iter().zip(&mut files).filter(|(_, file)| file.is_none()) {
-        let candidates = suffixes.entry(&row.stem).or_insert_with(|| numbered(&row.stem));
-        *file = candidates.find(|candidate| taken.insert(folded(candidate)));
-    }
-    files.into_iter().flatten().collect()
-}
-
-/// The tasks that their own rows no longer request. Rows that have swapped their prompts take these instead of paying again.
-fn spare_tasks<'a>(
-    rows: &[&ValidRow],
-    paired: &[Option<&Asset>],
-    assets: &'a [Asset],
-) -> BTreeMap<&'a Fingerprint, Vec<TaskId>> {
-    let requested: BTreeMap<AssetId, &Fingerprint> =
-        rows.iter().zip(paired).filter_map(|(row, asset)| Some(((*asset)?.id, &row.fingerprint))).collect();
-    let mut spare: BTreeMap<&Fingerprint, Vec<TaskId>> = BTreeMap::new();
-    for asset in assets.iter().filter(|asset| requested.get(&asset.id) != Some(&&asset.listed)) {
-        spare.entry(&asset.listed).or_default().extend(asset.task_for(&asset.listed));
-    }
-    spare
 }
 
 /// Derived from the file name, so that concurrent plans give the same new row the same asset.
@@ -260,4 +115,232 @@ fn new_id(batch: BatchId, file: &str, taken: &mut BTreeSet<u64>) -> AssetId {
         key = key.wrapping_add(1);
     }
     AssetId { batch: Some(batch), key }
+}
+
+impl<'a> RowPlan<'a> {
+    fn new(comparison: &'a Comparison<'a>, row: &'a ValidRow, before: Option<&'a Asset>) -> Self {
+        let mut asset = before.cloned().unwrap_or_else(|| new_asset(AssetId { batch: None, key: 0 }, row));
+        let reverts =
+            if comparison.list.request.overwrite { Reverts::All } else { comparison.reverts(&asset) };
+        let changes = patch::apply(&mut asset, row, reverts);
+        let request = asset.request(&comparison.list.flags);
+        let mut plan = Self { comparison, row, before, asset, changes, request, replaced: None, loan: None };
+        // A script that always passes the same flags must not replace a colleague's queued correction.
+        let ordered = plan.last_receipt().map(|receipt| receipt.ordered);
+        let own = plan.patched().version_with_other_flags().filter(|version| Some(version.number) == ordered);
+        plan.replaced = own.filter(|own| own.status == Status::Open).map(|own| (own.number, own.task));
+        plan
+    }
+
+    /// The task that the row replaces because of its flags, unless the host calls [`Self::keep_begun_task`].
+    pub fn replaced_task(&self) -> Option<TaskId> {
+        self.replaced.map(|(_, task)| task)
+    }
+
+    pub const fn keep_begun_task(&mut self) {
+        self.replaced = None;
+    }
+
+    pub fn needs_task(&self) -> bool {
+        self.need() == Need::Task && self.loan.is_none()
+    }
+
+    /// Gives the row an existing task instead of a new task, unless the row's asset already has that task.
+    pub fn borrow(&mut self, loan: Loan) {
+        self.loan = Some(loan).filter(|loan| !self.asset.has_task(loan.task));
+    }
+
+    pub fn action(&self) -> RowAction {
+        let of_request = patch::of_request(&self.changes);
+        let ordering = match of_request {
+            _ if self.before.is_none() => RowAction::New,
+            None if self.replaced.is_none() => RowAction::Retry,
+            _ => RowAction::Changed,
+        };
+        match self.need() {
+            Need::Nothing if of_request.is_some_and(|change| change.conflict) => RowAction::Superseded,
+            Need::Nothing => RowAction::Unchanged,
+            Need::Deleted => RowAction::Deleted,
+            Need::Task if self.loan.is_some_and(|loan| loan.is_certain) => RowAction::Reused,
+            Need::Task => ordering,
+            Need::Version(_) if self.described_version().is_some_and(|own| self.may_be_cancelled(own)) => {
+                ordering
+            }
+            Need::Version(_) if ordering == RowAction::Changed => RowAction::Reused,
+            Need::Version(_) => RowAction::Unchanged,
+        }
+    }
+
+    /// Whether the row keeps an object that the list's flags do not ask for.
+    pub fn ignores_flags(&self) -> bool {
+        let keeps_own = self.replaced.is_none() && self.patched().version_with_other_flags().is_some();
+        keeps_own || self.loan.is_some_and(|loan| !loan.fulfils_flags)
+    }
+
+    /// `calls` are the paid calls that the estimate has reserved for the row.
+    pub fn describe(&self, calls: u32) -> PlannedRow {
+        let submit = self.needs_submission().then(|| self.submission(calls));
+        let is_binding = self.comparison.list.request.binding;
+        PlannedRow {
+            line: self.row.row.line,
+            action: self.action(),
+            name: if self.takes_title() { &self.row.title } else { &self.asset.name }.clone(),
+            asset: Some(self.asset.id),
+            file: Some(self.asset.file.clone()),
+            version: self.described_version().map(|version| version.number),
+            message: self.message(),
+            changes: self.shown_changes(),
+            mesh: Some(self.asset.mesh).filter(|mesh| submit.is_some() && *mesh != MeshSettings::default()),
+            receipt: is_binding.then(|| self.receipt()),
+            submit,
+        }
+    }
+
+    fn patched(&self) -> PatchedRow<'_> {
+        let Self { comparison, row, asset, changes, request, .. } = self;
+        PatchedRow { batch: comparison.batch, asset, row: &row.row, changes, request }
+    }
+
+    fn need(&self) -> Need {
+        self.patched().need(self.replaced.is_some())
+    }
+
+    fn last_receipt(&self) -> Option<&'a Receipt> {
+        self.comparison.receipt(self.before?)
+    }
+
+    /// Whether a version's task is about to be cancelled, so that wishing for it again is a new order.
+    fn may_be_cancelled(&self, version: &Version) -> bool {
+        version.status == Status::Open
+            && !self.patched().wants(version)
+            && !version.is_stopped
+            && !version.is_shared
+    }
+
+    /// Whether an unnamed row names its asset again, whose name was deleted with its tasks.
+    fn takes_title(&self) -> bool {
+        versions::has_forgotten_name(&self.asset) && self.need() == Need::Task
+    }
+
+    fn kept_file(&self) -> Option<String> {
+        let before = self.before.filter(|_| !self.takes_title())?;
+        if before.name == self.asset.name {
+            return Some(before.file.clone());
+        }
+        (folded(&before.file) == folded(&self.row.stem)).then(|| self.row.stem.clone())
+    }
+
+    fn described_version(&self) -> Option<&Version> {
+        let last_with_content = || {
+            self.asset.versions.iter().rfind(|version| version.fingerprint.content == self.row.values.content)
+        };
+        match self.need() {
+            Need::Version(number) => self.asset.version(number),
+            _ if patch::of_request(&self.changes).is_some_and(|change| change.conflict) => {
+                let same = self.asset.versions.iter().rfind(|own| own.fingerprint == self.row.fingerprint);
+                same.or_else(last_with_content)
+            }
+            Need::Task if patch::of_request(&self.changes).is_some() => None,
+            Need::Nothing | Need::Deleted | Need::Task => {
+                self.patched().kept_version().or_else(last_with_content)
+            }
+        }
+    }
+
+    fn needs_submission(&self) -> bool {
+        let mut common_tags = self.asset.common_tags.clone();
+        add_tags(&mut common_tags, &self.comparison.list.request.defaults.tags);
+        matches!(self.need(), Need::Task | Need::Version(_))
+            || self.changes.iter().any(|change| !change.conflict)
+            || self.asset.is_removed
+            || common_tags != self.asset.common_tags
+    }
+
+    fn submission(&self, calls: u32) -> RowSubmission {
+        let may_generate = self.action().generates();
+        let own_task =
+            self.described_version().filter(|_| self.action() == RowAction::Reused).map(|own| own.task);
+        let mut row = self.row.row.clone();
+        row.task = self.loan.map(|loan| loan.task).or(own_task).map(|task| task.to_string());
+        row.file = Some(self.asset.file.clone());
+        row.clear.retain(|field| self.changes.iter().any(|change| change.field == *field));
+        let mut submission = RowSubmission::new(self.asset.id, self.asset.last_number(), may_generate, row);
+        // Clients of release 0.7.0 reject a submission with further fields.
+        if self.comparison.list.request.binding {
+            let mut edits = Digests::default();
+            for change in self.changes.iter().filter(|change| self.before.is_some() && !change.conflict) {
+                edits.insert(change.field, &change.from);
+            }
+            submission.edits = Some(edits);
+            submission.calls = calls;
+            submission.replaces = self.replaced.map(|(number, _)| number);
+            submission.addition = self.before.is_none() && !self.comparison.is_namesake();
+        }
+        submission
+    }
+
+    fn receipt(&self) -> Receipt {
+        let mut receipt =
+            Receipt { asset: self.asset.id.key, ..self.last_receipt().cloned().unwrap_or_default() };
+        // The name identifies the row, so an unnamed row must not keep an earlier name.
+        receipt.cells.0.remove(&Field::Name);
+        for field in self.row.fields() {
+            receipt.cells.insert(field, &self.row.values.text(field));
+        }
+        if self.needs_task() {
+            receipt.ordered = self.asset.last_number() + 1;
+        }
+        receipt
+    }
+
+    /// The changes of an existing asset, with prompts in place of their hashes.
+    fn shown_changes(&self) -> Vec<Change> {
+        let mut changes = if self.before.is_some() { self.changes.clone() } else { Vec::new() };
+        for change in changes.iter_mut().filter(|change| change.field == Field::Prompt) {
+            let old = self.asset.versions.iter().rfind(|version| version.fingerprint.content == change.from);
+            let shown = |prompt: Option<&String>| prompt.map_or("an image", String::as_str).to_owned();
+            change.from = shown(old.and_then(|old| old.prompt.as_ref()));
+            change.to = versions::summary(&shown(self.row.row.prompt.as_ref()));
+        }
+        changes
+    }
+
+    fn message(&self) -> Option<String> {
+        let latest = self.asset.latest();
+        let described = self.described_version();
+        let message = match self.action() {
+            RowAction::Superseded => return latest.map(describe_correction),
+            RowAction::Deleted => "the row's task was deleted, or is in the trash",
+            RowAction::Reused if described.is_some() && self.loan.is_none() => {
+                return described
+                    .map(|own| format!("the asset returns to version {}, at no cost", own.number));
+            }
+            _ if self.asset.is_removed => "the asset was removed from the batch, and returns",
+            RowAction::Unchanged if described.is_some_and(|own| own.is_awaited) => {
+                "a paid job may still deliver this row, so the row is not retried yet"
+            }
+            RowAction::Unchanged if described.is_some_and(|own| own.is_cut_short) => {
+                "the row was cancelled before all of its generators had delivered; add a version to get each \
+                 generator's result"
+            }
+            // The other clients show the changes instead.
+            _ if self.comparison.list.request.binding => return None,
+            _ => {
+                let conflicts = self.changes.iter().filter(|change| change.conflict).map(Change::describe);
+                return conflicts.reduce(|all, conflict| format!("{all}; {conflict}"));
+            }
+        };
+        Some(message.to_owned())
+    }
+}
+
+fn describe_correction(latest: &Version) -> String {
+    let Version { number, created_by, .. } = latest;
+    let prompt = latest.prompt.as_ref().map(|prompt| format!(": {prompt}")).unwrap_or_default();
+    if latest.is_promising() {
+        return format!("the asset now uses version {number}, which {created_by} requested{prompt}");
+    }
+    format!(
+        "version {number}, which {created_by} requested, has no object and is repeated by a retry of the batch{prompt}"
+    )
 }

@@ -6,9 +6,11 @@ use sn17_wire::v1::{Cost, Problem, timestamp};
 
 use crate::asset::id::{AssetId, BatchId};
 use crate::asset::model::{Asset, MeshSettings, Status, Version};
-use crate::batch::api::RowSubmission;
+use crate::batch::api::{Limit, RowSubmission};
 use crate::batch::estimate::Estimate;
 use crate::batch::model::{Batch, Counts};
+use crate::batch::patch::Change;
+use crate::batch::receipt::Receipt;
 
 /// A batch and its progress.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -17,6 +19,9 @@ pub struct BatchSummary {
     #[cfg_attr(feature = "openapi", schema(value_type = String))]
     pub id: BatchId,
     pub name: String,
+    /// The sheets of the batch's workbook that have used the batch.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub sheets: Vec<String>,
     pub created_at: String,
     /// The owner of the API key that created the batch.
     pub created_by: String,
@@ -57,7 +62,7 @@ pub struct AssetBody {
     pub file: String,
     /// The asset's line in the list that added the asset. Sort by this field to get the list's order.
     pub position: u32,
-    /// `open` while any version is being generated. Otherwise, the status of the latest version.
+    /// `open` while the asset waits for a version. Otherwise, the status of the latest version.
     pub status: Status,
     /// The number of the version to download. Null until a version has an object.
     pub current: Option<u32>,
@@ -117,6 +122,24 @@ pub struct PlanResponse {
     /// The names of the batch's assets that the list does not contain. These assets stay in the batch.
     pub unlisted: Vec<String>,
     pub estimate: Estimate,
+    /// The unnamed rows that the list has dropped while their tasks were open. Remove their assets before you submit new tasks.
+    #[serde(default)]
+    pub dropped: Vec<DroppedRow>,
+    /// The names of the rows that keep an object which was not generated with the request's `defaults`.
+    #[serde(default)]
+    pub ignore_defaults: Vec<String>,
+    /// The value to send with the rows of a binding plan.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub limit: Option<Limit>,
+}
+
+/// A row that a list no longer has.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct DroppedRow {
+    #[cfg_attr(feature = "openapi", schema(value_type = String))]
+    pub asset: AssetId,
+    pub name: String,
 }
 
 /// What one row needs.
@@ -136,6 +159,16 @@ pub struct PlannedRow {
     pub version: Option<u32>,
     /// Why the row is invalid, or anything else that the user should know.
     pub message: Option<String>,
+    /// How the row differs from its existing asset.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub changes: Vec<Change>,
+    /// The mesh settings that the asset has after `submit`, if it has any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mesh: Option<MeshSettings>,
+    /// In a binding plan: the value to store once `submit` is accepted or if it is null, and to send in the next plan's `receipts`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
+    pub receipt: Option<Receipt>,
     /// The value to send to `POST /v1/batches/{batch}/rows`. Null if the batch already matches the row.
     pub submit: Option<RowSubmission>,
 }
@@ -154,7 +187,7 @@ pub enum RowAction {
     /// The row gets a task that the team already has.
     Reused,
     Unchanged,
-    /// The row describes an earlier version. The asset keeps its current version.
+    /// The row's prompt, image or generator settings are outdated. The asset keeps its current version.
     Superseded,
     /// The row's task is deleted, or is in the trash.
     Deleted,
@@ -186,20 +219,26 @@ pub struct RowOutcome {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct CancelResponse {
     pub batch: BatchSummary,
-    /// The number of tasks that are not cancelled yet. Repeat the request until this number is 0.
+    /// The number of assets that the network has yet to update, which needs no further request. None of them starts a job.
     pub remaining: u32,
+    /// Always true. A network of release 0.7.0 omits this field, and needs further requests until `remaining` is 0.
+    #[serde(default)]
+    pub finishes_alone: bool,
 }
 
 /// The outcome of one retry request.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct RetryResponse {
-    /// Covers the assets of this request and of all following requests.
+    /// Covers the whole batch in a dry run, and otherwise the assets of this request.
     pub estimate: Estimate,
     /// The assets that this request has tried. Empty in a dry run.
     pub rows: Vec<RowOutcome>,
     /// Repeat the request with this cursor until the cursor is null.
     pub next_cursor: Option<String>,
+    /// After a binding dry run: the value to send with each following request.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub limit: Option<Limit>,
 }
 
 impl RowAction {
@@ -213,6 +252,7 @@ impl BatchSummary {
         Self {
             id: batch.id,
             name: batch.name.clone(),
+            sheets: batch.sheets.clone(),
             created_at: timestamp(batch.created),
             created_by: batch.created_by.clone(),
             assets: batch.counts.total(),
@@ -262,7 +302,7 @@ impl From<&Version> for VersionBody {
         Self {
             number: version.number,
             task: version.task.to_string(),
-            status: version.status,
+            status: version.own_status(),
             prompt: version.prompt.clone(),
             result: version.result,
             hotkey: version.hotkey.clone(),

@@ -1,20 +1,21 @@
-//! Validates a row of a list, and decides what the row needs from its asset.
-
-use std::collections::BTreeMap;
+//! Validates a row of a list, and turns a patched asset into the request for its task.
 
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 use sn17_core::TaskId;
+use sn17_core::library::Labels;
 use sn17_core::library::labels::{NAME_CHARS_MAX, read_name, read_tags};
 use sn17_core::policy::TaskRules;
 use sn17_wire::client::{chosen_seed_of, read_prompt};
 use sn17_wire::v1::{CreateTask, ImageSource};
 
-use crate::asset::id::{Fingerprint, hex_hash};
-use crate::asset::model::{Asset, MeshSettings, Order, Status, Version};
+use crate::asset::editing::Values;
+use crate::asset::field::Field;
+use crate::asset::id::Fingerprint;
+use crate::asset::model::{MeshSettings, Order};
+use crate::asset::request::{GeneratorSettings, Request};
 use crate::batch::api::{ListRow, RowDefaults};
-use crate::batch::responses::RowAction;
-use crate::file_name::{folded, stem_of_name, stem_of_prompt};
+use crate::file_name::{stem_of_name, stem_of_prompt};
 use crate::mesh_export::{SIZES_MM, TRIANGLES};
 use crate::task::inputs::read_options;
 
@@ -28,7 +29,7 @@ pub struct ValidRow {
     /// The file name that the row would get if no other row had that name.
     pub stem: String,
     pub fingerprint: Fingerprint,
-    pub order: Order,
+    pub values: Values,
     pub adopted_task: Option<TaskId>,
 }
 
@@ -51,7 +52,17 @@ pub fn validate(row: &ListRow, defaults: &RowDefaults, rules: &TaskRules) -> Res
     // Equal options must have equal fingerprints, however a client writes them.
     row.options = read_options(&json!(row.options)).map_err(|fault| format!("`options`: {fault}"))?;
     let content = normalise_content(&mut row, rules)?;
-    let fingerprint = Fingerprint { content, settings: hash_settings(&row)? };
+    row.seed.map(|seed| chosen_seed_of(&seed.into())).transpose().map_err(|error| error.detail())?;
+    if let Some(field) = row.clear.iter().find(|field| matches!(field, Field::Name | Field::Prompt)) {
+        return Err(format!("`clear` cannot have the {}", field.name()));
+    }
+    let settings = GeneratorSettings {
+        seed: row.seed,
+        generators: row.generators.clone(),
+        options: row.options.clone(),
+    };
+    let fingerprint = Fingerprint { content: content.clone(), settings: settings.hash() };
+    let values = Values { name: row.name.clone(), content, settings, tags: row.tags.clone(), mesh: row.mesh };
     let adopted_task =
         row.task.as_deref().map(str::parse).transpose().map_err(|_| "`task` is not the id of a task")?;
     let title = title_of(&row);
@@ -59,8 +70,13 @@ pub fn validate(row: &ListRow, defaults: &RowDefaults, rules: &TaskRules) -> Res
         (Some(name), _) | (None, Some(name)) => stem_of_name(name),
         (None, None) => stem_of_prompt(&title),
     };
-    let order = order_of(&row, defaults);
-    Ok(ValidRow { row, title, stem, fingerprint, order, adopted_task })
+    Ok(ValidRow { row, title, stem, fingerprint, values, adopted_task })
+}
+
+/// The generator settings for all rows. Invalid options stay as they are, and fail the rows that need a task.
+pub fn flags_of(defaults: &RowDefaults) -> GeneratorSettings {
+    let options = read_options(&json!(defaults.options)).unwrap_or_else(|_| defaults.options.clone());
+    GeneratorSettings { seed: defaults.seed, generators: defaults.generators.clone(), options }
 }
 
 /// The error is a message for the client.
@@ -117,80 +133,39 @@ fn sha256_of(inline: String) -> Result<String, String> {
     }
 }
 
-fn hash_settings(row: &ListRow) -> Result<String, String> {
-    let seed = row
-        .seed
-        .map(|seed| chosen_seed_of(&seed.into()))
-        .transpose()
-        .map_err(|error| error.detail())?
-        .flatten();
-    let mut generators: Vec<String> = row.generators.iter().map(|name| folded(name.trim())).collect();
-    generators.sort();
-    generators.dedup();
-    if seed.is_none() && generators.is_empty() && row.options.is_empty() {
-        return Ok(String::new());
-    }
-    Ok(hex_hash(&[json!([seed, generators, row.options]).to_string().as_bytes()]))
-}
-
-fn order_of(row: &ListRow, defaults: &RowDefaults) -> Order {
-    let is_image = row.prompt.is_none();
-    if row.generators.is_empty() {
-        return Order { is_image, results: defaults.results, generators: defaults.generators.clone() };
-    }
-    let results = u8::try_from(row.generators.len()).unwrap_or(u8::MAX);
-    Order { is_image, results: Some(results), generators: row.generators.clone() }
-}
-
 impl ValidRow {
-    /// The row's own generator options take precedence over the defaults.
-    pub fn options(&self, defaults: &RowDefaults) -> BTreeMap<String, Value> {
-        defaults.options.clone().into_iter().chain(self.row.options.clone()).collect()
+    /// The fields for which the row has a cell.
+    pub fn fields(&self) -> impl Iterator<Item = Field> {
+        Field::all().filter(|field| self.row.clear.contains(field) || !self.values.text(*field).is_empty())
+    }
+
+    pub const fn is_image(&self) -> bool {
+        self.row.prompt.is_none()
+    }
+
+    /// A row with generators of its own gets one result from each of them.
+    pub fn order(&self, request: &Request, defaults: &RowDefaults) -> Order {
+        let own = u8::try_from(request.own.generators.len()).unwrap_or(u8::MAX);
+        let results = if own == 0 { defaults.results } else { Some(own) };
+        Order { is_image: self.is_image(), results, generators: request.settings().generators }
     }
 
     /// The body of `POST /v1/tasks` for this row, without an inline image.
-    pub fn task_request(&self, defaults: &RowDefaults, tags: &[String]) -> Value {
-        let options = self.options(defaults);
-        let mut request = json!({
+    pub fn task_request(&self, request: &Request, defaults: &RowDefaults, labels: &Labels) -> Value {
+        let GeneratorSettings { seed, generators, options } = request.settings();
+        let mut task = json!({
             "prompt": self.row.prompt,
             "image": self.row.image,
-            "name": self.row.name,
-            "tags": tags,
-            "seed": self.row.seed.or(defaults.seed),
-            "results": self.order.results,
-            "miners": self.order.generators,
+            "name": labels.name,
+            "tags": labels.tags,
+            "seed": seed,
+            "results": self.order(request, defaults).results,
+            "miners": generators,
             "queue_secs": defaults.queue_secs,
         });
         if !options.is_empty() {
-            request["options"] = json!(options);
+            task["options"] = json!(options);
         }
-        request
-    }
-
-    /// What this row needs from an existing asset. Both the plan and the submission use this rule.
-    pub fn action_for(&self, asset: &Asset) -> RowAction {
-        let own: Vec<&Version> = asset.versions_with(&self.fingerprint).collect();
-        let has_status = |status| own.iter().any(|version| version.status == status);
-        let correction = asset.latest().filter(|latest| latest.fingerprint != self.fingerprint);
-        if own.is_empty() {
-            RowAction::Changed
-        } else if correction.is_some_and(|correction| correction.is_promising() || has_status(Status::Done)) {
-            RowAction::Superseded
-        } else if own.iter().any(|version| version.is_promising()) || has_status(Status::Rejected) {
-            RowAction::Unchanged
-        } else if own.last().is_some_and(|version| version.can_be_retried()) {
-            if self.row.keep_failure { RowAction::Unchanged } else { RowAction::Retry }
-        } else if self.row.remake_deleted {
-            RowAction::Retry
-        } else {
-            RowAction::Deleted
-        }
-    }
-
-    /// Whether the row's name, tags and mesh settings replace those of the asset. An older copy of the list changes nothing.
-    pub fn is_up_to_date_for(&self, asset: &Asset) -> bool {
-        let is_latest = asset.latest().is_some_and(|latest| latest.fingerprint == self.fingerprint);
-        let is_current = asset.listed == self.fingerprint || is_latest;
-        is_current && !asset.had_name(&self.title)
+        task
     }
 }

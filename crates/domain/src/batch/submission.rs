@@ -1,42 +1,47 @@
 //! Creates batches, and applies submitted rows to their assets. The row's task, the asset and the batch change in one commit.
 
-use sn17_core::TaskId;
-use sn17_core::state::Prompt;
+use sn17_core::state::{Key, Prompt};
 
 use crate::access::Caller;
-use crate::asset::changes::{RowLabels, add_tags, has_tag};
-use crate::asset::id::{AssetId, BatchId, Fingerprint};
+use crate::asset::field::{Field, digest};
+use crate::asset::id::{AssetId, BatchId, Fingerprint, short_hash};
+use crate::asset::links::{self, add_tags};
 use crate::asset::model::{Asset, Status};
-use crate::asset::{orders, store, versions};
+use crate::asset::request::{GeneratorSettings, Request};
+use crate::asset::{orders, store, versions, wishes};
+use crate::batch::api::{RowDefaults, RowSubmission};
 use crate::batch::model::{Batch, BatchListing};
-use crate::batch::responses::RowAction;
+use crate::batch::need::{Need, PatchedRow};
+use crate::batch::patch::{self, Change, Reverts};
 use crate::batch::row::ValidRow;
 use crate::lifecycle::creation::AcceptedRequest;
 use crate::stored::keys;
 use crate::task::TaskModel;
+use crate::task::call_limit::CallLimit;
 use crate::transaction::{Decision, Transaction};
+
+/// Maximum number of sheets that a batch records.
+const SHEETS_MAX: usize = 16;
 
 /// A submitted row that has passed validation.
 #[derive(Clone, Debug)]
 pub struct SubmittedRow {
-    pub asset: AssetId,
+    /// What the plan has said, without the row.
+    pub planned: RowSubmission,
     pub row: ValidRow,
     pub run: u32,
-    pub last_version: u32,
-    pub may_generate: bool,
-    /// The tags that the request gives to all rows.
-    pub common_tags: Vec<String>,
+    pub defaults: RowDefaults,
+    pub flags: GeneratorSettings,
+    pub limit: Option<CallLimit>,
+    /// The tags of every task of the batch.
+    pub batch_tags: Vec<String>,
 }
 
 #[derive(Clone, Debug)]
 pub enum Applied {
-    /// The asset matches the row. `labels` must still be passed on to the asset's earlier tasks.
-    Done {
-        asset: Box<Asset>,
-        labels: RowLabels,
-    },
-    /// Nothing was written. Apply the row again with a request for its task.
-    NeedsTask,
+    Done(Box<Asset>),
+    /// Nothing was written. Apply the row again with a request for the task of this patched asset.
+    NeedsTask(Box<Asset>),
     Rejected(RowRejection),
 }
 
@@ -47,138 +52,194 @@ pub enum RowRejection {
     #[error("the batch was cancelled after this list was planned: send the list again to continue")]
     Cancelled,
     #[error(
-        "the row now needs a new task, which its plan did not include: send the list again for a new estimate"
+        "the row's asset has changed, so the row would now do more than its plan has shown: send the list again for a new plan"
     )]
     PlanOutdated,
 }
 
-/// Creates a batch unless the caller already has a batch with this id. Returns `None` if the id is another team's.
+/// The caller's batch with this id, or else a new batch that is not stored yet. Skips the ids of deleted batches, and of
+/// batches that have moved to a team which the caller has left since.
+pub fn existing_or_new(
+    tx: &Transaction<'_>,
+    caller: &Caller,
+    mut id: BatchId,
+    name: &str,
+) -> Decision<Batch> {
+    loop {
+        tx.prefetch([keys::batch(id).name(), keys::deleted_batch(id).name()])?;
+        if let Some(batch) = store::visible_batch(tx, caller, id)? {
+            return Ok(batch);
+        }
+        if tx.get(&keys::batch(id))?.is_none() && tx.get(&keys::deleted_batch(id))?.is_none() {
+            return Ok(Batch::new(id, caller.task_owner, name.to_owned(), caller.key.owner.clone(), tx.now));
+        }
+        id = BatchId::new(short_hash(&[id.to_string().as_bytes()]));
+    }
+}
+
+/// Stores the batch of [`existing_or_new`], and records that a sheet of the batch's workbook uses the batch.
 pub fn open_batch(
     tx: &mut Transaction<'_>,
     caller: &Caller,
     id: BatchId,
     name: &str,
-) -> Decision<Option<Batch>> {
-    if tx.get(&keys::batch(id))?.is_some() {
-        return store::visible_batch(tx, caller, id);
+    sheet: Option<&String>,
+) -> Decision<Batch> {
+    let mut batch = existing_or_new(tx, caller, id, name)?;
+    let stored = tx.get(&keys::batch(batch.id))?;
+    if let Some(sheet) =
+        sheet.filter(|sheet| !batch.sheets.contains(sheet) && batch.sheets.len() < SHEETS_MAX)
+    {
+        batch.sheets.push(sheet.clone());
     }
-    let batch = Batch::new(id, caller.task_owner, name.to_owned(), caller.key.owner.clone(), tx.now);
-    tx.put(&keys::batch(id), &batch)?;
-    tx.create(
-        &keys::batch_listing(batch.owner, batch.created, id),
-        &BatchListing { batch: id, name: batch.name.clone() },
-    );
-    Ok(Some(batch))
+    if stored.is_none() {
+        let listing = BatchListing { batch: batch.id, name: batch.name.clone() };
+        tx.create(&keys::batch_listing(batch.owner, batch.created, batch.id), &listing);
+    }
+    if stored.as_ref() != Some(&batch) {
+        tx.put(&keys::batch(batch.id), &batch)?;
+    }
+    Ok(batch)
 }
 
-/// Makes an asset match its row. Safe to repeat, and to run concurrently for the same row (BT-1).
+/// Makes an asset match its row, as far as the row's plan has shown. Safe to repeat, and to run concurrently for the same row (BT-1).
+///
+/// `task` is the request for a new task, with the asset's request from which the host has built it.
 pub fn apply(
     tx: &mut Transaction<'_>,
     caller: &Caller,
     submitted: &SubmittedRow,
-    request: Option<&AcceptedRequest>,
+    task: Option<&(AcceptedRequest, Request)>,
 ) -> Decision<Applied> {
-    let row = &submitted.row;
-    let ordered_key = keys::ordered_row(caller.task_owner, &row.stem, &row.fingerprint);
-    let Some(batch) = submitted.asset.batch else { return Ok(Applied::Rejected(RowRejection::UnknownBatch)) };
-    tx.prefetch([keys::batch(batch).name(), keys::asset(submitted.asset).name(), ordered_key.name()])?;
-    match store::visible_batch(tx, caller, batch)? {
+    let SubmittedRow { planned, row, .. } = submitted;
+    let id = planned.asset;
+    let Some(batch) = id.batch else { return Ok(Applied::Rejected(RowRejection::UnknownBatch)) };
+    let ordered_key = orders::key(caller.task_owner, &row.title, &row.values.content);
+    tx.prefetch([keys::batch(batch).name(), keys::asset(id).name(), ordered_key.name()])?;
+    let batch = match store::visible_batch(tx, caller, batch)? {
         None => return Ok(Applied::Rejected(RowRejection::UnknownBatch)),
         Some(batch) if batch.run != submitted.run => return Ok(Applied::Rejected(RowRejection::Cancelled)),
-        Some(_) => {}
-    }
-    let before = tx.get(&keys::asset(submitted.asset))?.unwrap_or_else(|| new_asset(submitted.asset, row));
-    let mut asset = before.clone();
-    asset.allow_renaming_back(caller.account, Some(&row.title));
-    let action = row.action_for(&asset);
-    let is_retry_wanted = action == RowAction::Retry && asset.last_number() == submitted.last_version;
-    if action == RowAction::Changed || is_retry_wanted {
-        let existing = existing_task(tx, caller, asset.id, &row.stem, row)?;
-        match (existing.filter(|task| !asset.has_task(task.id)), request) {
-            (Some(task), _) => versions::adopt(tx, &mut asset, row.fingerprint.clone(), task)?,
-            (None, _) if !submitted.may_generate => return Ok(Applied::Rejected(RowRejection::PlanOutdated)),
-            (None, None) => return Ok(Applied::NeedsTask),
-            (None, Some(request)) => {
-                versions::create(tx, &mut asset, row.fingerprint.clone(), request).map(drop)?;
+        Some(batch) => batch,
+    };
+    let stored = tx.get(&keys::asset(id))?;
+    let mut asset = stored.unwrap_or_else(|| Asset { is_addition: planned.addition, ..new_asset(id, row) });
+    refresh_unwanted_versions(tx, &batch, &mut asset)?;
+    let Some(changes) = patch_as_planned(&mut asset, submitted, caller) else {
+        return Ok(Applied::Rejected(RowRejection::PlanOutdated));
+    };
+    let request = asset.request(&submitted.flags);
+    let patched =
+        PatchedRow { batch: &batch, asset: &asset, row: &row.row, changes: &changes, request: &request };
+    let need = need_of(tx, &patched, planned)?;
+    match need {
+        Need::Nothing => {}
+        Need::Deleted => asset.withdraw_wishes(),
+        Need::Version(number) => choose_version(tx, &mut asset, number, batch.run)?,
+        Need::Task => {
+            if versions::has_forgotten_name(&asset) {
+                (asset.name, asset.file) = (row.title.clone(), row.stem.clone());
+            }
+            match (existing_task(tx, caller, &asset, row, &request)?, task) {
+                (Some(existing), _) => versions::choose_task(tx, &mut asset, existing, batch.run)?,
+                (None, None) if planned.may_generate => return Ok(Applied::NeedsTask(Box::new(asset))),
+                (None, Some((task, built_from))) if *built_from == request => {
+                    versions::create(
+                        tx,
+                        &mut asset,
+                        Some(request.settings()),
+                        task,
+                        submitted.limit.clone(),
+                    )?;
+                    asset.choose(asset.last_number(), batch.run);
+                }
+                (None, _) => return Ok(Applied::Rejected(RowRejection::PlanOutdated)),
             }
         }
-        asset.listed = row.fingerprint.clone();
     }
-    copy_row(&mut asset, row, &row.stem, &submitted.common_tags);
-    if asset.name != before.name {
-        asset.renamed_by = Some(caller.account);
+    let has_chosen = matches!(need, Need::Version(_) | Need::Task);
+    if has_chosen && asset.versions.last().is_some_and(|chosen| chosen.fulfils(&request)) {
+        asset.flags = Some(submitted.flags.clone());
     }
-    if asset.file != before.file || asset.last_number() != before.last_number() {
-        orders::remember(tx, caller.task_owner, &asset, &row.fingerprint)?;
+    asset.is_removed = false;
+    if has_chosen || patch::edits(&changes, Field::Name) {
+        orders::remember(tx, caller.task_owner, &asset)?;
     }
-    let labels = changed_labels(&before, &asset);
-    Ok(Applied::Done { asset: Box::new(store::save(tx, asset)?), labels })
-}
-
-/// The task that the team already has for a row: the task that the row names, or the task of the same row in another batch.
-pub fn existing_task(
-    tx: &Transaction<'_>,
-    caller: &Caller,
-    asset: AssetId,
-    file: &str,
-    row: &ValidRow,
-) -> Decision<Option<TaskModel>> {
-    if let Some(id) = row.adopted_task
-        && let Some(task) = tx.task(id)?.filter(|task| can_adopt(tx, caller, row, task))
-    {
-        return Ok(Some(task));
-    }
-    orders::find(tx, caller, asset, file, &row.fingerprint)
-}
-
-fn can_adopt(tx: &Transaction<'_>, caller: &Caller, row: &ValidRow, task: &TaskModel) -> bool {
-    let is_same_prompt = match &task.prompt {
-        Prompt::Text(prompt) => Fingerprint::content_of_prompt(prompt) == row.fingerprint.content,
-        // A client may scale an image before the upload, so the stored hash can differ from the row's hash.
-        Prompt::Image { .. } => row.order.is_image,
-    };
-    // A row that keeps its failure adopts the failed task, whose rejected results the client may want.
-    let is_wanted = row.row.keep_failure || orders::is_promising(tx, task);
-    orders::is_available(caller, task) && is_same_prompt && is_wanted
+    Ok(Applied::Done(Box::new(links::save(tx, asset, &submitted.batch_tags)?)))
 }
 
 pub(crate) fn new_asset(id: AssetId, row: &ValidRow) -> Asset {
-    let mut asset = Asset::new(id, row.title.clone(), row.row.name.is_some(), row.stem.clone());
+    let mut asset = Asset::new(id, row.title.clone(), row.values.name.is_some(), row.stem.clone());
     asset.position = row.row.line;
     asset
 }
 
-/// Copies a row's name, tags and mesh settings to its asset.
-pub(crate) fn copy_row(asset: &mut Asset, row: &ValidRow, file: &str, common_tags: &[String]) {
-    asset.is_removed = false;
-    // The row is wanted again, so cancelling the batch that shares its task must not stop that task.
-    for version in &mut asset.versions {
-        if version.status == Status::Open && version.fingerprint == row.fingerprint {
-            version.is_spared = false;
-        }
-    }
-    add_tags(&mut asset.common_tags, common_tags);
-    if !row.is_up_to_date_for(asset) {
-        return;
-    }
-    asset.rename(&row.title);
-    asset.is_named = row.row.name.is_some();
-    file.clone_into(&mut asset.file);
-    asset.tags.clone_from(&row.row.tags);
-    asset.set_listed_mesh(row.row.mesh);
+/// The task that a row names, if the row may adopt that task.
+pub fn adopted_task(tx: &Transaction<'_>, caller: &Caller, row: &ValidRow) -> Decision<Option<TaskModel>> {
+    let Some(task) = row.adopted_task.map(|id| tx.task(id)).transpose()?.flatten() else { return Ok(None) };
+    let is_same_prompt = match &task.prompt {
+        Prompt::Text(prompt) => Fingerprint::content_of_prompt(prompt) == row.values.content,
+        // A client may scale an image before the upload, so the stored hash can differ from the row's hash.
+        Prompt::Image { .. } => row.is_image(),
+    };
+    // A row that keeps its failure adopts the failed task, whose rejected results the client may want.
+    let is_wanted = row.row.keep_failure || orders::is_promising(tx, &task);
+    Ok((orders::is_available(caller, &task) && is_same_prompt && is_wanted).then_some(task))
 }
 
-fn changed_labels(before: &Asset, after: &Asset) -> RowLabels {
-    let old: Vec<String> = [&before.tags[..], &before.common_tags].concat();
-    let new: Vec<String> = [&after.tags[..], &after.common_tags].concat();
-    RowLabels {
-        name: (after.is_named && before.name != after.name).then(|| after.name.clone()),
-        added_tags: new.iter().filter(|tag| !has_tag(&old, tag)).cloned().collect(),
-        removed_tags: old.iter().filter(|tag| !has_tag(&new, tag)).cloned().collect(),
-    }
+/// An unwanted task may have been cancelled before its asset has learnt of that.
+fn refresh_unwanted_versions(tx: &Transaction<'_>, batch: &Batch, asset: &mut Asset) -> Decision<()> {
+    let open = asset.versions.iter().filter(|version| version.status == Status::Open);
+    let tasks =
+        Vec::from_iter(open.filter(|own| !wishes::wants(Some(batch), asset, own)).map(|own| own.task));
+    tx.load_keys(tasks.iter().copied().map(Key::Task))?;
+    tasks.into_iter().try_for_each(|task| versions::copy_task(tx, asset, task))
 }
 
-/// The tasks whose labels follow an asset's row.
-pub fn labelled_tasks(asset: &Asset) -> Vec<TaskId> {
-    asset.versions.iter().filter(|version| !version.is_reused).map(|version| version.task).collect()
+/// Returns `None` if the row now makes an edit that its plan has not shown.
+fn patch_as_planned(asset: &mut Asset, submitted: &SubmittedRow, caller: &Caller) -> Option<Vec<Change>> {
+    let shown = submitted.planned.edits.as_ref();
+    let name = asset.name.clone();
+    let reverts = shown.map_or(Reverts::ByAccount(digest(caller.account.0)), Reverts::Of);
+    let changes = patch::apply(asset, &submitted.row, reverts);
+    if asset.name != name {
+        asset.file.clone_from(&submitted.row.stem);
+    }
+    add_tags(&mut asset.common_tags, &submitted.defaults.tags);
+    let is_shown =
+        |change: &Change| change.conflict || shown.is_none_or(|shown| shown.has(change.field, &change.from));
+    (asset.versions.is_empty() || changes.iter().all(is_shown)).then_some(changes)
+}
+
+fn need_of(tx: &Transaction<'_>, patched: &PatchedRow<'_>, planned: &RowSubmission) -> Decision<Need> {
+    let replaced =
+        patched.version_with_other_flags().filter(|version| Some(version.number) == planned.replaces);
+    let replaced = replaced.map(|version| tx.task_item(version.task)).transpose()?.flatten();
+    let need = patched.need(replaced.is_some_and(|task| !wishes::has_begun(task)));
+    // A colleague has ordered or retried the row since the plan, and that task has failed already.
+    let is_repeat =
+        patch::of_request(patched.changes).is_none() && patched.asset.last_number() != planned.last_version;
+    Ok(if need == Need::Task && is_repeat { Need::Nothing } else { need })
+}
+
+fn choose_version(tx: &mut Transaction<'_>, asset: &mut Asset, number: u32, run: u32) -> Decision<()> {
+    let open = asset.version(number).filter(|version| version.status == Status::Open);
+    if let Some(task) = open.map(|version| tx.task(version.task)).transpose()?.flatten() {
+        return versions::choose_task(tx, asset, task, run);
+    }
+    asset.choose(number, run);
+    Ok(())
+}
+
+/// The task that the team already has for a row: the task that the row names, or the task of the same row in another batch.
+fn existing_task(
+    tx: &Transaction<'_>,
+    caller: &Caller,
+    asset: &Asset,
+    row: &ValidRow,
+    request: &Request,
+) -> Decision<Option<TaskModel>> {
+    match adopted_task(tx, caller, row)?.filter(|task| !asset.has_task(task.id)) {
+        Some(task) => Ok(Some(task)),
+        None => orders::find_concurrent(tx, caller, asset, request),
+    }
 }

@@ -5,7 +5,9 @@ use sn17_core::library::LabelError;
 use sn17_core::library::labels::read_tags;
 
 use crate::access::Caller;
-use crate::asset::changes::has_tag;
+use crate::asset::changes;
+use crate::asset::id::AssetId;
+use crate::asset::links::has_tag;
 use crate::transaction::{Decision, Transaction};
 
 /// A client's change of a task's labels.
@@ -20,12 +22,13 @@ pub struct LabelChange {
     pub removed_tags: Vec<String>,
 }
 
-/// Does nothing if the caller cannot see the task.
+/// Does nothing if the caller cannot see the task. `renamed` is the task's asset with its new file name, if the name changes.
 pub fn relabel(
     tx: &mut Transaction<'_>,
     caller: &Caller,
     id: TaskId,
     change: &LabelChange,
+    renamed: Option<&(AssetId, String)>,
 ) -> Decision<Result<(), LabelError>> {
     let Some(mut task) = tx.task(id)?.filter(|task| caller.sees_tasks_of(task.owner)) else {
         return Ok(Ok(()));
@@ -39,6 +42,9 @@ pub fn relabel(
         Ok(tags) => tags,
         Err(error) => return Ok(Err(error)),
     };
+    if let Some(((asset, file), name)) = renamed.zip(task.metadata.labels.name.as_ref()) {
+        changes::rename(tx, caller, *asset, name, file)?;
+    }
     task.metadata.index(&task.prompt);
     tx.put_task(task).map(Ok)
 }

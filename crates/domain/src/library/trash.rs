@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use sn17_core::{TaskId, UnixMs};
 
 use crate::access::Caller;
+use crate::pending::{self, Work};
 use crate::record::{Record, RecordKey};
 use crate::task::TaskModel;
 use crate::task::metadata::Trashed;
@@ -79,6 +80,7 @@ pub fn trash(
     let entry = TrashEntry::new(id, &trashed);
     tx.create(&entry.key(), &entry);
     task.metadata.trashed = Some(trashed);
+    pending::update_assets(tx, &task)?;
     tx.put_task(task).map(|()| Ok(true))
 }
 
@@ -91,10 +93,12 @@ pub fn restore(
     let Some(mut task) = visible_task(tx, caller, id)? else { return Ok(Err(TrashRejection::UnknownTask)) };
     let Some(trashed) = task.metadata.trashed.take() else { return Ok(Ok(false)) };
     let key = TrashEntry::new(id, &trashed).key();
-    if tx.get(&key)?.is_some_and(|entry| entry.is_claimed) {
+    let is_being_deleted = tx.get(&Work::TaskDeletion(id).key())?.is_some();
+    if is_being_deleted || tx.get(&key)?.is_some_and(|entry| entry.is_claimed) {
         return Ok(Err(TrashRejection::DeletionBegun));
     }
     tx.delete(&key)?;
+    pending::update_assets(tx, &task)?;
     tx.put_task(task).map(|()| Ok(true))
 }
 

@@ -4,19 +4,30 @@ use sn17_core::library::filing;
 use sn17_core::state::{Key, Task};
 use sn17_core::{Hotkey, TaskId, task};
 
+use crate::asset::versions;
 use crate::library::quota;
 use crate::miner::status::MinerStatus;
 use crate::stored::{self, keys};
+use crate::task::metadata::DeletedTask;
 use crate::task::source_mesh::Expiry;
 use crate::task::{Retention, Schedule};
 use crate::transaction::{Decision, Transaction};
+
+/// How long a miner has to report its paid calls for a deleted task: a day.
+const LAST_REPORT_SECS: u64 = 24 * 3600;
 
 /// Deletes an ended task with its metadata, and frees its storage. Returns the task, or `None` if the task is open or gone.
 pub fn delete(tx: &mut Transaction<'_>, id: TaskId) -> Decision<Option<Task>> {
     let view = tx.load_keys([Key::Task(id)])?;
     let Some(deleted) = tx.apply(task::delete(view, id, tx.now))? else { return Ok(None) };
     if stored::may_have_metadata(&deleted, tx.regime) {
-        tx.delete(&keys::metadata(deleted.owner, id))?;
+        let key = keys::metadata(deleted.owner, id);
+        let assets = tx.get(&key)?.as_ref().map(versions::assets_of).unwrap_or_default();
+        if !assets.is_empty() && deleted.holders.iter().any(|holder| !holder.finished) {
+            let until = tx.now.plus_secs(LAST_REPORT_SECS);
+            tx.put(&keys::deleted_task(id), &DeletedTask { assets, until })?;
+        }
+        tx.delete(&key)?;
     }
     let retention = Retention::of(&deleted);
     if let Retention::Library { bytes, .. } = retention {

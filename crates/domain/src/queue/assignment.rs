@@ -75,6 +75,6 @@ pub fn abandon_parked(tx: &mut Transaction<'_>, hotkey: Hotkey, id: TaskId) -> D
     // The miner's cursors may have passed the task while the task was parked.
     status.cursors = Cursors::default();
     tx.apply(parking::abandon(tx.load(parking::load(id, hotkey))?, id, hotkey, tx.now))?;
-    tx.emit(Event::TaskNeedsReview(id));
+    tx.emit(Event::TaskReturned(id));
     tx.put(&keys::miner_status(hotkey), &status)
 }

@@ -8,6 +8,7 @@ use sn17_core::pull::PullReply;
 use sn17_core::state::{Key, TaskState};
 use sn17_core::{Hotkey, TaskId};
 
+use crate::asset::wishes;
 use crate::audience::Audience;
 use crate::event::Event;
 use crate::miner::MinerModel;
@@ -15,6 +16,7 @@ use crate::miner::failures::{Blame, Failure};
 use crate::miner::status::crowd_of;
 use crate::pull::{PullOptions, Pulled};
 use crate::queue::check_in::status_of;
+use crate::queue::paid_calls;
 use crate::ratings;
 use crate::stored::keys;
 use crate::task::inputs::TaskInputs;
@@ -42,13 +44,14 @@ pub fn park_or_requeue(
         // After a lost response, the reason may be about another team's task.
         let reason = report.parked_because.clone().filter(|_| report.keeps == Some(id));
         park(tx, miner.hotkey, id, reason, rules)?;
+        tx.emit(Event::TaskNeedsReview(id));
     } else if let Some(pause) = pause.filter(|_| !options.keeps(id)) {
         let error = TaskError { message: pause.cause, is_rejection: report.rejected };
         requeue(tx, miner.hotkey, id, (report.failed == Some(id)).then_some(error), rules)?;
+        tx.emit(Event::TaskReturned(id));
     } else {
         return Ok(false);
     }
-    tx.emit(Event::TaskNeedsReview(id));
     Ok(true)
 }
 
@@ -67,6 +70,10 @@ pub fn repeat_or_release(
     let hotkey = miner.hotkey;
     let task = tx.task_item(id)?;
     let is_wanted = on_demand::is_wanted(tx.load_keys([Key::Task(id)])?, id, tx.now);
+    if is_wanted && release_before_next_job(tx, miner, options, id)? {
+        tx.emit(Event::TaskReturned(id));
+        return Ok(None);
+    }
     let takes_late_object = task.is_some_and(parking::takes_late_object);
     let crowd = crowd_of(std::slice::from_ref(&miner.status), tx.now, rules, tx.policy);
     let is_overdue = task.is_some_and(|task| crowd.is_overdue(id, task, hotkey));
@@ -89,8 +96,32 @@ pub fn repeat_or_release(
         return Ok(Some(Pulled { reply, seed, inputs, is_withdrawn: !is_wanted, takes_late_object }));
     }
     tx.apply(on_demand::release(tx.load_keys([Key::Session(hotkey)])?, id, hotkey, tx.now, tx.policy))?;
-    tx.emit(Event::TaskNeedsReview(id));
+    tx.emit(Event::TaskReturned(id));
     Ok(None)
+}
+
+/// Takes an open task from a miner that is about to start or pay for a job, if nobody wants the task (BT-4) or the job would
+/// exceed the confirmed calls (BT-5). Returns whether the miner is released.
+fn release_before_next_job(
+    tx: &mut Transaction<'_>,
+    miner: &MinerModel,
+    options: &PullOptions,
+    id: TaskId,
+) -> Decision<bool> {
+    let pays = options.report.pays;
+    let starts = !options.is_heartbeat && !options.keeps(id);
+    if !pays && !starts {
+        return Ok(false);
+    }
+    let view = tx.load_keys([Key::Session(miner.hotkey), Key::Task(id)])?;
+    let Some(task) = tx.task(id)? else { return Ok(false) };
+    if wishes::is_wanted(tx, &task)? && (!pays || paid_calls::grant(tx, task, miner.hotkey, &options.report)?)
+    {
+        return Ok(false);
+    }
+    // A miner that could get the task again would resume its parked job, and ask again.
+    let release = if pays { on_demand::release } else { on_demand::give_back };
+    tx.applies(release(view, id, miner.hotkey, tx.now, tx.policy))
 }
 
 /// Reads the task's metadata only if the miner could have been assigned a task with inputs.

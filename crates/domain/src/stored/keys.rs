@@ -15,14 +15,15 @@ use sn17_wire::ss58;
 use crate::access::LoginLink;
 use crate::asset::id::{AssetId, BatchId, Fingerprint, hex_hash};
 use crate::asset::model::Asset;
-use crate::batch::model::{Batch, BatchListing, OrderedRow};
+use crate::batch::model::{Batch, BatchListing, DeletedBatch, OrderedRow};
 use crate::file_name::stem_of_prompt;
 use crate::miner::member::Member;
 use crate::miner::signers::Signers;
 use crate::miner::status::MinerStatus;
 use crate::record::{ONLY, Record, RecordKey};
+use crate::task::call_limit::{CallLimit, RetryAllowance};
 use crate::task::mesh_variants::MeshVariants;
-use crate::task::metadata::{MeshMode, TaskMetadata};
+use crate::task::metadata::{DeletedTask, MeshMode, TaskMetadata};
 use crate::task::source_mesh::SourceMesh;
 
 /// The records of one owner are adjacent. A task id begins with its time, so the inverted id lists the latest task first.
@@ -108,6 +109,42 @@ impl Record for Batch {
     const KIND: &'static str = "batch";
 }
 
+pub fn deleted_batch(id: BatchId) -> RecordKey<DeletedBatch> {
+    RecordKey::new(id.to_string())
+}
+
+impl Record for DeletedBatch {
+    const KIND: &'static str = "deleted-batch";
+
+    fn expires(&self) -> Option<UnixMs> {
+        Some(self.until)
+    }
+}
+
+pub fn deleted_task(id: TaskId) -> RecordKey<DeletedTask> {
+    RecordKey::new(id.to_string())
+}
+
+impl Record for DeletedTask {
+    const KIND: &'static str = "deleted-task";
+
+    fn expires(&self) -> Option<UnixMs> {
+        Some(self.until)
+    }
+}
+
+pub fn retry_allowance(limit: &CallLimit) -> RecordKey<RetryAllowance> {
+    RecordKey::new(format!("{}/{:08x}", limit.batch, limit.plan))
+}
+
+impl Record for RetryAllowance {
+    const KIND: &'static str = "retry-allowance";
+
+    fn expires(&self) -> Option<UnixMs> {
+        Some(self.until)
+    }
+}
+
 /// The listings of one owner are adjacent, latest first.
 pub fn batch_listing(owner: KeyHash, created: UnixMs, id: BatchId) -> RecordKey<BatchListing> {
     RecordKey::new(format!("{}{:016x}{id}", batch_listings_of(owner), !created.0))
@@ -122,12 +159,12 @@ impl Record for BatchListing {
     const KIND: &'static str = "batch-listing";
 }
 
-/// Rows with different file names ask for different objects, even if they have the same prompt. The name is reduced to
-/// lower-case words, because folders of release 0.6.0 have such names.
-pub fn ordered_row(owner: KeyHash, file: &str, row: &Fingerprint) -> RecordKey<OrderedRow> {
+/// Rows with different names ask for different objects, even if they have the same prompt. The name is reduced to lower-case
+/// words, because folders of release 0.6.0 have such names. Only release 0.7.0 wrote ids with the fingerprint's `settings`.
+pub fn ordered_row(owner: KeyHash, name: &str, row: &Fingerprint) -> RecordKey<OrderedRow> {
     RecordKey::new(hex_hash(&[
         &owner.0,
-        stem_of_prompt(file).as_bytes(),
+        stem_of_prompt(name).as_bytes(),
         row.content.as_bytes(),
         row.settings.as_bytes(),
     ]))

@@ -9,6 +9,7 @@ use sn17_core::{Hotkey, UnixMs};
 
 use crate::asset::id::AssetId;
 use crate::ranking::Rankings;
+use crate::task::call_limit::CallLimit;
 use crate::task::depths::Depths;
 use crate::task::inputs::TaskInputs;
 
@@ -26,7 +27,7 @@ pub struct TaskMetadata {
     /// The miners that may work on the task. Empty if any miner may.
     #[serde(default, rename = "chosen_miners", skip_serializing_if = "Vec::is_empty")]
     pub allowed_miners: Vec<Maker>,
-    /// Set if the task's batch was cancelled while miners were working. `allowed_miners` then lists those miners, and this field
+    /// Set if the task became unwanted while miners were working. `allowed_miners` then lists those miners, and this field
     /// keeps the client's own restriction for a retry.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub miners_before_stop: Option<Vec<Maker>>,
@@ -36,7 +37,7 @@ pub struct TaskMetadata {
     /// The miners that have stored an image which they generated from the text prompt.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub generated_images: Vec<Hotkey>,
-    /// The assets in which the task is a version. The asset that requested the task comes first.
+    /// The assets in which the task is a version. The task is named after the first asset.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub versions: Vec<VersionLink>,
     /// Set while the task is in the trash.
@@ -48,6 +49,9 @@ pub struct TaskMetadata {
     /// The paid calls for the task, at the prices that applied to each call.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub charges: Vec<Charge>,
+    /// The paid calls that the user has confirmed. `None` if the task's request had no limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub call_limit: Option<CallLimit>,
     /// `None` while nobody has voted.
     #[serde(default, rename = "choices", skip_serializing_if = "Option::is_none")]
     pub votes: Option<Choices>,
@@ -160,5 +164,12 @@ impl TaskMetadata {
 /// Marks a task that an upstream plug-in requested in a mesh mode. The plug-ins fetch a result by the task id alone.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct MeshMode {
+    pub until: UnixMs,
+}
+
+/// Outlives a task that was deleted during a job, so that the job's cost still reaches the task's assets.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct DeletedTask {
+    pub assets: Vec<AssetId>,
     pub until: UnixMs,
 }

@@ -3,7 +3,7 @@
 use sn17_core::state::{Key, KeyHash, Task, TaskState};
 use sn17_core::{TaskId, sharing};
 
-use crate::batch::cancellation::stop_task;
+use crate::asset::wishes::{self, has_begun};
 use crate::task::metadata::TaskMetadata;
 use crate::transaction::{Decision, Transaction};
 
@@ -13,11 +13,6 @@ pub fn is_requested_by(accounts: &[KeyHash], task: &Task, metadata: &TaskMetadat
     accounts.contains(&requester.unwrap_or(task.owner))
 }
 
-/// Whether an open task has a result or a working miner. Cancelling the task could then discard paid work.
-pub fn has_begun(task: &Task) -> bool {
-    !task.results.is_empty() || task.holders.iter().any(|holder| !holder.finished)
-}
-
 /// Cancels a task that only waits, keeps further miners off a running task, and ends a public link.
 pub fn wind_up(tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
     let Some(task) = tx.task_item(id)? else { return Ok(()) };
@@ -25,5 +20,8 @@ pub fn wind_up(tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
         return tx.apply(sharing::unshare(tx.load_keys([Key::Task(id)])?, id));
     }
     // A competition cannot restrict a task to its current miners.
-    if has_begun(task) && !tx.regime.has_entries() { Ok(()) } else { stop_task(tx, id, false) }
+    if has_begun(task) && !tx.regime.has_entries() {
+        return Ok(());
+    }
+    tx.task(id)?.map_or(Ok(()), |mut task| wishes::stop(tx, &mut task, false))
 }

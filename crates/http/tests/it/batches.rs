@@ -1,8 +1,10 @@
 //! A team's batches: what a list costs on its first and later runs, and how a batch ends. In virtual time.
 
+mod patches;
 mod shared_rows;
 pub(crate) mod steps;
 mod versions;
+mod wishes;
 
 use axum::http::Method;
 use serde_json::{Value, json};
@@ -144,10 +146,9 @@ async fn bt_3_a_batch_that_is_cancelled_during_its_creation_keeps_only_the_paid_
     }
     let running = world.take_task().await.unwrap();
 
-    assert_eq!(world.act_on_batch(&plan, "cancel", &Value::Null).await["remaining"], 25);
-    assert!(found(&world, "status=queued").await.is_empty(), "the first request stops every waiting task");
-    assert_eq!(world.submit_rows(&plan, &rows[125..]).await.status, 409);
     let cancelled = world.act_on_batch(&plan, "cancel", &Value::Null).await;
+    assert!(found(&world, "status=queued").await.is_empty());
+    assert_eq!(world.submit_rows(&plan, &rows[125..]).await.status, 409);
     assert_eq!((&cancelled["remaining"], &cancelled["batch"]["counts"]["open"]), (&json!(0), &json!(1)));
     world.fire_timers().await;
     world.finish_task(&running, 0.9).await;

@@ -1,4 +1,4 @@
-use sn17_domain::asset::MeshSettings;
+use sn17_domain::asset::{Field, MeshSettings};
 use sn17_domain::mesh_export::Origin;
 
 use super::{assert_note, list_of};
@@ -56,4 +56,11 @@ fn an_unusable_setting_is_named_and_its_row_is_kept() {
     {
         assert_note(&list, words);
     }
+}
+
+#[test]
+fn only_an_empty_cell_clears_a_setting() {
+    let list = list_of("a.csv", "prompt,tags,height,triangles\nan oar,,,\na mast,#REF!,tall,many\n");
+    assert_eq!(list.rows[0].clear, [Field::Tags, Field::Triangles, Field::Size]);
+    assert_eq!(list.rows[1].clear, []);
 }

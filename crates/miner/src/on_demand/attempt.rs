@@ -66,21 +66,21 @@ impl<N: Network> Shift<'_, N> {
         }
         let (latest, receiver) = watch::channel(demand);
         let is_assigned = AtomicBool::new(true);
-        let ask = || -> BoxFuture<'_, Option<Demand>> {
-            async {
-                let pulled = self.link.send_heartbeat(self.generator, &self.report_at_work(id)).await.ok()?;
-                is_assigned.fetch_and(assigned_task(&pulled) == Some(id), Ordering::Relaxed);
-                let demand = self.demand_of(&pulled, id);
-                latest.send_replace(demand);
-                Some(demand)
-            }
-            .boxed()
+        let send_heartbeat = async |pays| {
+            let report = Report { pays, ..self.report_at_work(id) };
+            let pulled = self.link.send_heartbeat(self.generator, &report).await.ok()?;
+            is_assigned.fetch_and(assigned_task(&pulled) == Some(id), Ordering::Relaxed);
+            let demand = self.demand_of(&pulled, id);
+            latest.send_replace(demand);
+            Some(demand)
         };
+        // The generator asks only before a paid call.
+        let ask = || -> BoxFuture<'_, Option<Demand>> { send_heartbeat(true).boxed() };
         let heartbeats = async {
             loop {
                 tokio::time::sleep(self.heartbeat_interval()).await;
                 // A network that does not answer may still want the object.
-                ask().await;
+                send_heartbeat(false).await;
             }
         };
         // A parked job is polled once, since other tasks are waiting.

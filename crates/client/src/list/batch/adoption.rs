@@ -19,7 +19,9 @@ impl ListRun<'_> {
     pub(in crate::list) async fn release_jobs_of_deleted_batches(&mut self) -> anyhow::Result<()> {
         let batches: BTreeSet<BatchId> = self.rowless.iter().filter_map(batch_of).collect();
         for batch in batches {
-            if self.is_deleted(batch).await? {
+            if self.api.has_batch(batch).await? {
+                self.known_batches.insert(batch);
+            } else if self.is_deleted(batch).await? {
                 for job in self.rowless.iter_mut().filter(|job| batch_of(job) == Some(batch)) {
                     job.asset = None;
                 }
@@ -30,9 +32,6 @@ impl ListRun<'_> {
 
     /// The batch of another network or team is not found either, but then neither are the batch's tasks.
     async fn is_deleted(&self, batch: BatchId) -> anyhow::Result<bool> {
-        if self.api.has_batch(batch).await? {
-            return Ok(false);
-        }
         let jobs = self.rowless.iter().filter(|job| batch_of(job) == Some(batch));
         for object in jobs.filter_map(|job| job.object.as_ref()).take(PROBED_TASKS_MAX) {
             if self.api.task_if_any(&object.task).await?.is_some() {
@@ -91,6 +90,9 @@ impl ListRun<'_> {
             if self.adopt(&self.rowless[index], &planned).await? {
                 self.rowless[index].is_adopted = true;
                 self.rowless[index].write(&self.folder)?;
+                // The row now edits an asset, although its plan has shown a new asset.
+                let submission = self.items[place].link.as_mut().and_then(|link| link.submission.as_mut());
+                submission.into_iter().for_each(|submission| submission.edits = None);
             }
         }
         Ok(())
@@ -114,15 +116,16 @@ impl ListRun<'_> {
             ..ListRow::default()
         };
         let batch = self.batch.as_ref().context("the list has no batch")?;
-        let rows = vec![RowSubmission { asset: planned.asset, last_version: 0, may_generate: false, row }];
-        let request = SubmitRequest { run: batch.run, defaults: batch.request.defaults.clone(), rows };
+        let rows = vec![RowSubmission::new(planned.asset, 0, false, row)];
+        let request =
+            SubmitRequest { run: batch.run, defaults: batch.request.defaults.clone(), rows, limit: None };
         let batch_id = self.batch_id().context("the list has no batch")?;
         let response = self.api.submit_rows(batch_id, &request).await?;
         Ok(response.rows.iter().any(|outcome| outcome.asset.is_some()))
     }
 }
 
-fn batch_of(job: &Job) -> Option<BatchId> {
+pub(super) fn batch_of(job: &Job) -> Option<BatchId> {
     job.asset?.batch
 }
 

@@ -5,9 +5,12 @@ use std::time::Duration;
 
 use sn17_domain::asset::Status;
 use sn17_domain::batch::responses::{AssetBody, BatchSummary, RowAction};
+use sn17_wire::v1::{ChoiceRequest, ChoiceVerdict, Warning};
 use tokio::time::Instant;
 
 use super::progress::{Step, failed_version, next_step};
+use crate::api::error::CallError;
+use crate::download::best_refused;
 use crate::list::item::{Item, Seen, State};
 use crate::list::polling::{REFUSED_ADVICE, WATCHED};
 use crate::list::run::{ListRun, MISSING};
@@ -15,6 +18,8 @@ use crate::wording::{counted, progress_of};
 
 /// Minimum time between two lines about the batch's expected end.
 const TELL_END_EVERY: Duration = Duration::from_secs(60);
+/// The code of the warning that the team's asset does not have a rejected result which the folder has.
+const NOT_ACCEPTED: &str = "not_accepted";
 
 impl ListRun<'_> {
     pub(in crate::list) async fn follow_batch(&mut self, polls_all: bool) -> anyhow::Result<()> {
@@ -120,8 +125,8 @@ impl ListRun<'_> {
             }
         }
         match next_step(item, link, &self.settings, &self.folder) {
-            Step::End(state) if !link.is_reverted => state,
-            Step::End(_) | Step::Wait | Step::Save(_) => State::Open,
+            Step::End(state) => state,
+            Step::Wait | Step::Save(_) => State::Open,
         }
     }
 
@@ -158,13 +163,35 @@ impl ListRun<'_> {
             return Ok(State::Failed(MISSING.to_owned()));
         };
         item.observe(&task);
-        if self.settings.has_object(&task) {
-            return self.save(place, &task).await;
+        let state =
+            if self.settings.has_object(&task) { self.save(place, &task).await? } else { State::Saved };
+        if state != State::Saved {
+            return Ok(state);
         }
-        if let Some(link) = &mut item.link {
-            link.empty_task = Some(task.body.id);
+        if let Some(saved) =
+            best_refused(&task).filter(|_| self.settings.takes_refused && task.results.is_empty())
+        {
+            self.accept_for_team(place, id, &saved.hotkey).await?;
+        }
+        if let Some(link) = &mut self.items[place].link {
+            link.examined_task = Some(task.body.id);
         }
         Ok(State::Saved)
+    }
+
+    /// A vote makes a rejected result the asset's object, so that no colleague pays for a retry.
+    async fn accept_for_team(&mut self, place: usize, task: &str, hotkey: &str) -> anyhow::Result<()> {
+        let vote = ChoiceRequest::new(ChoiceVerdict::Prefer, Some(hotkey.to_owned()), false);
+        match self.api.choose(task, &vote).await {
+            Err(error) if !CallError::may_pass(&error) => {
+                let line = self.items[place].line;
+                let message =
+                    format!("the rejected result of row {line} is accepted only in this folder: {error:#}");
+                self.warnings.push(Warning::new(NOT_ACCEPTED, message));
+                Ok(())
+            }
+            voted => voted.map(drop),
+        }
     }
 
     async fn fail(&mut self, place: usize, mut reason: String) -> anyhow::Result<()> {

@@ -13,7 +13,19 @@ const NO_BATCH: &str = "no_batch";
 const NO_BATCH_MESSAGE: &str = "the list is too large for one batch, so only this output folder records which rows \
                                 are paid for; split the list to share it with your team";
 
-pub(super) fn is_oversized(request: &PlanRequest) -> anyhow::Result<bool> {
+/// Returns whether the request fits into a batch. A list at the limit does without reverts and without clearing fields, so that
+/// the list continues the batch that release 0.7.0 has started for it.
+pub(super) fn fit_into_batch(request: &mut PlanRequest) -> anyhow::Result<bool> {
+    if is_oversized(request)? {
+        request.receipts.clear();
+    }
+    if is_oversized(request)? {
+        request.rows.iter_mut().for_each(|row| row.clear.clear());
+    }
+    Ok(!is_oversized(request)?)
+}
+
+fn is_oversized(request: &PlanRequest) -> anyhow::Result<bool> {
     Ok(serde_json::to_vec(request)?.len() as u64 > LIST_BYTES_MAX)
 }
 
@@ -25,7 +37,7 @@ impl ListRun<'_> {
         anyhow::ensure!(!needs_batch, TOO_LARGE);
         for rows in std::mem::take(&mut request.rows).chunks(ROWS_PER_LOOKUP) {
             request.rows = rows.to_vec();
-            let Some(plan) = self.api.plan_batch(&request).await? else {
+            let Some(plan) = self.api.plan_batch(&mut request).await? else {
                 return Ok(());
             };
             let has_paid_rows = rows.iter().zip(&plan.rows).any(is_paid_in_a_batch);

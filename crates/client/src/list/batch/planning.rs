@@ -5,11 +5,13 @@ use std::mem;
 
 use anyhow::Context as _;
 use sn17_domain::asset::{AssetId, BatchId};
-use sn17_domain::batch::api::{ListRow, PlanRequest, RowDefaults};
+use sn17_domain::batch::api::{FOLDER_BATCHES_MAX, ListRow, PlanRequest, RowDefaults};
 use sn17_domain::batch::responses::{AssetBody, PlanResponse, PlannedRow, RowAction};
 use sn17_domain::file_name::stem_of_name;
+use sn17_wire::v1::Warning;
 
-use super::oversized::is_oversized;
+use super::adoption::batch_of;
+use super::oversized::fit_into_batch;
 use crate::api::batches::NO_BATCHES;
 use crate::list::batch_state::{AssetLink, Batch};
 use crate::list::folder::Folder;
@@ -19,12 +21,22 @@ use crate::list::run::{ListRun, Settings};
 use crate::list::source::{batch_name, list_tag};
 use crate::picture::Source;
 use crate::saved::Saved;
+use crate::wording::{counted, some_of};
 
 type Assets = BTreeMap<AssetId, AssetBody>;
 
+/// The code of the warning that rows keep objects which were generated with other flags.
+const FLAGS_IGNORED: &str = "flags_ignored";
+const OLDER_NETWORK: &str = "this network is an older release: the estimate is not a limit, an absent column clears a \
+                             setting, and only `sn17 assets use` returns to an earlier version";
+
 impl ListRun<'_> {
     /// Plans the list in a dry run. Returns false if the list runs without a batch.
-    pub(in crate::list) async fn plan_batch(&mut self) -> anyhow::Result<bool> {
+    pub(in crate::list) async fn plan_batch(
+        &mut self,
+        sheet: Option<String>,
+        other_sheets: Vec<String>,
+    ) -> anyhow::Result<bool> {
         if !self.has_library() {
             return Ok(false);
         }
@@ -33,12 +45,12 @@ impl ListRun<'_> {
         if places.is_empty() {
             return Ok(false);
         }
-        let mut request = self.plan_request(&places).await?;
-        if is_oversized(&request)? {
+        let mut request = PlanRequest { sheet, other_sheets, ..self.plan_request(&places).await? };
+        if !fit_into_batch(&mut request)? {
             self.allow_without_batch(request).await?;
             return Ok(false);
         }
-        let Some(mut plan) = self.api.plan_batch(&request).await? else {
+        let Some(mut plan) = self.api.plan_batch(&mut request).await? else {
             return Ok(false);
         };
         let mut assets = self.assets_of(&plan).await?;
@@ -47,26 +59,43 @@ impl ListRun<'_> {
                 plan.rows.clear();
                 plan.estimate = Default::default();
             } else {
-                plan = self.api.plan_batch(&request).await?.context(NO_BATCHES)?;
+                plan = self.api.plan_batch(&mut request).await?.context(NO_BATCHES)?;
                 assets = self.assets_of(&plan).await?;
             }
         }
+        self.notes.extend((!request.binding).then(|| OLDER_NETWORK.to_owned()));
+        self.warn_of_ignored_flags(&plan.ignore_defaults);
         self.batch = Some(Batch { request, places, ..Batch::default() });
         self.apply_plan(plan, assets)?;
         self.note_rowless_tasks().await?;
         Ok(true)
     }
 
-    /// Creates the batch that the dry run has announced. A colleague may have created the same batch meanwhile.
-    pub(super) async fn create_batch(&mut self) -> anyhow::Result<()> {
-        let Some(batch) = self.batch.as_mut().filter(|batch| batch.summary.is_none()) else {
+    /// Creates the batch that the dry run has announced, or tells the batch of its sheet. A colleague may have created the same
+    /// batch meanwhile.
+    pub(super) async fn open_batch(&mut self) -> anyhow::Result<()> {
+        let Some(batch) = self.batch.as_mut().filter(|batch| !batch.is_opened && !batch.places.is_empty())
+        else {
             return Ok(());
         };
+        batch.request.dry_run = false;
+        if let Some(summary) = &batch.summary {
+            if batch.request.sheet.as_ref().is_some_and(|sheet| !summary.sheets.contains(sheet)) {
+                // The confirmed plan stays, so one row is enough.
+                let rows = batch.request.rows[..1].to_vec();
+                let mut request =
+                    PlanRequest { batch: Some(summary.id), new_batch: false, rows, ..batch.request.clone() };
+                self.api.plan_batch(&mut request).await?;
+            }
+            batch.is_opened = true;
+            return Ok(());
+        }
         if !self.items.iter().any(Item::awaits_submission) {
             return Ok(());
         }
-        batch.request.dry_run = false;
-        let plan = self.api.plan_batch(&batch.request).await?.context(NO_BATCHES)?;
+        let confirmed_limit = batch.limit;
+        let mut plan = self.api.plan_batch(&mut batch.request).await?.context(NO_BATCHES)?;
+        plan.limit = confirmed_limit;
         anyhow::ensure!(plan.batch.is_some(), "the network has not created the batch");
         anyhow::ensure!(
             plan.estimate.at_most.calls <= self.paid_calls_max(),
@@ -78,12 +107,29 @@ impl ListRun<'_> {
         self.rename_files()
     }
 
+    fn warn_of_ignored_flags(&mut self, names: &[String]) {
+        if names.is_empty() {
+            return;
+        }
+        let names: Vec<&str> = names.iter().map(String::as_str).collect();
+        let message = format!(
+            "--generator, --seed and --option do not apply to the objects of {} ({}); to generate those rows again, use \
+             --new-batch with another output folder",
+            counted(names.len(), "row"),
+            some_of(&names)
+        );
+        self.notes.push(message.clone());
+        self.warnings.push(Warning::new(FLAGS_IGNORED, message));
+    }
+
     async fn plan_request(&self, places: &[usize]) -> anyhow::Result<PlanRequest> {
         let settings = &self.settings;
-        let previous_batch = self.previous_batch();
-        let batch = match &settings.batch {
-            Some(name_or_id) => Some(self.api.find_batch(name_or_id).await?.id),
-            None => previous_batch.filter(|_| self.extends_folders_batch()),
+        let last_run = self.receipts.last_run.as_ref();
+        let previous_batch = last_run.map(|last| last.batch).or_else(|| self.batch_of_jobs());
+        let partial = self.extends_folders_batch();
+        let batch = match (&settings.batch, previous_batch.filter(|_| partial)) {
+            (Some(name_or_id), _) => Some(self.api.find_batch(name_or_id).await?.id),
+            (None, continued) => continued.filter(|id| self.known_batches.contains(id)),
         };
         Ok(PlanRequest {
             name: batch_name(&self.name),
@@ -99,11 +145,17 @@ impl ListRun<'_> {
             batch,
             previous_batch,
             new_batch: settings.new_batch,
+            folder_batches: self.folder_batches(),
+            binding: true,
+            receipts: last_run.map(|last| last.receipts.clone()).unwrap_or_default(),
+            overwrite: settings.overwrites,
+            partial,
             dry_run: true,
+            ..PlanRequest::default()
         })
     }
 
-    /// A new row with an earlier row's prompt would rename that row's asset, although an addition must leave the asset alone.
+    /// A call that repeats an earlier row under another name is a whole list, which renames the row.
     fn extends_folders_batch(&self) -> bool {
         let repeats_earlier_row =
             |item: &Item| item.job.asset.is_some() && item.job.labels.name != item.wish.labels.name;
@@ -112,8 +164,22 @@ impl ListRun<'_> {
             && !self.items.iter().any(repeats_earlier_row)
     }
 
-    /// The batch of most of the files that a list with this name has saved in this folder.
-    fn previous_batch(&self) -> Option<BatchId> {
+    /// The batches with the most files in the folder.
+    fn folder_batches(&self) -> Vec<BatchId> {
+        let mut counts: BTreeMap<BatchId, usize> = BTreeMap::new();
+        for job in self.items.iter().map(|item| &item.job).chain(&self.rowless) {
+            if let Some(batch) = batch_of(job).filter(|_| !job.files.is_empty()) {
+                *counts.entry(batch).or_default() += 1;
+            }
+        }
+        let mut batches: Vec<BatchId> = counts.keys().copied().collect();
+        batches.sort_by_key(|batch| std::cmp::Reverse(counts[batch]));
+        batches.truncate(FOLDER_BATCHES_MAX);
+        batches
+    }
+
+    /// Without receipts, as in a folder of release 0.7.0: the batch of most of the files that a list with this name has saved.
+    fn batch_of_jobs(&self) -> Option<BatchId> {
         let tag = list_tag(&self.name);
         let names: BTreeSet<&String> =
             self.items.iter().filter_map(|item| item.wish.labels.name.as_ref()).collect();
@@ -121,7 +187,8 @@ impl ListRun<'_> {
         let mut counts: BTreeMap<BatchId, (usize, usize)> = BTreeMap::new();
         let paired = self.items.iter().map(|item| (&item.job, true));
         for (job, is_paired) in paired.chain(self.rowless.iter().map(|job| (job, false))) {
-            if let Some(batch) = job.asset.and_then(|asset| asset.batch).filter(|_| job.is_of_list(&tag)) {
+            let own = job.asset.filter(|asset| job.is_of_list(&tag) && !self.receipts.is_foreign(*asset));
+            if let Some(batch) = own.and_then(|asset| asset.batch) {
                 let is_edited = job.labels.name.as_ref().is_some_and(|name| names.contains(name));
                 let (listed, all) = counts.entry(batch).or_default();
                 *listed += usize::from(is_paired || is_edited);
@@ -152,7 +219,9 @@ impl ListRun<'_> {
         let mut has_changed = false;
         let rows = mem::take(&mut request.rows);
         for ((place, mut row), planned) in mem::take(places).into_iter().zip(rows).zip(&plan.rows) {
-            if matches!(planned.action, RowAction::New | RowAction::Changed) {
+            let is_in_batch =
+                batch_of(&self.items[place].job).is_some_and(|id| self.known_batches.contains(&id));
+            if matches!(planned.action, RowAction::New | RowAction::Changed) && !is_in_batch {
                 self.review_job(place).await?;
             } else if planned.action == RowAction::Retry && self.has_refused_result(planned, assets).await? {
                 row.keep_failure = true;
@@ -183,15 +252,13 @@ impl ListRun<'_> {
             plan.batch.as_ref().map_or((0, 0), |summary| (summary.run, summary.revision));
         batch.summary = plan.batch;
         batch.unlisted = plan.unlisted;
+        batch.dropped = plan.dropped;
+        batch.limit = plan.limit;
         self.estimate = Some(plan.estimate);
         for (place, planned) in batch.places.iter().zip(plan.rows) {
             link(&mut self.items[*place], planned, &mut assets, self.format);
         }
         self.pair_with_assets();
-        let tag = list_tag(&self.name);
-        for item in &mut self.items {
-            detect_revert(item, &tag);
-        }
         self.name_files();
         for place in 0..self.items.len() {
             if self.items[place].link.is_some() {
@@ -247,6 +314,8 @@ fn list_row(item: &Item, settings: &Settings, folder: &Folder) -> ListRow {
     let wish = &item.wish;
     let saved = item.job.task.as_ref().and_then(|task| item.file_of(task, folder));
     // An engine may refer to the file that an earlier release has named.
+    // The network finds the tasks of its batches itself. A user who moves the list to another batch takes all of them along.
+    let names_task = item.job.asset.is_none() || settings.new_batch || settings.batch.is_some();
     let adopted =
         item.own_file(folder).or_else(|| item.legacy_file(folder)).filter(|_| item.job.asset.is_none());
     ListRow {
@@ -260,7 +329,8 @@ fn list_row(item: &Item, settings: &Settings, folder: &Folder) -> ListRow {
         generators: wish.generators.clone(),
         options: wish.options.clone(),
         mesh: wish.mesh,
-        task: item.job.task.clone(),
+        clear: wish.clear.clone(),
+        task: item.job.task.clone().filter(|_| names_task),
         file: adopted.and_then(|file| Some(file.name.rsplit_once('.')?.0.to_owned())),
         // A saved file of a failed task is a rejected result that the user has accepted.
         keep_failure: settings.leaves_failures || (saved.is_some() && !item.is_outdated),
@@ -275,9 +345,11 @@ fn link(item: &mut Item, planned: PlannedRow, assets: &mut Assets, format: Saved
         return;
     };
     let body = assets.remove(&id);
-    // A colleague may have changed the asset's settings. Those stay until the row's own settings change.
-    if let Some(asset) = body.as_ref().filter(|_| planned.submit.is_none()) {
-        item.format = format.with_mesh(asset.mesh);
+    match body.as_ref().filter(|_| planned.submit.is_none()) {
+        Some(asset) => item.format = format.with_mesh(asset.mesh),
+        None if planned.receipt.is_some() => item.format = format.with_mesh(planned.mesh.unwrap_or_default()),
+        // A network of release 0.7.0 gives the asset the row's settings.
+        None => {}
     }
     // The server's text must not become a path.
     item.stem = stem_of_name(&file);
@@ -286,19 +358,8 @@ fn link(item: &mut Item, planned: PlannedRow, assets: &mut Assets, format: Saved
         version: planned.version,
         message: planned.message,
         submission: planned.submit,
+        changes: planned.changes,
+        receipt: planned.receipt,
         ..AssetLink::new(id, body)
     });
-}
-
-/// A superseded row is usually from an old copy of the list, and must not undo a colleague's correction. The row is a revert
-/// only if it has changed in this folder, to a version that this folder's list has already reached. If another list has last
-/// described the asset here, such as a list of corrections, the row may not have changed at all.
-fn detect_revert(item: &mut Item, list_tag: &str) {
-    let Some(link) = &mut item.link else { return };
-    let job = &item.job;
-    link.is_reverted = link.action == Some(RowAction::Superseded)
-        && job.asset == Some(link.id)
-        && job.is_of_list(list_tag)
-        && job.fingerprint != item.wish.fingerprint
-        && link.version.is_some_and(|version| version <= job.version);
 }

@@ -1,6 +1,7 @@
 //! Decides what a row needs next, from its asset and the folder's files.
 
 use sn17_domain::asset::Status;
+use sn17_domain::batch::patch::Change;
 use sn17_domain::batch::responses::{AssetBody, RowAction, VersionBody};
 use sn17_wire::v1::Warning;
 
@@ -12,6 +13,8 @@ use crate::list::unbatched::result_pending;
 
 /// The code of the warning that a saved file is not what the asset's latest version promised.
 const VERSION_UNAVAILABLE: &str = "version_unavailable";
+/// The code of the warning that a row has a value which has since been replaced.
+const ROW_OUTDATED: &str = "row_outdated";
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Step {
@@ -31,12 +34,12 @@ pub(super) fn next_step(item: &Item, link: &AssetLink, settings: &Settings, fold
     }
     let failed = failed_version(asset);
     if let Some(failed) = failed {
+        if settings.takes_refused && link.examined_task.as_ref() != Some(&failed.task) {
+            return Step::Save(failed.task.clone());
+        }
         // The file is a rejected result that the user has accepted.
         if has_file_of(item, failed, folder) {
             return Step::End(State::Saved);
-        }
-        if settings.takes_refused && link.empty_task.as_ref() != Some(&failed.task) {
-            return Step::Save(failed.task.clone());
         }
     }
     let current = asset.current_version();
@@ -61,6 +64,14 @@ pub(super) fn next_step(item: &Item, link: &AssetLink, settings: &Settings, fold
             "somebody has voted that no result is usable; for a new version, run: sn17 assets redo {}",
             asset.id
         )),
+        (None, None)
+            if let Some(trashed) = asset.versions.iter().rfind(|version| version.result.is_some()) =>
+        {
+            State::Failed(format!(
+                "its object is in the trash; to get it back at no cost, run: sn17 objects restore {}",
+                trashed.task
+            ))
+        }
         (None, None) if link.action.is_none() => {
             State::Failed("its task was deleted, or is in the trash".to_owned())
         }
@@ -114,6 +125,13 @@ impl AssetLink {
         Some(Warning::new(VERSION_UNAVAILABLE, message))
     }
 
+    /// Says that the row's file does not have all of the row's values.
+    pub(in crate::list) fn conflicts(&self) -> Option<Warning> {
+        let conflicts = self.changes.iter().filter(|change| change.conflict).map(Change::describe);
+        let conflicts = conflicts.reduce(|all, conflict| format!("{all}; {conflict}"))?;
+        Some(Warning::new(ROW_OUTDATED, format!("the asset has newer values than the row: {conflicts}")))
+    }
+
     pub(in crate::list) fn is_done(&self) -> bool {
         self.body.as_ref().is_some_and(|asset| asset.status == Status::Done)
     }
@@ -121,7 +139,7 @@ impl AssetLink {
     /// The task that is being generated, or else the task of the last version.
     pub(in crate::list) fn latest_task(&self) -> Option<&str> {
         let versions = &self.body.as_ref()?.versions;
-        let open = versions.iter().find(|version| version.status == Status::Open);
+        let open = versions.iter().rfind(|version| version.status == Status::Open);
         Some(&open.or(versions.last())?.task)
     }
 

@@ -1,7 +1,11 @@
 //! Sends the planned rows to their batch, a few in each request.
 
+use std::collections::BTreeMap;
+
 use anyhow::Context as _;
+use sn17_domain::asset::changes::AssetChange;
 use sn17_domain::batch::api::{RowSubmission, SUBMITTED_ROWS_MAX, SubmitRequest};
+use sn17_domain::batch::receipt::Receipt;
 use sn17_domain::batch::responses::{AssetBody, RowAction, RowOutcome};
 use sn17_program::terminal::printable;
 use sn17_wire::v1::Problem;
@@ -9,6 +13,7 @@ use sn17_wire::v1::Problem;
 use crate::api::error::CallError;
 use crate::list::item::{Item, State};
 use crate::list::pace::Hold;
+use crate::list::receipts::LastRun;
 use crate::list::run::ListRun;
 use crate::list::unbatched::tell_accepted;
 use crate::picture::Source;
@@ -41,38 +46,60 @@ fn weight_of(submission: &RowSubmission) -> usize {
 
 impl ListRun<'_> {
     pub(in crate::list) async fn submit_rows(&mut self) -> anyhow::Result<()> {
-        self.create_batch().await?;
+        self.open_batch().await?;
         for place in 0..self.items.len() {
-            self.revert(place).await?;
             self.adopt_earlier_versions(place).await?;
             self.recover_unanswered(place).await?;
             self.remember(place)?;
         }
         let to_make = self.places(&State::ToMake);
-        let outcome = self.send_chunks().await;
+        let outcome = Box::pin(self.send_all()).await;
         let is_accepted = |place: &&usize| self.items[**place].state == State::Open;
         tell_accepted(to_make.iter().filter(is_accepted).count());
         outcome
     }
 
-    async fn revert(&mut self, place: usize) -> anyhow::Result<()> {
-        let item = &mut self.items[place];
-        let Some(link) = item.link.as_mut().filter(|link| link.is_reverted) else {
-            return Ok(());
-        };
-        let selected = self.api.select_version(link.id, link.version.unwrap_or_default()).await;
-        if selected.as_ref().is_err_and(CallError::may_pass) {
-            return selected.map(drop);
-        }
-        link.is_reverted = false;
-        match selected {
-            Ok(asset) => self.update_asset(place, asset),
-            Err(error) => self.settle(
-                place,
-                State::Failed(format!("cannot return to its version: {error:#}; `sn17 assets redo --prompt` generates the prompt again")),
-            ),
+    /// Dropped rows go after the rows that may take over their tasks, and before the generators get new work.
+    async fn send_all(&mut self) -> anyhow::Result<()> {
+        let pending = (0..self.items.len()).filter(|place| self.items[*place].awaits_submission());
+        let (mut ordering, free): (Vec<usize>, _) =
+            pending.partition(|place| self.items[*place].state == State::ToMake);
+        self.send_chunks(free).await?;
+        self.remove_dropped_rows().await?;
+        self.write_receipts()?;
+        // If a quota ends the submission early, the rows that have failed before are the ones left out.
+        ordering.sort_by_key(|place| self.items[*place].job.has_failed);
+        self.send_chunks(ordering).await
+    }
+
+    async fn remove_dropped_rows(&mut self) -> anyhow::Result<()> {
+        let Some(batch) = &mut self.batch else { return Ok(()) };
+        // Generators take the first rows first.
+        while let Some(row) = batch.dropped.first() {
+            let removal = AssetChange { removed: Some(true), ..AssetChange::default() };
+            self.api.change_asset(row.asset, &removal).await?;
+            batch.dropped.remove(0);
         }
         Ok(())
+    }
+
+    /// Records the rows that the network has accepted. The other rows keep their earlier receipts.
+    fn write_receipts(&mut self) -> anyhow::Result<()> {
+        let (Some(id), Some(batch)) = (self.batch_id(), &self.batch) else { return Ok(()) };
+        // The next run finds the dropped rows by their receipts.
+        if !batch.request.binding || !batch.dropped.is_empty() {
+            return Ok(());
+        }
+        let last =
+            self.receipts.last_run.iter().filter(|last| last.batch == id).flat_map(|last| &last.receipts);
+        let mut earlier: BTreeMap<u64, &Receipt> = last.map(|receipt| (receipt.asset, receipt)).collect();
+        let mut receipts = Vec::new();
+        for link in self.items.iter().filter_map(|item| item.link.as_ref()) {
+            let accepted = link.receipt.as_ref().filter(|_| !link.is_pending());
+            receipts.extend(accepted.or(earlier.remove(&link.id.key)).cloned());
+        }
+        receipts.extend(earlier.into_values().filter(|_| batch.request.partial).cloned());
+        self.receipts.write(&self.folder, LastRun { batch: id, receipts })
     }
 
     /// A killed run of an earlier release may have created the row's task. Its idempotency key finds that task.
@@ -95,13 +122,7 @@ impl ListRun<'_> {
         Ok(())
     }
 
-    async fn send_chunks(&mut self) -> anyhow::Result<()> {
-        let mut places: Vec<usize> =
-            (0..self.items.len()).filter(|place| self.items[*place].awaits_submission()).collect();
-        // Rows that need no quota go first, and rows that have failed before go last.
-        places.sort_by_key(|place| {
-            (self.items[*place].state == State::ToMake, self.items[*place].job.has_failed)
-        });
+    async fn send_chunks(&mut self, places: Vec<usize>) -> anyhow::Result<()> {
         let mut chunk = Chunk::default();
         for place in places {
             if self.is_held(place) {
@@ -154,7 +175,12 @@ impl ListRun<'_> {
         }
         let batch = self.batch.as_ref().context("the list has no batch")?;
         let id = self.batch_id().context("the list has no batch")?;
-        let request = SubmitRequest { run: batch.run, defaults: batch.request.defaults.clone(), rows };
+        let request = SubmitRequest {
+            run: batch.run,
+            defaults: batch.request.defaults.clone(),
+            rows,
+            limit: batch.limit,
+        };
         // If the batch was cancelled, the next poll of the batch says by whom.
         let response = match self.api.submit_rows(id, &request).await {
             Err(error)
@@ -180,6 +206,7 @@ impl ListRun<'_> {
                 (None, None) => self.reject(place, "the network gives no reason".to_owned()),
             }
         }
+        self.write_receipts()?;
         outcome
     }
 
@@ -215,7 +242,7 @@ impl ListRun<'_> {
         let error = CallError { words: problem.detail, status: Some(status), kind: problem.kind, retry_secs };
         match Hold::after(&error) {
             Some(hold) => self.pace.hold_back(hold),
-            None if may_pass || status == 409 => return Err(error.into()),
+            None if may_pass => return Err(error.into()),
             None => self.reject(place, error.words),
         }
         Ok(())
@@ -224,8 +251,9 @@ impl ListRun<'_> {
     fn reject(&mut self, place: usize, reason: String) {
         let item = &mut self.items[place];
         let Some(link) = &mut item.link else { return };
-        link.submission = None;
-        if item.state == State::ToMake || link.body.is_none() {
+        let changes_object = link.submission.take().is_some_and(|submission| submission.row.task.is_some());
+        link.receipt = None;
+        if item.state == State::ToMake || link.body.is_none() || changes_object {
             // The row's new prompt has no version, so the asset's progress is not the row's progress.
             link.version = None;
             link.action = Some(RowAction::Invalid);
@@ -253,7 +281,6 @@ fn note_asset(Item { link, job, wish, .. }: &mut Item) -> bool {
     // A download has no row to note, but may have adopted a file that needs no saving.
     if link.action.is_none() && job.asset.is_none() && job.object.is_some() {
         job.asset = Some(link.id);
-        job.version = 0;
         return true;
     }
     let Some(version) = link.version.and_then(|number| asset.version(number)) else {
@@ -264,7 +291,6 @@ fn note_asset(Item { link, job, wish, .. }: &mut Item) -> bool {
     if is_same_asset && is_same_task && job.fingerprint == wish.fingerprint && job.labels == wish.labels {
         return false;
     }
-    job.version = if is_same_asset { job.version.max(version.number) } else { version.number };
     job.asset = Some(link.id);
     job.has_failed &= is_same_task;
     job.task = Some(version.task.clone());
@@ -286,7 +312,7 @@ mod tests {
 
     fn chunk_of(rows: usize, bytes: usize) -> Chunk {
         let asset = AssetId { batch: None, key: 1 };
-        let row = RowSubmission { asset, last_version: 0, may_generate: true, row: ListRow::default() };
+        let row = RowSubmission::new(asset, 0, true, ListRow::default());
         Chunk { places: Vec::new(), rows: vec![row; rows], bytes }
     }
 

@@ -1,52 +1,75 @@
 use serde_json::json;
+use sn17_core::UnixMs;
 use sn17_core::policy::TaskRules;
+use sn17_core::state::KeyHash;
 
 use super::*;
-use crate::asset::model::Status;
 use crate::asset::model::tests::version;
-use crate::batch::api::ListRow;
-use crate::batch::matching::{Relation, is_same_list_name, shared_rows};
+use crate::batch::api::{ListRow, PlanRequest, RowDefaults};
+use crate::batch::matching::rank;
+use crate::batch::model::Batch;
+use crate::batch::pairing::{List, is_same_list_name};
 use crate::batch::responses::RowAction::{Changed, Deleted, New, Retry, Reused, Superseded, Unchanged};
 use crate::batch::row::validate;
 
-type List<'a> = &'a [(&'a str, &'a str)];
+type Rows<'a> = &'a [(&'a str, &'a str)];
 
-fn rows_of(list: List<'_>) -> Vec<ValidRow> {
-    let row = |(line, (name, prompt)): (u32, &(&str, &str))| {
-        let row = ListRow {
-            line,
-            name: Some(name.to_string()),
-            prompt: Some(prompt.to_string()),
-            ..ListRow::default()
-        };
-        validate(&row, &RowDefaults::default(), &TaskRules::default()).unwrap()
+fn batch() -> Batch {
+    Batch::new(BatchId::new(1), KeyHash([0; 32]), "props".into(), "ann".into(), UnixMs(0))
+}
+
+/// The list `props`, from a client without receipts.
+fn request_of(rows: Rows<'_>) -> PlanRequest {
+    let row = |(line, (name, prompt)): (u32, &(&str, &str))| ListRow {
+        line,
+        name: Some(name.to_string()),
+        prompt: Some(prompt.to_string()),
+        ..ListRow::default()
     };
-    (1..).zip(list).map(row).collect()
+    PlanRequest {
+        name: "props".into(),
+        rows: (1..).zip(rows).map(row).collect(),
+        binding: true,
+        ..PlanRequest::default()
+    }
+}
+
+fn compare<T>(request: &PlanRequest, assets: &[Asset], read: impl FnOnce(&Comparison<'_>) -> T) -> T {
+    let rows =
+        request.rows.iter().map(|row| validate(row, &request.defaults, &TaskRules::default()).unwrap());
+    let rows: Vec<ValidRow> = rows.collect();
+    let list = List {
+        request,
+        rows: rows.iter().collect(),
+        flags: GeneratorSettings::default(),
+        account: KeyHash([0; 32]),
+    };
+    read(&Comparison::new(&list, &batch(), assets))
 }
 
 /// Plans a list, applies the plan as if every new task succeeded, and returns each row's action and file.
-fn run(assets: &mut Vec<Asset>, list: List<'_>) -> Vec<(RowAction, String)> {
-    let rows = rows_of(list);
-    let before = assets.clone();
-    let plans = plan(BatchId::new(1), &Vec::from_iter(&rows), &before);
-    for plan in &plans {
-        assets.retain(|asset| asset.id != plan.id);
-        let mut asset = plan.asset.cloned().unwrap_or_else(|| submission::new_asset(plan.id, plan.row));
-        if plan.action.generates() || plan.action == Reused {
-            asset.add_version(version(
-                asset.last_number() + 1,
-                plan.row.row.prompt.as_ref().unwrap(),
-                Status::Done,
-            ));
-            asset.listed = plan.row.fingerprint.clone();
+fn run_request(assets: &mut Vec<Asset>, request: &PlanRequest) -> Vec<(RowAction, String)> {
+    compare(request, &assets.clone(), |comparison| {
+        let mut outcomes = Vec::new();
+        for plan in plan(comparison) {
+            let mut asset = plan.asset.clone();
+            if plan.need() == Need::Task {
+                let prompt = plan.row.row.prompt.as_ref().unwrap();
+                asset.add_version(version(asset.last_number() + 1, prompt, Status::Done));
+            }
+            outcomes.push((plan.action(), asset.file.clone()));
+            assets.retain(|other| other.id != asset.id);
+            assets.push(asset);
         }
-        submission::copy_row(&mut asset, plan.row, &plan.file, &[]);
-        assets.push(asset);
-    }
-    plans.into_iter().map(|plan| (plan.action, plan.file)).collect()
+        outcomes
+    })
 }
 
-fn after(first: List<'_>) -> Vec<Asset> {
+fn run(assets: &mut Vec<Asset>, rows: Rows<'_>) -> Vec<(RowAction, String)> {
+    run_request(assets, &request_of(rows))
+}
+
+fn after(first: Rows<'_>) -> Vec<Asset> {
     let mut assets = Vec::new();
     run(&mut assets, first);
     assets
@@ -56,13 +79,19 @@ fn expected(rows: &[(RowAction, &str)]) -> Vec<(RowAction, String)> {
     rows.iter().map(|(action, file)| (*action, file.to_string())).collect()
 }
 
+fn action_of(request: &PlanRequest, asset: &Asset) -> RowAction {
+    run_request(&mut vec![asset.clone()], request)[0].0
+}
+
 #[test]
 fn a_corrected_row_keeps_its_file_and_an_older_copy_of_the_list_does_not_undo_it() {
-    let day_1: List<'_> = &[("Chair", "a chair"), ("Mug", "a mug")];
+    let day_1: Rows<'_> = &[("Chair", "a chair"), ("Mug", "a mug")];
     let mut assets = after(day_1);
     let day_2 = run(&mut assets, &[("Pot", "a pot"), ("Mug", "a  mug"), ("Chair", "a red chair")]);
     assert_eq!(day_2, expected(&[(New, "Pot"), (Unchanged, "Mug"), (Changed, "Chair")]));
     assert_eq!(run(&mut assets, day_1), expected(&[(Superseded, "Chair"), (Unchanged, "Mug")]));
+    let overwriting = PlanRequest { overwrite: true, ..request_of(day_1) };
+    assert_eq!(run_request(&mut assets, &overwriting), expected(&[(Reused, "Chair"), (Unchanged, "Mug")]));
 }
 
 #[test]
@@ -75,6 +104,12 @@ fn a_renamed_row_is_not_paid_again_and_an_older_copy_does_not_rename_it_back() {
         run(&mut assets, &[("sm_seat", "a chair"), ("chair", "a new chair")])[1],
         (New, "chair".to_owned())
     );
+}
+
+#[test]
+fn a_list_of_additions_renames_nothing() {
+    let additions = PlanRequest { name: "more".into(), ..request_of(&[("rock2", "a rock")]) };
+    assert_eq!(run_request(&mut after(&[("rock1", "a rock")]), &additions), expected(&[(New, "rock2")]));
 }
 
 #[test]
@@ -101,14 +136,14 @@ fn duplicated_rows_get_their_own_files_and_keep_them_in_any_order() {
 #[test]
 fn a_removed_row_stays_in_the_batch_and_costs_nothing_when_it_returns() {
     let mut assets = after(&[("a", "a pot"), ("b", "a pan")]);
-    let rows = rows_of(&[("a", "a pot")]);
-    assert_eq!(unlisted(&plan(BatchId::new(1), &[&rows[0]], &assets), &assets), ["b"]);
+    let left = |comparison: &Comparison<'_>| unlisted(&plan(comparison), comparison.assets)[0].name.clone();
+    assert_eq!(compare(&request_of(&[("a", "a pot")]), &assets, left), "b");
     assert_eq!(run(&mut assets, &[("b", "a pan")]), expected(&[(Unchanged, "b")]));
 }
 
 #[test]
 fn only_a_failure_without_an_object_or_a_paid_job_is_retried() {
-    let mut row = rows_of(&[("a", "a pot")]).remove(0);
+    let mut request = request_of(&[("a", "a pot")]);
     let mut asset = after(&[("a", "a pot")]).remove(0);
     for (status, action) in [
         (Status::Failed, Retry),
@@ -117,44 +152,76 @@ fn only_a_failure_without_an_object_or_a_paid_job_is_retried() {
         (Status::Deleted, Deleted),
     ] {
         asset.versions[0].status = status;
-        assert_eq!(row.action_for(&asset), action, "{status:?}");
+        assert_eq!(action_of(&request, &asset), action, "{status:?}");
     }
-    row.row.remake_deleted = true;
-    assert_eq!(row.action_for(&asset), Retry);
+    request.rows[0].remake_deleted = true;
+    assert_eq!(action_of(&request, &asset), Retry);
     asset.versions[0].status = Status::Failed;
     asset.versions[0].is_awaited = true;
-    assert_eq!(row.action_for(&asset), Unchanged);
+    assert_eq!(action_of(&request, &asset), Unchanged);
     asset.versions = vec![version(1, "a pot", Status::Done), version(2, "a pot", Status::Failed)];
-    assert_eq!(row.action_for(&asset), Unchanged);
+    assert_eq!(action_of(&request, &asset), Unchanged);
 }
 
 #[test]
-fn a_list_continues_a_batch_by_its_rows_rather_than_by_its_name() {
-    let assets = after(&[("chair", "a chair"), ("mug", "a mug"), ("pot", "a pot"), ("pan", "a pan")]);
+fn a_list_continues_a_batch_by_its_rows_together_with_its_name_or_its_folder() {
+    let same: Rows<'_> = &[("chair", "a chair"), ("mug", "a mug"), ("pot", "a pot"), ("pan", "a pan")];
+    let assets = after(same);
     let continues =
-        |list: List<'_>, relation| shared_rows(&Vec::from_iter(&rows_of(list)), &assets, relation).is_some();
-    let corrected: List<'_> =
-        &[("chair", "a red chair"), ("mug", "a mug"), ("pot", "a pot"), ("pan", "a pan")];
-    assert!(continues(corrected, Relation::None));
-    let other: List<'_> = &[("chair", "a pilot's chair"), ("mug", "a steel mug"), ("door", "an airlock")];
-    assert!(!continues(other, Relation::SameName));
-    assert!(continues(&[("chair", "a red chair")], Relation::Previous));
-    assert!(!continues(
-        &[("chair", "a pilot's chair"), ("door", "an airlock"), ("bed", "a bunk")],
-        Relation::Previous
-    ));
+        |request: PlanRequest| compare(&request, &assets, |comparison| rank(comparison).is_some());
+    let corrected = &[&[("chair", "a red chair")], &same[1..]].concat();
+    let other: Rows<'_> = &[("chair", "a pilot's chair"), ("mug", "a steel mug"), ("door", "an airlock")];
+    assert!(continues(request_of(corrected)) && !continues(request_of(other)));
+
+    let renamed = |rows| PlanRequest { name: "winter".into(), ..request_of(rows) };
+    let in_folder = |rows| PlanRequest { folder_batches: vec![batch().id], ..renamed(rows) };
+    assert!(!continues(renamed(same)) && continues(in_folder(same)) && !continues(in_folder(corrected)));
+
+    let previous = |rows| PlanRequest { previous_batch: Some(batch().id), ..renamed(rows) };
+    assert!(continues(previous(&[("chair", "a red chair")])));
+    assert!(!continues(previous(&[("chair", "a pilot's chair"), ("door", "an airlock"), ("bed", "a bunk")])));
     assert!(is_same_list_name("Props (1)", "props - Copy") && !is_same_list_name("props 2", "props"));
 }
 
 #[test]
-fn a_row_that_undoes_a_cancelled_edit_is_told_of_that_edit_and_keeps_its_object_under_a_new_name() {
+fn an_old_row_is_told_of_a_cancelled_edit_and_keeps_its_object_under_a_new_name() {
     let mut assets = after(&[("Chair", "a chair")]);
     run(&mut assets, &[("Chair", "a wrong chair")]);
     assets[0].versions[1].status = Status::Cancelled;
     assert_eq!(run(&mut assets, &[("Chair", "a chair")]), expected(&[(Superseded, "Chair")]));
     assert_eq!(run(&mut assets, &[("Seat", "a chair")]), expected(&[(Superseded, "Seat")]));
-    assert!(assets[0].select(1));
+    assets[0].choose(1, 1);
     assert_eq!((assets[0].status(), assets[0].version_to_retry()), (Status::Done, None));
+}
+
+/// An asset as release 0.7.0 has stored it, after its row's seed was changed from 7 to 8, and a person has changed its size.
+fn released_asset() -> Asset {
+    let mut asset = json!(after(&[("a", "a pot")])[0]);
+    let versions = [(1, 7), (2, 8)].map(|(number, seed)| {
+        let mut version = Version { settings: None, ..version(number, "a pot", Status::Done) };
+        version.fingerprint.settings =
+            GeneratorSettings { seed: Some(seed), ..GeneratorSettings::default() }.hash();
+        version
+    });
+    asset["settings"].take();
+    asset["listed"] = json!(versions[1].fingerprint);
+    asset["versions"] = json!(versions);
+    asset["listed_mesh"] = json!({ "size": 100 });
+    asset["mesh"] = json!({ "size": 200 });
+    serde_json::from_value(asset).unwrap()
+}
+
+#[test]
+fn an_asset_of_release_0_7_is_paid_for_again_only_for_a_seed_that_it_never_had() {
+    for (seed, action) in [(None, Unchanged), (Some(8), Unchanged), (Some(7), Superseded), (Some(9), Changed)]
+    {
+        let mut request = request_of(&[("a", "a pot")]);
+        request.rows[0].seed = seed;
+        request.rows[0].mesh.size = Some(100.0);
+        let mut assets = vec![released_asset()];
+        assert_eq!(run_request(&mut assets, &request)[0].0, action, "{seed:?}");
+        assert_eq!(assets[0].mesh.size, Some(200.0));
+    }
 }
 
 #[test]

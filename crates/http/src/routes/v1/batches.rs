@@ -8,7 +8,7 @@ use axum::http::StatusCode;
 use axum::http::request::Parts;
 use axum::response::Response;
 use serde::de::DeserializeOwned;
-use sn17_app::{BatchError, Caller};
+use sn17_app::{AppliedRow, BatchError, Caller};
 use sn17_domain::asset::BatchId;
 use sn17_domain::batch::api::{
     CancelRequest, LIST_ROWS_MAX, PlanRequest, RetryRequest, RowSubmission, SUBMITTED_ROWS_MAX, SubmitRequest,
@@ -163,11 +163,12 @@ pub(super) async fn assets(
 
 /// Cancel a batch
 ///
-/// Cancels up to 100 waiting tasks, and rejects the rows that are still being submitted. Repeat the request until `remaining` is 0.
+/// No further job is started for the batch, and the rows that are still being submitted are rejected. One request is enough: the
+/// network finishes the cancellation of a large batch in the background.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = super::paths::BATCH_CANCEL, tag = "batches", operation_id = "cancel_batch",
     request_body(content = Option<CancelRequest>, example = json!({"running": false})),
-    responses((status = 200, description = "The batch, and what is left to cancel", body = CancelResponse))
+    responses((status = 200, description = "The batch, and what the network has yet to update", body = CancelResponse))
 ))]
 pub(super) async fn cancel(
     State(server): State<Arc<Server>>,
@@ -208,6 +209,7 @@ pub(super) async fn retry(
         estimate: retried.estimate,
         rows: rows.collect(),
         next_cursor: retried.next_cursor,
+        limit: retried.limit,
     }))
 }
 
@@ -241,20 +243,20 @@ struct Submitter<'a> {
 impl Submitter<'_> {
     async fn submit(&self, submitted: &RowSubmission, memory: &mut Reserved) -> Result<AssetBody, Refusal> {
         let app = &self.server.app;
-        let (row, task) = app.read_submitted_row(self.request, submitted, &self.batch_tags)?;
+        let row = app.read_submitted_row(self.request, submitted, &self.batch_tags)?;
         // Tried first, so that a repeated row fetches no image and uses no quota.
-        if let Some(asset) = app.apply_row(self.caller, &row).await? {
-            return Ok(asset);
-        }
-        if row.row.order.is_image && submitted.row.image.is_none() {
-            return Err(Refusal::field(WrongField::new(
-                "image",
-                "the row needs a task: add the image that `image_sha256` names",
-            )));
+        let (request, mut task) = match app.apply_row(self.caller, &row).await? {
+            AppliedRow::Done(asset) => return Ok(*asset),
+            AppliedRow::NeedsTask(request, task) => (request, task),
+        };
+        if row.row.is_image() {
+            let missing =
+                WrongField::new("image", "the row needs a task: add the image that `image_sha256` names");
+            task["image"] = submitted.row.image.clone().ok_or_else(|| Refusal::field(missing))?.into();
         }
         let task =
             read_task(self.server, &self.parts.headers, task, memory, Holder::Key(self.caller.hash)).await?;
-        Ok(app.order_row(self.caller, &row, task).await?)
+        Ok(app.order_row(self.caller, &row, request, task).await?)
     }
 }
 

@@ -34,7 +34,7 @@ async fn a_shared_row_outlives_the_cancellation_of_one_batch() {
     let (kitchen, office) = kitchen_and_office(&world).await;
     for running in [false, true] {
         let cancelled = world.act_on_batch(&kitchen, "cancel", &json!({ "running": running })).await;
-        assert_eq!((&cancelled["remaining"], &cancelled["batch"]["counts"]["open"]), (&json!(0), &json!(1)));
+        assert_eq!((&cancelled["remaining"], &cancelled["batch"]["counts"]["open"]), (&json!(0), &json!(0)));
     }
     assert_eq!(world.generate_all().await, 2);
     assert_eq!(world.progress(&office).await["counts"]["done"], 2);
@@ -43,10 +43,31 @@ async fn a_shared_row_outlives_the_cancellation_of_one_batch() {
 #[tokio::test]
 async fn a_spared_row_is_cancelled_once_no_other_batch_wants_it() {
     let world = studio().await;
-    let (kitchen, copy) = cancelled_kitchen_and_its_copy(&world).await;
+    let (_, copy) = cancelled_kitchen_and_its_copy(&world).await;
     assert_eq!(world.call(Method::DELETE, &path_of(&copy), &Value::Null).await.status, 204);
-    world.act_on_batch(&kitchen, "cancel", &Value::Null).await;
     assert_eq!(world.generate_all().await, 0);
+}
+
+#[tokio::test]
+async fn a_new_row_does_not_revive_the_other_rows_of_a_cancelled_batch() {
+    let world = studio().await;
+    let (kitchen, copy) = cancelled_kitchen_and_its_copy(&world).await;
+    let mut addition = list_of("kitchen", &[("Lamp", "a lamp")]);
+    addition["batch"] = kitchen["batch"]["id"].clone();
+    world.run_list(addition).await;
+    world.act_on_batch(&copy, "cancel", &Value::Null).await;
+    assert_eq!(world.generate_all().await, 1);
+}
+
+#[tokio::test]
+async fn identical_rows_and_rows_with_numbered_files_are_found_by_other_lists() {
+    let world = studio().await;
+    let mugs = [("mug", "a red mug"), ("mug", "a blue mug"), ("mug", "a blue mug")];
+    world.run_list(list_of("kitchen", &mugs)).await;
+    let office = [mugs[1], mugs[1], mugs[1], ("desk", "a desk"), ("lamp", "a lamp"), ("pen", "a pen")];
+    let office = world.run_list(list_of("office", &office)).await;
+    assert_eq!(actions(&office)[..3], ["reused", "reused", "new"]);
+    assert_eq!(world.generate_all().await, 7);
 }
 
 #[tokio::test]

@@ -17,6 +17,35 @@ pub(crate) struct Assignment {
     pub(crate) prompt: String,
 }
 
+/// A client that asks for binding plans, and keeps the receipts of one list.
+#[derive(Default)]
+pub(crate) struct Folder {
+    batch: Value,
+    receipts: Vec<Value>,
+}
+
+impl Folder {
+    pub(crate) async fn plan(&self, world: &World, mut list: Value) -> Value {
+        (list["binding"], list["receipts"]) = (json!(true), json!(self.receipts));
+        list["previous_batch"] = self.batch.clone();
+        world.plan(list).await
+    }
+
+    /// Plans and submits a list. Returns the plan.
+    pub(crate) async fn run(&mut self, world: &World, list: Value) -> Value {
+        let mut plan = self.plan(world, list.clone()).await;
+        for dropped in plan["dropped"].as_array().unwrap() {
+            let path = format!("/v1/assets/{}", text(&dropped["asset"]));
+            world.succeed(Method::PATCH, &path, &json!({ "removed": true })).await;
+        }
+        plan["defaults"] = list["defaults"].clone();
+        world.submit(&plan).await;
+        self.batch = plan["batch"]["id"].clone();
+        self.receipts = plan["rows"].as_array().unwrap().iter().map(|row| row["receipt"].clone()).collect();
+        plan
+    }
+}
+
 /// A network with one paid generator, and the key of Ann in the team Props.
 pub(crate) async fn studio() -> World {
     let mut world = present(1).await;
@@ -68,7 +97,8 @@ impl World {
     }
 
     pub(crate) async fn submit_rows(&self, plan: &Value, rows: &[Value]) -> Answer {
-        let request = json!({ "run": plan["batch"]["run"], "rows": rows });
+        let defaults = plan["defaults"].as_object().cloned().unwrap_or_default();
+        let request = json!({ "run": plan["batch"]["run"], "rows": rows, "limit": plan["limit"], "defaults": defaults });
         self.call(Method::POST, &format!("{}/rows", path_of(plan)), &request).await
     }
 

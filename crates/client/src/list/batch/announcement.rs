@@ -1,0 +1,90 @@
+//! Says which batch a list continues, and everything that the list changes.
+
+use sn17_domain::batch::patch::Change;
+use sn17_domain::batch::responses::{BatchSummary, RowAction};
+
+use crate::list::batch_state::Batch;
+use crate::list::item::{Item, State};
+use crate::list::run::ListRun;
+use crate::wording::{counted, some_of};
+
+const OVERWRITE_ADVICE: &str = "some rows have values that have since been replaced, so the newer values stay; \
+                                update the list, or use --overwrite to restore the list's values";
+
+impl ListRun<'_> {
+    pub(in crate::list) fn batch_lines(&self) -> Vec<String> {
+        let Some(batch) = self.batch.as_ref().filter(|batch| !batch.places.is_empty()) else {
+            return Vec::new();
+        };
+        let mut lines: Vec<String> = self.items.iter().filter_map(row_line).collect();
+        let mut links = self.items.iter().filter_map(|item| item.link.as_ref());
+        if links.any(|link| link.changes.iter().any(|change| change.conflict)) {
+            lines.push(OVERWRITE_ADVICE.to_owned());
+        }
+        lines.extend(heading(batch));
+        lines.extend(self.action_lines());
+        if !batch.unlisted.is_empty() {
+            let names: Vec<&str> = batch.unlisted.iter().map(String::as_str).collect();
+            let assets = counted(names.len(), "asset");
+            lines.push(format!("not in the list, but kept in the batch: {assets} ({})", some_of(&names)));
+        }
+        for row in &batch.dropped {
+            lines.push(format!("no longer in the list, so its waiting task is cancelled: {}", row.name));
+        }
+        let replaced: Vec<&str> = self.items.iter().filter_map(|item| self.replaced_file(item)).collect();
+        if !replaced.is_empty() {
+            let files = counted(replaced.len(), "file");
+            lines.push(format!("this replaces {files}, which `previous` keeps: {}", replaced.join(", ")));
+        }
+        lines
+    }
+
+    /// The row's file, if this run replaces it once the row's asset has its object.
+    pub(in crate::list) fn replaced_file<'a>(&self, item: &'a Item) -> Option<&'a str> {
+        let file = item
+            .job
+            .files
+            .iter()
+            .rfind(|file| file.has_extension(item.format.ending()) && self.folder.has(&file.name));
+        file.filter(|_| item.link.is_some() && !item.state.has_ended()).map(|file| file.name.as_str())
+    }
+
+    fn action_lines(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        for (action, label) in [
+            (RowAction::New, "new"),
+            (RowAction::Changed, "changed"),
+            (RowAction::Retry, "retried"),
+            (RowAction::Reused, "already paid for"),
+        ] {
+            let has_action =
+                |item: &&Item| item.link.as_ref().is_some_and(|link| link.action == Some(action));
+            let titles: Vec<&str> =
+                self.items.iter().filter(has_action).map(|item| item.title.as_str()).collect();
+            if !titles.is_empty() {
+                lines.push(format!("{label}: {} ({})", counted(titles.len(), "row"), some_of(&titles)));
+            }
+        }
+        lines
+    }
+}
+
+fn row_line(item: &Item) -> Option<String> {
+    let link = item.link.as_ref()?;
+    let message = link.message.clone().filter(|_| !matches!(item.state, State::Failed(_)));
+    let parts: Vec<String> = link.changes.iter().map(Change::describe).chain(message).collect();
+    (!parts.is_empty()).then(|| format!("row {} ({}): {}", item.line, item.title, parts.join("; ")))
+}
+
+fn heading(batch: &Batch) -> Vec<String> {
+    let Some(BatchSummary { name, id, created_by, created_at, cancelled_by, .. }) = &batch.summary else {
+        return vec![
+            "this list starts a new batch; to continue an existing batch instead, use --batch".to_owned(),
+        ];
+    };
+    let day = created_at.split('T').next().unwrap_or_default();
+    let mut lines =
+        vec![format!("this list continues the batch {name} ({id}), which {created_by} started on {day}")];
+    lines.extend(cancelled_by.iter().map(|person| format!("{person} has cancelled this batch")));
+    lines
+}

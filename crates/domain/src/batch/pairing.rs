@@ -1,0 +1,212 @@
+//! Finds the asset that each row of a list means, and gives each row its file name.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use sn17_core::state::KeyHash;
+
+use crate::asset::field::{Digest, Field, digest};
+use crate::asset::model::Asset;
+use crate::asset::request::GeneratorSettings;
+use crate::batch::api::PlanRequest;
+use crate::batch::model::Batch;
+use crate::batch::patch::Reverts;
+use crate::batch::receipt::Receipt;
+use crate::batch::row::ValidRow;
+use crate::file_name::{folded, numbered};
+
+/// A list as a client has sent it.
+#[derive(Debug)]
+pub struct List<'a> {
+    pub request: &'a PlanRequest,
+    pub rows: Vec<&'a ValidRow>,
+    pub flags: GeneratorSettings,
+    pub account: KeyHash,
+}
+
+/// A list beside one batch.
+#[derive(Debug)]
+pub struct Comparison<'a> {
+    pub list: &'a List<'a>,
+    pub batch: &'a Batch,
+    pub assets: &'a [Asset],
+    /// The receipts of the list's last run with their places, by the asset's key. Empty if that run used another batch.
+    receipts: BTreeMap<u64, (usize, &'a Receipt)>,
+    is_namesake: bool,
+}
+
+/// The ways in which a row finds its asset, from the most to the least certain.
+#[derive(Clone, Copy)]
+enum Pass {
+    /// Pairs rows of one name with their assets, even after one of those assets was corrected elsewhere.
+    AsLastSubmitted,
+    /// Tells apart rows that differ only in their generator settings.
+    NameAndSettings,
+    NameAndContent,
+    /// The row is from a copy of the list that is older than a rename.
+    FormerNameAndContent,
+    Name,
+    /// Only a row that the list has just dropped can have been renamed. Any other absent row changes nothing.
+    Renamed,
+    FormerName,
+}
+
+const PASSES: [Pass; 7] = [
+    Pass::AsLastSubmitted,
+    Pass::NameAndSettings,
+    Pass::NameAndContent,
+    Pass::FormerNameAndContent,
+    Pass::Name,
+    Pass::Renamed,
+    Pass::FormerName,
+];
+
+/// The assets of a batch by what a [`Pass`] looks up, in the order in which rows claim them.
+#[derive(Default)]
+struct Index<'a> {
+    by_receipt: BTreeMap<Digest, Vec<&'a Asset>>,
+    by_name: BTreeMap<String, Vec<&'a Asset>>,
+    by_former_name: BTreeMap<String, Vec<&'a Asset>>,
+    by_content: BTreeMap<&'a str, Vec<&'a Asset>>,
+}
+
+impl<'a> Comparison<'a> {
+    pub fn new(list: &'a List<'a>, batch: &'a Batch, assets: &'a [Asset]) -> Self {
+        let request = list.request;
+        let own = request.receipts.iter().filter(|_| request.previous_batch == Some(batch.id));
+        let receipts = own.enumerate().map(|(place, receipt)| (receipt.asset, (place, receipt))).collect();
+        let is_namesake = is_same_list_name(&batch.name, &request.name) && !is_other_sheet(batch, request);
+        Self { list, batch, assets, receipts, is_namesake }
+    }
+
+    /// Whether the batch has the list's file name, and is not the batch of another sheet.
+    pub const fn is_namesake(&self) -> bool {
+        self.is_namesake
+    }
+
+    pub fn receipt(&self, asset: &Asset) -> Option<&'a Receipt> {
+        self.receipts.get(&asset.id.key).map(|(_, receipt)| *receipt)
+    }
+
+    pub fn reverts(&self, asset: &Asset) -> Reverts<'a> {
+        if !self.list.request.binding {
+            return Reverts::ByAccount(digest(self.list.account.0));
+        }
+        self.receipt(asset).map_or(Reverts::None, |receipt| Reverts::Of(&receipt.cells))
+    }
+
+    /// Whether an asset was a row of this list, so that its absence means something.
+    pub fn was_listed(&self, asset: &Asset) -> bool {
+        let request = self.list.request;
+        let is_own = self.receipt(asset).is_some() || self.is_namesake && !asset.is_addition;
+        !request.partial && (is_own || !request.binding)
+    }
+
+    /// Each row's asset. `None` for a row that gets a new asset. Rows that nothing else tells apart keep their order.
+    pub fn pair(&self) -> Vec<Option<&'a Asset>> {
+        let index = self.index();
+        let mut claimed = BTreeSet::new();
+        let mut paired = vec![None; self.list.rows.len()];
+        for pass in PASSES {
+            for (row, paired) in self.list.rows.iter().zip(&mut paired).filter(|(_, paired)| paired.is_none())
+            {
+                let mut free =
+                    index.candidates(row, pass).iter().filter(|asset| !claimed.contains(&asset.id));
+                *paired = free.find(|asset| self.fits(asset, row, pass)).copied();
+                claimed.extend(paired.map(|asset| asset.id));
+            }
+        }
+        paired
+    }
+
+    fn index(&self) -> Index<'a> {
+        let mut in_order: Vec<&Asset> = self.assets.iter().collect();
+        let last_place =
+            |asset: &Asset| self.receipts.get(&asset.id.key).map_or(usize::MAX, |(place, _)| *place);
+        in_order.sort_by_key(|asset| (last_place(asset), asset.is_removed, asset.position));
+        let mut index = Index::default();
+        for asset in in_order {
+            if let Some(content) = self.receipt(asset).and_then(|receipt| receipt.cells.0.get(&Field::Prompt))
+            {
+                index.by_receipt.entry(*content).or_default().push(asset);
+            }
+            index.by_name.entry(folded(&asset.name)).or_default().push(asset);
+            for former in &asset.former_names {
+                index.by_former_name.entry(folded(former)).or_default().push(asset);
+            }
+            for content in
+                BTreeSet::from_iter(asset.versions.iter().map(|own| own.fingerprint.content.as_str()))
+            {
+                index.by_content.entry(content).or_default().push(asset);
+            }
+        }
+        index
+    }
+
+    fn fits(&self, asset: &Asset, row: &ValidRow, pass: Pass) -> bool {
+        match pass {
+            Pass::AsLastSubmitted => self.receipt(asset).is_some_and(|last| asks_for_the_same(row, last)),
+            Pass::NameAndSettings => {
+                asset.versions.iter().any(|version| version.fingerprint == row.fingerprint)
+            }
+            Pass::NameAndContent | Pass::FormerNameAndContent => asset.has_content(&row.values.content),
+            Pass::Renamed => row.values.name.is_none() || self.was_listed(asset),
+            Pass::Name | Pass::FormerName => true,
+        }
+    }
+}
+
+impl<'a> Index<'a> {
+    fn candidates(&self, row: &ValidRow, pass: Pass) -> &[&'a Asset] {
+        let found = match pass {
+            Pass::AsLastSubmitted => self.by_receipt.get(&digest(&row.values.content)),
+            Pass::NameAndSettings if row.fingerprint.settings.is_empty() => None,
+            Pass::NameAndSettings | Pass::NameAndContent | Pass::Name => {
+                self.by_name.get(&folded(&row.title))
+            }
+            Pass::FormerNameAndContent | Pass::FormerName => self.by_former_name.get(&folded(&row.title)),
+            Pass::Renamed => self.by_content.get(row.values.content.as_str()),
+        };
+        found.map_or(&[], Vec::as_slice)
+    }
+}
+
+fn asks_for_the_same(row: &ValidRow, last: &Receipt) -> bool {
+    let is_same = |field| {
+        let text = row.values.text(field);
+        last.cells.has(field, &text) || text.is_empty() && !last.cells.0.contains_key(&field)
+    };
+    is_same(Field::Name) && row.fields().filter(|field| field.is_part_of_request()).all(is_same)
+}
+
+/// A batch of release 0.7.0 has no sheet, and belongs to any sheet until one has continued the batch.
+pub fn is_other_sheet(batch: &Batch, request: &PlanRequest) -> bool {
+    let is_own = request.sheet.as_ref().is_some_and(|sheet| batch.sheets.contains(sheet));
+    !is_own && batch.sheets.iter().any(|sheet| request.other_sheets.contains(sheet))
+}
+
+/// Whether two lists have the same name, apart from what browsers and file managers add to a copy.
+pub fn is_same_list_name(one: &str, other: &str) -> bool {
+    plain_list_name(one) == plain_list_name(other)
+}
+
+pub fn plain_list_name(name: &str) -> String {
+    let name = folded(name);
+    let numbered = name.strip_suffix(')').and_then(|name| name.rsplit_once('('));
+    let plain = numbered.filter(|(_, number)| number.parse::<u16>().is_ok()).map_or(&*name, |(name, _)| name);
+    plain.trim_end().trim_end_matches(" copy").trim_end_matches(" -").to_owned()
+}
+
+/// Each row's file name. `kept` has the file names that stay, because their rows are not renamed.
+pub fn assign_files(rows: &[&ValidRow], mut kept: Vec<Option<String>>, assets: &[Asset]) -> Vec<String> {
+    let mut taken: BTreeSet<String> = assets.iter().map(|asset| folded(&asset.file)).collect();
+    // A second "rock" must not take the name of a later row "rock-2", so the names without a number are given out first.
+    for (row, file) in rows.iter().zip(&mut kept).filter(|(_, file)| file.is_none()) {
+        *file = taken.insert(folded(&row.stem)).then(|| row.stem.clone());
+    }
+    let mut suffixes = BTreeMap::new();
+    for (row, file) in rows.iter().zip(&mut kept).filter(|(_, file)| file.is_none()) {
+        let candidates = suffixes.entry(&row.stem).or_insert_with(|| numbered(&row.stem));
+        *file = candidates.find(|candidate| taken.insert(folded(candidate)));
+    }
+    kept.into_iter().flatten().collect()
+}
