@@ -50,7 +50,9 @@ enum Command {
     /// Invite, list and manage the miners of your network.
     Miners(miners::MinersArgs),
     /// Generate 3D objects from text or images and save them as files.
-    #[command(override_usage = "sn17 make [OPTIONS] <PROMPT|LIST|--image <FILE>|--task <ID>|--again <ID>>")]
+    #[command(
+        override_usage = "sn17 make [OPTIONS] <PROMPT|LIST|--image <FILE>|--task <NAME|ID>|--again <NAME|ID>>"
+    )]
     Make(Box<make::MakeArgs>),
     /// List, cancel, retry and download the batches that lists of prompts have created.
     Batches(Box<batches::BatchesArgs>),

@@ -7,13 +7,13 @@ use sn17_domain::asset::Status;
 use sn17_domain::asset::changes::AssetChange;
 use sn17_domain::batch::responses::{AssetBody, VersionBody};
 use sn17_domain::cost;
-use sn17_domain::file_name::folded;
 use sn17_program::runtime;
 use sn17_program::terminal::{print, print_json, printable};
 use sn17_wire::v1::{Cost, TaskReply};
 
-use crate::api::{Api, task_id};
+use crate::api::Api;
 use crate::login::AccessArgs;
+use crate::names::find_asset;
 use crate::wording::{minute_of, shortened, table};
 
 #[derive(Debug, Subcommand)]
@@ -42,9 +42,9 @@ pub enum AssetsCommand {
 
 #[derive(Args, Debug)]
 pub struct OneAsset {
-    /// The asset's ID, the task ID of one of its versions, or its name together with --batch.
+    /// The asset's name or ID, or the task ID of one of its versions.
     asset: String,
-    /// The name or ID of the batch in which to look for the asset's name.
+    /// The name or ID of the batch in which to look for the asset's name. Needed if several objects have that name.
     #[arg(long, value_name = "NAME|ID")]
     batch: Option<String>,
     /// Print the asset as JSON.
@@ -77,40 +77,6 @@ pub fn run(command: &AssetsCommand) -> anyhow::Result<()> {
             }
         };
         if args.json { print_json(&asset) } else { print(&describe_asset(&asset)) }
-    })
-}
-
-/// Finds an asset by its id, by the id of one of its tasks, or by its name or file name in a batch.
-pub(crate) async fn find_asset(api: &Api, wanted: &str, batch: Option<&str>) -> anyhow::Result<AssetBody> {
-    let wanted = wanted.trim();
-    if let Ok(id) = wanted.parse() {
-        return api.asset(id).await;
-    }
-    let Some(batch) = batch else {
-        anyhow::ensure!(
-            task_id(wanted).is_ok(),
-            "`{wanted}` is not an ID: to find an asset by name, also name its batch with --batch"
-        );
-        let asset = api.task_now(wanted).await?.asset;
-        let asset = asset.context(
-            "this task is in no batch and has no other versions; `sn17 make --again` adds a version",
-        )?;
-        return api.asset(asset.parse()?).await;
-    };
-    let batch = api.find_batch(batch).await?;
-    let mut found = api.assets(batch.id, 0).await?;
-    let name = folded(wanted);
-    found.retain(|asset| {
-        let has_task = asset.versions.iter().any(|version| version.task == wanted);
-        folded(&asset.name) == name || folded(&asset.file) == name || has_task
-    });
-    if found.len() > 1 {
-        let choices: Vec<String> =
-            found.iter().map(|asset| format!("{} ({})", asset.id, asset.file)).collect();
-        anyhow::bail!("several assets are named `{wanted}`; use one of these IDs: {}", choices.join(", "));
-    }
-    found.pop().with_context(|| {
-        format!("the batch has no asset `{wanted}`; `sn17 batches show {}` lists its assets", batch.id)
     })
 }
 

@@ -37,7 +37,7 @@ pub enum ChoicesCommand {
 
 #[derive(Args, Debug)]
 pub struct TaskArgs {
-    /// The task ID, or the task's URL in the web UI.
+    /// The object's name, its task ID, or the task's URL in the web UI.
     task: String,
     /// Print the task as JSON.
     #[arg(long)]

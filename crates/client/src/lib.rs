@@ -24,6 +24,7 @@ pub mod login;
 pub mod make;
 pub mod mcp;
 mod mesh;
+mod names;
 mod numbers;
 pub mod objects;
 mod patience;

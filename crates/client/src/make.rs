@@ -30,12 +30,20 @@ use crate::download::{Download, ORIGINAL_WITHIN, best_refused};
 use crate::file_name::TakenNames;
 use crate::follow::{Followed, follow};
 use crate::mesh::Files;
+use crate::names::Target;
 use crate::saved::Saved;
 pub use arguments::MakeArgs;
 use resume::Marker;
 
 /// Scripts parse a time after `kept until`, although nothing expires in a library.
 const NO_EXPIRY: &str = "9999-12-31T00:00:00Z";
+
+/// How one object is saved.
+struct Destination {
+    format: Saved,
+    /// What the file is named after, unless `--out` names it.
+    name: Option<String>,
+}
 
 pub fn run(args: &MakeArgs) -> anyhow::Result<()> {
     views::check(args)?;
@@ -53,7 +61,7 @@ pub fn run(args: &MakeArgs) -> anyhow::Result<()> {
     anyhow::ensure!(!args.overwrite, "--overwrite applies only to a list of prompts, such as props.csv");
     let image = views::front(args)?;
     let controls = Controls { side_views: views::sides(args)?, options: args.generator_options()? };
-    format_for(args, args.name.as_deref())?;
+    format_for(args, args.name.as_deref(), &Target::default())?;
     runtime()?.block_on(async {
         let api = args.access.api()?;
         // What can be wrong with the files is found before a task is paid for.
@@ -61,14 +69,21 @@ pub fn run(args: &MakeArgs) -> anyhow::Result<()> {
         for view in controls.side_views.values() {
             check_output(args, view.file())?;
         }
-        let (ordered, marker) = match &args.task {
-            Some(id) => (api.task(id).await?.into(), None),
-            None => create(args, &api, image.as_ref(), &controls).await?,
+        let target = match (&args.task, &args.again) {
+            (Some(object), _) => Target::to_save(&api, object).await?,
+            (None, Some(object)) => Target::to_repeat(&api, object).await?,
+            (None, None) => Target::default(),
+        };
+        let (ordered, marker) = if args.task.is_some() {
+            (api.task(&target.task).await?.into(), None)
+        } else {
+            create(args, &api, image.as_ref(), &controls, &target).await?
         };
         let task = &ordered.task;
         warnings::print(task, &ordered.warnings);
-        let format = format_for(args, name_for_file(args, task))?;
-        if format == Saved::Splats(Export::Glb) && args.to.is_none() {
+        let name = name_for_file(args, task, &target);
+        let destination = Destination { format: format_for(args, name, &target)?, name: name.map(str::to_owned) };
+        if destination.format == Saved::Splats(Export::Glb) && args.to.is_none() {
             eprintln!(
                 "the GLB will contain Gaussian splats, not a mesh; add --mesh for a mesh, or save this object's mesh with \
                  `sn17 make --task {} --mesh`",
@@ -81,7 +96,7 @@ pub fn run(args: &MakeArgs) -> anyhow::Result<()> {
             format!("`sn17 make --task {}` goes on", printable(&task.id))
         };
         tokio::select! {
-            delivered = deliver(args, &api, ordered, format, &again, marker.as_ref()) => delivered,
+            delivered = deliver(args, &api, ordered, &destination, &again, marker.as_ref()) => delivered,
             _ = stop_signal() => anyhow::bail!("stopped; {again}"),
         }
     })
@@ -92,6 +107,7 @@ async fn create(
     api: &Api,
     image: Option<&Source>,
     controls: &Controls,
+    repeated: &Target,
 ) -> anyhow::Result<(Ordered, Option<Marker>)> {
     let name = labels::read_name(args.name.as_deref().unwrap_or_default());
     let tags = labels::read_tags(args.tags.iter().map(String::as_str));
@@ -114,9 +130,10 @@ async fn create(
     {
         eprintln!("{}", printable(&warning));
     }
-    let request = match &args.again {
-        Some(id) => TaskRequest::repeating(api, id, args.same_seed, args.new_prompt.as_deref()).await?,
-        None => TaskRequest::for_network(order, controls, &account)?,
+    let request = if args.again.is_some() {
+        repeated.repetition(api, args.same_seed, args.new_prompt.as_deref()).await?
+    } else {
+        TaskRequest::for_network(order, controls, &account)?
     };
     let mut marker =
         args.markers.as_ref().map(|folder| Marker::open(folder, &request)).transpose()?.flatten();
@@ -130,22 +147,25 @@ async fn create(
     Ok((ordered, marker))
 }
 
-/// A plain `--task` has none, since scripts rely on the name of its file.
-fn name_for_file<'a>(args: &'a MakeArgs, task: &'a TaskReply) -> Option<&'a str> {
-    if args.again.is_some() { task.name.as_deref() } else { args.name.as_deref() }
+/// A plain `--task` with a task's ID has none, since scripts rely on the name of its file.
+fn name_for_file<'a>(args: &'a MakeArgs, task: &'a TaskReply, target: &'a Target) -> Option<&'a str> {
+    let of_repeated = task.name.as_deref().filter(|_| args.again.is_some());
+    args.name.as_deref().or(target.file.as_deref()).or(of_repeated)
 }
 
-fn format_for(args: &MakeArgs, name: Option<&str>) -> anyhow::Result<Saved> {
+fn format_for(args: &MakeArgs, name: Option<&str>, target: &Target) -> anyhow::Result<Saved> {
     let file = args.out.as_ref().and_then(Output::file);
     anyhow::ensure!(
         file.is_none() || args.format.is_none(),
         "the extension of --out chooses the format of one object: leave out --format"
     );
     let is_named_after_object = name.is_some() && args.out.is_none();
-    if is_named_after_object || args.format.is_some() {
-        return args.format_of_named();
-    }
-    Saved::of(file, args.to, args.mesh, args.shape)
+    let format = if is_named_after_object || args.format.is_some() {
+        args.format_of_named()?
+    } else {
+        Saved::of(file, args.to, args.mesh || target.is_mesh_in(file), args.shape)?
+    };
+    Ok(format.with_default_mesh(target.mesh))
 }
 
 /// Waits for a task, and saves what it brings. `again` says how to go on after an error.
@@ -153,7 +173,7 @@ async fn deliver(
     args: &MakeArgs,
     api: &Api,
     ordered: Ordered,
-    format: Saved,
+    destination: &Destination,
     again: &str,
     marker: Option<&Marker>,
 ) -> anyhow::Result<()> {
@@ -165,7 +185,7 @@ async fn deliver(
     }
     warnings::print(&task, &task.warnings);
     let original_within = (!terms.waits).then_some(ORIGINAL_WITHIN);
-    let download = Download { api, task: &task, format, original_within };
+    let download = Download { api, task: &task, format: destination.format, original_within };
     let outcome = printable(&progress(&task)).into_owned();
     if is_open(&task) && given_up_for.is_none() {
         eprintln!(
@@ -177,12 +197,12 @@ async fn deliver(
             marker.remove();
         }
         let failure = given_up_for.map_or(outcome, |reason| given_up_message(&task, &reason));
-        return save_refused(args, download, failure).await;
+        return save_refused(args, download, destination, failure).await;
     }
     if matches!(task.status, Status::Failed | Status::Cancelled) {
         eprintln!("{outcome}; there is a result all the same");
     }
-    finish(args, download, ordered.warnings).await.with_context(|| again.to_owned())?;
+    finish(args, download, destination, ordered.warnings).await.with_context(|| again.to_owned())?;
     if let Some(marker) = marker {
         marker.remove();
     }
@@ -232,8 +252,9 @@ fn check_output(args: &MakeArgs, image: Option<&Path>) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn first_output(args: &MakeArgs, task: &TaskReply, format: Saved) -> anyhow::Result<Output> {
-    if let Some(name) = name_for_file(args, task).filter(|_| args.out.is_none()) {
+fn first_output(args: &MakeArgs, task: &TaskReply, destination: &Destination) -> anyhow::Result<Output> {
+    let format = destination.format;
+    if let Some(name) = destination.name.as_deref().filter(|_| args.out.is_none()) {
         let mut taken = TakenNames::default();
         taken.read(Path::new("."))?;
         let results = usize::from(args.results.unwrap_or(1));
@@ -249,8 +270,13 @@ fn first_output(args: &MakeArgs, task: &TaskReply, format: Saved) -> anyhow::Res
 }
 
 /// Fails with the words of `failure`, unless the task has a refused result and that is asked for.
-async fn save_refused(args: &MakeArgs, download: Download<'_>, failure: String) -> anyhow::Result<()> {
-    let Download { task, format, .. } = download;
+async fn save_refused(
+    args: &MakeArgs,
+    download: Download<'_>,
+    destination: &Destination,
+    failure: String,
+) -> anyhow::Result<()> {
+    let task = download.task;
     let Some(best) = best_refused(task) else {
         anyhow::bail!(failure);
     };
@@ -259,7 +285,7 @@ async fn save_refused(args: &MakeArgs, download: Download<'_>, failure: String) 
         "{failure}; `sn17 make --task {} --refused` saves what was refused",
         task.id
     );
-    let file = first_output(args, task, format)?;
+    let file = first_output(args, task, destination)?;
     download.refused(best, file.file()).await?.write(&file)?;
     refresh_warnings(download).await;
     file.say(&printable(&format!("{file}  REFUSED: {}", best.reason)))
@@ -275,11 +301,12 @@ async fn refresh_warnings(Download { api, task, .. }: Download<'_>) -> Vec<Warni
 async fn finish(
     args: &MakeArgs,
     download: Download<'_>,
+    destination: &Destination,
     mut own_warnings: Vec<Warning>,
 ) -> anyhow::Result<()> {
     let api = download.api;
     let mut task = download.task.clone();
-    let first = first_output(args, &task, download.format)?;
+    let first = first_output(args, &task, destination)?;
     let say = |line: String| if args.json { Ok(()) } else { first.say(&printable(&line)) };
     let mut files = Vec::new();
     for (rank, result) in (1..=args.results.unwrap_or(1)).zip(&task.results) {

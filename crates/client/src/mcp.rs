@@ -30,12 +30,13 @@ use sn17_splat::Export;
 use super::api::{Api, warning};
 use super::login::AccessArgs;
 use super::picture;
-use crate::api::new_task::{TaskRequest, new_idempotency_key};
-use crate::assets::{describe_asset, find_asset, redo};
+use crate::api::new_task::new_idempotency_key;
+use crate::assets::{describe_asset, redo};
 use crate::choices::decision::Decision;
 use crate::choices::remarks::{about_best, receipt};
 use crate::download::Download;
 use crate::mesh::{Files, MeshArgs};
+use crate::names::{Target, find_asset, find_task, find_trashed_task};
 use crate::objects::{self, Relabelling, Search};
 use crate::saved::Saved;
 use crate::{generators, warnings};
@@ -229,8 +230,8 @@ impl Tools {
             Call::Again { task, same_seed, prompt } => {
                 Folder::open(self.folder.as_deref())?.check_writable()?;
                 let notes = Vec::from_iter(warning(&api.account().await?));
-                let request =
-                    TaskRequest::repeating(&api, &task, same_seed == Some(true), prompt.as_deref()).await?;
+                let target = Target::to_repeat(&api, &task).await?;
+                let request = target.repetition(&api, same_seed == Some(true), prompt.as_deref()).await?;
                 look_at_new(&api, api.submit(&request, &new_idempotency_key()).await?, notes, context).await?
             }
             Call::MakeSeveral(several) => {
@@ -256,12 +257,15 @@ impl Tools {
             }
             Call::Generators {} => vec![text(&generators::described(&generators::fetch(&api).await?))],
             Call::Look { task, rank } => {
+                let task = find_task(&api, &task).await.context("`task`")?;
                 look(&api, api.task(&task).await.context("`task`")?, rank, context).await?
             }
             Call::Save { task, file, rank, mesh, shape } => {
-                vec![text(&self.save(&api, &task, &file, rank, mesh == Some(true), shape).await?)]
+                vec![text(&self.save(&api, &task, &file, rank, mesh, shape).await?)]
             }
-            Call::Share { task } => vec![text(&serde_json::to_string(&api.share(&task).await?)?)],
+            Call::Share { task } => {
+                vec![text(&serde_json::to_string(&api.share(&find_task(&api, &task).await?).await?)?)]
+            }
             Call::Batches { limit } => vec![text(&batches::list(&api, limit).await?)],
             Call::Batch { batch } => vec![text(&batches::show(&api, &batch).await?)],
             Call::CancelBatch { batch, running } => {
@@ -287,14 +291,16 @@ impl Tools {
                 vec![text(&describe_asset(&api.select_version(asset.id, version).await?))]
             }
             Call::Trash { task } => {
-                let task = api.trash(&task).await?;
+                let task = api.trash(&find_task(&api, &task).await?).await?;
                 let purge_at = printable(task.purge_at.as_deref().unwrap_or_default());
                 vec![text(&format!(
                     "task {} is in the trash; restore_object brings it back until {purge_at}",
                     task.id
                 ))]
             }
-            Call::Restore { task } => vec![text(&objects::described(&[api.restore(&task).await?]))],
+            Call::Restore { task } => vec![text(&objects::described(&[api
+                .restore(&find_trashed_task(&api, &task).await?)
+                .await?]))],
         })
     }
 
@@ -304,15 +310,18 @@ impl Tools {
         task: &str,
         file: &Path,
         rank: Option<usize>,
-        is_mesh: bool,
+        is_mesh: Option<bool>,
         shape: MeshArgs,
     ) -> anyhow::Result<String> {
         let folder = Folder::open(self.folder.as_deref())?;
         let file = picture::path_of(file).and_then(|file| folder.inside(&file)).context("`file`")?;
+        let target = Target::to_save(api, task).await.context("`task`")?;
+        let is_mesh = is_mesh.unwrap_or_else(|| target.is_mesh_in(Some(&file)));
         let format = Saved::of(Some(&file), None, is_mesh, shape).context("`file`")?;
+        let format = format.with_default_mesh(target.mesh);
         let taken = || format!("cannot write {}; choose another name for `file`", file.display());
         anyhow::ensure!(!file.exists(), "{}: it exists, and no file is replaced", taken());
-        let task = api.task(task).await.context("`task`")?;
+        let task = api.task(&target.task).await.context("`task`")?;
         let result = ranked(&task, rank)?;
         file.parent().map(std::fs::create_dir_all).transpose().with_context(taken)?;
         check_file(&file).context("`file`")?;
@@ -333,6 +342,7 @@ impl Tools {
             }
             lines.push(format!("saved {}, {} bytes", file.display(), bytes.len()));
         }
+        lines.extend(target.note);
         lines.extend(note);
         if format == Saved::Splats(Export::Glb) {
             lines.push(

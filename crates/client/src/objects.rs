@@ -15,6 +15,7 @@ use crate::api::library::Found;
 use crate::api::{Api, tell_warning};
 use crate::library_export::{self, ExportArgs};
 use crate::login::AccessArgs;
+use crate::names::find_task;
 pub(crate) use table::{described, warning_lines};
 
 /// Number of objects in a list unless the user asks for another.
@@ -37,7 +38,7 @@ pub enum ObjectsCommand {
     },
     /// Set or change an object's name.
     Name {
-        /// The task ID, or the task's URL in the web UI.
+        /// The object's name, its task ID, or the task's URL in the web UI.
         id: String,
         /// The new name, or an empty string to remove the name.
         name: String,
@@ -46,7 +47,7 @@ pub enum ObjectsCommand {
     },
     /// Add or remove an object's tags.
     Tag {
-        /// The task ID, or the task's URL in the web UI.
+        /// The object's name, its task ID, or the task's URL in the web UI.
         id: String,
         /// The tags to add.
         #[arg(required_unless_present = "remove")]
@@ -66,7 +67,7 @@ pub enum ObjectsCommand {
     },
     /// Move objects to the team's trash, which keeps them for 30 days. `list --trash` shows the trash.
     Trash {
-        /// The task IDs of the objects. Queued tasks are cancelled, and running jobs finish.
+        /// The names or task IDs of the objects. Queued tasks are cancelled, and running jobs finish.
         #[arg(required = true)]
         ids: Vec<String>,
         #[command(flatten)]
@@ -74,7 +75,7 @@ pub enum ObjectsCommand {
     },
     /// Restore objects from the trash.
     Restore {
-        /// The task IDs of the objects.
+        /// The names or task IDs of the objects.
         #[arg(required = true)]
         ids: Vec<String>,
         #[command(flatten)]
@@ -90,7 +91,7 @@ pub enum ObjectsCommand {
     },
     /// Permanently delete objects from the network, for the whole team. Unlike `trash`, this cannot be undone.
     Delete {
-        /// The task IDs of the objects to delete. Unfinished tasks are cancelled.
+        /// The names or task IDs of the objects to delete. Unfinished tasks are cancelled.
         #[arg(required = true)]
         ids: Vec<String>,
         /// Do not ask before deleting a colleague's object. Without a terminal, the command never asks.
@@ -237,12 +238,13 @@ pub(crate) struct Relabelling<'a> {
 }
 
 impl Relabelling<'_> {
-    pub(crate) async fn apply_to(self, api: &Api, id: &str) -> anyhow::Result<TaskReply> {
+    pub(crate) async fn apply_to(self, api: &Api, name_or_id: &str) -> anyhow::Result<TaskReply> {
         anyhow::ensure!(
             api.account().await?.library.is_some(),
             "this network is a competition or an older release, and has no names or tags"
         );
-        self.apply(api, &api.task_now(id).await?).await
+        let id = find_task(api, name_or_id).await?;
+        self.apply(api, &api.task_now(&id).await?).await
     }
 
     pub(crate) async fn apply(self, api: &Api, task: &TaskReply) -> anyhow::Result<TaskReply> {

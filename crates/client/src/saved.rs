@@ -70,6 +70,23 @@ impl Saved {
         Self::Mesh(format, MeshArgs { triangles, size, height, origin, ..common })
     }
 
+    /// For one object, the command's options take precedence over the asset's settings.
+    pub(crate) fn with_default_mesh(self, mut settings: MeshSettings) -> Self {
+        let Self::Mesh(_, given) = self else {
+            return self;
+        };
+        if given.triangles.is_some() {
+            settings.triangles = None;
+        }
+        if given.size.is_some() || given.height.is_some() {
+            (settings.size, settings.height) = (None, None);
+        }
+        if given.origin.is_some() {
+            settings.origin = None;
+        }
+        self.with_mesh(settings)
+    }
+
     /// It differs for all that gives another file. Lists' journals hold it.
     pub(crate) fn description(self) -> String {
         match self {

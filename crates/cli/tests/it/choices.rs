@@ -65,7 +65,7 @@ fn ranking(user: &User) -> [String; 2] {
 }
 
 /// A command that is answered line by line.
-struct Dialogue {
+pub(crate) struct Dialogue {
     command: Process,
     output: BufReader<ChildStdout>,
 }
@@ -75,6 +75,18 @@ impl Dialogue {
         let mut command =
             Process::start_uncaptured(user.command(line).stdin(Stdio::piped()).stdout(Stdio::piped()));
         Self { output: BufReader::new(command.child.stdout.take().unwrap()), command }
+    }
+
+    /// An MCP server that is ready for calls.
+    pub(crate) fn with_mcp(user: &User, folder: &str) -> Self {
+        let mut server = Self::start(user, &format!("mcp --folder {folder}"));
+        let client = json!({ "name": "test", "version": "1" });
+        server.request(
+            "initialize",
+            json!({ "protocolVersion": "2025-06-18", "capabilities": {}, "clientInfo": client }),
+        );
+        server.say(json!({ "jsonrpc": "2.0", "method": "notifications/initialized" }));
+        server
     }
 
     fn say(&mut self, line: impl std::fmt::Display) {
@@ -91,7 +103,7 @@ impl Dialogue {
     }
 
     /// The answer of an MCP server.
-    fn request(&mut self, method: &str, params: Value) -> String {
+    pub(crate) fn request(&mut self, method: &str, params: Value) -> String {
         self.say(json!({ "jsonrpc": "2.0", "id": 1, "method": method, "params": params }));
         self.read_until("\"id\":1")
     }
@@ -253,13 +265,7 @@ fn a_list_follows_a_choice_and_its_withdrawal_without_losing_a_file_or_paying() 
 fn an_assistant_is_told_of_a_close_call_and_records_the_users_choice() {
     let studio = Studio::new("--simulate");
     let id = studio.make("'a pot'");
-    let mut server = Dialogue::start(&studio.user, "mcp --folder objects");
-    let client = json!({ "name": "test", "version": "1" });
-    server.request(
-        "initialize",
-        json!({ "protocolVersion": "2025-06-18", "capabilities": {}, "clientInfo": client }),
-    );
-    server.say(json!({ "jsonrpc": "2.0", "method": "notifications/initialized" }));
+    let mut server = Dialogue::with_mcp(&studio.user, "objects");
     for (tool, arguments, words) in [
         ("find_objects", json!({ "undecided": true }), id.as_str()),
         ("look_at_object", json!({ "task": id }), "too close to call; show the user"),

@@ -18,6 +18,8 @@ mod lists;
 #[cfg(unix)]
 mod models;
 #[cfg(unix)]
+mod names;
+#[cfg(unix)]
 mod own_network;
 #[cfg(unix)]
 mod paid_queue;

@@ -6,6 +6,8 @@ use anyhow::Context as _;
 use reqwest::Method;
 use serde_json::{Value, json};
 use sn17_core::policy::TaskRules;
+use sn17_domain::asset::AssetId;
+use sn17_domain::file_name::folded;
 use sn17_program::host;
 use sn17_wire::v1::{UsageReply, Warning};
 
@@ -29,6 +31,8 @@ pub(crate) struct Controls {
 pub(crate) struct TaskRequest {
     path: String,
     body: Value,
+    /// Stands for `path` and `body` in the fingerprint.
+    identity: Option<String>,
     has_image_url: bool,
     warnings: Vec<Warning>,
 }
@@ -81,7 +85,7 @@ impl TaskRequest {
                 warning
             }));
         }
-        Ok(Self { path: "/v1/tasks".to_owned(), body, has_image_url, warnings })
+        Ok(Self { path: "/v1/tasks".to_owned(), body, identity: None, has_image_url, warnings })
     }
 
     /// Repeats a task, optionally with an edited prompt. In a library, the new task is the next version of the same asset.
@@ -100,12 +104,23 @@ impl TaskRequest {
         if let Some(prompt) = prompt {
             body["prompt"] = prompt.into();
         }
-        Ok(Self { path, body, has_image_url: false, warnings: Vec::new() })
+        Ok(Self { path, body, identity: None, has_image_url: false, warnings: Vec::new() })
+    }
+
+    /// For the repetition of an object that the user has given by name. The name stands for the new version once that has an
+    /// object, and an interrupted command must recognise its request all the same.
+    pub(crate) fn by_name(mut self, name: &str, asset: Option<AssetId>) -> Self {
+        self.identity = Some(format!("again {} {}", folded(name.trim()), self.body));
+        if let Some(asset) = asset {
+            self.body["asset"] = json!(asset);
+        }
+        self
     }
 
     /// The same for identical requests.
     pub(crate) fn fingerprint(&self) -> blake3::Hash {
-        blake3::hash(format!("{} {}", self.path, self.body).as_bytes())
+        let identity = self.identity.clone().unwrap_or_else(|| format!("{} {}", self.path, self.body));
+        blake3::hash(identity.as_bytes())
     }
 
     /// Rewords the network's error if the client knows a better remedy.

@@ -20,11 +20,12 @@ use crate::api::error::CallError;
 use crate::api::library::tag_filter;
 use crate::api::{Api, progress, task_id};
 use crate::login::AccessArgs;
+use crate::names::find_tasks;
 use crate::wording::counted;
 
 #[derive(Args, Debug)]
 pub struct BlindArgs {
-    /// The tasks to vote on, even if they already have votes [default: tasks without your vote, newest first].
+    /// The names or task IDs of the objects to vote on, even if they already have votes [default: tasks without your vote, newest first].
     #[arg(value_name = "TASK", conflicts_with_all = ["tags", "limit"])]
     tasks: Vec<String>,
     /// Only include tasks with this tag. May be repeated.
@@ -132,7 +133,8 @@ pub(super) async fn run(args: &BlindArgs) -> anyhow::Result<()> {
 
 async fn tasks_to_show(args: &BlindArgs, api: &Api) -> anyhow::Result<Vec<String>> {
     if !args.tasks.is_empty() {
-        return args.tasks.iter().map(|text| Ok(task_id(text)?.to_string())).collect();
+        let tasks = find_tasks(api, &args.tasks).await?;
+        return tasks.iter().map(|text| Ok(task_id(text)?.to_string())).collect();
     }
     // An older release can list only the tasks on which nobody has voted.
     let undecided =

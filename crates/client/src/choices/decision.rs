@@ -5,6 +5,7 @@ use sn17_wire::v1::{ChoiceRequest, ChoiceVerdict, TaskReply, TaskResult};
 use super::remarks::is_rejected;
 use crate::api::Api;
 use crate::api::error::CallError;
+use crate::names::find_task;
 use crate::wording::maker;
 
 #[derive(Clone, Copy, Debug)]
@@ -29,8 +30,9 @@ impl<'a> Decision<'a> {
         }
     }
 
-    pub(crate) async fn record(self, api: &Api, id: &str) -> anyhow::Result<TaskReply> {
+    pub(crate) async fn record(self, api: &Api, name_or_id: &str) -> anyhow::Result<TaskReply> {
         api.ensure_choices().await?;
+        let id = &find_task(api, name_or_id).await?;
         match self {
             Self::Prefer(generator) => prefer(api, id, generator.trim()).await,
             Self::Equal => api.choose(id, &ChoiceRequest::new(ChoiceVerdict::Equal, None, false)).await,

@@ -47,12 +47,13 @@ pub struct MakeArgs {
     #[arg(long, value_name = "IMAGE", conflicts_with_all = ["task", "again"], value_hint = ValueHint::FilePath)]
     pub(super) right: Option<OsString>,
     /// Wait for an existing task and download its result, instead of creating a task. If the command stops early, the
-    /// task is not cancelled.
-    #[arg(long, value_name = "ID", group = "wish")]
+    /// task is not cancelled. An object's name or an asset's ID selects the current version, which is saved as a mesh
+    /// with the asset's settings and file name.
+    #[arg(long, value_name = "NAME|ID", group = "wish")]
     pub(super) task: Option<String>,
     /// Repeat the task with this ID, using a new random seed. The new task has the same prompt, settings, name and
-    /// tags.
-    #[arg(long, value_name = "ID", group = "wish", conflicts_with_all = ["name", "tags", "generators", "results", "seed", "webhook", "wait_for"])]
+    /// tags. An object's name or an asset's ID repeats the current version, and applies the asset's mesh settings.
+    #[arg(long, value_name = "NAME|ID", group = "wish", conflicts_with_all = ["name", "tags", "generators", "results", "seed", "webhook", "wait_for"])]
     pub(super) again: Option<String>,
     /// With --again, reuse the seed of the earlier task's best result.
     #[arg(long, conflicts_with_all = ["prompt", "words", "image", "front", "left", "back", "right", "task"])]

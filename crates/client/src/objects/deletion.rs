@@ -7,13 +7,14 @@ use sn17_program::terminal::{confirm, print, printable};
 use sn17_wire::v1::TaskReply;
 
 use super::table::{day_of, described};
+use crate::api::Api;
 use crate::api::error::CallError;
-use crate::api::{Api, task_id};
+use crate::names::{find_tasks, find_trashed_tasks};
 use crate::wording::counted;
 
-pub(super) async fn trash(api: &Api, ids: &[String]) -> anyhow::Result<()> {
-    check_ids(api, ids).await?;
-    for id in ids {
+pub(super) async fn trash(api: &Api, objects: &[String]) -> anyhow::Result<()> {
+    check_access(api).await?;
+    for id in &find_tasks(api, objects).await? {
         let task = api.trash(id).await.with_context(|| format!("cannot move {id} to the trash"))?;
         let day = task.purge_at.as_deref().map(day_of).unwrap_or_default();
         print(&format!("trashed {}, to be deleted on {}\n", printable(&task.id), printable(&day)))?;
@@ -22,9 +23,9 @@ pub(super) async fn trash(api: &Api, ids: &[String]) -> anyhow::Result<()> {
     Ok(())
 }
 
-pub(super) async fn restore(api: &Api, ids: &[String]) -> anyhow::Result<()> {
-    check_ids(api, ids).await?;
-    for id in ids {
+pub(super) async fn restore(api: &Api, objects: &[String]) -> anyhow::Result<()> {
+    check_access(api).await?;
+    for id in &find_trashed_tasks(api, objects).await? {
         let task = api.restore(id).await.with_context(|| format!("cannot restore {id}"))?;
         print(&format!("restored {}\n", printable(&task.id)))?;
     }
@@ -60,8 +61,9 @@ pub(super) async fn empty_trash(api: &Api, is_confirmed: bool) -> anyhow::Result
 }
 
 /// Asks only a person at a terminal, because released scripts expect no question.
-pub(super) async fn delete(api: &Api, ids: &[String], is_confirmed: bool) -> anyhow::Result<()> {
-    check_ids(api, ids).await?;
+pub(super) async fn delete(api: &Api, objects: &[String], is_confirmed: bool) -> anyhow::Result<()> {
+    check_access(api).await?;
+    let ids = &find_tasks(api, objects).await?;
     if !is_confirmed && stdin().is_terminal() && stdout().is_terminal() {
         confirm_for_colleagues(api, ids).await?;
     }
@@ -93,8 +95,7 @@ async fn confirm_for_colleagues(api: &Api, ids: &[String]) -> anyhow::Result<()>
     Ok(())
 }
 
-/// Changes nothing if one of the ids is mistyped, and reports a wrong URL or key without retrying.
-async fn check_ids(api: &Api, ids: &[String]) -> anyhow::Result<()> {
-    ids.iter().try_for_each(|id| task_id(id).map(drop))?;
+/// Reports a wrong URL or key without retrying.
+async fn check_access(api: &Api) -> anyhow::Result<()> {
     api.account().await.map(drop)
 }
