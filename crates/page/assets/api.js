@@ -59,11 +59,17 @@ const LATE_PAUSE_MS = { recent: 10_000, old: 60_000 };
 /** A busy network is asked so many times, if it names a wait of at most so many seconds. */
 const TRIES = 4;
 const WAIT_SECS_MAX = 15;
+/** What AWS or a proxy answers if it throttles or loses a request. Such a response names no wait. */
+const GATEWAY_STATUSES = [429, 502, 503, 504];
+/** The average wait after the first such response. It doubles with each further try. */
+const BACKOFF_SECS = 1;
 
 /** A call that did not succeed. The message says to a person what was wrong. */
 export class Problem extends Error {
     /** The field of the request that was wrong, if the network names one. */
     field = "";
+    /** Whether the response came from AWS or a proxy instead of the network, and the request may succeed later. */
+    isFromGateway = false;
 
     /**
      * @param {number} status the HTTP status, or 0 if there was no answer
@@ -113,20 +119,34 @@ export const json = async (path, options) => (await call(path, options)).json();
 /** The HTTP status behind an error, or 0. @param {unknown} error */
 export const statusOf = (error) => (error instanceof Problem ? error.status : 0);
 
-/** Repeats a call while the network asks for a short wait. @type {<T>(ask: () => Promise<T>, triesMax?: number) => Promise<T>} */
+/**
+ * Repeats a call while the network asks for a short wait, or a gateway rejects the call. The call must be safe to repeat:
+ * after a 502 or 504, the network may have carried it out.
+ * @type {<T>(ask: () => Promise<T>, triesMax?: number) => Promise<T>}
+ */
 export async function withPatience(ask, triesMax = TRIES) {
     for (let tries = 1; ; tries++) {
         try {
             return await ask();
         } catch (error) {
-            const secs =
-                error instanceof Problem && error.response ? retryAfterSecs(error.response.headers) : 0;
+            const secs = error instanceof Problem ? waitSecs(error, tries) : 0;
             if (tries === triesMax || !(secs > 0 && secs <= WAIT_SECS_MAX)) {
                 throw error;
             }
             await new Promise((wake) => setTimeout(wake, 1000 * secs));
         }
     }
+}
+
+/** The wait before the next try; NaN or 0 if there should be none. @type {(problem: Problem, tries: number) => number} */
+function waitSecs({ response, isFromGateway }, tries) {
+    const askedSecs = response ? retryAfterSecs(response.headers) : 0;
+    // A 504 takes half a minute, so even a caller that waits long for a busy network gets few tries.
+    if (askedSecs > 0 || !isFromGateway || tries >= TRIES) {
+        return askedSecs;
+    }
+    // Requests that were throttled together must not return together.
+    return BACKOFF_SECS * 2 ** (tries - 1) * (0.5 + Math.random());
 }
 
 /** Whether a task has reached its last state. @param {Task} task */
@@ -295,7 +315,16 @@ function problemOf(response, text) {
     const advice = retrySecs > 0 ? ` Try again in ${duration(retrySecs)}.` : "";
     const problem = new Problem(response.status, sentence(reworded(words)) + advice, response);
     problem.field = field;
+    problem.isFromGateway = GATEWAY_STATUSES.includes(response.status) && !isOwnRefusal(response, text);
     return problem;
+}
+
+/** Whether the network itself has refused. @type {(response: Response, text: string) => boolean} */
+function isOwnRefusal({ status, headers }, text) {
+    // A shared page's limit of meshes is plain JSON, as is Lambda's "Rate Exceeded."
+    const isSharedPagesLimit =
+        status === 429 && text.startsWith('{"message":') && !/rate exceeded/i.test(text);
+    return isSharedPagesLimit || (headers.get("content-type") ?? "").startsWith("application/problem+json");
 }
 
 /**

@@ -1,6 +1,6 @@
 // Changes to tasks, which the library also hears of while another view is open.
 
-import { call, hasEnded, json, withPatience } from "./api.js";
+import { call, hasEnded, json, statusOf, withPatience } from "./api.js";
 
 /** @typedef {import("./api.js").Task} Task */
 /** @typedef {{ task: Task, kind: "updated" | "removed" | "restored" }} TaskChange */
@@ -35,14 +35,21 @@ export async function restoreTask(id) {
     return announce(await act(id, "restore"), "restored");
 }
 
+/** The task is gone already if a gateway has lost the response to an earlier try. @type {(path: string, method: string) => Promise<void>} */
+async function remove(path, method) {
+    await withPatience(() => call(path, { method })).catch((error) =>
+        statusOf(error) === 404 ? undefined : Promise.reject(error),
+    );
+}
+
 /** Fails if a colleague has restored the task meanwhile. @param {Task} task */
 export async function purgeTask(task) {
-    await withPatience(() => call(`${task.url}/purge`, { method: "POST" }));
+    await remove(`${task.url}/purge`, "POST");
 }
 
 /** @param {Task} task */
 export async function deleteTask(task) {
-    await withPatience(() => call(task.url, { method: "DELETE" }));
+    await remove(task.url, "DELETE");
     announce(task, "removed");
 }
 
