@@ -16,12 +16,15 @@ import { warningBox } from "./warnings.js";
 /** @typedef {import("./batch-api.js").MeshSettings} MeshSettings */
 /** @typedef {"source" | "original" | "meshes" | "splats"} Group */
 /** `format` is its field in the API. @typedef {{ group: Group, format: string, name: string, use: string }} Offer */
+/** @typedef {{ path: string, query: Record<string, string> }} FileRequest */
 /** @typedef {{ response: Response, warnings: string[] }} Download */
 
 export const ON_ITS_WAY = "being sent and checked";
 
 /** The largest triangle budget of a mesh that is rebuilt from splats. */
 const REBUILT_TRIANGLES_MAX = 200_000;
+/** Converts a source mesh's textures to PNG or JPEG, and changes nothing else. */
+const PLAIN_SOURCE = { texture_format: "auto" };
 
 const GROUPS = {
     source: { title: "Source mesh", suffix: "" },
@@ -77,7 +80,7 @@ export const meshOf = (path) => transferFile(path, { triangles: choices.meshes?.
  */
 export async function fetchSourceGlb(source, signal) {
     try {
-        return withWarnings(await transferFile(source.glb, { texture_format: "auto" }, signal));
+        return withWarnings(await transferFile(source.glb, PLAIN_SOURCE, signal));
     } catch (error) {
         if (!(error instanceof Problem)) {
             throw error;
@@ -119,24 +122,64 @@ export async function fetchBest(task, format, mesh, signal) {
  * @param {AbortSignal} [signal]
  */
 async function fetchMesh(result, source, format, mesh, signal) {
+    const { path, query } = meshRequest(result, source, format, mesh);
+    if (source && query === PLAIN_SOURCE) {
+        return fetchSourceGlb(source, signal);
+    }
+    const download = withWarnings(await transferFile(path, query, signal));
+    if (!source?.ready && (mesh.height || (mesh.origin && !query.origin))) {
+        download.warnings.push(
+            "Without a source mesh, the web UI cannot apply the asset's height or origin. `sn17 make` can.",
+        );
+    }
+    return download;
+}
+
+/**
+ * Options that the network cannot apply are empty.
+ * @param {import("./api.js").Result} result
+ * @param {import("./api.js").Original | undefined} source
+ * @param {"glb" | "stl"} format
+ * @param {MeshSettings} mesh
+ * @returns {FileRequest}
+ */
+function meshRequest(result, source, format, mesh) {
     const query = Object.fromEntries(Object.entries(mesh).map(([name, value]) => [name, String(value)]));
     if (source?.ready) {
-        return format === "glb" && Object.keys(query).length === 0
-            ? fetchSourceGlb(source, signal)
-            : withWarnings(await transferFile(sourceFile(source, `original.${format}`), query, signal));
+        const isPlain = format === "glb" && Object.keys(query).length === 0;
+        return { path: sourceFile(source, `original.${format}`), query: isPlain ? PLAIN_SOURCE : query };
     }
     const supported = {
         triangles: mesh.triangles ? String(Math.min(mesh.triangles, REBUILT_TRIANGLES_MAX)) : "",
         size: query.size ?? "",
         origin: mesh.origin === "base" ? "base" : "",
     };
-    const download = withWarnings(await transferFile(result.meshes?.[format] ?? "", supported, signal));
-    if (mesh.height || (mesh.origin && !supported.origin)) {
-        download.warnings.push(
-            "Without a source mesh, the web UI cannot apply the asset's height or origin. `sn17 make` can.",
-        );
+    return { path: result.meshes?.[format] ?? "", query: supported };
+}
+
+/** What the main button downloads. @type {(task: Task, result: import("./api.js").Result) => Offer} */
+function usualOffer(task, result) {
+    const withoutSource = IS_ON_DEMAND && result.meshes ? MESH : SPLATS;
+    return task.originals?.[result.hotkey]?.ready ? SOURCE : withoutSource;
+}
+
+/** What a result's files are called. @type {(task: Task, result: import("./api.js").Result, asset?: Asset) => string} */
+function stemOfResult(task, result, asset) {
+    const rank = task.results.indexOf(result) + 1;
+    return stemOf(task, asset) + (rank > 1 ? `-${rank}` : "");
+}
+
+/**
+ * The request of the main button, and the name under which that button saves the file.
+ * @type {(task: Task, result: import("./api.js").Result, asset?: Asset) => FileRequest & { name: string }}
+ */
+export function usualFile(task, result, asset) {
+    const stem = stemOfResult(task, result, asset);
+    if (usualOffer(task, result) === SPLATS) {
+        return { path: result.splats?.spz_v2 ?? "", query: {}, name: `${stem}.spz` };
     }
-    return download;
+    const request = meshRequest(result, task.originals?.[result.hotkey], "glb", asset?.mesh ?? {});
+    return { ...request, name: `${stem}.glb` };
 }
 
 /**
@@ -158,8 +201,7 @@ export function downloads(task, result, asset) {
         };
         return paths[group]?.[format];
     };
-    const withoutSource = IS_ON_DEMAND && result.meshes ? MESH : SPLATS;
-    const usual = source ? SOURCE : withoutSource;
+    const usual = usualOffer(task, result);
     const late = original?.ready === false ? ` The source mesh is ${ON_ITS_WAY}.` : "";
     const about = `${GROUPS[usual.group].title}, ${usual.use}.${late}`;
     const status = element("p", { class: "soft small", role: "status" }, about);
@@ -169,11 +211,9 @@ export function downloads(task, result, asset) {
     /** @type {(offer: Offer, chosen: Record<string, string>) => Promise<void>} */
     const download = async (offer, chosen) => {
         const { group, format } = offer;
-        const rank = task.results.indexOf(result) + 1;
         const suffix = group === "splats" ? SPLAT_SUFFIXES[format] : GROUPS[group].suffix;
         const parts = [
-            stemOf(task, asset),
-            rank > 1 && rank,
+            stemOfResult(task, result, asset),
             offer !== usual && suffix,
             chosen.rebuild && "rebuilt",
             chosen.triangles,

@@ -17,11 +17,11 @@ import {
     rename,
     Slot,
 } from "./dom.js";
-import { downloads } from "./downloads.js";
+import { downloads, usualFile } from "./downloads.js";
 import { key } from "./key.js";
 import { editLabels, tagLinks, titleOf } from "./labels.js";
 import { IS_ON_DEMAND, MAKER } from "./network.js";
-import { attempts, commandBox, makerName, metricBars, minerNames, note } from "./parts.js";
+import { attempts, commandBox, makerName, metricBars, minerNames, note, quoted } from "./parts.js";
 import { stateOf, steps } from "./progress.js";
 import { refusedResults } from "./refused.js";
 import { Candidates, nameOf } from "./results.js";
@@ -238,7 +238,7 @@ class TaskView {
         );
         this.#trashed.show(task.trashed_at, () => task.trashed_at && trashNote(task));
         this.#removal.show(task.trashed_at, () => !task.trashed_at && this.#removalOf(task));
-        this.#command.set(commandFor(task, result));
+        this.#command.set(commandFor(task, result, this.#asset));
     }
 
     /** @type {(task: Task, result: Result | undefined) => void} */
@@ -308,11 +308,19 @@ function cancelling(task, update) {
 }
 
 /**
- * @param {Task} task
- * @param {Result | undefined} result
+ * Saves the file of the main download button. While there is no file, it shows the task.
+ * @type {(task: Task, result: Result | undefined, asset: Asset | undefined) => string}
  */
-function commandFor(task, result) {
-    const file = result?.splats?.spz_v2;
-    const address = location.origin + (file ?? task.url);
-    return `curl -L ${address} \\\n  -H "Authorization: Bearer $SN17_KEY"${file ? " \\\n  -o object.spz" : ""}`;
+function commandFor(task, result, asset) {
+    const authorization = '-H "Authorization: Bearer $SN17_KEY"';
+    if (!result?.splats) {
+        return `curl -L ${location.origin}${task.url} \\\n  ${authorization}`;
+    }
+    const { path, query, name } = usualFile(task, result, asset);
+    const address = new URL(path, location.origin);
+    address.search = String(new URLSearchParams(Object.entries(query).filter(([, value]) => value)));
+    // Like the button, the command waits for a busy network, and saves no error as the file.
+    return [`curl -fL --retry 3 ${quoted(address.href)}`, authorization, `-o ${quoted(name)}`].join(
+        " \\\n  ",
+    );
 }
