@@ -3,7 +3,9 @@
 import { askForKey } from "./access.js";
 import { hasLibrary } from "./account.js";
 import { Problem } from "./api.js";
-import { block, element, field, span, toggleFor } from "./dom.js";
+import { confirm } from "./dialog.js";
+import { block, element, field, paragraph, span, toggleFor } from "./dom.js";
+import { isImageName } from "./file-name.js";
 import { count, counted } from "./format.js";
 import { describeCost, GeneratorChoice } from "./generator-choice.js";
 import { stored } from "./key.js";
@@ -232,6 +234,9 @@ export class AskForm {
         if (!list && !input) {
             throw new Problem(0, "Describe the object first, or choose a picture.");
         }
+        if (!list && input?.prompt && isImageName(input.prompt) && !(await confirmImageName(input.prompt))) {
+            return;
+        }
         if (!(await askForKey())) {
             return;
         }
@@ -294,6 +299,17 @@ export class AskForm {
         const caveat = hasOwnGenerators ? " Rows that name their own generators may cost more." : "";
         return this.#describeCost(items.length - images, images) + caveat;
     }
+}
+
+/** A browser cannot open a file by its path, so the generators would be paid for the path as a text. @param {string} text */
+function confirmImageName(text) {
+    return confirm(
+        { title: "Generate from this text?", yes: "Use the text", no: "Back", kind: "main" },
+        paragraph(
+            `“${text}” looks like the name of a picture. Only this text would be sent, not the picture.`,
+        ),
+        paragraph("To use the picture, go back and choose its file, or drop the file on this page."),
+    );
 }
 
 /** @type {(input: Input, settings: Settings) => string} */

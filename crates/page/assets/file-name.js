@@ -6,6 +6,18 @@ const UNNAMED = "object";
 /** Includes the bidirectional controls, which can disguise a file's extension. */
 const FORBIDDEN = /[\p{Cc}\u200b\u200e\u200f\u202a-\u202e\u2066-\u2069\ufeff<>:"/\\|?*]/u;
 const WINDOWS_DEVICE = /^(con|prn|aux|nul|conin\$|conout\$|(com|lpt)\p{N})$/iu;
+/** The extensions that `sn17_list_file::image` knows. */
+const IMAGE_EXTENSIONS =
+    "png|jpe?g|webp|apng|arw|avif|bmp|cr[23]|dng|exr|gif|hei[cf]|ico|jfif|jp[2e]|jxl|nef|psd|svg|tga|tiff?";
+/** Windows copies a path with quotes, and a URL may have a query. */
+const IMAGE_NAME = new RegExp(`\\S\\.(${IMAGE_EXTENSIONS})(\\?\\S*)?["'”’]?$`, "i");
+/** Such as "a floppy disk labelled logo.png". */
+const SENTENCE = /^(a|an|the)( [^\s/\\]+){3,}$/i;
+
+/** Whether a text is only the path, URL or file name of an image. @param {string} text */
+export function isImageName(text) {
+    return IMAGE_NAME.test(text) && !SENTENCE.test(text);
+}
 
 /** The file name, without an extension, for a name that a person has typed. A safe name stays as typed. @param {string} name */
 export function stemOfName(name) {
