@@ -92,6 +92,7 @@ export class Library {
             this.#resume(last, visited);
         } else {
             this.#listing = new Listing(this.#filters.query, this.#signal);
+            this.#groups = new TaskGroups();
             void this.#read((listing) => listing.more());
         }
         const [listing, groups] = [this.#listing, this.#groups];
@@ -161,7 +162,7 @@ export class Library {
             fill(this.#trouble, error && failure(error, () => this.#poll()));
             this.#draw();
             this.#schedule(snapshot() !== before);
-            if ((await this.#groups.load(listing.tasks, this.#signal)) && listing === this.#listing) {
+            if ((await this.#groups.load(listing, this.#signal)) && listing === this.#listing) {
                 this.#draw();
             }
         });

@@ -29,7 +29,7 @@ export class Selection {
         ...(IS_ON_DEMAND ? [this.#action("Tag", (tasks) => offerTagging(targetsOf(tasks)))] : []),
         this.#action("Download", offerTaskArchive),
         this.#cancel,
-        this.#action("Delete", deleteAll, "danger"),
+        this.#action("Delete", (tasks) => this.#delete(tasks), "danger"),
     ];
     #all = button("", () => this.#selectAll(this.#selected().length < this.#tiles.length), "quiet");
     toggle = button("Select", () => this.#setActive(this.node.hidden === true));
@@ -81,6 +81,14 @@ export class Selection {
         return button(text, this.#attempts.attempt(run), kind);
     }
 
+    /** @param {Task[]} tasks */
+    async #delete(tasks) {
+        const mixed = this.#selected().filter(hasGoodAndUnfinishedVersions);
+        if (mixed.length === 0 || (await confirmAllVersions(mixed))) {
+            await deleteAll(tasks);
+        }
+    }
+
     /** @param {boolean} isActive */
     #setActive(isActive) {
         this.node.hidden = !isActive;
@@ -123,6 +131,23 @@ export class Selection {
 /** @param {Task[]} tasks */
 export function targetsOf(tasks) {
     return tasks.map((task) => ({ id: task.id, title: titleOf(task), task }));
+}
+
+/** Whoever deletes such a tile may mean only the failed or open correction. @param {Tile} tile */
+function hasGoodAndUnfinishedVersions({ tasks }) {
+    return tasks.some((task) => task.results.length > 0) && tasks.some((task) => task.results.length === 0);
+}
+
+/** @param {Tile[]} tiles */
+function confirmAllVersions(tiles) {
+    const [first] = tiles.flatMap((tile) => tile.tasks);
+    const subject =
+        tiles.length === 1 && first ? `“${titleOf(first)}” has` : `${count(tiles.length)} objects have`;
+    return confirm(
+        { title: "Delete the good versions too?", yes: "Delete all versions", no: "Keep", kind: "danger" },
+        paragraph(`${subject} a good version as well as a failed or unfinished one. Both would be deleted.`),
+        paragraph("To delete only one version, open the object and choose the version, or filter by status."),
+    );
 }
 
 /** @param {Task[]} tasks */

@@ -1,6 +1,6 @@
 // Groups the library's tasks by asset, so that an asset's versions share one tile.
 
-import { hasEnded } from "./api.js";
+import { hasEnded, json, withPatience } from "./api.js";
 import { currentVersion, loadAsset } from "./batch-api.js";
 
 /** @typedef {import("./api.js").Task} Task */
@@ -9,7 +9,7 @@ import { currentVersion, loadAsset } from "./batch-api.js";
 
 /** Loads only the assets that have several versions, because AWS bills each request. */
 export class TaskGroups {
-    /** @type {Map<string, { state: string, asset?: Asset }>} */
+    /** @type {Map<string, { state: string, asset?: Asset, current?: Task }>} `current` is set if the listing lacked that task. */
     #assets = new Map();
 
     /** In the order of each group's latest task. @type {(tasks: Task[]) => Group[]} */
@@ -27,17 +27,22 @@ export class TaskGroups {
             const group = groups.get(id) ?? { task, tasks: [], asset: this.#assets.get(id)?.asset };
             groups.set(id, group);
             group.tasks.push(task);
-            // A version that is being generated, or has just failed, is news.
-            const { asset } = group;
-            if (asset?.status === "done" && currentVersion(asset)?.task === task.id) {
-                group.task = task;
+        }
+        for (const [id, group] of groups) {
+            const current = this.#assets.get(id)?.current;
+            if (current && group.tasks.every((task) => task.id !== current.id)) {
+                group.tasks.push(current);
             }
+            group.task = versionToShow(group);
         }
         return [...groups.values()];
     }
 
-    /** Returns whether any asset was loaded. @type {(tasks: Task[], signal: AbortSignal) => Promise<boolean>} */
-    async load(tasks, signal) {
+    /**
+     * Returns whether any asset was loaded.
+     * @type {(listing: { tasks: Task[], filter: URLSearchParams }, signal: AbortSignal) => Promise<boolean>}
+     */
+    async load({ tasks, filter }, signal) {
         const ids = new Set(tasks.flatMap(({ asset, version = 1 }) => (asset && version > 1 ? [asset] : [])));
         const stateOf = (/** @type {string} */ id) =>
             tasks
@@ -47,11 +52,13 @@ export class TaskGroups {
         for (const id of stale) {
             // A deleted batch leaves tasks whose asset is gone.
             const asset = await loadAsset(id, signal).catch(() => undefined);
+            // A search shows only what matches, so that its tiles never act on other versions.
+            const current = asset && filter.size === 0 ? await loadUnlisted(asset, tasks, signal) : undefined;
             if (!signal.aborted) {
                 // An asset learns of its task's end a moment later.
                 const isBehind =
                     asset?.status === "open" && tasks.every((task) => task.asset !== id || hasEnded(task));
-                this.#assets.set(id, { state: isBehind ? "" : stateOf(id), asset });
+                this.#assets.set(id, { state: isBehind ? "" : stateOf(id), asset, current });
             }
         }
         return stale.length > 0;
@@ -63,4 +70,27 @@ export class TaskGroups {
             entry.state = "";
         }
     }
+}
+
+/** A version that is being generated is news, but a failed version must not hide a good one. @type {(group: Group) => Task} */
+function versionToShow({ task: latest, tasks, asset }) {
+    const current = asset && tasks.find((task) => task.id === currentVersion(asset)?.task);
+    if (current && asset.status !== "open") {
+        return current;
+    }
+    // The asset may not be loaded yet, or may not know of the failure yet.
+    const hasFailed = hasEnded(latest) && latest.results.length === 0;
+    return (hasFailed && (current ?? tasks.find((task) => task.results.length > 0))) || latest;
+}
+
+/**
+ * The current version of an asset whose correction has failed, if that version is older than the listed tasks.
+ * @type {(asset: Asset, tasks: Task[], signal: AbortSignal) => Promise<Task | undefined>}
+ */
+async function loadUnlisted(asset, tasks, signal) {
+    const id = currentVersion(asset)?.task;
+    if (!id || !["failed", "cancelled"].includes(asset.status) || tasks.some((task) => task.id === id)) {
+        return undefined;
+    }
+    return withPatience(() => json(`/v1/tasks/${id}`, { signal })).catch(() => undefined);
 }

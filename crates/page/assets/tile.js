@@ -78,7 +78,14 @@ function versionOf({ task, asset }) {
         return (task.version ?? 1) > 1 && `Version ${task.version}`;
     }
     const isReplaced = own.status === "done" && own.number !== asset.current;
-    return `Version ${own.number} of ${asset.versions.at(-1)?.number}${isReplaced ? ", not current" : ""}`;
+    const failed = asset.status === "failed" && asset.versions.findLast(({ status }) => status === "failed");
+    const remarks = [
+        isReplaced && "not current",
+        failed && failed !== own && `version ${failed.number} failed`,
+    ];
+    return [`Version ${own.number} of ${asset.versions.at(-1)?.number}`, ...remarks]
+        .filter(Boolean)
+        .join(", ");
 }
 
 /** Nothing for the usual case: done, with one result. @param {Task} task */
