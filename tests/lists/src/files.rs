@@ -1,9 +1,8 @@
 //! An output folder: its files, and the journal that rules 1 and 2 read.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
+use std::collections::BTreeMap;
 
-use crate::list::{BatchId, Field, ListName, Row, Run, value};
+use crate::list::{BatchId, Field, ListName, Row, value};
 use crate::state::{AssetId, TaskId, Team};
 
 /// A copy of a folder is a folder of its own, because the journal is inside. A browser and an MCP client are
@@ -15,9 +14,14 @@ pub struct Folder {
     pub previous: Vec<File>,
     last_runs: BTreeMap<ListName, LastRun>,
     /// By list, so that a list of corrections does not make the main list's unchanged row a revert.
-    last_rows: BTreeMap<(ListName, AssetId), Row>,
-    /// The tasks that each list has created.
-    ordered: BTreeSet<(ListName, TaskId)>,
+    last_rows: BTreeMap<(ListName, AssetId), LastRow>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+struct LastRow {
+    cells: Row,
+    /// The last task that the list has created for the row.
+    order: Option<TaskId>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,26 +49,46 @@ pub struct FileChange {
 }
 
 impl Folder {
-    /// Saves each asset's current object. An asset without an object keeps its file.
+    /// Saves each asset's current object. An asset without an object keeps its file, under the asset's name.
     pub fn save(&mut self, team: &Team, assets: &[AssetId]) -> Vec<FileChange> {
-        let current = Vec::from_iter(assets.iter().filter_map(|id| Some((*id, team.current(*id)?))));
-        // Renamed files give up their names first, so that other files can take those names.
-        let mut renamed = BTreeMap::new();
-        for (id, _) in &current {
-            if self.files.get(id).is_some_and(|file| file.stem != team.assets[*id].file) {
-                renamed.extend(self.files.remove_entry(id));
-            }
-        }
-        current.into_iter().filter_map(|(id, task)| self.write(team, id, task, renamed.remove(&id))).collect()
+        let names = self.names(team, assets);
+        names.into_iter().filter_map(|(id, name)| self.write(team, id, name)).collect()
     }
 
-    fn write(&mut self, team: &Team, id: AssetId, task: TaskId, renamed: Option<File>) -> Option<FileChange> {
-        let (asset, kept) = (&team.assets[id], self.files.remove(&id));
-        let taken = Vec::from_iter(self.files.values().map(|file| file.name.clone()));
-        let name = kept.as_ref().map_or_else(|| free_name(&asset.file, &taken), |kept| kept.name.clone());
-        let new =
-            File { name, task, size: value(&asset.values, Field::Size).to_owned(), stem: asset.file.clone() };
-        let old = kept.or(renamed);
+    /// The part of [`Self::save`] that needs no download. A killed run may have done this part.
+    pub fn rename(&mut self, team: &Team, assets: &[AssetId]) {
+        for (id, name) in self.names(team, assets) {
+            if let Some(file) = self.files.get_mut(&id) {
+                (file.name, file.stem) = (name, team.assets[id].file.clone());
+            }
+        }
+    }
+
+    fn names(&self, team: &Team, assets: &[AssetId]) -> BTreeMap<AssetId, String> {
+        // Renamed files give up their names, so that other files can take those names.
+        let kept = self
+            .files
+            .iter()
+            .filter(|(id, file)| !assets.contains(id) || file.stem == team.assets[**id].file);
+        let mut names = BTreeMap::from_iter(kept.map(|(id, file)| (*id, file.name.clone())));
+        // Numbers come last, so that a second `rock` does not take the name of a later `rock-2`.
+        for may_number in [false, true] {
+            for id in assets {
+                let (stem, taken) = (&team.assets[*id].file, Vec::from_iter(names.values().cloned()));
+                if may_number || !taken.contains(stem) {
+                    names.entry(*id).or_insert_with(|| free_name(stem, &taken));
+                }
+            }
+        }
+        names.retain(|id, _| assets.contains(id));
+        names
+    }
+
+    fn write(&mut self, team: &Team, id: AssetId, name: String) -> Option<FileChange> {
+        let (asset, old) = (&team.assets[id], self.files.remove(&id));
+        let current = team.current(id).map(|task| (task, value(&asset.values, Field::Size).to_owned()));
+        let (task, size) = current.or_else(|| old.as_ref().map(|old| (old.task, old.size.clone())))?;
+        let new = File { name, task, size, stem: asset.file.clone() };
         let is_replaced = old.as_ref().is_some_and(|old| (old.task, &old.size) != (new.task, &new.size));
         let old_name = old.as_ref().map(|old| old.name.clone());
         let change = FileChange { old_name, new_name: new.name.clone(), is_replaced };
@@ -73,25 +97,27 @@ impl Folder {
         (is_replaced || change.old_name.as_ref() != Some(&change.new_name)).then_some(change)
     }
 
-    /// Records only the rows that took effect.
-    pub(crate) fn record(&mut self, batch: BatchId, run: &Run, assets: &[Option<AssetId>]) {
-        for (row, asset) in run.list.rows.iter().zip(assets) {
-            let Some(asset) = asset else { continue };
-            let last_row = self.last_rows.entry((run.list.name.clone(), *asset)).or_default();
-            // The name identifies the row, so an unnamed row must not keep an earlier name.
-            last_row.remove(&Field::Name);
-            last_row.extend(row.clone());
-        }
-        let assets = assets.iter().flatten().copied().collect();
-        self.last_runs.insert(run.list.name.clone(), LastRun { batch, assets });
+    /// Records a row that took effect, and the task that the row has created.
+    pub(crate) fn record_row(&mut self, list: &ListName, id: AssetId, row: &Row, order: Option<TaskId>) {
+        let last = self.last_rows.entry((list.clone(), id)).or_default();
+        // The name identifies the row, so an unnamed row must not keep an earlier name.
+        last.cells.remove(&Field::Name);
+        last.cells.extend(row.clone());
+        last.order = order.or(last.order);
     }
 
-    pub(crate) fn record_orders(&mut self, list: &ListName, tasks: Range<TaskId>) {
-        self.ordered.extend(tasks.map(|task| (list.clone(), task)));
+    /// Forgets the rows that the list has dropped.
+    pub(crate) fn record_run(&mut self, list: &ListName, batch: BatchId, assets: Vec<AssetId>) {
+        self.last_rows.retain(|(name, id), _| name != list || assets.contains(id));
+        self.last_runs.insert(list.clone(), LastRun { batch, assets });
     }
 
-    pub(crate) fn has_ordered(&self, list: &ListName, task: TaskId) -> bool {
-        self.ordered.contains(&(list.clone(), task))
+    pub(crate) fn last_order(&self, list: &ListName, id: AssetId) -> Option<TaskId> {
+        self.last_rows.get(&(list.clone(), id))?.order
+    }
+
+    pub fn has_run(&self, list: &ListName) -> bool {
+        self.last_runs.contains_key(list)
     }
 
     pub(crate) fn last_run(&self, list: &ListName) -> Option<&LastRun> {
@@ -99,7 +125,7 @@ impl Folder {
     }
 
     pub(crate) fn last_row(&self, list: &ListName, id: AssetId) -> Option<&Row> {
-        self.last_rows.get(&(list.clone(), id))
+        self.last_rows.get(&(list.clone(), id)).map(|last| &last.cells)
     }
 }
 

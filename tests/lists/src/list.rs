@@ -53,7 +53,7 @@ pub(crate) fn value(values: &Values, field: Field) -> &str {
 pub struct ListName {
     /// Without a browser's ` (1)`.
     pub file: String,
-    /// `None` for a text file, and for the batches of release 0.7.0.
+    /// `None` unless the file is a workbook.
     pub sheet: Option<String>,
 }
 
@@ -82,6 +82,4 @@ pub struct Run {
     pub flags: Values,
     /// Turns conflicts into edits.
     pub overrides_conflicts: bool,
-    /// The paid calls that the rows share for retries.
-    pub allowance: u32,
 }

@@ -3,9 +3,9 @@
 use std::cmp::Reverse;
 
 use crate::files::Folder;
-use crate::list::{BatchId, Field, List, ListName, Row, Run, Target, fulfils, request, title, value};
+use crate::list::{BatchId, Field, List, Row, Run, Target, fulfils, request, title, value};
 use crate::patch::{self, Change};
-use crate::state::{AssetId, Batch, Team};
+use crate::state::{AssetId, Team};
 
 /// `None` starts a batch.
 pub(crate) fn continued_batch(team: &Team, folder: &Folder, run: &Run) -> Option<BatchId> {
@@ -30,7 +30,7 @@ struct Rank {
 }
 
 fn rank(team: &Team, folder: &Folder, run: &Run, batch: BatchId) -> Option<Rank> {
-    let (list, name) = (&run.list, &team.batches[batch].name);
+    let list = &run.list;
     let assets = Vec::from_iter(team.assets_of(batch));
     let (mut same_rows, mut edited_rows) = (0, 0);
     for row in &list.rows {
@@ -43,7 +43,6 @@ fn rank(team: &Team, folder: &Folder, run: &Run, batch: BatchId) -> Option<Rank>
     let is_previous = folder.last_run(&list.name).is_some_and(|last| last.batch == batch);
     let is_in_folder = assets.iter().any(|asset| folder.files.contains_key(asset));
     let has_equal_flags = assets.iter().any(|asset| team.assets[*asset].flags == run.flags);
-    let is_other_sheet = name.sheet.as_ref().is_some_and(|sheet| list.other_sheets.contains(sheet));
 
     let changes = changes_by_asset(team, folder, list, batch);
     // The other rows either take this run's flags or keep a colleague's request.
@@ -52,28 +51,17 @@ fn rank(team: &Team, folder: &Folder, run: &Run, batch: BatchId) -> Option<Rank>
     let mut edits = changes.iter().flat_map(|(_, changes)| changes).filter(|change| !change.is_conflict);
 
     let as_previous = is_previous && related_rows * 2 >= smaller;
-    let as_namesake = is_namesake(&team.batches[batch], list)
+    let as_namesake = team.batches[batch].is_namesake(list)
         && same_rows > 0
         && related_rows * 2 > smaller
         && (is_in_folder || repeated.all(|(asset, _)| was_ordered_with(team, *asset, run)));
     // Two lists can share a folder, so the folder alone is no reason to change an asset.
     let as_neighbour = is_in_folder
-        && !is_other_sheet
+        && !team.batches[batch].is_other_sheet(list)
         && same_rows * 2 >= smaller
         && !edits.any(|edit| edit.field == Field::Name || edit.field.is_part_of_request());
     let rank = Rank { is_previous, is_in_folder, has_equal_flags, related_rows, oldest: Reverse(batch) };
     (as_previous || as_namesake || as_neighbour).then_some(rank)
-}
-
-/// A batch of 0.7.0 has no sheet, and belongs to the sheets that have continued it.
-fn is_namesake(batch: &Batch, list: &List) -> bool {
-    let is_unclaimed = batch
-        .listed
-        .keys()
-        .all(|name| name.sheet.as_ref().is_none_or(|sheet| !list.other_sheets.contains(sheet)));
-    let is_released_sheet =
-        batch.name.sheet.is_none() && (is_unclaimed || batch.listed.contains_key(&list.name));
-    batch.name.file == list.name.file && (batch.name.sheet == list.name.sheet || is_released_sheet)
 }
 
 /// A list that asks for other flags starts a batch, so that its objects replace no other folder's files.
@@ -103,7 +91,7 @@ enum Pass {
     NameAndContent,
     FormerNameAndContent,
     Name,
-    /// Only a row that this list has just dropped can have been renamed. Any other absent row changes nothing.
+    /// Only a row that this list had can have been renamed. Any other absent row changes nothing.
     Renamed,
     FormerName,
 }
@@ -151,12 +139,11 @@ fn fits(team: &Team, folder: &Folder, list: &List, id: AssetId, row: &Row, pass:
     }
 }
 
-/// The client's own record counts too, because a colleague may have run a shorter copy since.
+/// A namesake counts without the client's record, so that a rename is also free in a fresh checkout.
 pub(crate) fn was_listed(team: &Team, folder: &Folder, list: &List, id: AssetId) -> bool {
-    let listed = &team.batches[team.assets[id].batch].listed;
-    let released_name = ListName { sheet: None, ..list.name.clone() };
-    listed.get(&list.name).or_else(|| listed.get(&released_name)).is_some_and(|assets| assets.contains(&id))
-        || folder.last_run(&list.name).is_some_and(|last| last.assets.contains(&id))
+    let asset = &team.assets[id];
+    folder.last_run(&list.name).is_some_and(|last| last.assets.contains(&id))
+        || (team.batches[asset.batch].is_namesake(list) && !asset.is_addition)
 }
 
 fn asks_for_the_same(row: &Row, other: &Row) -> bool {

@@ -6,6 +6,9 @@ use crate::matching;
 use crate::patch::{self, Change};
 use crate::state::{Asset, AssetId, State, TaskId, Team};
 
+/// A plan allows one retry for this many first attempts, rounded up.
+const FIRST_ATTEMPTS_PER_RETRY: usize = 10;
+
 /// Everything that a run changes, if no other request comes first.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
@@ -17,8 +20,10 @@ pub struct Plan {
     pub withdrawn: Vec<AssetId>,
     /// What happens to the folder's files if every task succeeds. The client computes this part.
     pub files: Vec<FileChange>,
-    /// The first attempt of each new task, and the allowance for retries.
-    pub paid_calls_max: u32,
+    /// For each new task, the first attempt of every generator that may take it. Also includes `allowance`.
+    pub paid_calls_max: usize,
+    /// The paid calls that the new tasks share for retries.
+    pub allowance: usize,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,14 +58,16 @@ pub(crate) fn plan_rows(team: &Team, folder: &Folder, run: &Run) -> Plan {
     let planner = Planner { team, folder, run, batch };
     let mut rows = Vec::from_iter(run.list.rows.iter().zip(paired).map(|(row, id)| planner.row(row, id)));
     planner.reuse_tasks(&mut rows);
-    let new_tasks: u32 = rows.iter().map(|row| u32::from(matches!(row.object, Object::New(_)))).sum();
+    let first_attempts: usize = rows.iter().map(|row| planner.first_attempts(row)).sum();
+    let allowance = first_attempts.div_ceil(FIRST_ATTEMPTS_PER_RETRY);
     Plan {
         batch,
         cancellations: batch.map_or(0, |batch| team.batches[batch].cancellations),
         withdrawn: planner.dropped_rows(&rows),
         rows,
         files: Vec::new(),
-        paid_calls_max: if new_tasks == 0 { 0 } else { new_tasks + run.allowance },
+        paid_calls_max: first_attempts + allowance,
+        allowance,
     }
 }
 
@@ -79,52 +86,57 @@ impl Planner<'_> {
         let changes = patch::changes(&asset, row, last_row, self.run.overrides_conflicts);
         patch::apply(&mut asset, &changes);
         let flagged = request(&asset.values, &self.run.flags);
-        let object = self.object(&asset, id.and_then(|id| self.team.current(id)), &changes, &flagged);
+        let object = self.object(&asset, id, &changes, &flagged);
         let kept = match object {
-            Object::Unchanged => self.usable_version(&asset),
+            Object::Unchanged => self.team.usable_version(&asset),
             Object::Existing(task) => Some(task),
             Object::InTrash | Object::New(_) => None,
         };
-        let ignores_flags = kept.is_some_and(|task| !self.is_usable(task, &flagged));
+        let ignores_flags = kept.is_some_and(|task| !self.team.is_usable(task, &flagged));
         RowPlan { asset: id, changes, returns: asset.is_removed, object, ignores_flags }
     }
 
-    fn object(&self, asset: &Asset, current: Option<TaskId>, changes: &[Change], flagged: &Values) -> Object {
+    fn object(
+        &self,
+        asset: &Asset,
+        asset_id: Option<AssetId>,
+        changes: &[Change],
+        flagged: &Values,
+    ) -> Object {
         match changes.iter().find(|change| change.field.is_part_of_request()) {
             Some(change) if change.is_conflict => return Object::Unchanged,
             Some(_) => return self.own_or_new(asset, flagged),
             None => {}
         }
-        let Some(id) = self.usable_version(asset) else { return self.own_or_new(asset, flagged) };
+        let Some((asset_id, id)) = asset_id.zip(self.team.usable_version(asset)) else {
+            return self.own_or_new(asset, flagged);
+        };
         let task = &self.team.tasks[id];
         // A script that always passes the same flags must not replace a colleague's queued correction.
-        let is_own = self.folder.has_ordered(&self.run.list.name, id);
-        if task.state == State::Waiting && is_own && task.request != *flagged {
+        let is_own = self.folder.last_order(&self.run.list.name, asset_id) == Some(id);
+        if task.state == State::Waiting && is_own && !fulfils(&task.request, flagged) {
             self.own_or_new(asset, flagged)
-        } else if task.is_open() && asset.wish() != Some(id) {
+        } else if task.is_open() && !asset.wishes(id) {
             // The task has outlived a cancellation, and is wanted again.
             Object::Existing(id)
-        } else if task.has_object() && current != Some(id) {
+        } else if task.has_object() && self.team.current(asset_id) != Some(id) {
             Object::Existing(id)
         } else {
             Object::Unchanged
         }
     }
 
-    fn usable_version(&self, asset: &Asset) -> Option<TaskId> {
-        let asked = request(&asset.values, &Values::new());
-        asset.tasks().find(|task| self.is_usable(*task, &asked))
-    }
-
     /// An open task must match exactly, because a user may have cleared a generator that does not respond.
     fn own_or_new(&self, asset: &Asset, asked: &Values) -> Object {
         let tasks = &self.team.tasks;
-        let mut fitting = asset.tasks().filter(|task| fulfils(&tasks[*task].request, asked));
+        let fitting = asset.tasks().filter(|task| fulfils(&tasks[*task].request, asked));
         let exact =
             fitting.clone().find(|task| tasks[*task].is_promising() && tasks[*task].request == *asked);
         if let Some(task) = exact.or_else(|| fitting.clone().find(|task| tasks[*task].has_object())) {
             Object::Existing(task)
-        } else if fitting.any(|task| tasks[task].is_trashed && tasks[task].state == State::Done) {
+        } else if fitting.clone().next().is_some_and(|last| tasks[last].is_trashed)
+            || fitting.clone().any(|task| tasks[task].is_trashed && tasks[task].state == State::Done)
+        {
             Object::InTrash
         } else {
             Object::New(asked.clone())
@@ -142,9 +154,9 @@ impl Planner<'_> {
             let Object::New(asked) = &plan.object else { continue };
             let swapped =
                 given_up.iter().filter(|(giver, _)| Some(*giver) != plan.asset).map(|(_, task)| *task);
-            let namesakes = assets.iter().filter(|other| self.lends_by_name(other, title(row)));
-            let mut tasks = swapped.chain(namesakes.flat_map(Asset::tasks));
-            if let Some(task) = tasks.find(|task| self.is_usable(*task, asked) && !taken.contains(task)) {
+            let mut tasks = swapped.chain(self.lent_tasks(title(row)));
+            if let Some(task) = tasks.find(|task| self.team.is_usable(*task, asked) && !taken.contains(task))
+            {
                 plan.object = Object::Existing(task);
                 taken.push(task);
             }
@@ -155,7 +167,7 @@ impl Planner<'_> {
     fn given_up_tasks(&self, rows: &[RowPlan]) -> Vec<(AssetId, TaskId)> {
         let assets = self.batch.into_iter().flat_map(|batch| self.team.assets_of(batch));
         let givers = assets.filter(|id| self.gives_up(*id, rows));
-        givers.filter_map(|id| Some((id, self.usable_version(&self.team.assets[id])?))).collect()
+        givers.filter_map(|id| Some((id, self.team.usable_version(&self.team.assets[id])?))).collect()
     }
 
     fn gives_up(&self, id: AssetId, rows: &[RowPlan]) -> bool {
@@ -166,8 +178,11 @@ impl Planner<'_> {
             && row.changes.iter().any(|it| it.field == Field::Content && !it.is_conflict)
     }
 
-    fn lends_by_name(&self, other: &Asset, name: &str) -> bool {
-        Some(other.batch) != self.batch && (other.name() == name || other.had(Field::Name, name))
+    /// The tasks that other batches have had under this name.
+    fn lent_tasks(&self, name: &str) -> impl Iterator<Item = TaskId> {
+        let lenders = self.team.assets.iter().filter(|asset| Some(asset.batch) != self.batch);
+        let versions = lenders.flat_map(|asset| asset.versions.iter().rev());
+        versions.filter(move |version| version.names.contains(name)).map(|version| version.task)
     }
 
     fn dropped_rows(&self, rows: &[RowPlan]) -> Vec<AssetId> {
@@ -184,7 +199,8 @@ impl Planner<'_> {
         dropped
     }
 
-    fn is_usable(&self, task: TaskId, asked: &Values) -> bool {
-        self.team.tasks[task].is_promising() && fulfils(&self.team.tasks[task].request, asked)
+    fn first_attempts(&self, row: &RowPlan) -> usize {
+        let Object::New(request) = &row.object else { return 0 };
+        self.team.takers(request).len()
     }
 }

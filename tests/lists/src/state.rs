@@ -1,14 +1,16 @@
 //! What the network stores. Ids are positions in the team's vectors.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use crate::list::{BatchId, Field, ListName, Values, title, value};
+use crate::list::{BatchId, Field, List, Values, fulfils, request, title, value};
 
 pub type AssetId = usize;
 pub type TaskId = usize;
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Team {
+    /// The network's paid generators. Each job is one paid call.
+    pub generators: Vec<String>,
     pub batches: Vec<Batch>,
     pub assets: Vec<Asset>,
     pub tasks: Vec<Task>,
@@ -19,16 +21,17 @@ pub struct Team {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Allowance {
     pub(crate) batch: BatchId,
-    pub(crate) paid_calls: u32,
+    pub(crate) paid_calls: usize,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Batch {
-    pub name: ListName,
+    /// The file name of the list that started the batch.
+    pub file: String,
+    /// The sheets of the namesakes that have started or continued the batch. A batch of 0.7.0 has none.
+    pub(crate) sheets: BTreeSet<String>,
     /// Counts the cancellations, which invalidate earlier plans.
     pub(crate) cancellations: u32,
-    /// The assets in the latest submission of each list, from any client.
-    pub(crate) listed: BTreeMap<ListName, Vec<AssetId>>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -43,14 +46,18 @@ pub struct Asset {
     pub(crate) replaced: BTreeSet<(Field, String)>,
     /// Ordered by when each version was last chosen.
     pub versions: Vec<Version>,
-    /// Whether the asset still wants the task of its last version. It never wants another task.
-    pub(crate) has_wish: bool,
+    /// The asset was added by a list that was not the batch's namesake.
+    pub(crate) is_addition: bool,
     pub is_removed: bool,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Version {
     pub task: TaskId,
+    /// Whether the asset still wants jobs to be bought for the task.
+    pub(crate) is_wished: bool,
+    /// The names under which other batches can borrow the task.
+    pub(crate) names: BTreeSet<String>,
     /// Another version was chosen before this version finished. It replaces no object, unless somebody chooses it again.
     pub is_overtaken: bool,
 }
@@ -61,9 +68,12 @@ pub struct Task {
     pub request: Values,
     pub state: State,
     pub is_trashed: bool,
-    pub paid_calls: u32,
-    /// The allowance that pays for the task's retries.
-    pub(crate) allowance: usize,
+    /// The generator of each paid job.
+    pub jobs: Vec<String>,
+    /// The generators that make no further attempt.
+    pub(crate) given_up: BTreeSet<String>,
+    /// The allowance that pays for the task's retries. A redo has no plan, and so no limit.
+    pub(crate) allowance: Option<usize>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -78,7 +88,23 @@ pub enum State {
     Cancelled,
 }
 
+impl Batch {
+    /// A renamed sheet is not another sheet, because its workbook no longer has the earlier name.
+    pub(crate) fn is_other_sheet(&self, list: &List) -> bool {
+        list.name.sheet.as_ref().is_none_or(|sheet| !self.sheets.contains(sheet))
+            && list.other_sheets.iter().any(|sheet| self.sheets.contains(sheet))
+    }
+
+    pub(crate) fn is_namesake(&self, list: &List) -> bool {
+        self.file == list.name.file && !self.is_other_sheet(list)
+    }
+}
+
 impl Task {
+    pub const fn is_redo(&self) -> bool {
+        self.allowance.is_none()
+    }
+
     pub const fn is_open(&self) -> bool {
         matches!(self.state, State::Waiting | State::Running)
     }
@@ -115,12 +141,29 @@ impl Asset {
         self.versions.iter().rev().map(|version| version.task)
     }
 
-    pub(crate) fn wish(&self) -> Option<TaskId> {
-        self.tasks().next().filter(|_| self.has_wish)
+    pub(crate) fn wishes(&self, task: TaskId) -> bool {
+        self.versions.iter().any(|version| version.task == task && version.is_wished)
+    }
+
+    pub(crate) fn withdraw_wishes(&mut self) {
+        for version in &mut self.versions {
+            version.is_wished = false;
+        }
     }
 }
 
 impl Team {
+    pub fn new(generators: &[&str]) -> Self {
+        let generators = generators.iter().copied().map(str::to_owned).collect();
+        Self {
+            generators,
+            batches: Vec::new(),
+            assets: Vec::new(),
+            tasks: Vec::new(),
+            allowances: Vec::new(),
+        }
+    }
+
     /// The last chosen version that has an object. A failed correction therefore hides nothing.
     pub fn current(&self, asset: AssetId) -> Option<TaskId> {
         let versions =
@@ -128,15 +171,36 @@ impl Team {
         versions.max_by_key(|version| !version.is_overtaken).map(|version| version.task)
     }
 
-    /// Replaces the asset's wish.
+    /// The last chosen version that fits the asset's values, and that has or may get an object.
+    pub(crate) fn usable_version(&self, asset: &Asset) -> Option<TaskId> {
+        let asked = request(&asset.values, &Values::new());
+        asset.tasks().find(|task| self.is_usable(*task, &asked))
+    }
+
+    pub(crate) fn is_usable(&self, task: TaskId, asked: &Values) -> bool {
+        self.tasks[task].is_promising() && fulfils(&self.tasks[task].request, asked)
+    }
+
+    /// Makes the task the asset's only wish.
     pub(crate) fn choose(&mut self, id: AssetId, task: TaskId) {
-        let asset = &mut self.assets[id];
-        asset.versions.retain(|version| version.task != task);
-        for version in &mut asset.versions {
+        self.overtake_versions(id);
+        self.add_wish(id, task);
+    }
+
+    pub(crate) fn overtake_versions(&mut self, id: AssetId) {
+        for version in &mut self.assets[id].versions {
+            version.is_wished = false;
             version.is_overtaken |= self.tasks[version.task].is_open();
         }
-        asset.versions.push(Version { task, is_overtaken: false });
-        asset.has_wish = true;
+    }
+
+    /// Makes the task the asset's last version, and leaves the other versions alone.
+    pub(crate) fn add_wish(&mut self, id: AssetId, task: TaskId) {
+        let asset = &mut self.assets[id];
+        let place = asset.versions.iter().position(|version| version.task == task);
+        let mut names = place.map(|place| asset.versions.remove(place).names).unwrap_or_default();
+        names.insert(asset.name().to_owned());
+        asset.versions.push(Version { task, is_wished: true, names, is_overtaken: false });
     }
 
     pub fn assets_of(&self, batch: BatchId) -> impl Iterator<Item = AssetId> {
@@ -144,8 +208,8 @@ impl Team {
     }
 
     /// The paid calls so far.
-    pub fn bill(&self) -> u32 {
-        self.tasks.iter().map(|task| task.paid_calls).sum()
+    pub fn bill(&self) -> usize {
+        self.tasks.iter().map(|task| task.jobs.len()).sum()
     }
 
     pub(crate) fn has_content(&self, asset: AssetId, content: &str) -> bool {

@@ -1,7 +1,9 @@
 //! Rule 5: a plan shows every change, and a submission does at most what its plan shows.
 
+use std::collections::BTreeSet;
+
 use crate::files::{Folder, free_name};
-use crate::list::{BatchId, Field, Run, Target, Values, request};
+use crate::list::{BatchId, Field, Run, Target, Values, request, value};
 use crate::patch;
 use crate::plan::{Object, Plan, RowPlan, plan_rows};
 use crate::state::{Allowance, Asset, AssetId, Batch, State, Task, TaskId, Team};
@@ -45,59 +47,82 @@ impl Team {
     ) -> Vec<Option<AssetId>> {
         let batch = plan.batch.unwrap_or(self.batches.len());
         if plan.batch.is_none() {
-            self.batches.push(Batch { name: run.list.name.clone(), ..Batch::default() });
+            self.batches.push(Batch { file: run.list.name.file.clone(), ..Batch::default() });
         }
-        self.allowances.push(Allowance { batch, paid_calls: run.allowance });
-        let (first_task, mut assets) = (self.tasks.len(), Vec::new());
-        for (row, confirmed) in plan.rows.iter().zip(&confirmed.rows) {
-            assets.push(is_covered(row, confirmed).then(|| self.commit_row(batch, row, &run.flags)));
+        if self.batches[batch].is_namesake(&run.list) {
+            self.batches[batch].sheets.extend(run.list.name.sheet.clone());
+        }
+        self.allowances.push(Allowance { batch, paid_calls: confirmed.allowance });
+        let mut assets = Vec::new();
+        for ((row, planned), confirmed) in run.list.rows.iter().zip(&plan.rows).zip(&confirmed.rows) {
+            let id = is_covered(planned, confirmed).then(|| self.commit_row(batch, planned, run));
+            if let Some(id) = id {
+                let order = matches!(planned.object, Object::New(_)).then(|| self.tasks.len() - 1);
+                folder.record_row(&run.list.name, id, row, order);
+            }
+            assets.push(id);
         }
         for id in plan.withdrawn.iter().filter(|id| confirmed.withdrawn.contains(id)) {
-            self.assets[*id].has_wish = false;
+            self.assets[*id].withdraw_wishes();
         }
-        self.batches[batch].listed.insert(run.list.name.clone(), assets.iter().flatten().copied().collect());
-        folder.record(batch, run, &assets);
-        folder.record_orders(&run.list.name, first_task..self.tasks.len());
+        // A skipped row is still in the list.
+        let listed = assets.iter().zip(&plan.rows).filter_map(|(id, row)| id.or(row.asset));
+        folder.record_run(&run.list.name, batch, listed.collect());
         self.cancel_unwanted_tasks();
         assets
     }
 
-    fn commit_row(&mut self, batch: BatchId, row: &RowPlan, flags: &Values) -> AssetId {
+    fn commit_row(&mut self, batch: BatchId, row: &RowPlan, run: &Run) -> AssetId {
         let id = row.asset.unwrap_or(self.assets.len());
         if row.asset.is_none() {
-            self.assets.push(Asset { batch, ..Asset::default() });
+            let is_addition = !self.batches[batch].is_namesake(&run.list);
+            self.assets.push(Asset { batch, is_addition, ..Asset::default() });
         }
         let old_name = self.assets[id].name().to_owned();
         patch::apply(&mut self.assets[id], &row.changes);
         self.assets[id].is_removed = false;
+        self.commit_object(id, row, &run.flags);
         if self.assets[id].name() != old_name {
-            self.name_file(id);
+            self.apply_name(id);
         }
+        id
+    }
+
+    fn commit_object(&mut self, id: AssetId, row: &RowPlan, flags: &Values) {
         let task = match &row.object {
-            Object::Unchanged => return id,
-            Object::InTrash => {
-                self.assets[id].has_wish = false;
-                return id;
-            }
+            Object::Unchanged => return,
+            Object::InTrash => return self.overtake_versions(id),
             Object::Existing(task) => *task,
-            Object::New(request) => self.add_task(request.clone()),
+            Object::New(request) => self.add_task(request.clone(), Some(self.allowances.len() - 1)),
         };
         self.choose(id, task);
         if !row.ignores_flags {
             self.assets[id].flags.clone_from(flags);
         }
-        id
     }
 
-    fn name_file(&mut self, id: AssetId) {
+    /// Gives the asset's new name to its file and to its usable version.
+    fn apply_name(&mut self, id: AssetId) {
         let others = self.assets_of(self.assets[id].batch).filter(|other| *other != id);
         let taken = Vec::from_iter(others.map(|other| self.assets[other].file.clone()));
-        self.assets[id].file = free_name(self.assets[id].name(), &taken);
+        let (name, usable) = (self.assets[id].name().to_owned(), self.usable_version(&self.assets[id]));
+        let asset = &mut self.assets[id];
+        asset.file = free_name(&name, &taken);
+        if let Some(version) = asset.versions.iter_mut().find(|version| Some(version.task) == usable) {
+            version.names.insert(name);
+        }
     }
 
-    fn add_task(&mut self, request: Values) -> TaskId {
-        let allowance = self.allowances.len() - 1;
-        self.tasks.push(Task { request, state: State::Waiting, is_trashed: false, paid_calls: 0, allowance });
+    fn add_task(&mut self, request: Values, allowance: Option<usize>) -> TaskId {
+        let (jobs, given_up) = (Vec::new(), BTreeSet::new());
+        self.tasks.push(Task {
+            request,
+            state: State::Waiting,
+            is_trashed: false,
+            jobs,
+            given_up,
+            allowance,
+        });
         self.tasks.len() - 1
     }
 
@@ -107,21 +132,22 @@ impl Team {
         let renames = field == Field::Name && self.assets[id].name() != new;
         self.assets[id].set(field, new);
         if renames {
-            self.name_file(id);
+            self.apply_name(id);
         }
     }
 
     /// `assets redo`, which is always a new request. A random seed is not stored as the asset's value.
     pub fn redo(&mut self, id: AssetId, content: Option<&str>) -> TaskId {
-        let asset = &mut self.assets[id];
-        if let Some(content) = content {
-            asset.set(Field::Content, content);
+        // People request several variations at once, so only a correction replaces the other versions.
+        if let Some(content) = content.filter(|new| *new != value(&self.assets[id].values, Field::Content)) {
+            self.assets[id].set(Field::Content, content);
+            self.overtake_versions(id);
         }
+        let asset = &mut self.assets[id];
         asset.is_removed = false;
         let asked = request(&asset.values, &asset.flags);
-        self.allowances.push(Allowance { batch: asset.batch, paid_calls: 0 });
-        let task = self.add_task(asked);
-        self.choose(id, task);
+        let task = self.add_task(asked, None);
+        self.add_wish(id, task);
         self.cancel_unwanted_tasks();
         task
     }

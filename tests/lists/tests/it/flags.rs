@@ -2,7 +2,7 @@
 
 use sn17_list_model::{Field, Folder, State};
 
-use crate::steps::{download, end_job, files, generate, list, make, start, submit, with_generator};
+use crate::steps::{buy, download, end_job, files, generate, list, make, start, submit, with_generator};
 
 #[test]
 fn other_flags_buy_objects_only_for_a_folder_without_them() {
@@ -33,7 +33,7 @@ fn leaving_a_generator_without_credit_ends_the_wait() {
     let rows = list("kit", "name,prompt;mug,mug");
     submit(&mut team, &mut ann, &with_generator(&rows, "broke"));
     submit(&mut team, &mut ann, &with_generator(&rows, "beta"));
-    team.buy(1);
+    buy(&mut team, 1);
     team.end_job(1, State::Done);
     assert_eq!((team.awaited(0), team.current(0)), (None, Some(1)));
 }
@@ -106,12 +106,36 @@ fn a_correction_without_flags_does_not_land_in_an_experiment() {
 }
 
 #[test]
-fn dropping_the_flag_of_a_generator_without_credit_ends_the_wait() {
+fn omitting_a_flag_keeps_the_waiting_task() {
     let (mut team, mut folder, _) = start();
     let rows = list("kit", "name,prompt;mug,mug");
-    submit(&mut team, &mut folder, &with_generator(&rows, "broke"));
-    submit(&mut team, &mut folder, &rows);
-    assert!(!team.tasks[team.awaited(0).unwrap()].request.contains_key(&Field::Generator));
+    submit(&mut team, &mut folder, &with_generator(&rows, "beta"));
+    make(&mut team, &mut folder, &rows);
+    assert_eq!((files(&team, &folder), team.tasks.len()), (vec!["mug: mug beta".to_owned()], 1));
+}
+
+#[test]
+fn flags_do_not_replace_the_task_of_a_row_that_the_list_had_dropped() {
+    let (mut team, mut folder, _) = start();
+    let rows = list("kit", "name,prompt;pot,pot;mug,mug");
+    submit(&mut team, &mut folder, &with_generator(&rows, "alpha"));
+    submit(&mut team, &mut folder, &list("kit", "name,prompt;pot,pot"));
+    make(&mut team, &mut folder, &with_generator(&rows, "beta"));
+    assert_eq!(files(&team, &folder), ["mug: mug alpha", "pot: pot beta"]);
+}
+
+#[test]
+fn flags_replace_only_the_last_task_that_the_row_has_ordered() {
+    let (mut team, mut folder, _) = start();
+    let gem =
+        |prompt, generator| with_generator(&list("kit", &format!("name,prompt;gem,{prompt}")), generator);
+    submit(&mut team, &mut folder, &gem("red", "alpha"));
+    buy(&mut team, 0);
+    submit(&mut team, &mut folder, &gem("blue", "alpha"));
+    submit(&mut team, &mut folder, &gem("red", "alpha"));
+    team.end_job(0, State::Waiting);
+    make(&mut team, &mut folder, &gem("red", "beta"));
+    assert_eq!(files(&team, &folder), ["gem: red alpha"]);
 }
 
 #[test]
@@ -119,7 +143,7 @@ fn changed_flags_reach_a_row_whose_job_fails_after_the_change() {
     let (mut team, mut folder, _) = start();
     let rows = list("kit", "name,prompt;mug,mug");
     submit(&mut team, &mut folder, &with_generator(&rows, "broke"));
-    team.buy(0);
+    buy(&mut team, 0);
     submit(&mut team, &mut folder, &with_generator(&rows, "beta"));
     team.end_job(0, State::Waiting);
     submit(&mut team, &mut folder, &with_generator(&rows, "beta"));

@@ -8,12 +8,13 @@ use sn17_list_model::{Field, Folder, Object, Plan, Row, Run, State, Target, Team
 use crate::steps::{generate, list, make, submit};
 
 const FOLDERS: usize = 3;
+const GENERATORS: [&str; 2] = ["1", "2"];
 
 #[derive(Clone, Debug)]
 enum Event {
     Submit(usize, Run),
     Make(usize, Run),
-    Buy(Index),
+    Buy(Index, String),
     EndJob(Index, State),
     Cancel(Index, bool),
     Remove(Index),
@@ -42,16 +43,14 @@ fn row() -> impl Strategy<Value = Row> {
 
 fn run() -> impl Strategy<Value = Run> {
     let name = select(&["kit", "kit", "other", "kit/castle", "kit/space"]);
-    let flags = btree_map(Just(Field::Generator), text(&["1", "2"]), 0..2);
-    let options = (flags, prop::bool::weighted(0.1), prop::bool::weighted(0.1), 0..2_u32);
-    (name, vec(row(), 1..4), options).prop_map(
-        |(name, rows, (flags, is_new, overrides_conflicts, allowance))| {
-            let mut list = list(name, "name").list;
-            list.rows = rows;
-            let target = if is_new { Target::NewBatch } else { Target::Find };
-            Run { list, target, flags, overrides_conflicts, allowance }
-        },
-    )
+    let flags = btree_map(Just(Field::Generator), text(&GENERATORS), 0..2);
+    let options = (flags, prop::bool::weighted(0.1), prop::bool::weighted(0.1));
+    (name, vec(row(), 1..4), options).prop_map(|(name, rows, (flags, is_new, overrides_conflicts))| {
+        let mut list = list(name, "name").list;
+        list.rows = rows;
+        let target = if is_new { Target::NewBatch } else { Target::Find };
+        Run { list, target, flags, overrides_conflicts }
+    })
 }
 
 fn event() -> impl Strategy<Value = Event> {
@@ -60,7 +59,7 @@ fn event() -> impl Strategy<Value = Event> {
     prop_oneof![
         4 => (0..FOLDERS, run()).prop_map(|(folder, run)| Event::Submit(folder, run)),
         4 => (0..FOLDERS, run()).prop_map(|(folder, run)| Event::Make(folder, run)),
-        4 => any::<Index>().prop_map(Event::Buy),
+        4 => (any::<Index>(), text(&GENERATORS)).prop_map(|(task, generator)| Event::Buy(task, generator)),
         3 => (any::<Index>(), outcome).prop_map(|(task, outcome)| Event::EndJob(task, outcome)),
         1 => any::<(Index, bool)>().prop_map(|(batch, running)| Event::Cancel(batch, running)),
         1 => any::<Index>().prop_map(Event::Remove),
@@ -73,16 +72,16 @@ fn event() -> impl Strategy<Value = Event> {
     ]
 }
 
-#[derive(Default)]
 struct World {
     team: Team,
     folders: [Folder; FOLDERS],
-    confirmed_calls: u32,
+    confirmed_calls: usize,
 }
 
 impl World {
     fn after(history: &[Event]) -> Self {
-        let mut world = Self::default();
+        let mut world =
+            Self { team: Team::new(&GENERATORS), folders: Default::default(), confirmed_calls: 0 };
         // Gives the first event a batch, an asset and a task to act on.
         world.apply(&Event::Submit(0, list("kit", "name,prompt;a,x")));
         history.iter().for_each(|event| world.apply(event));
@@ -97,7 +96,7 @@ impl World {
                 *confirmed_calls += submit(team, &mut folders[*at], run).0.paid_calls_max;
             }
             Event::Make(at, run) => *confirmed_calls += make(team, &mut folders[*at], run).paid_calls_max,
-            Event::Buy(task) => drop(team.buy(task.index(tasks))),
+            Event::Buy(task, generator) => drop(team.buy(task.index(tasks), generator)),
             Event::EndJob(task, outcome) => team.end_job(task.index(tasks), *outcome),
             Event::Cancel(batch, running) => team.cancel(batch.index(batches), *running),
             Event::Remove(asset) => team.remove(asset.index(assets)),
@@ -106,7 +105,6 @@ impl World {
             Event::Edit(asset, field, new) => team.edit(asset.index(assets), *field, new),
             Event::Redo(asset, content) => {
                 team.redo(asset.index(assets), content.as_deref());
-                *confirmed_calls += 1;
             }
             Event::Select(asset, version) => {
                 let asset = asset.index(assets);
@@ -134,7 +132,8 @@ proptest! {
     fn the_bill_stays_within_the_confirmed_calls(history in history()) {
         let mut world = World::after(&history);
         generate(&mut world.team);
-        prop_assert!(world.team.bill() <= world.confirmed_calls);
+        let planned = world.team.tasks.iter().filter(|task| !task.is_redo());
+        prop_assert!(planned.map(|task| task.jobs.len()).sum::<usize>() <= world.confirmed_calls);
     }
 
     #[test]
@@ -190,7 +189,7 @@ proptest! {
     }
 
     #[test]
-    fn a_colleague_s_run_without_edits_replaces_no_file(history in history(), run in run(), flag in text(&["1", "2"])) {
+    fn a_colleague_s_run_without_edits_replaces_no_file(history in history(), run in run(), flag in text(&GENERATORS)) {
         let World { mut team, folders: [mut folder, ..], .. } = World::after(&history);
         generate(&mut team);
         make(&mut team, &mut folder, &run);

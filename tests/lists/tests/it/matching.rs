@@ -53,15 +53,18 @@ fn another_sheet_does_not_take_over_a_released_batch() {
 }
 
 #[test]
-fn a_released_batch_of_two_sheets_keeps_its_file_names() {
+fn the_second_sheet_of_a_released_batch_starts_a_batch_for_free() {
     let (mut team, mut folder, _) = start();
     let (castle, space) = ("name,prompt;crate,crate;wall,stone", "name,prompt;crate,crate;pod,pod");
     make(&mut team, &mut folder, &list("kit", castle));
     make(&mut team, &mut folder, &list("kit", space));
-    let before = files(&team, &folder);
     make(&mut team, &mut folder, &list("kit/castle", castle));
     make(&mut team, &mut folder, &list("kit/space", space));
-    assert_eq!(files(&team, &folder), before);
+    assert_eq!((team.batches.len(), team.bill()), (2, 3));
+    assert_eq!(
+        files(&team, &folder),
+        ["crate-2: crate", "crate: crate", "pod-2: pod", "pod: pod", "wall: stone"]
+    );
 }
 
 #[test]
@@ -100,4 +103,16 @@ fn a_similar_sheet_does_not_edit_a_released_batch_that_another_sheet_continues()
     make(&mut team, &mut space, &list("kit/space", "name,prompt;crate,crate;rock,rock;gate,airlock"));
     make(&mut team, &mut castle, &list("kit/castle", rows));
     assert_eq!(files(&team, &castle), ["crate: crate", "gate: portcullis", "rock: rock"]);
+}
+
+#[test]
+fn a_renamed_sheet_and_an_export_continue_their_batch() {
+    let (mut team, mut folder, _) = start();
+    let gate = |name, prompt| list(name, &format!("name,prompt;wall,stone;gate,{prompt}"));
+    make(&mut team, &mut folder, &gate("kit/castle", "oak"));
+    let mut renamed = gate("kit/fort", "iron");
+    renamed.list.other_sheets.retain(|sheet| sheet != "castle");
+    make(&mut team, &mut Folder::default(), &renamed);
+    make(&mut team, &mut Folder::default(), &gate("kit", "steel"));
+    assert_eq!(team.batches.len(), 1);
 }

@@ -112,3 +112,55 @@ fn renumbering_after_a_deleted_row_is_free() {
     assert_eq!(plan.paid_calls_max, 0);
     assert_eq!(files(&team, &folder), ["rock1: tall", "rock2: round", "rock3: round"]);
 }
+
+#[test]
+fn a_namesake_renames_its_own_rows_but_no_addition() {
+    let (mut team, mut ann, mut ben) = start();
+    make(&mut team, &mut ann, &list("kit", "name,prompt;pot,pot;bicycle,bike"));
+    make(&mut team, &mut ann, &list("kit", "name,prompt;pot,pot"));
+    make(&mut team, &mut ann, &into_first_batch(list("extra", "name,prompt;rock1,rock")));
+    make(&mut team, &mut ben, &list("kit", "name,prompt;pot,pot;bike,bike;rock2,rock"));
+    download(&team, &mut ann);
+    assert_eq!(files(&team, &ann), ["bike: bike", "pot: pot", "rock1: rock", "rock2: rock"]);
+}
+
+#[test]
+fn a_task_is_lent_only_under_the_names_that_it_has_had() {
+    let (mut team, mut folder, _) = start();
+    for row in ["cup,red", "cup,blue", "mug,blue", "mug,green"] {
+        make(&mut team, &mut folder, &list("kit", &format!("name,prompt;pot,pot;{row}")));
+    }
+    let is_lent = |row| {
+        team.plan(&Folder::default(), &list("other", &format!("name,prompt;{row}"))).paid_calls_max == 0
+    };
+
+    assert_eq!(["cup,red", "cup,blue", "mug,blue", "mug,green"].map(is_lent), [true; 4]);
+    assert_eq!(["mug,red", "cup,green"].map(is_lent), [false; 2]);
+}
+
+#[test]
+fn a_selected_version_is_lent_under_the_asset_s_new_name() {
+    let (mut team, mut ann, ben) = start();
+    for row in ["cup,red", "cup,blue", "mug,blue"] {
+        make(&mut team, &mut ann, &list("kit", &format!("name,prompt;{row}")));
+    }
+    team.select(0, 0);
+    assert_eq!(team.plan(&ben, &list("other", "name,prompt;mug,red")).paid_calls_max, 0);
+}
+
+#[test]
+fn a_file_whose_object_is_in_the_trash_is_renamed() {
+    let (mut team, mut folder, _) = start();
+    make(&mut team, &mut folder, &list("kit", "name,prompt;cup,red"));
+    team.trash(0);
+    make(&mut team, &mut folder, &list("kit", "name,prompt;mug,red"));
+    assert_eq!(files(&team, &folder), ["mug: red"]);
+}
+
+#[test]
+fn a_numbered_file_does_not_take_the_name_of_a_later_row() {
+    let (mut team, mut folder, _) = start();
+    make(&mut team, &mut folder, &list("kitchen", "name,prompt;mug,red"));
+    make(&mut team, &mut folder, &list("office", "name,prompt;mug,blue;mug,green"));
+    assert_eq!(files(&team, &folder), ["mug-2: green", "mug-3: blue", "mug: red"]);
+}

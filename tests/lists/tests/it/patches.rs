@@ -118,3 +118,12 @@ fn a_revert_takes_effect_once_its_object_is_restored() {
     make(&mut team, &mut folder, &red);
     assert_eq!(files(&team, &folder), ["gem: red"]);
 }
+
+#[test]
+fn a_row_that_the_list_had_dropped_reverts_nothing() {
+    let (mut team, mut folder, _) = start();
+    for rows in [";gem,red", ";gem,blue", "", ";gem,red"] {
+        make(&mut team, &mut folder, &list("kit", &format!("name,prompt;pot,pot{rows}")));
+    }
+    assert_eq!(files(&team, &folder), ["gem: blue", "pot: pot"]);
+}

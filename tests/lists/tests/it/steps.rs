@@ -35,10 +35,15 @@ pub(crate) fn submit(team: &mut Team, folder: &mut Folder, run: &Run) -> (Plan, 
     (plan, assets.into_iter().map(Option::unwrap).collect())
 }
 
+/// The first generator that may take the task tries to buy a job.
+pub(crate) fn buy(team: &mut Team, task: TaskId) -> bool {
+    team.remaining_generators(task).iter().any(|generator| team.buy(task, generator))
+}
+
 /// Generators deliver every task that they may buy.
 pub(crate) fn generate(team: &mut Team) {
     for task in 0..team.tasks.len() {
-        team.buy(task);
+        buy(team, task);
         team.end_job(task, State::Done);
     }
 }
@@ -62,9 +67,9 @@ pub(crate) fn files(team: &Team, folder: &Folder) -> Vec<String> {
     described
 }
 
-/// A team, and two output folders.
+/// A team with two generators, and two output folders.
 pub(crate) fn start() -> (Team, Folder, Folder) {
-    Default::default()
+    (Team::new(&["alpha", "beta"]), Folder::default(), Folder::default())
 }
 
 pub(crate) fn into_first_batch(run: Run) -> Run {
@@ -77,6 +82,6 @@ pub(crate) fn download(team: &Team, folder: &mut Folder) {
 }
 
 pub(crate) fn end_job(team: &mut Team, task: TaskId, outcome: State) {
-    assert!(team.buy(task));
+    assert!(buy(team, task));
     team.end_job(task, outcome);
 }

@@ -2,7 +2,7 @@
 
 use sn17_list_model::{Field, Object, State};
 
-use crate::steps::{download, end_job, files, generate, list, make, start, submit};
+use crate::steps::{buy, download, end_job, files, generate, list, make, start, submit};
 
 #[test]
 fn replaced_and_removed_rows_are_not_bought() {
@@ -32,7 +32,7 @@ fn an_accepted_result_is_not_bought_again_by_a_colleague() {
     let (mut team, mut ann, mut ben) = start();
     let rows = list("kit", "name,prompt;tiger,tiger");
     submit(&mut team, &mut ann, &rows);
-    team.buy(0);
+    buy(&mut team, 0);
     team.end_job(0, State::Rejected);
     team.accept(0, 0);
     make(&mut team, &mut ben, &rows);
@@ -79,7 +79,7 @@ fn a_withdrawn_typo_does_not_replace_the_good_file() {
     let (mut team, mut folder, _) = start();
     make(&mut team, &mut folder, &list("kit", "name,prompt;gem,red"));
     submit(&mut team, &mut folder, &list("kit", "name,prompt;gem,typo"));
-    team.buy(1);
+    buy(&mut team, 1);
     submit(&mut team, &mut folder, &list("kit", "name,prompt;gem,blue"));
     team.end_job(1, State::Done);
     end_job(&mut team, 2, State::Failed);
@@ -91,7 +91,7 @@ fn a_withdrawn_typo_does_not_replace_the_good_file() {
 fn a_failed_correction_does_not_hide_the_only_object() {
     let (mut team, mut folder, _) = start();
     submit(&mut team, &mut folder, &list("kit", "name,prompt;gem,red"));
-    team.buy(0);
+    buy(&mut team, 0);
     submit(&mut team, &mut folder, &list("kit", "name,prompt;gem,red and shiny"));
     team.end_job(0, State::Done);
     end_job(&mut team, 1, State::Failed);
@@ -104,7 +104,7 @@ fn accepting_withdraws_a_queued_retry() {
     let (mut team, mut ann, mut ben) = start();
     let rows = list("kit", "name,prompt;tiger,tiger");
     submit(&mut team, &mut ann, &rows);
-    team.buy(0);
+    buy(&mut team, 0);
     team.end_job(0, State::Rejected);
     submit(&mut team, &mut ben, &rows);
     team.accept(0, 0);
@@ -113,13 +113,29 @@ fn accepting_withdraws_a_queued_retry() {
 }
 
 #[test]
-fn trashing_a_failed_task_does_not_block_the_row() {
+fn a_task_that_the_trash_has_cancelled_blocks_its_row_until_it_is_restored() {
     let (mut team, mut folder, _) = start();
     let rows = list("kit", "name,prompt;mug,mug");
     submit(&mut team, &mut folder, &rows);
-    end_job(&mut team, 0, State::Failed);
     team.trash(0);
-    assert_ne!(team.plan(&folder, &rows).rows[0].object, Object::InTrash);
+    assert_eq!(make(&mut team, &mut folder, &rows).rows[0].object, Object::InTrash);
+    team.restore(0);
+    make(&mut team, &mut folder, &rows);
+    assert_eq!((files(&team, &folder).len(), team.bill()), (1, 1));
+}
+
+#[test]
+fn an_earlier_version_in_the_trash_blocks_its_row_only_if_it_has_an_object() {
+    for (outcome, is_blocked) in [(State::Done, true), (State::Failed, false)] {
+        let (mut team, mut folder, _) = start();
+        let rows = list("kit", "name,prompt;mug,mug");
+        submit(&mut team, &mut folder, &rows);
+        end_job(&mut team, 0, outcome);
+        team.redo(0, None);
+        end_job(&mut team, 1, State::Failed);
+        team.trash(0);
+        assert_eq!(team.plan(&folder, &rows).rows[0].object == Object::InTrash, is_blocked);
+    }
 }
 
 #[test]
@@ -129,4 +145,36 @@ fn a_revert_to_a_trashed_object_is_not_bought_again() {
     make(&mut team, &mut folder, &list("kit", "name,prompt;gem,blue"));
     team.trash(0);
     assert_eq!(team.plan(&folder, &list("kit", "name,prompt;gem,red")).rows[0].object, Object::InTrash);
+}
+
+#[test]
+fn variations_are_all_bought_until_a_correction_withdraws_them() {
+    for (last_prompt, bill) in [(None, 3), (Some("red"), 3), (Some("blue"), 1)] {
+        let (mut team, mut folder, _) = start();
+        submit(&mut team, &mut folder, &list("kit", "name,prompt;gem,red"));
+        team.redo(0, None);
+        team.redo(0, last_prompt);
+        generate(&mut team);
+        assert_eq!((team.bill(), team.current(0)), (bill, Some(2)));
+    }
+}
+
+#[test]
+fn a_variation_becomes_current_if_a_later_variation_fails() {
+    let (mut team, mut folder, _) = start();
+    make(&mut team, &mut folder, &list("kit", "name,prompt;gem,red"));
+    team.redo(0, None);
+    team.redo(0, None);
+    end_job(&mut team, 2, State::Failed);
+    generate(&mut team);
+    assert_eq!(team.current(0), Some(1));
+}
+
+#[test]
+fn trashing_a_variation_withdraws_no_other_variation() {
+    let (mut team, mut folder, _) = start();
+    submit(&mut team, &mut folder, &list("kit", "name,prompt;gem,red"));
+    team.redo(0, None);
+    team.trash(1);
+    assert_eq!(team.awaited(0), Some(0));
 }
