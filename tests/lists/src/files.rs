@@ -92,7 +92,8 @@ impl Folder {
         let is_replaced = old.as_ref().is_some_and(|old| (old.task, &old.size) != (new.task, &new.size));
         let old_name = old.as_ref().map(|old| old.name.clone());
         let change = FileChange { old_name, new_name: new.name.clone(), is_replaced };
-        self.previous.extend(old.filter(|_| is_replaced));
+        // A file is renamed before it is replaced.
+        self.previous.extend(old.filter(|_| is_replaced).map(|old| File { name: new.name.clone(), ..old }));
         self.files.insert(id, new);
         (is_replaced || change.old_name.as_ref() != Some(&change.new_name)).then_some(change)
     }

@@ -164,3 +164,11 @@ fn a_numbered_file_does_not_take_the_name_of_a_later_row() {
     make(&mut team, &mut folder, &list("office", "name,prompt;mug,blue;mug,green"));
     assert_eq!(files(&team, &folder), ["mug-2: green", "mug-3: blue", "mug: red"]);
 }
+
+#[test]
+fn a_renamed_and_replaced_file_is_kept_under_its_new_name() {
+    let (mut team, mut folder, _) = start();
+    make(&mut team, &mut folder, &list("kit", "name,prompt,size;cup,red,20"));
+    make(&mut team, &mut folder, &list("kit", "name,prompt,size;mug,red,50"));
+    assert_eq!((folder.previous[0].name.as_str(), folder.previous[0].size.as_str()), ("mug", "20"));
+}
