@@ -51,6 +51,7 @@ pub(super) fn check(workspace: &Workspace) -> anyhow::Result<Vec<String>> {
         Packages::Product,
         Packages::Aws,
         Packages::Faults,
+        Packages::Lists,
         Packages::Scripts,
         Packages::Surface,
         Packages::Tools,

@@ -49,6 +49,8 @@ pub(crate) enum Packages<'a> {
     Aws,
     /// The fault simulation, on the product's libraries as they are: a few seeds do not repay optimising the rules.
     Faults,
+    /// The comparison of `sn17` with the model of lists.
+    Lists,
     /// The replay of the released scripts.
     Scripts,
     /// The tests of the released surface. Only the libraries that the feature `openapi` changes are compiled again.
@@ -121,6 +123,7 @@ impl Packages<'_> {
             Self::Product => "sn17".into(),
             Self::Aws => "the AWS packages".into(),
             Self::Faults => "the fault simulation".into(),
+            Self::Lists => "the histories of lists".into(),
             Self::Scripts => "the released scripts".into(),
             Self::Surface => "the released surface".into(),
             Self::Tools => "the tools".into(),
@@ -138,7 +141,7 @@ impl Packages<'_> {
         const SCORER: Driven = Driven { name: "scorer", variable: "SN17_SCORER_BIN" };
         const DUELIST: Driven = Driven { name: "duelist", variable: "SN17_DUELIST_BIN" };
         match self {
-            Self::Product => &[SN17],
+            Self::Product | Self::Lists => &[SN17],
             Self::Aws => &[SN17, SCORER, DUELIST],
             Self::Faults | Self::Scripts | Self::Surface | Self::Tools | Self::Named(_) => &[],
         }
@@ -149,6 +152,7 @@ impl Packages<'_> {
         self.select(workspace, &mut command);
         let arguments: &[&str] = match self {
             Self::Faults => &["--test", "faults"],
+            Self::Lists => &["--test", "product"],
             Self::Surface => &["--test", "surface"],
             Self::Scripts => &["--test", "scripts"],
             Self::Tools if workspace.is_full => &OPTIMISED_RULES,
@@ -169,6 +173,7 @@ impl Packages<'_> {
             }
             // `sn17-cli` only contributes its features.
             Self::Faults => vec!["sn17-cli", "sn17-faults"],
+            Self::Lists => vec!["sn17-cli", "sn17-list-model"],
             Self::Scripts => vec!["sn17-cli", "sn17-scripts"],
             Self::Surface => vec!["sn17-cli", "sn17-surface"],
             Self::Tools => {

@@ -45,6 +45,13 @@ pub(super) fn replay_scripts_with(workspace: &Workspace, sn17: &Path, scripts: &
     });
 }
 
+/// Checks that random histories of lists give the model's files and bill.
+pub(crate) fn play_list_histories(workspace: &Workspace, lists: &Programs, report: &Report) {
+    for program in lists.each() {
+        program.run(workspace, &[], report);
+    }
+}
+
 pub(crate) fn simulate_faults(workspace: &Workspace, report: &Report) {
     for program in Programs::build(workspace, Packages::Faults, report).each() {
         let mut command = program.command(workspace);

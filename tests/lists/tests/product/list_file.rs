@@ -1,0 +1,128 @@
+//! Writes a list of the model as a text file, a CSV file or a workbook, together with its images.
+
+use std::fmt::Write as _;
+use std::io::{Cursor, Write as _};
+
+use image::{ImageFormat, Rgb, RgbImage};
+use sn17_list_model::{Field, List, Row};
+use sn17_test_support::harness::User;
+use zip::write::SimpleFileOptions;
+use zip::{CompressionMethod, ZipWriter};
+
+/// Content such as `photo3` stands for an image, whose red channel encodes the number.
+const IMAGE_PREFIX: &str = "photo";
+const RED_PER_NUMBER: u8 = 16;
+const RELATIONSHIPS: &str = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
+
+pub(crate) fn file_name(list: &List) -> String {
+    let extension = match list.name.sheet {
+        Some(_) => "xlsx",
+        None if list.rows[0].contains_key(&Field::Name) => "csv",
+        None => "txt",
+    };
+    format!("{}.{extension}", list.name.file)
+}
+
+pub(crate) fn write(user: &User, list: &List) {
+    let table = table(&list.rows);
+    let has_header = list.rows[0].contains_key(&Field::Name);
+    let lines = table.iter().skip(usize::from(!has_header)).map(|line| line.join(",") + "\n");
+    let bytes = match &list.name.sheet {
+        Some(sheet) => workbook(sheet, &table, &list.other_sheets),
+        None => lines.collect::<String>().into_bytes(),
+    };
+    user.write(&file_name(list), bytes);
+    for content in list.rows.iter().map(|row| &row[&Field::Content]) {
+        if let Some(number) = content.strip_prefix(IMAGE_PREFIX) {
+            user.write(&format!("{content}.png"), image(number.parse().unwrap()));
+        }
+    }
+}
+
+/// The header, and the cells of each row.
+pub(crate) fn table(rows: &[Row]) -> Vec<Vec<String>> {
+    let has_images = rows.iter().any(|row| is_image(&row[&Field::Content]));
+    let mut header = Vec::from_iter(rows[0].keys().map(|field| column(*field).to_owned()));
+    header.extend(has_images.then(|| "image".to_owned()));
+    [header].into_iter().chain(rows.iter().map(|row| cells(row, has_images))).collect()
+}
+
+pub(crate) fn is_image(content: &str) -> bool {
+    content.starts_with(IMAGE_PREFIX)
+}
+
+/// The content for which an image stands. The network may have encoded the image again.
+pub(crate) fn content_of_image(bytes: &[u8]) -> String {
+    let red = image::load_from_memory(bytes).unwrap().to_rgb8().get_pixel(0, 0)[0];
+    format!("{IMAGE_PREFIX}{}", red / RED_PER_NUMBER)
+}
+
+fn image(number: u8) -> Vec<u8> {
+    let mut png = Cursor::new(Vec::new());
+    let colour = Rgb([number * RED_PER_NUMBER + RED_PER_NUMBER / 2, 0, 0]);
+    RgbImage::from_pixel(64, 64, colour).write_to(&mut png, ImageFormat::Png).unwrap();
+    png.into_inner()
+}
+
+fn cells(row: &Row, has_images: bool) -> Vec<String> {
+    let mut cells =
+        Vec::from_iter(row.values().map(|cell| if is_image(cell) { String::new() } else { cell.clone() }));
+    let image = Some(&row[&Field::Content]).filter(|content| is_image(content));
+    cells.extend(has_images.then(|| image.map(|image| format!("{image}.png")).unwrap_or_default()));
+    cells
+}
+
+const fn column(field: Field) -> &'static str {
+    match field {
+        Field::Name => "name",
+        Field::Content => "prompt",
+        Field::Generator => "generator",
+        Field::Seed => "seed",
+        Field::Size => "size",
+        Field::Tags => "tags",
+    }
+}
+
+fn workbook(name: &str, table: &[Vec<String>], other_sheets: &[String]) -> Vec<u8> {
+    let other_table = [vec!["prompt".to_owned()], vec!["unused".to_owned()]];
+    let sheets = other_sheets.iter().map(|other| (other.as_str(), &other_table[..])).chain([(name, table)]);
+    let (mut parts, mut names, mut links) = (Vec::new(), String::new(), String::new());
+    for (name, table) in sheets {
+        write!(names, "<sheet name='{name}' r:id='{name}'/>").unwrap();
+        write!(
+            links,
+            "<Relationship Id='{name}' Type='{RELATIONSHIPS}/worksheet' Target='worksheets/{name}.xml'/>"
+        )
+        .unwrap();
+        parts.push((format!("xl/worksheets/{name}.xml"), worksheet(table)));
+    }
+    let root =
+        format!("<Relationship Id='w' Type='{RELATIONSHIPS}/officeDocument' Target='xl/workbook.xml'/>");
+    parts.extend([
+        ("_rels/.rels".into(), format!("<Relationships>{root}</Relationships>")),
+        ("xl/_rels/workbook.xml.rels".into(), format!("<Relationships>{links}</Relationships>")),
+        (
+            "xl/workbook.xml".into(),
+            format!("<workbook xmlns:r='{RELATIONSHIPS}'><sheets>{names}</sheets></workbook>"),
+        ),
+    ]);
+    let mut zip = ZipWriter::new(Cursor::new(Vec::new()));
+    for (path, xml) in parts {
+        zip.start_file(path, SimpleFileOptions::default().compression_method(CompressionMethod::Stored))
+            .unwrap();
+        zip.write_all(xml.as_bytes()).unwrap();
+    }
+    zip.finish().unwrap().into_inner()
+}
+
+fn worksheet(table: &[Vec<String>]) -> String {
+    let mut xml = "<worksheet><sheetData>".to_owned();
+    for line in table {
+        xml.push_str("<row>");
+        for cell in line {
+            write!(xml, "<c t='inlineStr'><is><t>{cell}</t></is></c>").unwrap();
+        }
+        xml.push_str("</row>");
+    }
+    xml + "</sheetData></worksheet>"
+}
