@@ -26,6 +26,7 @@ struct Rank {
     is_in_folder: bool,
     has_equal_flags: bool,
     related_rows: usize,
+    same_rows: usize,
     oldest: Reverse<BatchId>,
 }
 
@@ -58,9 +59,10 @@ fn rank(team: &Team, folder: &Folder, run: &Run, batch: BatchId) -> Option<Rank>
     // Two lists can share a folder, so the folder alone is no reason to change an asset.
     let as_neighbour = is_in_folder
         && !team.batches[batch].is_other_sheet(list)
-        && same_rows * 2 >= smaller
+        && same_rows * 2 > list.rows.len().max(assets.len())
         && !edits.any(|edit| edit.field == Field::Name || edit.field.is_part_of_request());
-    let rank = Rank { is_previous, is_in_folder, has_equal_flags, related_rows, oldest: Reverse(batch) };
+    let rank =
+        Rank { is_previous, is_in_folder, has_equal_flags, related_rows, same_rows, oldest: Reverse(batch) };
     (as_previous || as_namesake || as_neighbour).then_some(rank)
 }
 

@@ -62,7 +62,7 @@ pub(super) const TOPICS: [(&str, &str); 18] = [
         "Task",
         "task again same-seed new-prompt front left back right option tag wait-for webhook refused keep",
     ),
-    ("Lists of prompts", "dry-run remake-missing batch new-batch sheet"),
+    ("Lists of prompts", "dry-run remake-missing batch new-batch overwrite sheet"),
     ("Generation", "seed attempts at-once"),
     ("When to stop", "submissions forever within"),
     ("Output", "format to json report save-image notify"),

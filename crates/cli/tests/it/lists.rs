@@ -232,8 +232,9 @@ fn a_colleague_logs_in_by_link_and_makes_repeats_labels_and_deletes_an_object() 
     ann.is_told(&format!("make --again {id} --same-seed --to network"), 0, &["Green Chair-2.spz"]);
     ann.is_told(&format!("objects name {id} Стул"), 0, &["Стул", "Ann"]);
     ann.is_told(&format!("objects tag {id} final --remove OLD"), 0, &[]);
-    assert_eq!(found(&ann, "стул --generator studio --status succeeded")[0]["tags"], json!(["final"]));
-    ann.is_told("objects list --limit 1", 0, &["Green Chair", "there are more"]);
+    let versions = found(&ann, "стул --generator studio --status succeeded");
+    assert_eq!((&versions[0]["tags"], &versions[1]["tags"]), (&json!(["old"]), &json!(["final"])));
+    ann.is_told("objects list --limit 1", 0, &["Стул", "there are more"]);
 
     ann.is_told(&format!("objects delete {id} typo"), 1, &["typo is not the id"]);
     ann.is_told(&format!("objects delete {id}"), 0, &["deleted"]);

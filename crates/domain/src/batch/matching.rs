@@ -64,12 +64,11 @@ pub fn rank(comparison: &Comparison<'_>) -> Option<Rank> {
         && related_rows * 2 > smaller
         && (is_in_folder || !has_other_flags);
     // Clients of release 0.7.0 name no folder, and would save a renamed list's files a second time.
-    let may_be_in_folder =
-        !request.binding && !has_other_flags && same_rows * 2 > list.rows.len().max(assets.len());
+    let may_be_in_folder = !request.binding && !has_other_flags;
     // Two lists can share a folder, so the folder alone is no reason to change an asset.
     let as_neighbour = (is_in_folder || may_be_in_folder)
         && !is_other_sheet(batch, request)
-        && same_rows * 2 >= smaller
+        && same_rows * 2 > list.rows.len().max(assets.len())
         && !edits_name_or_request;
     (is_previous || as_namesake || as_neighbour).then(|| Rank {
         is_previous,
