@@ -23,6 +23,7 @@ mod history;
 mod hosts;
 mod input_images;
 mod inputs;
+mod interruptions;
 mod judge_metrics;
 mod library;
 mod lists;

@@ -1,9 +1,5 @@
 //! The trash keeps a team's tasks for 30 days, and tags change without overwriting each other. In virtual time.
 
-use std::future::poll_fn;
-use std::pin::pin;
-use std::task::Poll;
-
 use axum::body::Body;
 use axum::http::{Method, Request};
 use serde_json::{Value, json};
@@ -13,7 +9,6 @@ use sn17_core::UnixMs;
 use sn17_core::library::filing;
 use sn17_core::library::labels::TAGS_MAX;
 use sn17_domain::library::trash::TRASH_SECS;
-use sn17_domain::pending::REQUEST_SECS;
 
 use crate::on_demand::{ask, deliver, present, pull, task};
 use crate::peoples_choices::made;
@@ -218,62 +213,4 @@ async fn added_and_removed_tags_leave_the_other_tags_alone() {
     assert!(one_too_many.status == 422 && one_too_many.text().contains("more than 32 tags"));
     assert!(task(&world, &id).await["name"].is_null());
     assert_eq!(patch(&world, &id, &json!({ "add_tags": ["last"], "remove_tags": ["2"] })).await.status, 200);
-}
-
-/// Drops a request at its `waits`-th wait, as a closed connection does. Returns false if the request has finished before that.
-async fn interrupt(request: impl Future<Output = Answer>, waits: usize) -> bool {
-    let mut request = pin!(request);
-    let mut polls = 0;
-    poll_fn(|context| {
-        polls += 1;
-        match request.as_mut().poll(context) {
-            Poll::Ready(_) => Poll::Ready(false),
-            Poll::Pending if polls == waits => Poll::Ready(true),
-            Poll::Pending => Poll::Pending,
-        }
-    })
-    .await
-}
-
-async fn finish_pending_work(world: &World) {
-    world.advance(REQUEST_SECS);
-    world.app.sweep().await.unwrap();
-}
-
-#[tokio::test]
-async fn bt_6_an_interrupted_restore_reaches_the_asset() {
-    let world = studio(1).await;
-    let id = archived(&world, &[0.9]).await;
-    let asset = asset_of(&world, &id).await;
-    for waits in 1.. {
-        act(&world, &id, "/trash").await;
-        let was_interrupted = interrupt(world.act(Method::POST, &id, "/restore", ""), waits).await;
-        finish_pending_work(&world).await;
-        let expected = if task(&world, &id).await["trashed_at"].is_null() { "done" } else { "deleted" };
-        assert_eq!(first_version(&world, &asset).await["status"], expected, "after {waits} waits");
-        if !was_interrupted {
-            break assert!(waits > 1);
-        }
-    }
-}
-
-#[tokio::test]
-async fn lb_4_an_interrupted_deletion_leaves_the_task_whole_or_gone() {
-    let world = studio(1).await;
-    for waits in 1.. {
-        let id = archived(&world, &[0.9]).await;
-        let download = text(&task(&world, &id).await["results"][0]["splats"]["spz"]);
-        act(&world, &id, "/trash").await;
-        let was_interrupted = interrupt(world.act(Method::DELETE, &id, "", ""), waits).await;
-        let is_restored = world.act(Method::POST, &id, "/restore", "").await.status == 200;
-        finish_pending_work(&world).await;
-        assert_eq!(
-            world.get(&download).await.status,
-            if is_restored { 200 } else { 404 },
-            "after {waits} waits"
-        );
-        if !was_interrupted {
-            break assert!(waits > 1);
-        }
-    }
 }

@@ -11,7 +11,7 @@ use axum::body::Body;
 use axum::http::{Request, Response};
 use futures_util::FutureExt as _;
 use http_body_util::BodyExt as _;
-use sn17_app::ports::{Blobs, Queue as _};
+use sn17_app::ports::{Blobs, Ledger, Queue as _};
 use sn17_app::{App, Host, KeyLimits, KeySecret, Ports, PromptBook, PromptCheck, Webhooks};
 use sn17_core::ledger::{Effect, QueueName};
 use sn17_core::policy::{FullPolicy, Policy};
@@ -125,11 +125,20 @@ pub(crate) async fn world_of_app(set: impl FnOnce(App) -> App) -> World {
 
 /// A network on demand with a judge, and with so many miners: `m1`, `m2` and so on.
 pub(crate) async fn world_on_demand(miners: u8, set: impl FnOnce(App) -> App) -> World {
+    world_on_demand_over(miners, set, |store| Arc::new(store)).await
+}
+
+/// The same, with a ledger that wraps the store.
+pub(crate) async fn world_on_demand_over(
+    miners: u8,
+    set: impl FnOnce(App) -> App,
+    ledger: impl FnOnce(Embedded) -> Arc<dyn Ledger>,
+) -> World {
     let ((now, clock), mut policy) = (clock_at(NOW_MS), FullPolicy::on_demand());
     policy.base.judge.enabled = true;
     let store = Embedded::memory(clock.clone(), Options::default()).unwrap();
     let ports = Ports {
-        ledger: Arc::new(store.clone()),
+        ledger: ledger(store.clone()),
         blobs: Arc::new(MemoryBlobs::default()),
         queue: Arc::new(store.clone()),
     };
