@@ -60,7 +60,7 @@ pub(crate) fn read(text: &str, delimiter: char, appearance: &Appearance) -> anyh
     let mut rows: Vec<Cells> = rows.iter().map(|row| cells_of(row, &roles)).collect();
     let first = rows.iter().position(|row| !row.prompt.is_empty() && !row.name.is_empty());
     if let Some(first) = first.filter(|first| may_be_header(&rows[*first], &rows[first + 1..])) {
-        list.problems.push(rows.remove(first).problem(&format!("the row looks like a header: {ADVICE}")));
+        rows.remove(first).skip(&mut list, &format!("the row looks like a header: {ADVICE}"));
     }
     add_rows(&mut list, rows, roles.name.is_none_or(|name| roles.content < name), Review::new(appearance, 0));
     Ok(list)

@@ -51,7 +51,7 @@ pub(crate) fn read(text: &str, appearance: &Appearance) -> anyhow::Result<Parsed
         } else if entry.text.starts_with("~~") && entry.text.ends_with("~~") {
             struck.add(entry.line, entry.text.trim_matches('~'));
         } else if review.is_withdrawn(&row) {
-            review.leave_out(&row);
+            review.leave_out(&row, &mut list);
         } else {
             if entry.is_ticked {
                 ticked.add(entry.line, &entry.text);

@@ -62,12 +62,15 @@ impl<'a> Review<'a> {
             || is_struck(content(row).0)
     }
 
-    /// Notes a withdrawn row.
-    pub(crate) fn leave_out(&mut self, row: &Cells) {
+    /// Notes a withdrawn row. Striking a row through deletes it from the list, but a filter does not.
+    pub(crate) fn leave_out(&mut self, row: &Cells, list: &mut ParsedList) {
         self.unread_pictures.remove(&row.line);
-        let is_hidden = self.appearance.hidden_lines.contains(&row.line);
-        let rows = if is_hidden { &mut self.hidden } else { &mut self.struck };
-        rows.add(row.line, &row.title());
+        if self.appearance.hidden_lines.contains(&row.line) {
+            self.hidden.add(row.line, &row.title());
+            row.omit(list);
+        } else {
+            self.struck.add(row.line, &row.title());
+        }
     }
 
     /// The text to read for a mesh setting. `is_unit` recognises the setting's units, in lower case.
@@ -96,7 +99,7 @@ impl<'a> Review<'a> {
         let (line, columns) = (row.line, row.columns);
         if let Some(obstacle) = self.obstacle(row) {
             self.unread_pictures.remove(&line);
-            list.problems.push(row.problem(&obstacle));
+            row.skip(list, &obstacle);
             return false;
         }
         if let Some(image) = row.image() {

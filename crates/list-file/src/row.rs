@@ -4,6 +4,7 @@ use sn17_core::library::labels::{read_name, read_tags};
 use sn17_domain::asset::{Field, MeshSettings};
 use sn17_domain::batch::api::ListRow;
 use sn17_domain::batch::list_file::{ParsedList, RowProblem};
+use sn17_domain::batch::row::shorten_title;
 
 use crate::cell::{
     LINE_BREAK, UNCALCULATED, is_certain_error, is_separator, is_spreadsheet_error, is_unfinished, one_line,
@@ -61,13 +62,20 @@ impl Cells {
         let is_usable = request.is_ok();
         match request {
             Ok(row) => list.rows.push(row),
-            Err(message) => list.problems.push(self.problem(&message)),
+            Err(message) => self.skip(list, &message),
         }
         is_usable
     }
 
-    pub(crate) fn problem(&self, message: &str) -> RowProblem {
-        RowProblem { line: self.line_number(), name: shortened(&self.title()), message: message.to_owned() }
+    pub(crate) fn skip(&self, list: &mut ParsedList, message: &str) {
+        let name = shortened(&self.title());
+        list.problems.push(RowProblem { line: self.line_number(), name, message: message.to_owned() });
+        self.omit(list);
+    }
+
+    /// Records that the list still has the row, so that the row keeps its asset.
+    pub(crate) fn omit(&self, list: &mut ParsedList) {
+        list.omitted.push(shorten_title(&self.title()));
     }
 
     fn line_number(&self) -> u32 {

@@ -154,12 +154,11 @@ pub(crate) fn add_rows(
                 empty.add(row.line, &row.name);
             }
         } else if review.is_withdrawn(&row) {
-            review.leave_out(&row);
+            review.leave_out(&row, list);
         } else if row.has_only_prompt() && is_title(&row.prompt) {
             titles.add(row.line, &row.prompt);
         } else if is_prompt_first && are_others_named && may_be_title(&row) {
-            list.problems
-                .push(row.problem("the row looks like a section title: give it a name, or remove it"));
+            row.skip(list, "the row looks like a section title: give it a name, or remove it");
         } else {
             let has_both = !row.image.is_empty() && !row.prompt.is_empty();
             if review.add(&mut row, list) && has_both {

@@ -59,6 +59,7 @@ export class BatchSender {
             sheet: list.sheet ?? undefined,
             other_sheets: list.sheets.filter((sheet) => sheet !== list.sheet),
             rows,
+            omitted: [...list.omitted, ...list.problems.map((problem) => problem.name)],
             defaults: this.#defaults,
             batch,
             previous_batch: lastRun?.batch,
@@ -73,7 +74,7 @@ export class BatchSender {
 
     /** @type {import("./list-dialog.js").Sender["send"]} */
     async send(plan, list, report, signal) {
-        const { batch, rows, dropped = [] } = plan;
+        const { batch, rows, dropped = [], kept_receipts = [] } = plan;
         if (!batch) {
             return [];
         }
@@ -89,7 +90,8 @@ export class BatchSender {
         try {
             return [...problems, ...(await this.#sendRows(upload, ordersTask))];
         } finally {
-            recordRun(list, batch.id, receiptsAfter(rows, pending, batch.id, lastRunOf(list)));
+            const receipts = receiptsAfter(rows, pending, batch.id, lastRunOf(list));
+            recordRun(list, batch.id, [...receipts, ...kept_receipts]);
         }
     }
 

@@ -24,7 +24,7 @@ import { IMAGE_TYPES } from "./picture-choice.js";
 /**
  * @typedef {{
  *     batch: Batch | null, rows: PlannedRow[], unlisted: string[], estimate: import("./batch-api.js").Estimate,
- *     dropped?: { asset: string, name: string }[], ignore_defaults?: string[], limit?: unknown
+ *     dropped?: { asset: string, name: string }[], kept_receipts?: string[], ignore_defaults?: string[], limit?: unknown
  * }} Plan
  */
 /**

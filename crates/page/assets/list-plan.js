@@ -44,7 +44,7 @@ export function describePlan(list, plan, quota) {
         ...(hasProblems ? ["Rows with a problem are not sent. Correct them, and send the list again."] : []),
         ...(rows.some(hasConflict) ? ["Where the batch has newer values than this list, they stay."] : []),
         ...naming(
-            "No longer in this list, so their waiting tasks are cancelled",
+            "No longer in this list, so they leave the batch and are not generated",
             plan.dropped?.map(({ name }) => name),
         ),
         ...naming("Not generated again with the selected generators and options", plan.ignore_defaults),

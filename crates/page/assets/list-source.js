@@ -15,18 +15,29 @@ import { folded } from "./file-name.js";
 /**
  * @typedef {{
  *     name: string, items: Item[], problems: RowProblem[], notes: string[], sheets: string[], sheet: string | null,
- *     lacksImages: boolean
+ *     omitted: string[], lacksImages: boolean
  * }} List
  */
 /** `content` is a file or pasted text. Without it, each image is a row. @typedef {{ content?: Blob, images: File[] }} Source */
 
 const URL_PREFIX = /^(https?:\/\/|data:)/i;
+/** @type {List} */
+const EMPTY_LIST = {
+    name: "",
+    items: [],
+    problems: [],
+    notes: [],
+    sheets: [],
+    sheet: null,
+    omitted: [],
+    lacksImages: false,
+};
 
 /** @type {(source: Source, sheet: string, signal: AbortSignal) => Promise<List>} */
 export async function readList({ content, images }, sheet, signal) {
     if (!content) {
         const items = images.map((file, index) => ({ row: { line: index + 1, name: nameOf(file) }, file }));
-        return { name: "", items, problems: [], notes: [], sheets: [], sheet: null, lacksImages: false };
+        return { ...EMPTY_LIST, items };
     }
     // A browser cannot read a file that was saved again after it was chosen.
     const start = await content
@@ -46,6 +57,7 @@ export async function readList({ content, images }, sheet, signal) {
     );
     const { items, problems } = attachImages(rows, images);
     return {
+        ...EMPTY_LIST,
         ...parsed,
         items,
         problems: [...parsed.problems, ...problems],

@@ -16,7 +16,7 @@ pub struct Plan {
     pub batch: Option<BatchId>,
     pub(crate) cancellations: u32,
     pub rows: Vec<RowPlan>,
-    /// The unnamed rows that the list has dropped, and whose tasks are no longer wanted. Correcting such a row drops it.
+    /// The unfinished unnamed rows that the list has dropped, whose assets are removed. Correcting such a row drops it.
     pub withdrawn: Vec<AssetId>,
     /// What happens to the folder's files if every task succeeds. The client computes this part.
     pub files: Vec<FileChange>,
@@ -195,7 +195,8 @@ impl Planner<'_> {
         let mut dropped = last.map(|last| last.assets.clone()).unwrap_or_default();
         dropped.retain(|id| rows.iter().all(|row| row.asset != Some(*id)));
         dropped.retain(|id| !self.team.assets[*id].values.contains_key(&Field::Name));
-        dropped.retain(|id| self.team.awaited(*id).is_some());
+        dropped.retain(|id| !self.team.assets[*id].is_removed);
+        dropped.retain(|id| self.team.awaited(*id).is_some() || self.team.current(*id).is_none());
         dropped
     }
 

@@ -55,14 +55,16 @@ impl Team {
         self.allowances.push(Allowance { batch, paid_calls: confirmed.allowance });
         let mut assets = Vec::new();
         for ((row, planned), confirmed) in run.list.rows.iter().zip(&plan.rows).zip(&confirmed.rows) {
+            let earlier = Vec::from_iter(planned.asset.into_iter().flat_map(|id| self.assets[id].tasks()));
             let id = is_covered(planned, confirmed).then(|| self.commit_row(batch, planned, run));
             if let Some(id) = id {
-                let order = matches!(planned.object, Object::New(_)).then(|| self.tasks.len() - 1);
+                let order = self.assets[id].tasks().find(|task| !earlier.contains(task));
                 folder.record_row(&run.list.name, id, row, order);
             }
             assets.push(id);
         }
         for id in plan.withdrawn.iter().filter(|id| confirmed.withdrawn.contains(id)) {
+            self.assets[*id].is_removed = true;
             self.assets[*id].withdraw_wishes();
         }
         // A skipped row is still in the list.

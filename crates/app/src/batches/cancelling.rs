@@ -8,12 +8,12 @@ use sn17_domain::batch::Batch;
 use sn17_domain::batch::cancellation::{self, VERSIONS_PER_COMMIT};
 use sn17_domain::batch::responses::CancelResponse;
 use sn17_domain::batch::submission::RowRejection;
-use sn17_domain::pending::{Ending, NewLabels, PendingWork, Work};
+use sn17_domain::pending::{Ending, NewLabels, PendingWork, Work, batch_key};
 use sn17_domain::stored::keys;
 
 use super::error::BatchError;
 use super::reading::load_batch;
-use crate::assets::{PAGE_RECORDS, all_assets, cursor_after, finish_work, page_of_assets};
+use crate::assets::{PAGE_RECORDS, all_assets, cursor_after, finish_work, page_of_assets, pending_work};
 use crate::clients::following::follow_asset;
 use crate::ports::PortResult;
 use crate::queue::follow_up::transact_and_follow_up;
@@ -64,6 +64,12 @@ impl App {
         begin_ending(self, pending.ok_or(RowRejection::UnknownBatch)?).await;
         Ok(())
     }
+}
+
+/// Continues an unfinished cancellation, whose remaining assets still look open.
+pub(super) async fn finish_cancellation(app: &App, id: BatchId) -> Result<(), BatchError> {
+    let Some(pending) = pending_work(app, &batch_key(id)).await? else { return Ok(()) };
+    if begin_ending(app, pending).await { Ok(()) } else { Err(BatchError::Cancelling) }
 }
 
 /// Returns whether the work is finished. The request has taken effect, so an error is only logged.

@@ -13,6 +13,8 @@ pub enum BatchError {
          `sn17 storage --keep` on an on-demand network"
     )]
     NoLibrary,
+    #[error("the network is still cancelling the batch's tasks: retry in a moment")]
+    Cancelling,
     /// The field of the request with this name is invalid.
     #[error("{1}")]
     Invalid(&'static str, String),

@@ -18,7 +18,7 @@ use sn17_wire::v1::GeneratorList;
 
 use super::error::BatchError;
 use super::reading::{find_batch, load_batch, summarise};
-use super::reuse::reuse_tasks;
+use super::reuse::{reuse_tasks, upgrade_assets};
 use crate::assets::{PAGE_RECORDS, all_assets, page_of_listings, refresh_versions};
 use crate::library::quota::library_for_new_task;
 use crate::ports::PortResult;
@@ -54,17 +54,14 @@ impl App {
             .zip(&request.rows)
             .map(|(position, row)| check_row(self, position, row, &request.defaults))
             .collect();
-        let rows = checked.iter().flatten().collect();
-        let list = List {
-            request: &request,
-            rows,
-            flags: row::flags_of(&request.defaults),
-            account: caller.account,
-        };
+        let invalid = request.rows.iter().zip(&checked).filter(|(_, checked)| checked.is_err());
+        let invalid: Vec<&ListRow> = invalid.map(|(row, _)| row).collect();
+        let list = List::new(&request, checked.iter().flatten().collect(), &invalid, caller.account);
 
         let Target { batch, mut assets, is_stored } =
             Box::pin(find_target(self, caller, &list, name)).await?;
         refresh_awaited_versions(self, &mut assets).await?;
+        Box::pin(upgrade_assets(self, &mut assets)).await?;
         let comparison = Comparison::new(&list, &batch, &assets);
         let mut plans = plan::plan(&comparison);
         Box::pin(reuse_tasks(self, caller, &mut plans)).await?;
@@ -84,6 +81,7 @@ impl App {
         let ignoring = plans.iter().filter(|plan| plan.ignores_flags());
         Ok(PlanResponse {
             batch: is_stored.then(|| summarise(self, &batch)),
+            kept_receipts: plan::kept_receipts(&comparison, &plans, &planned_rows),
             rows: planned_rows,
             unlisted: staying.map(|asset| asset.name.clone()).collect(),
             dropped,

@@ -8,6 +8,7 @@ use sn17_domain::batch::estimate::{Estimate, Estimator};
 use sn17_domain::batch::responses::AssetBody;
 use sn17_domain::batch::submission::RowRejection;
 
+use super::cancelling::finish_cancellation;
 use super::error::BatchError;
 use super::planning::{new_limit, refresh_awaited_versions, require_library};
 use super::reading::load_batch;
@@ -55,6 +56,7 @@ impl App {
         if cursor.run != run {
             return Err(RowRejection::Cancelled.into());
         }
+        finish_cancellation(self, id).await?;
         let count_max = if request.dry_run { usize::MAX } else { SUBMITTED_ROWS_MAX };
         let mut failures = find_failures(self, &batch, request.limit, cursor.after, count_max).await?;
         let has_more = failures.len() > count_max;

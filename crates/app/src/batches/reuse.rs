@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use sn17_core::TaskId;
-use sn17_domain::asset::orders::{self, ORDERS_MAX, Ordered};
-use sn17_domain::asset::wishes;
+use sn17_domain::asset::orders::{self, ORDERS_MAX, Ordered, Search};
+use sn17_domain::asset::request::GeneratorSettings;
+use sn17_domain::asset::{Asset, wishes};
 use sn17_domain::batch::plan::{Loan, RowPlan};
 use sn17_domain::batch::submission;
 use sn17_domain::transaction::{Decision, Transaction};
@@ -21,6 +22,21 @@ pub(super) async fn reuse_tasks(app: &App, caller: &Caller, plans: &mut [RowPlan
     keep_begun_tasks(app, plans).await?;
     adopt_named_tasks(app, caller, plans).await?;
     borrow_from_other_batches(app, caller, plans).await
+}
+
+/// A list without a seed or generator column must not erase those settings of an asset of release 0.7.0.
+pub(super) async fn upgrade_assets(app: &App, assets: &mut [Asset]) -> PortResult<()> {
+    let mut lookups = Vec::new();
+    for (place, asset) in assets.iter().enumerate() {
+        let Some(id) = asset.task_with_unknown_settings() else { continue };
+        lookups.push((place, move |tx: &mut Transaction<'_>| {
+            Ok(tx.task(id)?.as_ref().map(GeneratorSettings::of_task))
+        }));
+    }
+    for (place, used) in look_up(app, lookups).await? {
+        used.into_iter().for_each(|used| assets[place].upgrade_from_task(&used));
+    }
+    Ok(())
 }
 
 async fn keep_begun_tasks(app: &App, plans: &mut [RowPlan<'_>]) -> PortResult<()> {
@@ -92,16 +108,17 @@ async fn earlier_orders(
     caller: &Caller,
     plans: &[RowPlan<'_>],
 ) -> PortResult<Vec<(usize, Vec<Ordered>)>> {
-    let owner = caller.task_owner;
-    let mut occurrences: BTreeMap<String, usize> = BTreeMap::new();
+    // Each row tries every order that it finds, so only the first rows of a kind look for the orders that they would share.
+    let mut occurrences: BTreeMap<_, usize> = BTreeMap::new();
+    let mut is_among_first =
+        |kind| *occurrences.entry(kind).and_modify(|count| *count += 1).or_insert(1) <= ORDERS_MAX;
     let mut lookups = Vec::new();
     for (place, plan) in plans.iter().enumerate().filter(|(_, plan)| plan.needs_task()) {
-        let key = orders::key(owner, &plan.asset.name, &plan.request.content);
-        if *occurrences.entry(key.id).and_modify(|count| *count += 1).or_insert(1) <= ORDERS_MAX {
-            let (asset, request) = (plan.asset.clone(), plan.request.clone());
-            lookups.push((place, move |tx: &mut Transaction<'_>| {
-                orders::of_other_batches(tx, owner, &asset, &request)
-            }));
+        let (title, request) = (&plan.row.title, &plan.request);
+        if is_among_first((title, &request.content, Some(request.own.hash()))) {
+            let includes_other_settings = is_among_first((title, &request.content, None));
+            let search = Search::new(caller.task_owner, &plan.asset, title, request, includes_other_settings);
+            lookups.push((place, move |tx: &mut Transaction<'_>| search.orders(tx)));
         }
     }
     let mut found = look_up(app, lookups).await?;

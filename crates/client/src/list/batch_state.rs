@@ -22,6 +22,8 @@ pub(super) struct Batch {
     pub(super) unlisted: Vec<String>,
     /// The rows whose assets are yet to be removed.
     pub(super) dropped: Vec<DroppedRow>,
+    /// The receipts of the list's rows that the plan does not have.
+    pub(super) kept_receipts: Vec<Receipt>,
     /// `None` on a network of release 0.7.0.
     pub(super) limit: Option<Limit>,
     /// Whether the network has created the batch and knows the list's sheet.

@@ -131,7 +131,7 @@ impl<'a> ListRun<'a> {
         run.notes = list.notes;
         run.keep_unscaled_files();
         run.note_changed_votes().await?;
-        if !Box::pin(run.plan_batch(list.sheet, list.other_sheets)).await? {
+        if !Box::pin(run.plan_batch(list.sheet, list.other_sheets, list.omitted)).await? {
             Box::pin(run.plan_unbatched()).await?;
         }
         Ok(run)

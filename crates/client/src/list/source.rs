@@ -22,6 +22,8 @@ pub(crate) struct List {
     /// The folder from which the paths of its pictures start.
     pub(super) base: PathBuf,
     pub(super) rows: Vec<Row>,
+    /// The full names of the rows that are hidden, or that the list reader has rejected.
+    pub(super) omitted: Vec<String>,
     /// What was left out, for the user.
     pub(super) notes: Vec<String>,
 }
@@ -106,6 +108,7 @@ impl List {
         self.rows.extend(parsed.rows.into_iter().map(Row::from));
         self.rows.extend(parsed.problems.into_iter().map(Row::from));
         self.rows.sort_by_key(|row| row.line);
+        self.omitted = parsed.omitted;
         self.notes = parsed.notes;
         self.other_sheets = parsed.sheets;
         self.other_sheets.retain(|other| Some(other) != parsed.sheet.as_ref());

@@ -8,7 +8,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use serde::Deserialize;
 use serde_json::Value;
-use sn17_domain::asset::MeshSettings;
+use sn17_domain::asset::{Field, MeshSettings};
 use sn17_domain::batch::api::ListRow;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
@@ -59,6 +59,7 @@ struct Wanted {
     image: Option<String>,
     tags: Vec<String>,
     seed: Option<i64>,
+    clear: Vec<Field>,
     #[serde(flatten)]
     mesh: MeshSettings,
 }
@@ -72,6 +73,7 @@ impl Wanted {
             tags: self.tags.clone(),
             seed: self.seed,
             mesh: self.mesh,
+            clear: self.clear.clone(),
             ..ListRow::default()
         }
     }

@@ -1,6 +1,9 @@
 //! Changes an asset's fields, and remembers their earlier values (rule 2 of ADR 62).
 
+use std::collections::BTreeMap;
+
 use serde_json::json;
+use sn17_core::TaskId;
 
 use crate::asset::field::{Field, digest};
 use crate::asset::model::{Asset, MeshSettings};
@@ -60,8 +63,29 @@ impl Asset {
         }
         if self.settings.is_none() {
             self.listed = self.latest().map_or(&self.listed, |latest| &latest.fingerprint).clone();
-            let candidates = [GeneratorSettings::default(), listed.clone()];
+            let candidates = [listed.clone(), GeneratorSettings::default()];
             self.settings = candidates.into_iter().find(|settings| settings.hash() == self.listed.settings);
+        }
+    }
+
+    /// The task of the request for whose generator settings release 0.7.0 has stored only a hash.
+    pub fn task_with_unknown_settings(&self) -> Option<TaskId> {
+        let latest = self.latest().filter(|_| self.settings.is_none())?;
+        (!latest.fingerprint.settings.is_empty()).then_some(latest.task)
+    }
+
+    /// Upgrades the asset with the settings of [`Self::task_with_unknown_settings`], each of which may be from the row or from a flag.
+    pub fn upgrade_from_task(&mut self, used: &GeneratorSettings) {
+        for seed in [None, used.seed] {
+            for generators in [&Vec::new(), &used.generators] {
+                for options in [&BTreeMap::new(), &used.options] {
+                    self.upgrade(&GeneratorSettings {
+                        seed,
+                        generators: generators.clone(),
+                        options: options.clone(),
+                    });
+                }
+            }
         }
     }
 
@@ -96,7 +120,9 @@ impl Asset {
             Field::Seed | Field::Generators | Field::Options => {
                 let hash = values.settings.hash();
                 let mut released = self.versions.iter().filter(|version| version.settings.is_none());
-                is_remembered || released.any(|version| version.fingerprint.settings == hash)
+                // The seed -1 has the hash of no seed.
+                let is_current = hash == self.listed.settings;
+                is_remembered || !is_current && released.any(|version| version.fingerprint.settings == hash)
             }
             Field::Tags | Field::Triangles | Field::Size | Field::Origin => is_remembered,
         }
@@ -182,6 +208,31 @@ mod tests {
     use super::*;
     use crate::asset::model::Status;
     use crate::asset::model::tests::asset_with;
+
+    /// An asset as release 0.7.0 has stored it for a row with these settings.
+    fn released_asset(own: &GeneratorSettings) -> Asset {
+        let mut asset = asset_with(&[Status::Done]);
+        (asset.settings, asset.versions[0].settings) = (None, None);
+        asset.versions[0].fingerprint.settings = own.hash();
+        asset
+    }
+
+    #[test]
+    fn a_released_asset_takes_from_its_task_only_the_settings_of_its_row() {
+        let own = GeneratorSettings { seed: Some(5), ..GeneratorSettings::default() };
+        let mut asset = released_asset(&own);
+        assert_eq!(asset.task_with_unknown_settings(), Some(asset.versions[0].task));
+        asset.upgrade_from_task(&GeneratorSettings { generators: vec!["alpha".into()], ..own.clone() });
+        assert_eq!(asset.settings, Some(own));
+    }
+
+    #[test]
+    fn the_random_seed_of_a_released_row_is_no_earlier_value() {
+        let settings = GeneratorSettings { seed: Some(-1), ..GeneratorSettings::default() };
+        let mut asset = released_asset(&settings);
+        asset.upgrade(&GeneratorSettings::default());
+        assert!(!asset.had(Field::Seed, &Values { settings, ..Values::default() }));
+    }
 
     #[test]
     fn an_asset_forgets_its_oldest_former_name() {

@@ -1,5 +1,7 @@
 //! Remembers which tasks a team has ordered for a row, so that no other batch pays for the same row (BT-1).
 
+use std::collections::BTreeSet;
+
 use sn17_core::TaskId;
 use sn17_core::state::{Key, KeyHash, TaskState};
 
@@ -15,7 +17,7 @@ use crate::task::TaskModel;
 use crate::transaction::{Decision, Transaction};
 use crate::warnings;
 
-/// Maximum number of orders that are remembered for one name and prompt. Another list pays for identical rows beyond this number.
+/// Maximum number of orders that one record remembers. Another list pays for identical rows beyond this number.
 pub const ORDERS_MAX: usize = 64;
 /// The number of orders that a commit checks. Its plan has seen all but the latest orders.
 const CONCURRENT_ORDERS_MAX: usize = 4;
@@ -23,6 +25,7 @@ const CONCURRENT_ORDERS_MAX: usize = 4;
 /// An asset, and the task that the asset has ordered.
 pub type Ordered = (AssetId, TaskId);
 
+/// The record of all orders with a name and a prompt. A row with generator settings has a second record for those settings.
 pub fn key(owner: KeyHash, name: &str, content: &str) -> RecordKey<OrderedRow> {
     keys::ordered_row(owner, name, &Fingerprint { content: content.to_owned(), settings: String::new() })
 }
@@ -33,33 +36,61 @@ pub fn remember(tx: &mut Transaction<'_>, owner: KeyHash, asset: &Asset) -> Deci
     asset.upgrade(&GeneratorSettings::default());
     let version = asset.usable_version(&asset.request(&GeneratorSettings::default()));
     let Some(version) = version.filter(|_| asset.id.batch.is_some()) else { return Ok(()) };
-    let key = key(owner, &asset.name, &asset.listed.content);
-    let mut earlier = read(tx, &key)?;
-    if earlier.iter().any(|(_, task)| *task == version.task) {
-        return Ok(());
+    let general = key(owner, &asset.name, &asset.listed.content);
+    let keys = distinct([general, keys::ordered_row(owner, &asset.name, &asset.listed)]);
+    tx.prefetch(keys.iter().map(RecordKey::name))?;
+    for key in keys {
+        let mut earlier = read(tx, &key)?;
+        if earlier.iter().all(|(_, task)| *task != version.task) {
+            earlier.truncate(ORDERS_MAX - 1);
+            tx.put(&key, &OrderedRow { asset: asset.id, task: version.task, earlier })?;
+        }
     }
-    earlier.truncate(ORDERS_MAX - 1);
-    tx.put(&key, &OrderedRow { asset: asset.id, task: version.task, earlier })
+    Ok(())
 }
 
-/// The orders of other batches with an asset's name and prompt, latest first.
-pub fn of_other_batches(
-    tx: &Transaction<'_>,
-    owner: KeyHash,
-    asset: &Asset,
-    request: &Request,
-) -> Decision<Vec<Ordered>> {
-    let key = key(owner, &asset.name, &request.content);
-    let released_key = keys::ordered_row(owner, &asset.file, &request.fingerprint());
-    let keys = if released_key.id == key.id { vec![key] } else { vec![key, released_key] };
-    tx.prefetch(keys.iter().map(RecordKey::name))?;
-    let mut orders = Vec::new();
-    for key in &keys {
-        orders.extend(read(tx, key)?);
+/// Which orders of other batches a row looks for.
+#[derive(Debug)]
+pub struct Search {
+    asset: AssetId,
+    /// The records with the row's own settings come first.
+    keys: Vec<RecordKey<OrderedRow>>,
+}
+
+impl Search {
+    /// Without `includes_other_settings`, a row that has generator settings finds only the orders of rows with equal settings.
+    pub fn new(
+        owner: KeyHash,
+        asset: &Asset,
+        title: &str,
+        request: &Request,
+        includes_other_settings: bool,
+    ) -> Self {
+        // Release 0.7.0 recorded an order under the file name.
+        let exact = [title, &asset.file].map(|name| keys::ordered_row(owner, name, &request.fingerprint()));
+        let general = includes_other_settings.then(|| key(owner, title, &request.content));
+        Self { asset: asset.id, keys: distinct(exact.into_iter().chain(general)) }
     }
-    // Within one batch, a second row with the same prompt asks for a second object.
-    orders.retain(|(other, _)| other.batch != asset.id.batch || *other == asset.id);
-    Ok(orders)
+
+    /// The orders, latest first.
+    pub fn orders(&self, tx: &Transaction<'_>) -> Decision<Vec<Ordered>> {
+        tx.prefetch(self.keys.iter().map(RecordKey::name))?;
+        let mut orders: Vec<Ordered> = Vec::new();
+        for key in &self.keys {
+            let found = read(tx, key)?;
+            // The general record has the true order of the tasks that it still remembers.
+            orders.retain(|order| !found.contains(order));
+            orders.extend(found);
+        }
+        // Within one batch, a second row with the same prompt asks for a second object.
+        orders.retain(|(other, _)| other.batch != self.asset.batch || *other == self.asset);
+        Ok(orders)
+    }
+}
+
+fn distinct(keys: impl IntoIterator<Item = RecordKey<OrderedRow>>) -> Vec<RecordKey<OrderedRow>> {
+    let mut ids = BTreeSet::new();
+    keys.into_iter().filter(|key| ids.insert(key.id.clone())).collect()
 }
 
 /// The lender's task for a request of the asset `id`, or else the ordered task. No asset of the same batch may have that task.
@@ -90,9 +121,10 @@ pub fn find_concurrent(
     tx: &Transaction<'_>,
     caller: &Caller,
     asset: &Asset,
+    title: &str,
     request: &Request,
 ) -> Decision<Option<TaskModel>> {
-    let mut orders = of_other_batches(tx, caller.task_owner, asset, request)?;
+    let mut orders = Search::new(caller.task_owner, asset, title, request, true).orders(tx)?;
     orders.retain(|(_, task)| !asset.has_task(*task));
     orders.truncate(CONCURRENT_ORDERS_MAX);
     // A decision may load items only a few times.

@@ -67,6 +67,12 @@ pub fn create_successor(
     let repeated = asset.versions.iter().find(|version| version.task == first.id).cloned();
     asset.upgrade(&GeneratorSettings::default());
     let earlier_request = asset.listed.clone();
+    let is_variation = predecessor.retry.is_none() && request.task.prompt == first.prompt;
+    if let Some(repeated) = repeated.as_ref().filter(|_| is_variation)
+        && let Some(correction) = awaited_correction(tx, &asset, repeated)?
+    {
+        return vary_beside_correction(tx, asset, repeated, correction, request);
+    }
     if let Some(repeated) = &repeated {
         asset.follow(repeated.number);
     }
@@ -101,6 +107,37 @@ pub fn create_successor(
     links::save(tx, asset, &[]).map(|_| id)
 }
 
+/// The number of the version that corrects `repeated`, if the asset still waits for that version.
+fn awaited_correction(tx: &Transaction<'_>, asset: &Asset, repeated: &Version) -> Decision<Option<u32>> {
+    let batch = store::batch_of(tx, asset.id)?;
+    let is_awaited = |latest: &&Version| {
+        latest.status == Status::Open
+            && latest.fingerprint != repeated.fingerprint
+            && wishes::wants(batch.as_ref(), asset, latest)
+    };
+    Ok(asset.latest().filter(is_awaited).map(|latest| latest.number))
+}
+
+/// Whoever repeats the current object may not know of a colleague's queued correction, which therefore stays the asset's choice.
+fn vary_beside_correction(
+    tx: &mut Transaction<'_>,
+    mut asset: Asset,
+    repeated: &Version,
+    correction: u32,
+    request: &AcceptedRequest,
+) -> Decision<TaskId> {
+    let corrected = std::mem::replace(&mut asset.listed, repeated.fingerprint.clone());
+    let id = create(tx, &mut asset, repeated.settings.clone(), request, None)?;
+    if tx.staged(Key::Task(id)).is_none() {
+        return Ok(id);
+    }
+    asset.listed = corrected;
+    let run = store::run_of(tx, asset.id)?;
+    asset.wish_for(asset.last_number(), run);
+    asset.wish_for(correction, run);
+    links::save(tx, asset, &[]).map(|_| id)
+}
+
 /// Retries a row with a task that exists: the row's own task if another batch has kept it open, or that batch's earlier retry.
 fn retry_without_task(
     tx: &mut Transaction<'_>,
@@ -112,7 +149,8 @@ fn retry_without_task(
     let found = if failed.state == TaskState::Open {
         Some(failed.clone())
     } else {
-        orders::find_concurrent(tx, caller, asset, &asset.request(&asset.flags.clone().unwrap_or_default()))?
+        let request = asset.request(&asset.flags.clone().unwrap_or_default());
+        orders::find_concurrent(tx, caller, asset, &asset.name, &request)?
     };
     let Some(task) = found else { return Ok(None) };
     let id = task.id;

@@ -47,9 +47,11 @@ pub fn rank(comparison: &Comparison<'_>) -> Option<Rank> {
     let contents: BTreeSet<&String> = versions.map(|version| &version.fingerprint.content).collect();
     let is_same = |row: &&&ValidRow| contents.contains(&row.values.content);
     let same_rows = list.rows.iter().filter(is_same).count();
-    let related_rows =
-        list.rows.iter().filter(|row| is_same(row) || names.contains(&folded(&row.title))).count();
-    let smaller = list.rows.len().min(assets.len());
+    let is_related = |row: &&&ValidRow| is_same(row) || names.contains(&folded(&row.title));
+    // A filter that shows only a new row must not start a batch.
+    let omitted_rows = assets.iter().filter(|asset| list.has_omitted_row(asset)).count();
+    let related_rows = list.rows.iter().filter(is_related).count() + omitted_rows;
+    let smaller = (list.rows.len() + omitted_rows).min(assets.len());
     if related_rows * 2 < smaller {
         return None;
     }

@@ -1,17 +1,17 @@
 //! Finds the asset that each row of a list means, and gives each row its file name.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use sn17_core::state::KeyHash;
 
 use crate::asset::field::{Digest, Field, digest};
 use crate::asset::model::Asset;
 use crate::asset::request::GeneratorSettings;
-use crate::batch::api::PlanRequest;
+use crate::batch::api::{ListRow, PlanRequest};
 use crate::batch::model::Batch;
 use crate::batch::patch::Reverts;
 use crate::batch::receipt::Receipt;
-use crate::batch::row::ValidRow;
+use crate::batch::row::{ValidRow, flags_of, shorten_title, title_of};
 use crate::file_name::{folded, numbered};
 
 /// A list as a client has sent it.
@@ -21,6 +21,31 @@ pub struct List<'a> {
     pub rows: Vec<&'a ValidRow>,
     pub flags: GeneratorSettings,
     pub account: KeyHash,
+    /// The folded names of the rows that are in the list's file, but are hidden or invalid.
+    omitted: BTreeSet<String>,
+}
+
+impl<'a> List<'a> {
+    /// `rows` are the request's valid rows, and `invalid` are its other rows.
+    pub fn new(
+        request: &'a PlanRequest,
+        rows: Vec<&'a ValidRow>,
+        invalid: &[&ListRow],
+        account: KeyHash,
+    ) -> Self {
+        let names = request.omitted.iter().map(|name| shorten_title(name));
+        let omitted = names.chain(invalid.iter().copied().map(title_of)).map(|name| folded(&name)).collect();
+        Self { request, rows, flags: flags_of(&request.defaults), account, omitted }
+    }
+
+    /// Whether an asset's row may be in the list although the request lacks the row.
+    pub fn omits(&self, asset: &Asset) -> bool {
+        self.request.partial || self.has_omitted_row(asset)
+    }
+
+    pub fn has_omitted_row(&self, asset: &Asset) -> bool {
+        asset.former_names.iter().chain([&asset.name]).any(|name| self.omitted.contains(&folded(name)))
+    }
 }
 
 /// A list beside one batch.
@@ -63,10 +88,11 @@ const PASSES: [Pass; 7] = [
 /// The assets of a batch by what a [`Pass`] looks up, in the order in which rows claim them.
 #[derive(Default)]
 struct Index<'a> {
-    by_receipt: BTreeMap<Digest, Vec<&'a Asset>>,
-    by_name: BTreeMap<String, Vec<&'a Asset>>,
-    by_former_name: BTreeMap<String, Vec<&'a Asset>>,
-    by_content: BTreeMap<&'a str, Vec<&'a Asset>>,
+    /// By the last submitted prompt and name.
+    by_receipt: BTreeMap<(Digest, Option<Digest>), VecDeque<&'a Asset>>,
+    by_name: BTreeMap<String, VecDeque<&'a Asset>>,
+    by_former_name: BTreeMap<String, VecDeque<&'a Asset>>,
+    by_content: BTreeMap<&'a str, VecDeque<&'a Asset>>,
 }
 
 impl<'a> Comparison<'a> {
@@ -96,21 +122,22 @@ impl<'a> Comparison<'a> {
 
     /// Whether an asset was a row of this list, so that its absence means something.
     pub fn was_listed(&self, asset: &Asset) -> bool {
-        let request = self.list.request;
         let is_own = self.receipt(asset).is_some() || self.is_namesake && !asset.is_addition;
-        !request.partial && (is_own || !request.binding)
+        (is_own || !self.list.request.binding) && !self.list.omits(asset)
     }
 
     /// Each row's asset. `None` for a row that gets a new asset. Rows that nothing else tells apart keep their order.
     pub fn pair(&self) -> Vec<Option<&'a Asset>> {
-        let index = self.index();
+        let mut index = self.index();
         let mut claimed = BTreeSet::new();
         let mut paired = vec![None; self.list.rows.len()];
         for pass in PASSES {
             for (row, paired) in self.list.rows.iter().zip(&mut paired).filter(|(_, paired)| paired.is_none())
             {
-                let mut free =
-                    index.candidates(row, pass).iter().filter(|asset| !claimed.contains(&asset.id));
+                let Some(candidates) = index.candidates(row, pass) else { continue };
+                // Thousands of rows may share a prompt, and must not each skip the assets of all earlier rows.
+                while candidates.pop_front_if(|asset| claimed.contains(&asset.id)).is_some() {}
+                let mut free = candidates.iter().filter(|asset| !claimed.contains(&asset.id));
                 *paired = free.find(|asset| self.fits(asset, row, pass)).copied();
                 claimed.extend(paired.map(|asset| asset.id));
             }
@@ -125,18 +152,23 @@ impl<'a> Comparison<'a> {
         in_order.sort_by_key(|asset| (last_place(asset), asset.is_removed, asset.position));
         let mut index = Index::default();
         for asset in in_order {
-            if let Some(content) = self.receipt(asset).and_then(|receipt| receipt.cells.0.get(&Field::Prompt))
+            if let Some(cells) = self.receipt(asset).map(|receipt| &receipt.cells.0)
+                && let Some(content) = cells.get(&Field::Prompt)
             {
-                index.by_receipt.entry(*content).or_default().push(asset);
+                index
+                    .by_receipt
+                    .entry((*content, cells.get(&Field::Name).copied()))
+                    .or_default()
+                    .push_back(asset);
             }
-            index.by_name.entry(folded(&asset.name)).or_default().push(asset);
+            index.by_name.entry(folded(&asset.name)).or_default().push_back(asset);
             for former in &asset.former_names {
-                index.by_former_name.entry(folded(former)).or_default().push(asset);
+                index.by_former_name.entry(folded(former)).or_default().push_back(asset);
             }
             for content in
                 BTreeSet::from_iter(asset.versions.iter().map(|own| own.fingerprint.content.as_str()))
             {
-                index.by_content.entry(content).or_default().push(asset);
+                index.by_content.entry(content).or_default().push_back(asset);
             }
         }
         index
@@ -150,23 +182,24 @@ impl<'a> Comparison<'a> {
             }
             Pass::NameAndContent | Pass::FormerNameAndContent => asset.has_content(&row.values.content),
             Pass::Renamed => row.values.name.is_none() || self.was_listed(asset),
-            Pass::Name | Pass::FormerName => true,
+            Pass::Name | Pass::FormerName => !row.has_shortened_title(),
         }
     }
 }
 
 impl<'a> Index<'a> {
-    fn candidates(&self, row: &ValidRow, pass: Pass) -> &[&'a Asset] {
-        let found = match pass {
-            Pass::AsLastSubmitted => self.by_receipt.get(&digest(&row.values.content)),
+    fn candidates(&mut self, row: &ValidRow, pass: Pass) -> Option<&mut VecDeque<&'a Asset>> {
+        match pass {
+            Pass::AsLastSubmitted => {
+                self.by_receipt.get_mut(&(digest(&row.values.content), row.values.name.as_ref().map(digest)))
+            }
             Pass::NameAndSettings if row.fingerprint.settings.is_empty() => None,
             Pass::NameAndSettings | Pass::NameAndContent | Pass::Name => {
-                self.by_name.get(&folded(&row.title))
+                self.by_name.get_mut(&folded(&row.title))
             }
-            Pass::FormerNameAndContent | Pass::FormerName => self.by_former_name.get(&folded(&row.title)),
-            Pass::Renamed => self.by_content.get(row.values.content.as_str()),
-        };
-        found.map_or(&[], Vec::as_slice)
+            Pass::FormerNameAndContent | Pass::FormerName => self.by_former_name.get_mut(&folded(&row.title)),
+            Pass::Renamed => self.by_content.get_mut(row.values.content.as_str()),
+        }
     }
 }
 
@@ -175,7 +208,7 @@ fn asks_for_the_same(row: &ValidRow, last: &Receipt) -> bool {
         let text = row.values.text(field);
         last.cells.has(field, &text) || text.is_empty() && !last.cells.0.contains_key(&field)
     };
-    is_same(Field::Name) && row.fields().filter(|field| field.is_part_of_request()).all(is_same)
+    row.fields().filter(|field| field.is_part_of_request()).all(is_same)
 }
 
 /// A batch of release 0.7.0 has no sheet, and belongs to any sheet until one has continued the batch.

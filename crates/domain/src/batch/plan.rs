@@ -75,16 +75,31 @@ pub fn unlisted<'a>(plans: &[RowPlan<'_>], assets: &'a [Asset]) -> Vec<&'a Asset
     left
 }
 
-/// The unnamed rows that the client's list has dropped while their tasks were open. Correcting such a row drops it, and the
-/// uncorrected prompt must not be paid for. `previous` has the batch of the list's last run.
+/// The unnamed rows that the client's list has dropped before they had finished. Correcting such a row drops it, and the
+/// uncorrected prompt must not be paid for, not even by a retry. `previous` has the batch of the list's last run.
 pub fn dropped(previous: &Comparison<'_>, plans: &[RowPlan<'_>]) -> Vec<DroppedRow> {
     let is_dropped = |asset: &&Asset| {
         let is_awaited =
             |own: &Version| own.status == Status::Open && wishes::wants(Some(previous.batch), asset, own);
-        !asset.is_named && previous.receipt(asset).is_some() && asset.versions.iter().any(is_awaited)
+        let is_unfinished = asset.current().is_none() || asset.versions.iter().any(is_awaited);
+        !asset.is_named && previous.receipt(asset).is_some() && is_unfinished && !previous.list.omits(asset)
     };
-    let left = unlisted(plans, previous.assets).into_iter().filter(|_| !previous.list.request.partial);
+    let left = unlisted(plans, previous.assets).into_iter();
     left.filter(is_dropped).map(|asset| DroppedRow { asset: asset.id, name: asset.name.clone() }).collect()
+}
+
+/// The receipts of the rows that are still in the list, but get no receipt from the plan.
+pub fn kept_receipts(
+    comparison: &Comparison<'_>,
+    plans: &[RowPlan<'_>],
+    rows: &[PlannedRow],
+) -> Vec<Receipt> {
+    let claimed: BTreeSet<AssetId> = plans.iter().map(|plan| plan.asset.id).collect();
+    let renewed: BTreeSet<AssetId> = rows.iter().filter_map(|row| row.asset).collect();
+    let is_kept = |asset: &&Asset| {
+        !renewed.contains(&asset.id) && (claimed.contains(&asset.id) || comparison.list.omits(asset))
+    };
+    comparison.assets.iter().filter(is_kept).filter_map(|asset| comparison.receipt(asset)).cloned().collect()
 }
 
 /// Rows that swap or renumber their names take each other's objects.
@@ -287,7 +302,8 @@ impl<'a> RowPlan<'a> {
         for field in self.row.fields() {
             receipt.cells.insert(field, &self.row.values.text(field));
         }
-        if self.needs_task() {
+        // A borrowed task counts too, so that the client can leave a generator that another list has chosen.
+        if self.need() == Need::Task {
             receipt.ordered = self.asset.last_number() + 1;
         }
         receipt

@@ -12,7 +12,7 @@ use crate::asset::field::{Digests, NotFromPlan};
 pub struct Receipt {
     /// The key of the row's asset within its batch.
     pub asset: u64,
-    /// The number of the last version that the client has ordered for the row, or 0.
+    /// The number of the last version that the client has ordered or borrowed for the row, or 0.
     pub ordered: u32,
     /// The cells as the client last submitted them.
     pub cells: Digests,

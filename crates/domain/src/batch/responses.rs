@@ -122,7 +122,11 @@ pub struct PlanResponse {
     /// The names of the batch's assets that the list does not contain. These assets stay in the batch.
     pub unlisted: Vec<String>,
     pub estimate: Estimate,
-    /// The unnamed rows that the list has dropped while their tasks were open. Remove their assets before you submit new tasks.
+    /// The receipts that stay valid although no row of the plan has them. Store them after the rows' receipts.
+    #[serde(default)]
+    #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>))]
+    pub kept_receipts: Vec<Receipt>,
+    /// The unnamed rows that the list has dropped before they had finished. Remove their assets before you submit new tasks.
     #[serde(default)]
     pub dropped: Vec<DroppedRow>,
     /// The names of the rows that keep an object which was not generated with the request's `defaults`.

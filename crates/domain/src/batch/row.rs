@@ -36,7 +36,10 @@ pub struct ValidRow {
 /// The name by which a message refers to a row, even if the row is invalid.
 pub fn title_of(row: &ListRow) -> String {
     let texts = [&row.name, &row.prompt].into_iter().flatten();
-    let text = texts.map(|text| text.trim()).find(|text| !text.is_empty()).unwrap_or("image");
+    shorten_title(texts.map(|text| text.trim()).find(|text| !text.is_empty()).unwrap_or("image"))
+}
+
+pub fn shorten_title(text: &str) -> String {
     text.chars().take(NAME_CHARS_MAX).collect()
 }
 
@@ -137,6 +140,12 @@ impl ValidRow {
     /// The fields for which the row has a cell.
     pub fn fields(&self) -> impl Iterator<Item = Field> {
         Field::all().filter(|field| self.row.clear.contains(field) || !self.values.text(*field).is_empty())
+    }
+
+    /// Whether the title is only the start of a prompt, which other rows may share.
+    pub fn has_shortened_title(&self) -> bool {
+        self.row.name.is_none()
+            && self.row.prompt.as_ref().is_some_and(|prompt| prompt.len() > self.title.len())
     }
 
     pub const fn is_image(&self) -> bool {

@@ -123,6 +123,9 @@ pub fn apply(
     };
     let stored = tx.get(&keys::asset(id))?;
     let mut asset = stored.unwrap_or_else(|| Asset { is_addition: planned.addition, ..new_asset(id, row) });
+    if let Some(task) = asset.task_with_unknown_settings().map(|task| tx.task(task)).transpose()?.flatten() {
+        asset.upgrade_from_task(&GeneratorSettings::of_task(&task));
+    }
     refresh_unwanted_versions(tx, &batch, &mut asset)?;
     let Some(changes) = patch_as_planned(&mut asset, submitted, caller) else {
         return Ok(Applied::Rejected(RowRejection::PlanOutdated));
@@ -240,6 +243,6 @@ fn existing_task(
 ) -> Decision<Option<TaskModel>> {
     match adopted_task(tx, caller, row)?.filter(|task| !asset.has_task(task.id)) {
         Some(task) => Ok(Some(task)),
-        None => orders::find_concurrent(tx, caller, asset, request),
+        None => orders::find_concurrent(tx, caller, asset, &row.title, request),
     }
 }

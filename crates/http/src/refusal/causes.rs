@@ -187,6 +187,7 @@ impl From<BatchError> for Refusal {
     fn from(error: BatchError) -> Self {
         match error {
             BatchError::NoLibrary => Self::new(StatusCode::CONFLICT, "no_library", error.to_string()),
+            BatchError::Cancelling => Self::busy("batch_cancelling", error.to_string(), 1),
             BatchError::Invalid(field, detail) => Self::field(sn17_wire::v1::WrongField::new(field, detail)),
             BatchError::Rejected(RowRejection::UnknownBatch) => {
                 Self::not_found("unknown_batch", error.to_string())

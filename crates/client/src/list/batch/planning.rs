@@ -7,6 +7,7 @@ use anyhow::Context as _;
 use sn17_domain::asset::{AssetId, BatchId};
 use sn17_domain::batch::api::{FOLDER_BATCHES_MAX, ListRow, PlanRequest, RowDefaults};
 use sn17_domain::batch::responses::{AssetBody, PlanResponse, PlannedRow, RowAction};
+use sn17_domain::batch::row::shorten_title;
 use sn17_domain::file_name::stem_of_name;
 use sn17_wire::v1::Warning;
 
@@ -36,6 +37,7 @@ impl ListRun<'_> {
         &mut self,
         sheet: Option<String>,
         other_sheets: Vec<String>,
+        mut omitted: Vec<String>,
     ) -> anyhow::Result<bool> {
         if !self.has_library() {
             return Ok(false);
@@ -45,7 +47,9 @@ impl ListRun<'_> {
         if places.is_empty() {
             return Ok(false);
         }
-        let mut request = PlanRequest { sheet, other_sheets, ..self.plan_request(&places).await? };
+        let skipped = self.items.iter().filter(|item| item.state != State::ToMake);
+        omitted.extend(skipped.map(|item| shorten_title(&item.title)));
+        let mut request = PlanRequest { sheet, other_sheets, omitted, ..self.plan_request(&places).await? };
         if !fit_into_batch(&mut request)? {
             self.allow_without_batch(request).await?;
             return Ok(false);
@@ -53,6 +57,10 @@ impl ListRun<'_> {
         let Some(mut plan) = self.api.plan_batch(&mut request).await? else {
             return Ok(false);
         };
+        anyhow::ensure!(
+            request.binding || !self.settings.overwrites,
+            "--overwrite needs a newer network: upgrade the network, or select a version with `sn17 assets use`"
+        );
         let mut assets = self.assets_of(&plan).await?;
         if self.spare_rows(&mut places, &mut request, &plan, &assets).await? {
             if places.is_empty() {
@@ -253,6 +261,7 @@ impl ListRun<'_> {
         batch.summary = plan.batch;
         batch.unlisted = plan.unlisted;
         batch.dropped = plan.dropped;
+        batch.kept_receipts = plan.kept_receipts;
         batch.limit = plan.limit;
         self.estimate = Some(plan.estimate);
         for (place, planned) in batch.places.iter().zip(plan.rows) {

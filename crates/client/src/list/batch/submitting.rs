@@ -92,13 +92,13 @@ impl ListRun<'_> {
         }
         let last =
             self.receipts.last_run.iter().filter(|last| last.batch == id).flat_map(|last| &last.receipts);
-        let mut earlier: BTreeMap<u64, &Receipt> = last.map(|receipt| (receipt.asset, receipt)).collect();
+        let earlier: BTreeMap<u64, &Receipt> = last.map(|receipt| (receipt.asset, receipt)).collect();
         let mut receipts = Vec::new();
         for link in self.items.iter().filter_map(|item| item.link.as_ref()) {
             let accepted = link.receipt.as_ref().filter(|_| !link.is_pending());
-            receipts.extend(accepted.or(earlier.remove(&link.id.key)).cloned());
+            receipts.extend(accepted.or_else(|| earlier.get(&link.id.key).copied()).cloned());
         }
-        receipts.extend(earlier.into_values().filter(|_| batch.request.partial).cloned());
+        receipts.extend(batch.kept_receipts.iter().cloned());
         self.receipts.write(&self.folder, LastRun { batch: id, receipts })
     }
 

@@ -38,12 +38,7 @@ fn compare<T>(request: &PlanRequest, assets: &[Asset], read: impl FnOnce(&Compar
     let rows =
         request.rows.iter().map(|row| validate(row, &request.defaults, &TaskRules::default()).unwrap());
     let rows: Vec<ValidRow> = rows.collect();
-    let list = List {
-        request,
-        rows: rows.iter().collect(),
-        flags: GeneratorSettings::default(),
-        account: KeyHash([0; 32]),
-    };
+    let list = List::new(request, rows.iter().collect(), &[], KeyHash([0; 32]));
     read(&Comparison::new(&list, &batch(), assets))
 }
 

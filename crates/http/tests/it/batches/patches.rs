@@ -2,6 +2,7 @@
 
 use axum::http::Method;
 use serde_json::{Value, json};
+use sn17_domain::asset::orders::ORDERS_MAX;
 
 use super::steps::{DAY_1, Folder, actions, list_of, studio, submissions};
 use crate::teams::{found, text};
@@ -143,4 +144,50 @@ async fn a_rename_in_the_library_reaches_the_batch_and_outlasts_the_unchanged_li
     let again = ann.run(&world, list_of("props", DAY_1)).await;
     assert_eq!((&again["rows"][2]["name"], &again["rows"][2]["file"]), (&json!("Mug"), &json!("Mug-2")));
     assert!(submissions(&again).is_empty());
+}
+
+#[tokio::test]
+async fn a_hidden_or_invalid_row_is_neither_renamed_nor_dropped() {
+    let world = studio().await;
+    let mut ann = Folder::default();
+    let rock = |name: &str| json!({ "name": name, "prompt": "a rock" });
+    let mug = json!({ "name": "Mug", "prompt": "a mug" });
+    let rows = json!([mug, rock("Rock 1"), { "prompt": "a lamp" }]);
+    ann.run(&world, json!({ "name": "props", "rows": rows })).await;
+
+    let rows =
+        json!([mug, { "name": "Rock 1", "prompt": "a rock", "mesh": { "triangles": 1 } }, rock("Rock 2")]);
+    let plan = ann.run(&world, json!({ "name": "props", "rows": rows, "omitted": ["a lamp"] })).await;
+    assert_eq!(actions(&plan), ["unchanged", "invalid", "new"]);
+    assert_eq!(plan["dropped"], json!([]));
+
+    // The hidden row has kept its receipt, so its later deletion is noticed.
+    let plan =
+        ann.run(&world, json!({ "name": "props", "rows": [mug, rock("Rock 1"), rock("Rock 2")] })).await;
+    assert_eq!(plan["dropped"][0]["name"], "a lamp");
+
+    let filtered = json!({ "name": "props", "rows": [{ "prompt": "a fern" }], "omitted": ["Mug", "Rock 1"] });
+    assert_eq!(ann.run(&world, filtered).await["batch"]["id"], plan["batch"]["id"]);
+}
+
+#[tokio::test]
+async fn unnamed_prompts_with_a_long_common_start_are_different_rows() {
+    let world = studio().await;
+    let mut ann = Folder::default();
+    let list = |last: &str| {
+        let rows =
+            ["a barrel", "a fence", last].map(|end| json!({ "prompt": "low poly, ".repeat(21) + end }));
+        json!({ "name": "props", "rows": rows })
+    };
+    ann.run(&world, list("a well")).await;
+    assert_eq!(actions(&ann.run(&world, list("a scarecrow")).await), ["unchanged", "unchanged", "new"]);
+}
+
+#[tokio::test]
+async fn any_number_of_seeds_of_one_prompt_is_paid_once() {
+    let world = studio().await;
+    let rows = Vec::from_iter((0..=ORDERS_MAX).map(|seed| json!({ "prompt": "a fern", "seed": seed })));
+    Folder::default().run(&world, json!({ "name": "ferns", "rows": rows })).await;
+    let plan = Folder::default().plan(&world, json!({ "name": "level", "rows": rows })).await;
+    assert_eq!(actions(&plan), ["reused"; ORDERS_MAX + 1]);
 }

@@ -41,7 +41,8 @@ impl Folder {
         plan["defaults"] = list["defaults"].clone();
         world.submit(&plan).await;
         self.batch = plan["batch"]["id"].clone();
-        self.receipts = plan["rows"].as_array().unwrap().iter().map(|row| row["receipt"].clone()).collect();
+        let receipts = plan["rows"].as_array().unwrap().iter().filter_map(|row| row.get("receipt"));
+        self.receipts = receipts.chain(plan["kept_receipts"].as_array().unwrap()).cloned().collect();
         plan
     }
 }

@@ -60,6 +60,47 @@ async fn bt_4_variations_of_one_prompt_withdraw_nothing() {
 }
 
 #[tokio::test]
+async fn bt_4_repeating_the_current_object_keeps_a_queued_correction() {
+    let world = studio().await;
+    let mut ann = Folder::default();
+    let plan = ann.run(&world, list_of("props", &[("Chair", "a green chair")])).await;
+    world.generate_all().await;
+    let red = list_of("props", &[("Chair", "a red chair")]);
+    ann.run(&world, red.clone()).await;
+    let first = text(&world.asset_named(&plan, "Chair").await["versions"][0]["task"]);
+    world.succeed(Method::POST, &format!("/v1/tasks/{first}/again"), &Value::Null).await;
+    assert_eq!(world.generate_all().await, 2);
+    assert_eq!(world.asset_named(&plan, "Chair").await["current"], 2);
+    assert_eq!(actions(&ann.run(&world, red).await), ["unchanged"]);
+}
+
+#[tokio::test]
+async fn bt_4_a_retry_does_not_buy_a_row_that_was_corrected_after_a_cancellation() {
+    let world = studio().await;
+    let mut ann = Folder::default();
+    let list = |desk: &str| json!({ "name": "props", "rows": [{ "prompt": "a mug" }, { "prompt": desk }] });
+    let plan = ann.run(&world, list("a dsek")).await;
+    world.act_on_batch(&plan, "cancel", &Value::Null).await;
+    ann.run(&world, list("a desk")).await;
+    world.act_on_batch(&plan, "retry", &json!({})).await;
+    assert_eq!(world.generate_all().await, 2);
+}
+
+#[tokio::test]
+async fn naming_a_generator_replaces_a_borrowed_task_that_waits_for_another() {
+    let world = present(2).await;
+    let list = |name: &str, generators: &[&str]| {
+        let mut list = list_of(name, &DAY_1[1..2]);
+        list["defaults"] = json!({ "generators": generators });
+        list
+    };
+    Folder::default().run(&world, list("props", &["m1"])).await;
+    let mut ben = Folder::default();
+    assert_eq!(actions(&ben.run(&world, list("level", &[])).await), ["reused"]);
+    assert_eq!(actions(&ben.run(&world, list("level", &["m2"])).await), ["changed"]);
+}
+
+#[tokio::test]
 async fn bt_4_a_failed_job_is_not_repeated_after_a_cancellation() {
     let world = studio().await;
     let (plan, task) = start_one(&world).await;
@@ -148,6 +189,17 @@ async fn bt_6_one_request_cancels_a_batch_that_it_cannot_count() {
     world.fire_timers().await;
     assert_eq!(world.progress(&plan).await["counts"]["cancelled"], 170);
     assert_eq!((world.generate_all().await, pending_work(&world).await), (0, 0));
+}
+
+#[tokio::test]
+async fn bt_6_a_retry_right_after_a_cancellation_finds_every_row() {
+    let world = studio().await;
+    let plan = world.run_list(many_rows(290)).await;
+    world.act_on_batch(&plan, "cancel", &Value::Null).await;
+    let dry_run = json!({ "dry_run": true });
+    let early = world.call(Method::POST, &format!("{}/retry", path_of(&plan)), &dry_run).await;
+    assert_eq!((early.status, early.header("retry-after")), (503, "1"));
+    assert_eq!(world.act_on_batch(&plan, "retry", &dry_run).await["estimate"]["at_most"]["calls"], 290);
 }
 
 #[tokio::test]
