@@ -23,6 +23,8 @@ pub(crate) struct Links {
     known: BTreeSet<String>,
     /// The network's assets as last read, in the order of their rows.
     assets: Vec<Value>,
+    /// The tasks that the current run of `make` accepts only when it saves them.
+    pub(crate) accepting: Vec<TaskId>,
     /// Describes a task whose state never reached its assets.
     unsettled: Option<String>,
 }
@@ -35,6 +37,7 @@ impl Links {
             tasks: Vec::new(),
             known: BTreeSet::new(),
             assets: Vec::new(),
+            accepting: Vec::new(),
             unsettled: None,
         }
     }
@@ -76,6 +79,10 @@ impl Links {
 
     pub(crate) fn task(&self, id: TaskId) -> Result<&str> {
         self.tasks[id].as_deref().with_context(|| format!("the network has not created task {id}"))
+    }
+
+    pub(crate) fn is_cancelled(&self, id: TaskId) -> Result<bool> {
+        Ok(self.client.get(&format!("/v1/tasks/{}", self.task(id)?))?["status"] == "cancelled")
     }
 
     pub(crate) fn model_task(&self, id: &str) -> Option<TaskId> {
@@ -133,7 +140,7 @@ impl Links {
         self.versions().find_map(|(asset, version)| {
             let (id, status) = (self.model_task(text(&version["task"]))?, text(&version["status"]));
             let (task, state) = (describe_task(team, id), team.tasks[id].state);
-            (!shows(status, &team.tasks[id]))
+            (!shows(status, &team.tasks[id]) && !self.accepting.contains(&id))
                 .then(|| format!("{task} is {state:?}, but stays {status} in {}", asset["file"]))
         })
     }

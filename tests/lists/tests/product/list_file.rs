@@ -24,9 +24,12 @@ pub(crate) fn file_name(list: &List) -> String {
 }
 
 pub(crate) fn write(user: &User, list: &List) {
-    let table = table(&list.rows);
-    let has_header = list.rows[0].contains_key(&Field::Name);
-    let lines = table.iter().skip(usize::from(!has_header)).map(|line| line.join(",") + "\n");
+    let mut table = table(&list.rows);
+    // A text list has a blank line for its header, so that a row's line is the same in every format.
+    if list.name.sheet.is_none() && !list.rows[0].contains_key(&Field::Name) {
+        table[0].clear();
+    }
+    let lines = table.iter().map(|line| line.join(",") + "\n");
     let bytes = match &list.name.sheet {
         Some(sheet) => workbook(sheet, &table, &list.other_sheets),
         None => lines.collect::<String>().into_bytes(),

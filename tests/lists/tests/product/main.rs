@@ -70,7 +70,10 @@ fn play(network: &mut Network, seed: u64, scope: Scope) -> Result<(), String> {
     let mut story = format!("SN17_SEEDS={seed}\n");
     while let Some(step) = author.next_step(&world.team, &world.folders) {
         writeln!(story, "  {}", step.describe(&world.team)).unwrap();
-        world.play(&step).map_err(|difference| format!("{story}{difference:#}\n"))?;
+        let played = world.play(&step);
+        played.map_err(|difference| {
+            format!("{story}{difference:#}\nThe last run of `make` printed:\n{}\n", world.output)
+        })?;
     }
     world.links.check_all_ended().map_err(|difference| format!("{story}{difference:#}\n"))
 }

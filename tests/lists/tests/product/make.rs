@@ -4,7 +4,7 @@
 //! work and the run can be killed without a race. A run whose tasks have all ended then finishes without a pause.
 
 use anyhow::{Context as _, Result, ensure};
-use sn17_list_model::{AssetId, Folder, Object, Run, State, Target, Team};
+use sn17_list_model::{AssetId, Field, Folder, Object, RowPlan, Run, State, Target, TaskId, Team};
 
 use crate::history::{Cut, CutPoint, FOLDERS, Make};
 use crate::list_file;
@@ -25,9 +25,11 @@ impl World<'_> {
         let poll = run_until_poll(&mut process, None)?.poll;
         let poll =
             poll.with_context(|| format!("`make` has ended without following a batch:\n{}", process.log()))?;
+        self.output = process.log();
         if make.accepts_rejected {
-            accept_rejected(&mut self.team, &self.folders[make.folder], &make.run);
+            self.links.accepting = accept_rejected(&mut self.team, &self.folders[make.folder], &make.run);
         }
+        self.allow_replaced_tasks(make)?;
         let assets = submit(&mut self.team, &mut self.folders[make.folder], &make.run);
         self.links.update(&self.team)?;
         self.work(&make.working, make.first_outcome)?;
@@ -39,7 +41,10 @@ impl World<'_> {
         }
         self.folders[make.folder].save(&self.team, &assets);
         poll.pass_on()?;
-        run_to_end(&mut process)
+        run_to_end(&mut process)?;
+        self.output = process.log();
+        self.links.accepting.clear();
+        Ok(())
     }
 
     fn make_line(&self, make: &Make) -> Result<String> {
@@ -56,7 +61,28 @@ impl World<'_> {
         let rows = run_until_poll(&mut self.start(make.folder, line)?, Some(cut))?.rows;
         // The next attempt submits the same rows, so only a submission that the journal has missed changes the outcome.
         if rows == Rows::Unanswered {
+            self.allow_replaced_tasks(make)?;
             submit(&mut self.team, &mut self.folders[make.folder].clone(), &make.run);
+        }
+        Ok(())
+    }
+
+    /// A row may take the waiting task that an edited row gives up. If the edit is submitted first, that task is cancelled
+    /// instead, and the row gets an equal task at the same cost.
+    fn allow_replaced_tasks(&mut self, make: &Make) -> Result<()> {
+        let plan = self.team.plan(&self.folders[make.folder], &make.run);
+        let is_edited =
+            |row: &&RowPlan| row.changes.iter().any(|it| it.field == Field::Content && !it.is_conflict);
+        let mut after_edits = self.team.clone();
+        plan.rows.iter().filter(is_edited).filter_map(|row| row.asset).for_each(|id| after_edits.remove(id));
+        for row in &plan.rows {
+            if let Object::Existing(task) = row.object
+                && self.team.tasks[task].state == State::Waiting
+                && !after_edits.is_wanted(task)
+                && self.links.is_cancelled(task)?
+            {
+                self.team.tasks[task].state = State::Cancelled;
+            }
         }
         Ok(())
     }
@@ -147,7 +173,8 @@ fn submit(team: &mut Team, folder: &mut Folder, run: &Run) -> Vec<AssetId> {
 }
 
 /// `--refused` accepts a rejected result instead of retrying an unchanged row.
-fn accept_rejected(team: &mut Team, folder: &Folder, run: &Run) {
+fn accept_rejected(team: &mut Team, folder: &Folder, run: &Run) -> Vec<TaskId> {
+    let mut accepted = Vec::new();
     for row in team.plan(folder, run).rows {
         let is_edited = row.changes.iter().any(|change| change.field.is_part_of_request());
         let Some(asset) = row.asset.filter(|_| matches!(row.object, Object::New(_)) && !is_edited) else {
@@ -156,6 +183,8 @@ fn accept_rejected(team: &mut Team, folder: &Folder, run: &Run) {
         let last = team.assets[asset].versions.last().map(|version| version.task);
         if let Some(task) = last.filter(|task| team.tasks[*task].state == State::Rejected) {
             team.accept(asset, task);
+            accepted.push(task);
         }
     }
+    accepted
 }

@@ -19,6 +19,8 @@ pub(crate) struct World<'a> {
     pub(crate) bill: Vec<Job>,
     /// The home folder has the lists and the output folders.
     pub(crate) user: User,
+    /// What the last run of `make` has printed.
+    pub(crate) output: String,
     keys: [String; FOLDERS.len()],
 }
 
@@ -27,7 +29,16 @@ impl<'a> World<'a> {
         let keys = FOLDERS.map(|person| network.add_key(&format!("{person}{seed}"), &format!("team{seed}")));
         let links = Links::new(network.client(&keys[0]));
         let (team, user) = (Team::new(&GENERATORS), User::new(programs::sn17()));
-        Self { team, folders: Default::default(), network, links, bill: Vec::new(), user, keys }
+        Self {
+            team,
+            folders: Default::default(),
+            network,
+            links,
+            bill: Vec::new(),
+            user,
+            output: String::new(),
+            keys,
+        }
     }
 
     /// The error describes how the product differs from the model.
