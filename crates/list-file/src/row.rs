@@ -4,7 +4,6 @@ use sn17_core::library::labels::{read_name, read_tags};
 use sn17_domain::asset::{Field, MeshSettings};
 use sn17_domain::batch::api::ListRow;
 use sn17_domain::batch::list_file::{ParsedList, RowProblem};
-use sn17_domain::batch::row::shorten_title;
 
 use crate::cell::{
     LINE_BREAK, UNCALCULATED, is_certain_error, is_separator, is_spreadsheet_error, is_unfinished, one_line,
@@ -75,7 +74,15 @@ impl Cells {
 
     /// Records that the list still has the row, so that the row keeps its asset.
     pub(crate) fn omit(&self, list: &mut ParsedList) {
-        list.omitted.push(shorten_title(&self.title()));
+        let has_image = self.image().is_some();
+        let has_name = has_image || !(self.name.is_empty() || is_certain_error(&self.name));
+        list.omitted.push(ListRow {
+            name: has_name.then(|| self.title()),
+            prompt: self.words().filter(|_| !has_image),
+            seed: numbers::seed(&self.seed).ok(),
+            generators: self.generator_names().unwrap_or_default(),
+            ..ListRow::default()
+        });
     }
 
     fn line_number(&self) -> u32 {

@@ -59,7 +59,7 @@ export class BatchSender {
             sheet: list.sheet ?? undefined,
             other_sheets: list.sheets.filter((sheet) => sheet !== list.sheet),
             rows,
-            omitted: [...list.omitted, ...list.problems.map((problem) => problem.name)],
+            omitted: list.omitted,
             defaults: this.#defaults,
             batch,
             previous_batch: lastRun?.batch,

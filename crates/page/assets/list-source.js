@@ -15,7 +15,7 @@ import { folded } from "./file-name.js";
 /**
  * @typedef {{
  *     name: string, items: Item[], problems: RowProblem[], notes: string[], sheets: string[], sheet: string | null,
- *     omitted: string[], lacksImages: boolean
+ *     omitted: ListRow[], lacksImages: boolean
  * }} List
  */
 /** `content` is a file or pasted text. Without it, each image is a row. @typedef {{ content?: Blob, images: File[] }} Source */
@@ -57,10 +57,10 @@ export async function readList({ content, images }, sheet, signal) {
     );
     const { items, problems } = attachImages(rows, images);
     return {
-        ...EMPTY_LIST,
         ...parsed,
         items,
         problems: [...parsed.problems, ...problems],
+        omitted: [...parsed.omitted, ...problems.map(({ line, name }) => ({ line, name }))],
         lacksImages: problems.length > 0,
     };
 }

@@ -110,6 +110,8 @@ const PASSES: [Pass; 6] = [
 /// Each row's asset. `None` for a row that gets a new asset. Rows that nothing else tells apart keep their order.
 pub(crate) fn pair(team: &Team, folder: &Folder, list: &List, batch: BatchId) -> Vec<Option<AssetId>> {
     let mut unclaimed = Vec::from_iter(team.assets_of(batch));
+    unclaimed
+        .sort_by_key(|id| (team.assets[*id].is_removed, team.assets[*id].position, &team.assets[*id].file));
     let mut paired = vec![None; list.rows.len()];
     if let Some(last) = folder.last_run(&list.name) {
         unclaimed

@@ -105,17 +105,18 @@ impl Planner<'_> {
     ) -> Object {
         match changes.iter().find(|change| change.field.is_part_of_request()) {
             Some(change) if change.is_conflict => return Object::Unchanged,
-            Some(_) => return self.own_or_new(asset, flagged),
+            Some(_) => return self.own_or_new(asset, flagged, flagged),
             None => {}
         }
         let Some((asset_id, id)) = asset_id.zip(self.team.usable_version(asset)) else {
-            return self.own_or_new(asset, flagged);
+            // Flags alone generate nothing again, not even an object that is in the trash.
+            return self.own_or_new(asset, flagged, &request(&asset.values, &Values::new()));
         };
         let task = &self.team.tasks[id];
         // A script that always passes the same flags must not replace a colleague's queued correction.
         let is_own = self.folder.last_order(&self.run.list.name, asset_id) == Some(id);
         if task.state == State::Waiting && is_own && !fulfils(&task.request, flagged) {
-            self.own_or_new(asset, flagged)
+            self.own_or_new(asset, flagged, flagged)
         } else if task.is_open() && !asset.wishes(id) {
             // The task has outlived a cancellation, and is wanted again.
             Object::Existing(id)
@@ -126,16 +127,18 @@ impl Planner<'_> {
         }
     }
 
-    /// An open task must match exactly, because a user may have cleared a generator that does not respond.
-    fn own_or_new(&self, asset: &Asset, asked: &Values) -> Object {
+    /// An open task must match exactly, because a user may have cleared a generator that does not respond. A task in the
+    /// trash blocks a new task if it fulfils `blocking`.
+    fn own_or_new(&self, asset: &Asset, asked: &Values, blocking: &Values) -> Object {
         let tasks = &self.team.tasks;
         let fitting = asset.tasks().filter(|task| fulfils(&tasks[*task].request, asked));
+        let mut earlier = asset.tasks().filter(|task| fulfils(&tasks[*task].request, blocking));
         let exact =
             fitting.clone().find(|task| tasks[*task].is_promising() && tasks[*task].request == *asked);
         if let Some(task) = exact.or_else(|| fitting.clone().find(|task| tasks[*task].has_object())) {
             Object::Existing(task)
-        } else if fitting.clone().next().is_some_and(|last| tasks[last].is_trashed)
-            || fitting.clone().any(|task| tasks[task].is_trashed && tasks[task].state == State::Done)
+        } else if earlier.clone().next().is_some_and(|last| tasks[last].is_trashed)
+            || earlier.any(|task| tasks[task].is_trashed && tasks[task].state == State::Done)
         {
             Object::InTrash
         } else {
@@ -154,7 +157,10 @@ impl Planner<'_> {
             let Object::New(asked) = &plan.object else { continue };
             let swapped =
                 given_up.iter().filter(|(giver, _)| Some(*giver) != plan.asset).map(|(_, task)| *task);
-            let mut tasks = swapped.chain(self.lent_tasks(title(row)));
+            // A redo has a random seed, and stands for the asked seed only within its batch.
+            let has_seed =
+                |task: &TaskId| !(self.team.tasks[*task].is_redo() && asked.contains_key(&Field::Seed));
+            let mut tasks = swapped.chain(self.lent_tasks(title(row)).filter(has_seed));
             if let Some(task) = tasks.find(|task| self.team.is_usable(*task, asked) && !taken.contains(task))
             {
                 plan.object = Object::Existing(task);
@@ -167,7 +173,15 @@ impl Planner<'_> {
     fn given_up_tasks(&self, rows: &[RowPlan]) -> Vec<(AssetId, TaskId)> {
         let assets = self.batch.into_iter().flat_map(|batch| self.team.assets_of(batch));
         let givers = assets.filter(|id| self.gives_up(*id, rows));
-        givers.filter_map(|id| Some((id, self.team.usable_version(&self.team.assets[id])?))).collect()
+        givers.filter_map(|id| Some((id, self.given_up_task(id)?))).collect()
+    }
+
+    /// An object comes before an open variation, which an edit cancels.
+    fn given_up_task(&self, id: AssetId) -> Option<TaskId> {
+        let asset = &self.team.assets[id];
+        let asked = request(&asset.values, &Values::new());
+        let current = self.team.current(id).filter(|task| self.team.is_usable(*task, &asked));
+        current.or_else(|| self.team.usable_version(asset))
     }
 
     fn gives_up(&self, id: AssetId, rows: &[RowPlan]) -> bool {

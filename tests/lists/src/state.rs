@@ -39,8 +39,10 @@ pub struct Asset {
     pub batch: BatchId,
     /// The file name without an extension, unique within the batch.
     pub file: String,
+    /// The place of the row that added the asset.
+    pub(crate) position: usize,
     pub values: Values,
-    /// The flags with which a list last ordered the asset. A redo inherits them.
+    /// The flags with which a list last ordered the asset.
     pub flags: Values,
     /// Every value that the asset has had before its current value.
     pub(crate) replaced: BTreeSet<(Field, String)>,

@@ -54,12 +54,12 @@ impl Team {
         }
         self.allowances.push(Allowance { batch, paid_calls: confirmed.allowance });
         let mut assets = Vec::new();
-        for ((row, planned), confirmed) in run.list.rows.iter().zip(&plan.rows).zip(&confirmed.rows) {
+        for (position, (planned, confirmed)) in plan.rows.iter().zip(&confirmed.rows).enumerate() {
             let earlier = Vec::from_iter(planned.asset.into_iter().flat_map(|id| self.assets[id].tasks()));
-            let id = is_covered(planned, confirmed).then(|| self.commit_row(batch, planned, run));
+            let id = is_covered(planned, confirmed).then(|| self.commit_row(batch, position, planned, run));
             if let Some(id) = id {
                 let order = self.assets[id].tasks().find(|task| !earlier.contains(task));
-                folder.record_row(&run.list.name, id, row, order);
+                folder.record_row(&run.list.name, id, &run.list.rows[position], order);
             }
             assets.push(id);
         }
@@ -74,11 +74,11 @@ impl Team {
         assets
     }
 
-    fn commit_row(&mut self, batch: BatchId, row: &RowPlan, run: &Run) -> AssetId {
+    fn commit_row(&mut self, batch: BatchId, position: usize, row: &RowPlan, run: &Run) -> AssetId {
         let id = row.asset.unwrap_or(self.assets.len());
         if row.asset.is_none() {
             let is_addition = !self.batches[batch].is_namesake(&run.list);
-            self.assets.push(Asset { batch, is_addition, ..Asset::default() });
+            self.assets.push(Asset { batch, position, is_addition, ..Asset::default() });
         }
         let old_name = self.assets[id].name().to_owned();
         patch::apply(&mut self.assets[id], &row.changes);
@@ -140,6 +140,9 @@ impl Team {
 
     /// `assets redo`, which is always a new request. A random seed is not stored as the asset's value.
     pub fn redo(&mut self, id: AssetId, content: Option<&str>) -> TaskId {
+        // The last version may be another batch's task, which has asked for more than this asset.
+        let repeated =
+            self.assets[id].tasks().next().map(|task| self.tasks[task].request.clone()).unwrap_or_default();
         // People request several variations at once, so only a correction replaces the other versions.
         if let Some(content) = content.filter(|new| *new != value(&self.assets[id].values, Field::Content)) {
             self.assets[id].set(Field::Content, content);
@@ -147,7 +150,7 @@ impl Team {
         }
         let asset = &mut self.assets[id];
         asset.is_removed = false;
-        let asked = request(&asset.values, &asset.flags);
+        let asked = request(&asset.values, &repeated);
         let task = self.add_task(asked, None);
         self.add_wish(id, task);
         self.cancel_unwanted_tasks();

@@ -55,8 +55,8 @@ impl App {
             .map(|(position, row)| check_row(self, position, row, &request.defaults))
             .collect();
         let invalid = request.rows.iter().zip(&checked).filter(|(_, checked)| checked.is_err());
-        let invalid: Vec<&ListRow> = invalid.map(|(row, _)| row).collect();
-        let list = List::new(&request, checked.iter().flatten().collect(), &invalid, caller.account);
+        let (valid, invalid) = (checked.iter().flatten().collect(), invalid.map(|(row, _)| row).collect());
+        let list = List::new(&request, valid, invalid, caller.account, &self.policy.tasks);
 
         let Target { batch, mut assets, is_stored } =
             Box::pin(find_target(self, caller, &list, name)).await?;
@@ -230,7 +230,7 @@ async fn find_target(
             batch.id
         }
         None if request.new_batch => BatchId::new((app.random() >> 64) as u64),
-        None => matching::id_for(caller.task_owner, list),
+        None => unused_id(app, caller, list).await?,
     };
     let (creator, sheet) = (caller.clone(), request.sheet.clone());
     let (batch, is_stored) = transact(app, move |tx| {
@@ -244,6 +244,20 @@ async fn find_target(
     .await?;
     let assets = if is_stored { all_assets(app, batch.id).await? } else { Vec::new() };
     Ok(Target { batch, assets, is_stored })
+}
+
+/// Skips a batch that the same list once started, but that has changed so much that the list does not continue it.
+async fn unused_id(app: &App, caller: &Caller, list: &List<'_>) -> PortResult<BatchId> {
+    let mut id = matching::id_for(caller.task_owner, list);
+    loop {
+        let owner = caller.clone();
+        let batch = transact(app, move |tx| submission::existing_or_new(tx, &owner, id, "")).await?;
+        let assets = all_assets(app, batch.id).await?;
+        if assets.is_empty() || matching::rank(&Comparison::new(list, &batch, &assets)).is_some() {
+            return Ok(batch.id);
+        }
+        id = batch.id.successor();
+    }
 }
 
 async fn find_continued(

@@ -19,7 +19,7 @@ use crate::{App, Caller};
 const PARALLEL_LOOKUPS: usize = 64;
 
 pub(super) async fn reuse_tasks(app: &App, caller: &Caller, plans: &mut [RowPlan<'_>]) -> PortResult<()> {
-    keep_begun_tasks(app, plans).await?;
+    keep_own_tasks(app, plans).await?;
     adopt_named_tasks(app, caller, plans).await?;
     borrow_from_other_batches(app, caller, plans).await
 }
@@ -39,17 +39,20 @@ pub(super) async fn upgrade_assets(app: &App, assets: &mut [Asset]) -> PortResul
     Ok(())
 }
 
-async fn keep_begun_tasks(app: &App, plans: &mut [RowPlan<'_>]) -> PortResult<()> {
+async fn keep_own_tasks(app: &App, plans: &mut [RowPlan<'_>]) -> PortResult<()> {
     let mut lookups = Vec::new();
     for (place, id) in
         plans.iter().enumerate().filter_map(|(place, plan)| Some((place, plan.replaced_task()?)))
     {
+        let asked = plans[place].request.settings();
         lookups.push((place, move |tx: &mut Transaction<'_>| {
-            Ok(tx.task_item(id)?.is_none_or(wishes::has_begun))
+            // Only the task knows whether a generator's address and its name are the same generator.
+            let is_fulfilled = tx.task(id)?.is_some_and(|task| asked.are_fulfilled_by_task(&task));
+            Ok(is_fulfilled || tx.task_item(id)?.is_none_or(wishes::has_begun))
         }));
     }
-    for (place, _) in look_up(app, lookups).await?.into_iter().filter(|(_, has_begun)| *has_begun) {
-        plans[place].keep_begun_task();
+    for (place, _) in look_up(app, lookups).await?.into_iter().filter(|(_, stays)| *stays) {
+        plans[place].keep_own_task();
     }
     Ok(())
 }
@@ -75,31 +78,25 @@ async fn adopt_named_tasks(app: &App, caller: &Caller, plans: &mut [RowPlan<'_>]
     Ok(())
 }
 
-/// Identical rows count separately, so each round offers an order to only one row.
+/// Identical rows count separately, so a task goes only to the first row that can use it.
 async fn borrow_from_other_batches(app: &App, caller: &Caller, plans: &mut [RowPlan<'_>]) -> PortResult<()> {
-    let mut untried = earlier_orders(app, caller, plans).await?;
-    let mut taken: BTreeSet<TaskId> = BTreeSet::new();
-    loop {
-        let mut offered = taken.clone();
-        let mut lookups = Vec::new();
-        for (place, orders) in untried.iter_mut().filter(|(place, _)| plans[*place].needs_task()) {
-            let Some(free) = orders.iter().position(|(_, task)| offered.insert(*task)) else { continue };
-            let order = orders.remove(free);
+    let mut lookups = Vec::new();
+    for (place, orders) in earlier_orders(app, caller, plans).await? {
+        for order in orders {
             let (caller, asset, request) =
-                (caller.clone(), plans[*place].asset.id, plans[*place].request.clone());
-            lookups.push((*place, move |tx: &mut Transaction<'_>| {
+                (caller.clone(), plans[place].asset.id, plans[place].request.clone());
+            lookups.push((place, move |tx: &mut Transaction<'_>| {
                 Ok(orders::task_for(tx, &caller, asset, &request, order)?.map(|task| task.id))
             }));
         }
-        if lookups.is_empty() {
-            return Ok(());
-        }
-        for (place, task) in look_up(app, lookups).await? {
-            if let Some(task) = task.filter(|task| taken.insert(*task)) {
-                plans[place].borrow(Loan { task, is_certain: true, fulfils_flags: true });
-            }
+    }
+    let mut taken: BTreeSet<TaskId> = BTreeSet::new();
+    for (place, task) in look_up(app, lookups).await? {
+        if let Some(task) = task.filter(|task| plans[place].needs_task() && taken.insert(*task)) {
+            plans[place].borrow(Loan { task, is_certain: true, fulfils_flags: true });
         }
     }
+    Ok(())
 }
 
 /// The orders that each row may borrow. The oldest asset comes first, so that identical rows keep their order.

@@ -24,6 +24,8 @@ pub(crate) const TOO_LARGE: &str = "the list is too large for one batch: split i
 const PAGE_BATCHES_MAX: usize = 100;
 /// A cancellation gives up after this many responses that report no progress.
 const STALLED_CANCELS_MAX: u32 = 5;
+/// Each wait takes about half a minute.
+const CANCELLATION_WAITS_MAX: usize = 20;
 
 impl Api {
     /// Returns `None` if the network stores no batches. For a network of release 0.7.0, the request loses its newer fields.
@@ -205,8 +207,20 @@ impl Api {
         self.send_often(request, 0).await.map(drop)
     }
 
+    /// Waits for an unfinished cancellation, which each attempt advances.
     async fn retry_page(&self, id: BatchId, request: &RetryRequest) -> anyhow::Result<RetryResponse> {
-        self.call(self.request(Method::POST, &format!("/v1/batches/{id}/retry"))?.json(request)).await
+        for _ in 0..CANCELLATION_WAITS_MAX {
+            match self
+                .call(self.request(Method::POST, &format!("/v1/batches/{id}/retry"))?.json(request))
+                .await
+            {
+                Err(error) if CallError::of(&error).is_some_and(|call| call.is("batch_cancelling")) => {
+                    eprintln!("waiting for the batch's cancellation to finish");
+                }
+                response => return response,
+            }
+        }
+        anyhow::bail!("the network is still cancelling the batch's tasks: run the command again later")
     }
 
     /// `first_page` already has a query.

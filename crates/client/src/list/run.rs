@@ -7,6 +7,7 @@ use std::sync::Arc;
 use serde_json::Value;
 use sn17_core::library::labels::read_tags;
 use sn17_domain::asset::BatchId;
+use sn17_domain::batch::api::ListRow;
 use sn17_domain::batch::estimate::Estimate;
 use sn17_program::terminal::printable;
 use sn17_wire::v1::{TaskReply, UsageReply, Warning};
@@ -122,6 +123,15 @@ impl<'a> ListRun<'a> {
         let mut items: Vec<Item> =
             list.rows.iter().map(|row| Item::new(row, &tags, &from_base, format)).collect();
 
+        let mut omitted = list.omitted;
+        // The list reader does not know which images are missing.
+        let failed = list
+            .rows
+            .iter()
+            .zip(&items)
+            .filter(|(row, item)| row.problem.is_none() && item.state.has_ended());
+        omitted.extend(failed.map(|(row, _)| ListRow { name: Some(row.title()), ..ListRow::default() }));
+
         let mut run = Self::open(api, list.name, out, format, settings).await?;
         anyhow::ensure!(run.has_library() || run.settings.queue_secs.is_none(), OWN_CLOCK);
         run.receipts = Receipts::read(&run.folder, &run.name, list.sheet.as_deref())?;
@@ -131,7 +141,7 @@ impl<'a> ListRun<'a> {
         run.notes = list.notes;
         run.keep_unscaled_files();
         run.note_changed_votes().await?;
-        if !Box::pin(run.plan_batch(list.sheet, list.other_sheets, list.omitted)).await? {
+        if !Box::pin(run.plan_batch(list.sheet, list.other_sheets, omitted)).await? {
             Box::pin(run.plan_unbatched()).await?;
         }
         Ok(run)

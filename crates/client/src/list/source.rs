@@ -22,8 +22,8 @@ pub(crate) struct List {
     /// The folder from which the paths of its pictures start.
     pub(super) base: PathBuf,
     pub(super) rows: Vec<Row>,
-    /// The full names of the rows that are hidden, or that the list reader has rejected.
-    pub(super) omitted: Vec<String>,
+    /// The rows that are hidden, or that the list reader has rejected.
+    pub(super) omitted: Vec<ListRow>,
     /// What was left out, for the user.
     pub(super) notes: Vec<String>,
 }

@@ -6,7 +6,7 @@ use serde_json::json;
 use sn17_core::TaskId;
 
 use crate::asset::field::{Field, digest};
-use crate::asset::model::{Asset, MeshSettings};
+use crate::asset::model::{Asset, MeshSettings, Status};
 use crate::asset::request::{GeneratorSettings, Request};
 use crate::file_name::folded;
 
@@ -63,15 +63,16 @@ impl Asset {
         }
         if self.settings.is_none() {
             self.listed = self.latest().map_or(&self.listed, |latest| &latest.fingerprint).clone();
-            let candidates = [listed.clone(), GeneratorSettings::default()];
+            let candidates = [GeneratorSettings::default(), listed.clone()];
             self.settings = candidates.into_iter().find(|settings| settings.hash() == self.listed.settings);
         }
     }
 
-    /// The task of the request for whose generator settings release 0.7.0 has stored only a hash.
+    /// The first task with the generator settings of which release 0.7.0 has stored only a hash. A redo has another seed.
     pub fn task_with_unknown_settings(&self) -> Option<TaskId> {
-        let latest = self.latest().filter(|_| self.settings.is_none())?;
-        (!latest.fingerprint.settings.is_empty()).then_some(latest.task)
+        let hash = &self.latest().filter(|_| self.settings.is_none())?.fingerprint.settings;
+        let same = self.versions.iter().filter(|own| !hash.is_empty() && own.fingerprint.settings == *hash);
+        Some(same.min_by_key(|version| (version.status == Status::Deleted, version.number))?.task)
     }
 
     /// Upgrades the asset with the settings of [`Self::task_with_unknown_settings`], each of which may be from the row or from a flag.
@@ -120,9 +121,7 @@ impl Asset {
             Field::Seed | Field::Generators | Field::Options => {
                 let hash = values.settings.hash();
                 let mut released = self.versions.iter().filter(|version| version.settings.is_none());
-                // The seed -1 has the hash of no seed.
-                let is_current = hash == self.listed.settings;
-                is_remembered || !is_current && released.any(|version| version.fingerprint.settings == hash)
+                is_remembered || released.any(|version| version.fingerprint.settings == hash)
             }
             Field::Tags | Field::Triangles | Field::Size | Field::Origin => is_remembered,
         }
@@ -206,7 +205,6 @@ impl Asset {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::asset::model::Status;
     use crate::asset::model::tests::asset_with;
 
     /// An asset as release 0.7.0 has stored it for a row with these settings.
@@ -224,14 +222,6 @@ mod tests {
         assert_eq!(asset.task_with_unknown_settings(), Some(asset.versions[0].task));
         asset.upgrade_from_task(&GeneratorSettings { generators: vec!["alpha".into()], ..own.clone() });
         assert_eq!(asset.settings, Some(own));
-    }
-
-    #[test]
-    fn the_random_seed_of_a_released_row_is_no_earlier_value() {
-        let settings = GeneratorSettings { seed: Some(-1), ..GeneratorSettings::default() };
-        let mut asset = released_asset(&settings);
-        asset.upgrade(&GeneratorSettings::default());
-        assert!(!asset.had(Field::Seed, &Values { settings, ..Values::default() }));
     }
 
     #[test]

@@ -62,6 +62,12 @@ impl Fingerprint {
 }
 
 impl BatchId {
+    /// The id to try if this id is taken.
+    #[must_use]
+    pub fn successor(self) -> Self {
+        Self::new(short_hash(&[self.to_string().as_bytes()]))
+    }
+
     pub fn new(bits: u64) -> Self {
         Self(bits.max(1))
     }

@@ -37,7 +37,7 @@ pub fn remember(tx: &mut Transaction<'_>, owner: KeyHash, asset: &Asset) -> Deci
     let version = asset.usable_version(&asset.request(&GeneratorSettings::default()));
     let Some(version) = version.filter(|_| asset.id.batch.is_some()) else { return Ok(()) };
     let general = key(owner, &asset.name, &asset.listed.content);
-    let keys = distinct([general, keys::ordered_row(owner, &asset.name, &asset.listed)]);
+    let keys = distinct_keys([general, keys::ordered_row(owner, &asset.name, &asset.listed)]);
     tx.prefetch(keys.iter().map(RecordKey::name))?;
     for key in keys {
         let mut earlier = read(tx, &key)?;
@@ -69,18 +69,23 @@ impl Search {
         // Release 0.7.0 recorded an order under the file name.
         let exact = [title, &asset.file].map(|name| keys::ordered_row(owner, name, &request.fingerprint()));
         let general = includes_other_settings.then(|| key(owner, title, &request.content));
-        Self { asset: asset.id, keys: distinct(exact.into_iter().chain(general)) }
+        Self { asset: asset.id, keys: distinct_keys(exact.into_iter().chain(general)) }
     }
 
     /// The orders, latest first.
     pub fn orders(&self, tx: &Transaction<'_>) -> Decision<Vec<Ordered>> {
+        // The general record has the true order of the tasks that it still remembers.
+        let mut orders = distinct_orders(self.recorded(tx)?.into_iter().rev());
+        orders.reverse();
+        Ok(orders)
+    }
+
+    /// The orders of each record in turn, latest first.
+    fn recorded(&self, tx: &Transaction<'_>) -> Decision<Vec<Ordered>> {
         tx.prefetch(self.keys.iter().map(RecordKey::name))?;
-        let mut orders: Vec<Ordered> = Vec::new();
+        let mut orders = Vec::new();
         for key in &self.keys {
-            let found = read(tx, key)?;
-            // The general record has the true order of the tasks that it still remembers.
-            orders.retain(|order| !found.contains(order));
-            orders.extend(found);
+            orders.extend(read(tx, key)?);
         }
         // Within one batch, a second row with the same prompt asks for a second object.
         orders.retain(|(other, _)| other.batch != self.asset.batch || *other == self.asset);
@@ -88,7 +93,12 @@ impl Search {
     }
 }
 
-fn distinct(keys: impl IntoIterator<Item = RecordKey<OrderedRow>>) -> Vec<RecordKey<OrderedRow>> {
+fn distinct_orders(orders: impl IntoIterator<Item = Ordered>) -> Vec<Ordered> {
+    let mut seen = BTreeSet::new();
+    orders.into_iter().filter(|order| seen.insert(*order)).collect()
+}
+
+fn distinct_keys(keys: impl IntoIterator<Item = RecordKey<OrderedRow>>) -> Vec<RecordKey<OrderedRow>> {
     let mut ids = BTreeSet::new();
     keys.into_iter().filter(|key| ids.insert(key.id.clone())).collect()
 }
@@ -124,7 +134,8 @@ pub fn find_concurrent(
     title: &str,
     request: &Request,
 ) -> Decision<Option<TaskModel>> {
-    let mut orders = Search::new(caller.task_owner, asset, title, request, true).orders(tx)?;
+    let mut orders =
+        distinct_orders(Search::new(caller.task_owner, asset, title, request, true).recorded(tx)?);
     orders.retain(|(_, task)| !asset.has_task(*task));
     orders.truncate(CONCURRENT_ORDERS_MAX);
     // A decision may load items only a few times.

@@ -90,7 +90,7 @@ impl GeneratorSettings {
     }
 
     /// The seed that a generator gets. `None` for -1, which asks for a random seed.
-    fn chosen_seed(&self) -> Option<u32> {
+    pub fn chosen_seed(&self) -> Option<u32> {
         chosen_seed_of(&self.seed?.into()).ok().flatten()
     }
 }

@@ -67,7 +67,8 @@ pub fn create_successor(
     let repeated = asset.versions.iter().find(|version| version.task == first.id).cloned();
     asset.upgrade(&GeneratorSettings::default());
     let earlier_request = asset.listed.clone();
-    let is_variation = predecessor.retry.is_none() && request.task.prompt == first.prompt;
+    let is_variation =
+        predecessor.retry.is_none() && creation::is_same_prompt(&request.task.prompt, &first.prompt);
     if let Some(repeated) = repeated.as_ref().filter(|_| is_variation)
         && let Some(correction) = awaited_correction(tx, &asset, repeated)?
     {

@@ -64,9 +64,10 @@ pub struct PlanRequest {
     /// The rows are only a part of the list, so an absent row has been neither renamed nor dropped.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub partial: bool,
-    /// The names of the list's rows that `rows` omits, such as hidden rows. Their assets have been neither renamed nor dropped.
+    /// The list's hidden or unusable rows, each with at least its name or prompt. These rows only keep their assets from being
+    /// renamed, edited or dropped.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub omitted: Vec<String>,
+    pub omitted: Vec<ListRow>,
     /// Starts a new batch, even if the list resembles an existing batch.
     #[serde(default)]
     pub new_batch: bool,

@@ -14,9 +14,9 @@ pub struct ParsedList {
     pub rows: Vec<ListRow>,
     /// The rows that cannot be used.
     pub problems: Vec<RowProblem>,
-    /// The names of the hidden and the unusable rows, for the field `omitted` of a plan's request.
+    /// What is readable of the hidden and the unusable rows, for the field `omitted` of a plan's request.
     #[serde(default)]
-    pub omitted: Vec<String>,
+    pub omitted: Vec<ListRow>,
     /// Sentences about ignored columns, rows and sheets.
     pub notes: Vec<String>,
     /// The names of a workbook's sheets. Empty for other formats.

@@ -49,7 +49,7 @@ pub fn rank(comparison: &Comparison<'_>) -> Option<Rank> {
     let same_rows = list.rows.iter().filter(is_same).count();
     let is_related = |row: &&&ValidRow| is_same(row) || names.contains(&folded(&row.title));
     // A filter that shows only a new row must not start a batch.
-    let omitted_rows = assets.iter().filter(|asset| list.has_omitted_row(asset)).count();
+    let omitted_rows = comparison.omitted.len();
     let related_rows = list.rows.iter().filter(is_related).count() + omitted_rows;
     let smaller = (list.rows.len() + omitted_rows).min(assets.len());
     if related_rows * 2 < smaller {
@@ -58,8 +58,9 @@ pub fn rank(comparison: &Comparison<'_>) -> Option<Rank> {
 
     let Effects { edits_name_or_request, has_other_flags } = effects(comparison);
     let is_in_folder = request.folder_batches.contains(&batch.id);
-    // A journal of release 0.7.0 does not say which sheet of a workbook has used the batch.
-    let is_ambiguous = request.receipts.is_empty() && !request.other_sheets.is_empty() && same_rows == 0;
+    // Without receipts, the client has only guessed the batch from its files, which another sheet or a download may have saved.
+    let is_ambiguous = request.receipts.is_empty()
+        && (is_other_sheet(batch, request) || !request.other_sheets.is_empty() && same_rows == 0);
     let is_previous = request.previous_batch == Some(batch.id) && !is_ambiguous;
     let as_namesake = comparison.is_namesake()
         && same_rows > 0
@@ -84,7 +85,7 @@ pub fn rank(comparison: &Comparison<'_>) -> Option<Rank> {
 
 fn effects(comparison: &Comparison<'_>) -> Effects {
     let mut effects = Effects::default();
-    for (row, asset) in comparison.list.rows.iter().zip(comparison.pair()) {
+    for (row, asset) in comparison.list.rows.iter().zip(&comparison.paired) {
         let Some(mut asset) = asset.cloned() else { continue };
         let reverts = comparison.reverts(&asset);
         let changes = patch::apply(&mut asset, row, reverts);

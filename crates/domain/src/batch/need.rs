@@ -68,13 +68,16 @@ impl<'a> PatchedRow<'a> {
         {
             return Need::Version(version.number);
         }
-        let is_deleted = |version: &&Version| version.status == Status::Deleted;
-        let can_be_restored = fitting.iter().any(|version| is_deleted(version) && version.result.is_some());
-        if can_be_restored || fitting.first().is_some_and(is_deleted) {
-            return if self.row.remake_deleted { Need::Task } else { Need::Deleted };
-        }
         let is_retry =
             self.changes.iter().all(|change| !change.field.is_part_of_request()) && !replaces_waiting;
+        // Flags alone generate nothing again, not even an object that is in the trash.
+        let asked = if is_retry { self.request.without_flags() } else { self.request.clone() };
+        let mut earlier = self.asset.versions.iter().filter(|version| version.fulfils(&asked));
+        let is_deleted = |version: &Version| version.status == Status::Deleted;
+        let can_be_restored = earlier.clone().any(|version| is_deleted(version) && version.result.is_some());
+        if can_be_restored || earlier.next_back().is_some_and(is_deleted) {
+            return if self.row.remake_deleted { Need::Task } else { Need::Deleted };
+        }
         if is_retry && self.row.keep_failure { Need::Nothing } else { Need::Task }
     }
 }

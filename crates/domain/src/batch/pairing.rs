@@ -2,16 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use sn17_core::policy::TaskRules;
 use sn17_core::state::KeyHash;
 
 use crate::asset::field::{Digest, Field, digest};
+use crate::asset::id::AssetId;
 use crate::asset::model::Asset;
 use crate::asset::request::GeneratorSettings;
 use crate::batch::api::{ListRow, PlanRequest};
 use crate::batch::model::Batch;
 use crate::batch::patch::Reverts;
 use crate::batch::receipt::Receipt;
-use crate::batch::row::{ValidRow, flags_of, shorten_title, title_of};
+use crate::batch::row::{ValidRow, flags_of, title_of, validate};
 use crate::file_name::{folded, numbered};
 
 /// A list as a client has sent it.
@@ -21,8 +23,10 @@ pub struct List<'a> {
     pub rows: Vec<&'a ValidRow>,
     pub flags: GeneratorSettings,
     pub account: KeyHash,
-    /// The folded names of the rows that are in the list's file, but are hidden or invalid.
-    omitted: BTreeSet<String>,
+    /// The rows that claim their assets, but are not planned.
+    omitted: Vec<ValidRow>,
+    /// The folded titles of the rows that are invalid, and so can claim an asset only by its name.
+    invalid: Vec<String>,
 }
 
 impl<'a> List<'a> {
@@ -30,21 +34,19 @@ impl<'a> List<'a> {
     pub fn new(
         request: &'a PlanRequest,
         rows: Vec<&'a ValidRow>,
-        invalid: &[&ListRow],
+        mut invalid: Vec<&'a ListRow>,
         account: KeyHash,
+        rules: &TaskRules,
     ) -> Self {
-        let names = request.omitted.iter().map(|name| shorten_title(name));
-        let omitted = names.chain(invalid.iter().copied().map(title_of)).map(|name| folded(&name)).collect();
-        Self { request, rows, flags: flags_of(&request.defaults), account, omitted }
-    }
-
-    /// Whether an asset's row may be in the list although the request lacks the row.
-    pub fn omits(&self, asset: &Asset) -> bool {
-        self.request.partial || self.has_omitted_row(asset)
-    }
-
-    pub fn has_omitted_row(&self, asset: &Asset) -> bool {
-        asset.former_names.iter().chain([&asset.name]).any(|name| self.omitted.contains(&folded(name)))
+        let mut omitted = Vec::new();
+        for row in &request.omitted {
+            match validate(row, &request.defaults, rules) {
+                Ok(valid) => omitted.push(valid),
+                Err(_) => invalid.push(row),
+            }
+        }
+        let invalid = invalid.into_iter().map(|row| folded(&title_of(row))).collect();
+        Self { request, rows, flags: flags_of(&request.defaults), account, omitted, invalid }
     }
 }
 
@@ -57,10 +59,14 @@ pub struct Comparison<'a> {
     /// The receipts of the list's last run with their places, by the asset's key. Empty if that run used another batch.
     receipts: BTreeMap<u64, (usize, &'a Receipt)>,
     is_namesake: bool,
+    /// Each row's asset. `None` for a row that gets a new asset.
+    pub paired: Vec<Option<&'a Asset>>,
+    /// The assets of the omitted and the invalid rows.
+    pub omitted: BTreeSet<AssetId>,
 }
 
 /// The ways in which a row finds its asset, from the most to the least certain.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 enum Pass {
     /// Pairs rows of one name with their assets, even after one of those assets was corrected elsewhere.
     AsLastSubmitted,
@@ -101,7 +107,10 @@ impl<'a> Comparison<'a> {
         let own = request.receipts.iter().filter(|_| request.previous_batch == Some(batch.id));
         let receipts = own.enumerate().map(|(place, receipt)| (receipt.asset, (place, receipt))).collect();
         let is_namesake = is_same_list_name(&batch.name, &request.name) && !is_other_sheet(batch, request);
-        Self { list, batch, assets, receipts, is_namesake }
+        let mut comparison =
+            Self { list, batch, assets, receipts, is_namesake, paired: Vec::new(), omitted: BTreeSet::new() };
+        comparison.pair();
+        comparison
     }
 
     /// Whether the batch has the list's file name, and is not the batch of another sheet.
@@ -123,33 +132,41 @@ impl<'a> Comparison<'a> {
     /// Whether an asset was a row of this list, so that its absence means something.
     pub fn was_listed(&self, asset: &Asset) -> bool {
         let is_own = self.receipt(asset).is_some() || self.is_namesake && !asset.is_addition;
-        (is_own || !self.list.request.binding) && !self.list.omits(asset)
+        (is_own || !self.list.request.binding) && !self.omits(asset)
     }
 
-    /// Each row's asset. `None` for a row that gets a new asset. Rows that nothing else tells apart keep their order.
-    pub fn pair(&self) -> Vec<Option<&'a Asset>> {
+    /// Whether an asset's row may be in the list although the plan lacks the row.
+    pub fn omits(&self, asset: &Asset) -> bool {
+        self.list.request.partial || self.omitted.contains(&asset.id)
+    }
+
+    /// Rows that nothing else tells apart keep their order.
+    fn pair(&mut self) {
+        let list = self.list;
+        let rows = Vec::from_iter(list.rows.iter().copied().chain(&list.omitted));
         let mut index = self.index();
         let mut claimed = BTreeSet::new();
-        let mut paired = vec![None; self.list.rows.len()];
+        let mut paired = vec![None; rows.len()];
         for pass in PASSES {
-            for (row, paired) in self.list.rows.iter().zip(&mut paired).filter(|(_, paired)| paired.is_none())
-            {
-                let Some(candidates) = index.candidates(row, pass) else { continue };
-                // Thousands of rows may share a prompt, and must not each skip the assets of all earlier rows.
-                while candidates.pop_front_if(|asset| claimed.contains(&asset.id)).is_some() {}
-                let mut free = candidates.iter().filter(|asset| !claimed.contains(&asset.id));
-                *paired = free.find(|asset| self.fits(asset, row, pass)).copied();
-                claimed.extend(paired.map(|asset| asset.id));
+            for (row, paired) in rows.iter().zip(&mut paired).filter(|(_, paired)| paired.is_none()) {
+                *paired =
+                    claim(index.candidates(row, pass), &mut claimed, |asset| self.fits(asset, row, pass));
+            }
+            for title in list.invalid.iter().filter(|_| pass == Pass::Name) {
+                let asset = claim(index.by_name.get_mut(title), &mut claimed, |_| true)
+                    .or_else(|| claim(index.by_former_name.get_mut(title), &mut claimed, |_| true));
+                self.omitted.extend(asset.map(|asset| asset.id));
             }
         }
-        paired
+        self.omitted.extend(paired.drain(list.rows.len()..).flatten().map(|asset| asset.id));
+        self.paired = paired;
     }
 
     fn index(&self) -> Index<'a> {
         let mut in_order: Vec<&Asset> = self.assets.iter().collect();
         let last_place =
             |asset: &Asset| self.receipts.get(&asset.id.key).map_or(usize::MAX, |(place, _)| *place);
-        in_order.sort_by_key(|asset| (last_place(asset), asset.is_removed, asset.position));
+        in_order.sort_by_key(|asset| (last_place(asset), asset.is_removed, asset.position, &asset.file));
         let mut index = Index::default();
         for asset in in_order {
             if let Some(cells) = self.receipt(asset).map(|receipt| &receipt.cells.0)
@@ -201,6 +218,20 @@ impl<'a> Index<'a> {
             Pass::Renamed => self.by_content.get_mut(row.values.content.as_str()),
         }
     }
+}
+
+/// The first candidate that fits, and that no other row has claimed.
+fn claim<'a>(
+    candidates: Option<&mut VecDeque<&'a Asset>>,
+    claimed: &mut BTreeSet<AssetId>,
+    fits: impl Fn(&Asset) -> bool,
+) -> Option<&'a Asset> {
+    let candidates = candidates?;
+    // Thousands of rows may share a prompt, and must not each skip the assets of all earlier rows.
+    while candidates.pop_front_if(|asset| claimed.contains(&asset.id)).is_some() {}
+    let asset = candidates.iter().copied().find(|asset| !claimed.contains(&asset.id) && fits(asset))?;
+    claimed.insert(asset.id);
+    Some(asset)
 }
 
 fn asks_for_the_same(row: &ValidRow, last: &Receipt) -> bool {

@@ -51,7 +51,7 @@ pub struct Loan {
 /// Returns one plan for each row, in the same order. Only the tasks of the same batch are reused so far.
 pub fn plan<'a>(comparison: &'a Comparison<'a>) -> Vec<RowPlan<'a>> {
     let rows = &comparison.list.rows;
-    let paired = rows.iter().zip(comparison.pair());
+    let paired = rows.iter().zip(comparison.paired.iter().copied());
     let mut plans: Vec<RowPlan<'_>> =
         paired.map(|(row, asset)| RowPlan::new(comparison, row, asset)).collect();
     let files = assign_files(rows, plans.iter().map(RowPlan::kept_file).collect(), comparison.assets);
@@ -82,7 +82,7 @@ pub fn dropped(previous: &Comparison<'_>, plans: &[RowPlan<'_>]) -> Vec<DroppedR
         let is_awaited =
             |own: &Version| own.status == Status::Open && wishes::wants(Some(previous.batch), asset, own);
         let is_unfinished = asset.current().is_none() || asset.versions.iter().any(is_awaited);
-        !asset.is_named && previous.receipt(asset).is_some() && is_unfinished && !previous.list.omits(asset)
+        !asset.is_named && previous.receipt(asset).is_some() && is_unfinished && !previous.omits(asset)
     };
     let left = unlisted(plans, previous.assets).into_iter();
     left.filter(is_dropped).map(|asset| DroppedRow { asset: asset.id, name: asset.name.clone() }).collect()
@@ -97,7 +97,7 @@ pub fn kept_receipts(
     let claimed: BTreeSet<AssetId> = plans.iter().map(|plan| plan.asset.id).collect();
     let renewed: BTreeSet<AssetId> = rows.iter().filter_map(|row| row.asset).collect();
     let is_kept = |asset: &&Asset| {
-        !renewed.contains(&asset.id) && (claimed.contains(&asset.id) || comparison.list.omits(asset))
+        !renewed.contains(&asset.id) && (claimed.contains(&asset.id) || comparison.omits(asset))
     };
     comparison.assets.iter().filter(is_kept).filter_map(|asset| comparison.receipt(asset)).cloned().collect()
 }
@@ -111,7 +111,10 @@ fn swap_tasks(comparison: &Comparison<'_>, plans: &mut [RowPlan<'_>]) {
     for giver in plans.iter().filter(is_edited).filter_map(|plan| plan.before).chain(dropped) {
         let mut giver = giver.clone();
         giver.upgrade(&GeneratorSettings::default());
-        let usable = giver.usable_version(&giver.request(&GeneratorSettings::default())).cloned();
+        let request = giver.request(&GeneratorSettings::default());
+        // An object comes before an open variation, which an edit cancels.
+        let current = giver.current().filter(|current| current.fulfils(&request));
+        let usable = current.or_else(|| giver.usable_version(&request)).cloned();
         given_up.entry(giver.listed.content).or_default().extend(usable);
     }
     for plan in plans.iter_mut().filter(|plan| plan.need() == Need::Task) {
@@ -147,12 +150,12 @@ impl<'a> RowPlan<'a> {
         plan
     }
 
-    /// The task that the row replaces because of its flags, unless the host calls [`Self::keep_begun_task`].
+    /// The task that the row replaces because of its flags, unless the host calls [`Self::keep_own_task`].
     pub fn replaced_task(&self) -> Option<TaskId> {
         self.replaced.map(|(_, task)| task)
     }
 
-    pub const fn keep_begun_task(&mut self) {
+    pub const fn keep_own_task(&mut self) {
         self.replaced = None;
     }
 
@@ -277,6 +280,8 @@ impl<'a> RowPlan<'a> {
             self.described_version().filter(|_| self.action() == RowAction::Reused).map(|own| own.task);
         let mut row = self.row.row.clone();
         row.task = self.loan.map(|loan| loan.task).or(own_task).map(|task| task.to_string());
+        // Otherwise the row would adopt a task that has been cancelled meanwhile.
+        row.keep_failure &= self.loan.is_none_or(|loan| loan.is_certain);
         row.file = Some(self.asset.file.clone());
         row.clear.retain(|field| self.changes.iter().any(|change| change.field == *field));
         let mut submission = RowSubmission::new(self.asset.id, self.asset.last_number(), may_generate, row);

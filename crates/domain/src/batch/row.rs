@@ -36,10 +36,7 @@ pub struct ValidRow {
 /// The name by which a message refers to a row, even if the row is invalid.
 pub fn title_of(row: &ListRow) -> String {
     let texts = [&row.name, &row.prompt].into_iter().flatten();
-    shorten_title(texts.map(|text| text.trim()).find(|text| !text.is_empty()).unwrap_or("image"))
-}
-
-pub fn shorten_title(text: &str) -> String {
+    let text = texts.map(|text| text.trim()).find(|text| !text.is_empty()).unwrap_or("image");
     text.chars().take(NAME_CHARS_MAX).collect()
 }
 

@@ -4,7 +4,7 @@ use sn17_core::state::{Key, Prompt};
 
 use crate::access::Caller;
 use crate::asset::field::{Field, digest};
-use crate::asset::id::{AssetId, BatchId, Fingerprint, short_hash};
+use crate::asset::id::{AssetId, BatchId, Fingerprint};
 use crate::asset::links::{self, add_tags};
 use crate::asset::model::{Asset, Status};
 use crate::asset::request::{GeneratorSettings, Request};
@@ -73,7 +73,7 @@ pub fn existing_or_new(
         if tx.get(&keys::batch(id))?.is_none() && tx.get(&keys::deleted_batch(id))?.is_none() {
             return Ok(Batch::new(id, caller.task_owner, name.to_owned(), caller.key.owner.clone(), tx.now));
         }
-        id = BatchId::new(short_hash(&[id.to_string().as_bytes()]));
+        id = id.successor();
     }
 }
 

@@ -111,7 +111,7 @@ fn hidden_rows_are_left_out_and_named() {
         list.notes,
         ["left out for being hidden or filtered (show a row to include it): `Net` (line 3), `Sail` (line 4)"]
     );
-    assert_eq!(list.omitted, ["Net", "Sail"]);
+    assert_eq!(Vec::from_iter(list.omitted.iter().flat_map(|row| &row.name)), ["Net", "Sail"]);
     assert!(error_of("a.xlsx", Book::new("prompt\nan oar").hiding(2).bytes()).contains("show a row"));
 }
 

@@ -29,7 +29,10 @@ impl ListRun<'_> {
             lines.push(format!("not in the list, but kept in the batch: {assets} ({})", some_of(&names)));
         }
         for row in &batch.dropped {
-            lines.push(format!("no longer in the list, so it leaves the batch and is not generated: {}", row.name));
+            lines.push(format!(
+                "no longer in the list, so it leaves the batch and is not generated: {}",
+                row.name
+            ));
         }
         let replaced: Vec<&str> = self.items.iter().filter_map(|item| self.replaced_file(item)).collect();
         if !replaced.is_empty() {

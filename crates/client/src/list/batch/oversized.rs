@@ -16,6 +16,9 @@ const NO_BATCH_MESSAGE: &str = "the list is too large for one batch, so only thi
 /// Returns whether the request fits into a batch. A list at the limit does without reverts and without clearing fields, so that
 /// the list continues the batch that release 0.7.0 has started for it.
 pub(super) fn fit_into_batch(request: &mut PlanRequest) -> anyhow::Result<bool> {
+    if !request.omitted.is_empty() && is_oversized(request)? {
+        (request.omitted, request.partial) = (Vec::new(), true);
+    }
     if is_oversized(request)? {
         request.receipts.clear();
     }

@@ -4,10 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 
 use anyhow::Context as _;
-use sn17_domain::asset::{AssetId, BatchId};
+use sn17_domain::asset::{AssetId, BatchId, Status};
 use sn17_domain::batch::api::{FOLDER_BATCHES_MAX, ListRow, PlanRequest, RowDefaults};
 use sn17_domain::batch::responses::{AssetBody, PlanResponse, PlannedRow, RowAction};
-use sn17_domain::batch::row::shorten_title;
 use sn17_domain::file_name::stem_of_name;
 use sn17_wire::v1::Warning;
 
@@ -37,7 +36,7 @@ impl ListRun<'_> {
         &mut self,
         sheet: Option<String>,
         other_sheets: Vec<String>,
-        mut omitted: Vec<String>,
+        omitted: Vec<ListRow>,
     ) -> anyhow::Result<bool> {
         if !self.has_library() {
             return Ok(false);
@@ -47,8 +46,6 @@ impl ListRun<'_> {
         if places.is_empty() {
             return Ok(false);
         }
-        let skipped = self.items.iter().filter(|item| item.state != State::ToMake);
-        omitted.extend(skipped.map(|item| shorten_title(&item.title)));
         let mut request = PlanRequest { sheet, other_sheets, omitted, ..self.plan_request(&places).await? };
         if !fit_into_batch(&mut request)? {
             self.allow_without_batch(request).await?;
@@ -234,6 +231,9 @@ impl ListRun<'_> {
             } else if planned.action == RowAction::Retry && self.has_refused_result(planned, assets).await? {
                 row.keep_failure = true;
                 has_changed = true;
+            } else if row.keep_failure && self.has_unsaved_failure(planned, assets) {
+                row.keep_failure = false;
+                has_changed = true;
             }
             if self.items[place].state == State::ToMake {
                 places.push(place);
@@ -243,6 +243,16 @@ impl ListRun<'_> {
             }
         }
         Ok(has_changed)
+    }
+
+    /// Before the plan, a row may be paired with the saved job of an identical row, which says nothing about its own failure.
+    fn has_unsaved_failure(&self, planned: &PlannedRow, assets: &Assets) -> bool {
+        let asset = planned.asset.and_then(|id| assets.get(&id)).filter(|_| !self.settings.leaves_failures);
+        let version = asset.and_then(|asset| asset.version(planned.version?));
+        version.is_some_and(|version| {
+            matches!(version.status, Status::Failed | Status::Cancelled)
+                && self.items.iter().all(|item| item.file_of(&version.task, &self.folder).is_none())
+        })
     }
 
     async fn has_refused_result(&self, planned: &PlannedRow, assets: &Assets) -> anyhow::Result<bool> {

@@ -38,7 +38,7 @@ fn compare<T>(request: &PlanRequest, assets: &[Asset], read: impl FnOnce(&Compar
     let rows =
         request.rows.iter().map(|row| validate(row, &request.defaults, &TaskRules::default()).unwrap());
     let rows: Vec<ValidRow> = rows.collect();
-    let list = List::new(request, rows.iter().collect(), &[], KeyHash([0; 32]));
+    let list = List::new(request, rows.iter().collect(), Vec::new(), KeyHash([0; 32]), &TaskRules::default());
     read(&Comparison::new(&list, &batch(), assets))
 }
 
@@ -236,4 +236,21 @@ fn a_row_has_one_fingerprint_however_its_options_and_image_are_written() {
             fingerprint(json!({ "image_sha256": sha256_of_abc }))
         );
     }
+}
+
+#[test]
+fn a_random_seed_is_no_edit() {
+    let mut request = request_of(&[("cup", "a cup")]);
+    request.rows[0].seed = Some(-1);
+    let changes =
+        compare(&request, &after(&[("cup", "a cup")]), |comparison| plan(comparison).remove(0).changes);
+    assert_eq!(changes, []);
+}
+
+#[test]
+fn a_hidden_row_keeps_its_asset_from_a_row_of_the_same_name() {
+    let mut assets = after(&[("rock", "a grey rock"), ("rock", "a red rock")]);
+    let omitted = request_of(&[("rock", "a grey rock")]).rows;
+    let request = PlanRequest { omitted, ..request_of(&[("rock", "a green rock")]) };
+    assert_eq!(run_request(&mut assets, &request), [(Changed, "rock-2".to_owned())]);
 }

@@ -73,7 +73,7 @@ fn respond(server: &Server, mut list: ParsedList) -> Result<Response, Refusal> {
     let rules = &server.app.policy().tasks;
     list.problems.extend(list.rows.iter().filter_map(|row| prompt_problem(row, rules)));
     list.problems.sort_by_key(|problem| problem.line);
-    list.rows.retain(|row| prompt_problem(row, rules).is_none());
+    list.omitted.extend(list.rows.extract_if(.., |row| prompt_problem(row, rules).is_some()));
     let response = json(&list);
     let length = axum::body::HttpBody::size_hint(response.body()).lower();
     if server.options.answer_bytes_max.is_some_and(|bytes_max| length > bytes_max) {

@@ -157,7 +157,8 @@ async fn a_hidden_or_invalid_row_is_neither_renamed_nor_dropped() {
 
     let rows =
         json!([mug, { "name": "Rock 1", "prompt": "a rock", "mesh": { "triangles": 1 } }, rock("Rock 2")]);
-    let plan = ann.run(&world, json!({ "name": "props", "rows": rows, "omitted": ["a lamp"] })).await;
+    let plan =
+        ann.run(&world, json!({ "name": "props", "rows": rows, "omitted": [{ "prompt": "a lamp" }] })).await;
     assert_eq!(actions(&plan), ["unchanged", "invalid", "new"]);
     assert_eq!(plan["dropped"], json!([]));
 
@@ -166,7 +167,8 @@ async fn a_hidden_or_invalid_row_is_neither_renamed_nor_dropped() {
         ann.run(&world, json!({ "name": "props", "rows": [mug, rock("Rock 1"), rock("Rock 2")] })).await;
     assert_eq!(plan["dropped"][0]["name"], "a lamp");
 
-    let filtered = json!({ "name": "props", "rows": [{ "prompt": "a fern" }], "omitted": ["Mug", "Rock 1"] });
+    let filtered =
+        json!({ "name": "props", "rows": [{ "prompt": "a fern" }], "omitted": [mug, { "name": "Rock 1" }] });
     assert_eq!(ann.run(&world, filtered).await["batch"]["id"], plan["batch"]["id"]);
 }
 
