@@ -81,7 +81,7 @@ impl Object {
             _ if last.number == version.number => String::new(),
             Status::Open => format!("; version {} is still being generated", last.number),
             Status::Failed => format!("; version {} has failed", last.number),
-            _ => String::new(),
+            Status::Done | Status::Cancelled | Status::Rejected | Status::Deleted => String::new(),
         };
         format!(
             "{} is version {} of {} (task {}){news}",

@@ -344,14 +344,21 @@ impl<'a> RowPlan<'a> {
                 "the row was cancelled before all of its generators had delivered; add a version to get each \
                  generator's result"
             }
-            // The other clients show the changes instead.
-            _ if self.comparison.list.request.binding => return None,
-            _ => {
-                let conflicts = self.changes.iter().filter(|change| change.conflict).map(Change::describe);
-                return conflicts.reduce(|all, conflict| format!("{all}; {conflict}"));
-            }
+            RowAction::New
+            | RowAction::Changed
+            | RowAction::Retry
+            | RowAction::Reused
+            | RowAction::Unchanged
+            | RowAction::Invalid => return self.describe_conflicts(),
         };
         Some(message.to_owned())
+    }
+
+    /// For a client without binding plans. The other clients show the changes instead.
+    fn describe_conflicts(&self) -> Option<String> {
+        let conflicts =
+            self.changes.iter().filter(|change| change.conflict && !self.comparison.list.request.binding);
+        conflicts.map(Change::describe).reduce(|all, conflict| format!("{all}; {conflict}"))
     }
 }
 
