@@ -3,6 +3,7 @@
 use sn17_core::on_demand::attendance::kind_of;
 use sn17_core::scoring::PromptKind;
 use sn17_core::spending::{Charge, MicroUsd, MinerBill, Spending, Spent, TASK_CALLS_MAX};
+use sn17_core::state::Key;
 use sn17_core::{Hotkey, TaskId};
 
 use crate::asset::id::AssetId;
@@ -21,13 +22,11 @@ pub struct PaidCalls {
     pub task: TaskId,
     /// All calls for the task so far. `None` if the miner delivered an object without a report.
     pub reported: Option<u32>,
-    /// Whether the task was the miner's assignment when the report arrived.
-    pub is_current: bool,
 }
 
 /// Charges the calls that were not charged before. Returns the assets whose cost has changed.
 pub fn charge(tx: &mut Transaction<'_>, calls: PaidCalls) -> Decision<Vec<AssetId>> {
-    let PaidCalls { hotkey, task: id, reported, is_current } = calls;
+    let PaidCalls { hotkey, task: id, reported } = calls;
     let mut bill = tx.get(&keys::miner_bill(hotkey))?.unwrap_or_default();
     let spent = Spent { task: id, calls: reported.unwrap_or_else(|| bill.total.assumed_calls()) };
     if bill.total.has_counted(spent) {
@@ -54,7 +53,7 @@ pub fn charge(tx: &mut Transaction<'_>, calls: PaidCalls) -> Decision<Vec<AssetI
         }
         // The requester and the prompt of a deleted task are unknown, so only the miner and the asset are charged, at the price
         // of an object.
-        None if is_current || bill.total.remembers(id) => {
+        None if bill.total.remembers(id) || is_assigned(tx, id, hotkey)? => {
             if let Some(new) = priced(PromptKind::Image).count(&mut bill, &mut Vec::new()) {
                 versions::charge_deleted(tx, id, new.cost())?;
             }
@@ -99,6 +98,12 @@ pub fn set_price(tx: &mut Transaction<'_>, hotkey: Hotkey, price: Option<MicroUs
     let mut bill = tx.get(&keys::miner_bill(hotkey))?.unwrap_or_default();
     bill.total.price = price;
     tx.put_if_changed(&keys::miner_bill(hotkey), &bill)
+}
+
+fn is_assigned(tx: &Transaction<'_>, id: TaskId, hotkey: Hotkey) -> Decision<bool> {
+    let view = tx.load_keys([Key::Session(hotkey)])?;
+    let assignment = view.session(&hotkey).and_then(|(_, session)| session.assignment.as_ref());
+    Ok(assignment.is_some_and(|held| held.task == id))
 }
 
 fn has_returned(tx: &Transaction<'_>, id: TaskId, hotkey: Hotkey) -> Decision<bool> {

@@ -83,11 +83,7 @@ pub(crate) async fn pull_on_demand(
         };
         let miner = &checked_in.miner;
         if let Some(Spent { task, calls }) = uncharged.take() {
-            charge_calls(
-                app,
-                PaidCalls { hotkey, task, reported: Some(calls), is_current: miner.holds(task) },
-            )
-            .await;
+            charge_calls(app, PaidCalls { hotkey, task, reported: Some(calls) }).await;
         }
         // A crash or a failed follow-up has left these forfeits.
         if miner.performance.has_forfeits() {

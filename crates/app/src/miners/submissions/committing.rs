@@ -38,6 +38,10 @@ pub(crate) async fn commit_submission(
     let Submit { hotkey, task, .. } = submit;
     let reported = notes.spent.filter(|spent| spent.task == task).map(|spent| spent.calls);
     let may_have_paid = reported.is_some() || submit.payload.is_some();
+    // A scorer can end the task as soon as the submission is committed, and the waiting client then reads the cost.
+    if may_have_paid && app.regime.presence_rules().is_some() {
+        charge_calls(app, PaidCalls { hotkey, task, reported }).await;
+    }
     let slowdown = current_slowdown(app).await;
     let received = ReceivedSubmission {
         submit,
@@ -48,10 +52,6 @@ pub(crate) async fn commit_submission(
         note: verdict_note(app, None),
     };
     let Committed { reply, events } = commit(app, now, move |tx| submissions::receive(tx, &received)).await?;
-    // The calls are charged before the follow-up ends the task, so that a waiting client sees the cost.
-    if may_have_paid && app.regime.presence_rules().is_some() && matches!(reply, SubmitReply::Taken { .. }) {
-        charge_calls(app, PaidCalls { hotkey, task, reported, is_current: true }).await;
-    }
     Box::pin(follow_up(app, events)).await;
     Ok(reply)
 }
