@@ -51,9 +51,9 @@ describe("Babylon.js", { skip }, async () => {
 
 /** A page whose `show` draws a file from the side of z that `front` names. */
 async function pageWithCodeOfDocs() {
-    const docs = await readFile(join(HERE, "../../docs/results.md"), "utf8");
+    const docs = await readFile(join(HERE, "../../docs/clients/files.md"), "utf8");
     const code = /```js\n([^`]*BABYLON[^`]*)```/.exec(docs)?.[1];
-    assert.ok(code, "docs/results.md has no code for Babylon.js");
+    assert.ok(code, "docs/clients/files.md has no code for Babylon.js");
     return `<!doctype html><body style="margin: 0"><canvas width="200" height="200"></canvas>
         <script src="/node_modules/babylonjs/babylon.js"></script>
         <script src="/node_modules/babylonjs-loaders/babylonjs.loaders.min.js"></script>

@@ -15,7 +15,7 @@ import { ends, PROGRAM, READY_WITHIN_MS, skip, startNetwork, until } from "../pa
 import { ball } from "../page/viewer-page.js";
 
 const NGINX = process.env.SN17_NGINX ?? "";
-const DOCS = new URL("../../docs/operations.md", import.meta.url);
+const DOCS = new URL("../../docs/operators/one-machine.md", import.meta.url);
 const options = { skip: skip || (NGINX === "" && "SN17_NGINX is not set"), timeout: READY_WITHIN_MS };
 
 test("clients, miners and visitors get through the nginx of the docs", options, async (steps) => {

@@ -9,7 +9,7 @@ use tokio::process::{Child, Command};
 
 use crate::binary;
 
-const PAGE: &str = include_str!("../../docs/first-submission.md");
+const PAGE: &str = include_str!("../../docs/miners/first-submission.md");
 const EARNED_WITHIN: Duration = Duration::from_secs(300);
 
 /// Types a block of commands into a terminal. The last one, which the page puts in the background, takes the shell's place, so

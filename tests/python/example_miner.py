@@ -1,4 +1,4 @@
-"""Tests the miner in `docs/python-miner`. Takes the same environment variables as `run.py`."""
+"""Tests the miner in `docs/miners/python-miner`. Takes the same environment variables as `run.py`."""
 
 import contextlib
 import json
@@ -13,7 +13,7 @@ import bittensor as bt
 import httpx
 from bittensor.sp_core import Keypair
 
-sys.path.insert(0, str(Path(__file__).parents[2] / "docs/python-miner"))
+sys.path.insert(0, str(Path(__file__).parents[2] / "docs/miners/python-miner"))
 
 import sn17_miner
 from deployment import Deployment

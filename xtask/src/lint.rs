@@ -137,7 +137,7 @@ fn check_python(workspace: &Workspace) -> anyhow::Result<()> {
         command.arg("-m").args(check).args([
             ".",
             "../../crates/models/tests/reference/lpips_values.py",
-            "../../docs/python-miner",
+            "../../docs/miners/python-miner",
             "../../tests/clients/generated.py",
             "../../tests/clients/meshes.py",
             "../../tests/cloudflare",

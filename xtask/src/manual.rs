@@ -7,7 +7,7 @@ use walkdir::WalkDir;
 /// Folders that have pages, besides the root.
 const FOLDERS: [&str; 2] = ["docs", "infra"];
 /// The folder of the decision records.
-pub(crate) const DECISIONS: &str = "docs/adr";
+pub(crate) const DECISIONS: &str = "docs/internals/adr";
 
 /// All pages as seen from `root`, sorted.
 pub(crate) fn pages(root: &Path) -> anyhow::Result<Vec<PathBuf>> {

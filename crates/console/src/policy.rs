@@ -83,7 +83,7 @@ mod tests {
 
     #[test]
     fn the_page_gives_a_reason_for_each_number_of_the_small_policy() {
-        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/policy.md");
+        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/policy.md");
         let page = std::fs::read_to_string(page).unwrap();
         let table = page.split_once("| for a small network | value |").expect("it has a table").1;
         let mut listed = serde_json::json!({});

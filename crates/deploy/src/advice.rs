@@ -1,7 +1,7 @@
 //! What to do about AWS's refusals.
 
 const NAME_IS_HELD: &str = "another CloudFront distribution holds a name of Domains, also if its stack is paused: deploy that \
-     stack with `Domains=` and change DNS first (docs/moving.md#on-aws), or leave Domains out for now";
+     stack with `Domains=` and change DNS first (docs/operators/backup.md#on-aws), or leave Domains out for now";
 const NO_CODE_DEPLOY: &str = "this account's plan lacks a service, probably CodeDeploy, which Stage=prod needs: upgrade to the \
      paid plan, or use Stage=dev";
 const ALARM: &str = "an alarm has stopped the new version: if it is about the old one, add RollBack=never";
@@ -34,7 +34,7 @@ const ADVICE: [(&str, &str); 14] = [
     (
         "DNS record that points to another CloudFront",
         "the DNS record of a name in Domains points to another CloudFront distribution: deploy without Domains, and point \
-         the record at the address that is printed (docs/moving.md#on-aws)",
+         the record at the address that is printed (docs/operators/backup.md#on-aws)",
     ),
     // CloudFormation passes on either a service's code or only its message.
     ("CNAMEAlreadyExists", NAME_IS_HELD),

@@ -87,13 +87,13 @@ pub(crate) fn warning(parameters: &Parameters) -> Option<String> {
     if parameters.worker() == Worker::Gpu && WITHOUT_FLOAT_GRAPHS.contains(&version.as_str()) {
         return Some(format!(
             "with {version}, most of SigLIP runs on the CPU, even on a GPU worker; {MODELS}={NEWEST} and an image of \
-             this release use the GPU (docs/containers.md)"
+             this release use the GPU (docs/operators/gpu-workers.md)"
         ));
     }
     (version == FIRST && parameters.worker() != Worker::None).then(|| {
         format!(
             "the stack keeps {FIRST}, which accepts cards, crosses and boxes with pictures on them, painted words, ghosts, \
-             piles and wrong colours; {MODELS}={NEWEST} refuses them (docs/models.md)"
+             piles and wrong colours; {MODELS}={NEWEST} refuses them (docs/operators/scoring.md)"
         )
     })
 }

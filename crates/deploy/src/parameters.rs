@@ -50,7 +50,7 @@ impl Parameters {
         }
         anyhow::ensure!(
             !parameters.has_containers() || !parameters.get("WorkerImage").is_empty(),
-            "containers need WorkerImage (docs/containers.md): name it, or score in a function with Worker=Lambda"
+            "containers need WorkerImage (docs/operators/gpu-workers.md): name it, or score in a function with Worker=Lambda"
         );
         let certificate = parameters.get("CertificateArn");
         let is_needed = !(parameters.get("Domains").is_empty() && certificate.is_empty());

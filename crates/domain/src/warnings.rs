@@ -1,4 +1,4 @@
-//! Decides which warnings a task has. `docs/api.md` lists the codes.
+//! Decides which warnings a task has. `docs/clients/api.md` lists the codes.
 
 use sn17_core::library::filing::LATE_SECS_MAX;
 use sn17_core::on_demand::GeneratorErrors;

@@ -1,4 +1,4 @@
-//! The format of presets, which describe a service as data. `docs/presets.md` explains it to users.
+//! The format of presets, which describe a service as data. `docs/teams/presets.md` explains it to users.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

@@ -10,9 +10,9 @@ use crate::programs::is_from_clap;
 
 /// Set to anything, it has the pages written that are made from code.
 const VARIABLE: &str = "SN17_WRITE_DOCS";
-const PAGE: &str = "docs/options.md";
+const PAGE: &str = "docs/reference/options.md";
 
-/// Fails the test that calls it unless `docs/options.md` says what the program takes. The program's part of the page begins
+/// Fails the test that calls it unless `docs/reference/options.md` says what the program takes. The program's part of the page begins
 /// with a heading of its name, and ends at the next one of that size.
 ///
 /// # Panics

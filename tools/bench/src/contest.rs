@@ -32,7 +32,7 @@ pub(crate) enum Budget {
     RatioMax(f64),
     /// At most this, in the figure's unit.
     ValueMax(f64),
-    /// At most this time, in the figure's unit, on the machine of docs/measurements.md.
+    /// At most this time, in the figure's unit, on the machine of docs/reference/measurements.md.
     TimeMax(f64),
     /// At most so much above the baseline, in the figure's unit.
     ExcessMax(f64),

@@ -14,7 +14,7 @@ pub(crate) fn check(measured: &[Measured], is_strict: bool) -> anyhow::Result<Op
         "missed the budgets of {names}; to rule out noise, repeat them on an idle machine with `cargo xtask bench NAME`"
     );
     Ok(Some(format!(
-        "missed the time budgets of {names}; they are set for the machine of docs/measurements.md, and fail only with --strict"
+        "missed the time budgets of {names}; they are set for the machine of docs/reference/measurements.md, and fail only with --strict"
     )))
 }
 

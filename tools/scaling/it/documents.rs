@@ -24,7 +24,7 @@ fn check(name: &str, expected: &str) {
 #[tokio::test]
 async fn the_costs_are_as_documented_and_within_their_budgets() {
     let (operations, stacks) = (measure().await, stacks());
-    check("docs/costs.md", &costs::document(&operations, &stacks));
+    check("docs/operators/costs.md", &costs::document(&operations, &stacks));
     let figures = costs::figures(&operations, &stacks);
     check("crates/deploy/src/estimate.json", &format!("{:#}\n", serde_json::json!(figures)));
     let (idle, objects) = (figures["idle_generators"], figures["objects_from_generators"]);
@@ -49,6 +49,6 @@ fn the_scaling_is_as_documented() {
         panic!("cannot run here: its trials take minutes; SN17_FULL=1 runs them");
     }
     let trials = Trials::run(Size::Small);
-    check("docs/scaling.md", &table::document(&trials));
+    check("docs/reference/scaling.md", &table::document(&trials));
     trials.assert_bounds();
 }

@@ -114,9 +114,9 @@ mod tests {
         ("docs/a.jpg", "picture"),
         ("docs/b.md", "[a](../README.md#d) [t](../template.yaml) [e](https://example.com/README.md)"),
         ("infra/host/archive.md", "no chapter"),
-        ("docs/adr/README.md", "[a](../../infra/host/archive.md)"),
-        ("docs/adr/0001-first.md", "# First"),
-        (SUMMARY, "[A](../README.md)\n- [B](b.md)\n- [Decisions](adr/README.md)\n"),
+        ("docs/internals/adr/README.md", "[a](../../../infra/host/archive.md)"),
+        ("docs/internals/adr/0001-first.md", "# First"),
+        (SUMMARY, "[A](../README.md)\n- [B](b.md)\n- [Decisions](internals/adr/README.md)\n"),
     ];
 
     fn copied(more: &[(&str, &str)]) -> anyhow::Result<TempDir> {
@@ -133,11 +133,11 @@ mod tests {
             text("docs/b.md"),
             "[a](../index.md#d) [t](../template.yaml.txt) [e](https://example.com/README.md)"
         );
-        assert_eq!(text("docs/adr/index.md"), "[a](../../infra/host/archive.txt)");
+        assert_eq!(text("docs/internals/adr/index.md"), "[a](../../../infra/host/archive.txt)");
         assert_eq!([text("template.yaml.txt"), text("docs/a.jpg")], ["source", "picture"]);
         assert_eq!(
             text("SUMMARY.md"),
-            "[A](index.md)\n- [B](docs/b.md)\n- [Decisions](docs/adr/index.md)\n  - [First](docs/adr/0001-first.md)\n"
+            "[A](index.md)\n- [B](docs/b.md)\n- [Decisions](docs/internals/adr/index.md)\n  - [First](docs/internals/adr/0001-first.md)\n"
         );
     }
 

@@ -57,7 +57,7 @@ const MINERS: [Script; 2] = [
 
 /// The manual's miner. The recipe lists the requirements instead of their file, so that a changed pin renews the environment.
 static EXAMPLE_MINER: LazyLock<Script> = LazyLock::new(|| {
-    let requirements = include_str!("../../../docs/python-miner/requirements.txt");
+    let requirements = include_str!("../../../docs/miners/python-miner/requirements.txt");
     let mut install = vec!["install"];
     install.extend(requirements.lines().filter(|line| !line.is_empty() && !line.starts_with('#')));
     let install: &[&str] = install.leak();

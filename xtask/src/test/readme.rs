@@ -20,13 +20,13 @@ const LIMIT: Duration = Duration::from_secs(3600);
 
 /// Pages whose commands work in an empty folder, for a reader who has `sn17`; with a heading, only that section does.
 const IN_EMPTY_FOLDER: [(&str, Option<&str>); 4] = [
-    ("docs/first-object.md", None),
-    ("docs/first-submission.md", None),
-    ("docs/first-network.md", None),
-    ("docs/simulate.md", Some("Simulation")),
+    ("docs/teams/first-object.md", None),
+    ("docs/miners/first-submission.md", None),
+    ("docs/operators/first-network.md", None),
+    ("docs/clients/simulate.md", Some("Simulation")),
 ];
 /// The contributor's first page, whose commands change a crate and test it.
-const FIRST_CHANGE: &str = "docs/first-change.md";
+const FIRST_CHANGE: &str = "docs/internals/first-change.md";
 
 /// Runs each page from top to bottom in a shell of its own, with the program that the demo builds.
 pub(crate) fn run(workspace: &Workspace, report: &Report) {
@@ -120,7 +120,7 @@ mod tests {
     /// The job `aws-operations` runs `aws demo`. The page's other commands need an account, so they are only parsed.
     #[test]
     fn the_first_deployment_begins_with_the_demo_and_its_commands_parse() {
-        let page = include_str!("../../../docs/first-deployment.md");
+        let page = include_str!("../../../docs/operators/first-deployment.md");
         assert_eq!(shell_blocks(markdown::lines(page)), "", "nothing runs these commands");
         let code = markdown::lines(page).filter(|line| line.code.is_some());
         let commands: Vec<&str> = code

@@ -1,4 +1,4 @@
-//! The states of a job at a rented generator, and what its miner does in each. `docs/generators.md` has the same table.
+//! The states of a job at a rented generator, and what its miner does in each. `docs/teams/generators.md` has the same table.
 
 use serde::{Deserialize, Serialize};
 

@@ -6,7 +6,7 @@ impl Policy {
     /// Rules for a network of two to ten miners: everybody has work all day, clients wait for minutes at most, and the
     /// same miners may meet again and again. Everything else is as in `Default`.
     ///
-    /// `docs/policy.md` gives the reason for each number.
+    /// `docs/reference/policy.md` gives the reason for each number.
     pub fn small() -> Self {
         Self {
             miners: MinerRules { cooldown_secs: 60, penalty_secs: 60, ..MinerRules::default() },

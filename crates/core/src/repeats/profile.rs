@@ -13,7 +13,7 @@ struct Part {
     limit: f64,
 }
 
-/// In the order of the arguments of [`Profile::new`]. `docs/measurements.md` says on which objects the limits were tried.
+/// In the order of the arguments of [`Profile::new`]. `docs/reference/measurements.md` says on which objects the limits were tried.
 const PARTS: [Part; 5] = [
     Part { values: Profile::HEIGHTS * Profile::RADII, steps: 255.0, limit: 0.2 },
     Part { values: Profile::BANDS * Profile::HARMONICS, steps: 400.0, limit: 0.09 },

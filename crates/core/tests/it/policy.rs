@@ -221,7 +221,7 @@ fn a_policy_names_only_what_it_changes() {
 /// The page of the policy has a table for each part, whose rows name rules and their defaults.
 #[test]
 fn the_documentation_lists_every_rule_with_its_default() {
-    let page = include_str!("../../../../docs/policy.md");
+    let page = include_str!("../../../../docs/reference/policy.md");
     let policy = serde_json::to_value(Policy::default()).unwrap();
     for (part, rules) in policy.as_object().unwrap() {
         let table = page.split_once(&format!("| `{part}` | default |")).expect(part).1;

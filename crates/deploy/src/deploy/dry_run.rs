@@ -58,7 +58,7 @@ pub(super) fn run(
     }
     println!(
         "costs      about ${:.2} a month while idle, and ${:.2} for 1,000 objects on demand, without the generators' \
-         prices (docs/costs.md)",
+         prices (docs/operators/costs.md)",
         costs.idle, costs.thousand_objects
     );
     println!("dry run    nothing was changed");

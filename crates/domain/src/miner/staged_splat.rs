@@ -1,4 +1,4 @@
-//! A splat that a miner uploads to the bucket, because it is too large for a request. `docs/protocol.md` describes the exchange.
+//! A splat that a miner uploads to the bucket, because it is too large for a request. `docs/reference/protocol.md` describes the exchange.
 
 use std::num::NonZeroU64;
 

@@ -1,4 +1,4 @@
-//! The languages that `SigLIP` reads. docs/measurements.md has the recognition rates.
+//! The languages that `SigLIP` reads. docs/reference/measurements.md has the recognition rates.
 
 use sn17_score::language::{Languages, Listed};
 

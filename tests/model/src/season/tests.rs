@@ -65,7 +65,7 @@ fn a_small_network_needs_rules_of_its_own() {
     assert!(results < 90 && duels == 0, "by default {results} %, {duels} duels");
 }
 
-/// `docs/policy.md` says how many miners so many tasks need: here 42 for 120 an hour, as a turn takes 316 seconds.
+/// `docs/reference/policy.md` says how many miners so many tasks need: here 42 for 120 an hour, as a turn takes 316 seconds.
 #[test]
 fn the_miners_that_the_policys_page_asks_for_are_enough() {
     let [enough, half] = [42, 21].map(|miners| served(Policy::default(), miners, 120).0);

@@ -1,4 +1,4 @@
-//! The figures of many seasons, as the tables of `docs/measurements.md`.
+//! The figures of many seasons, as the tables of `docs/reference/measurements.md`.
 
 use anyhow::Result;
 use sn17_core::choices::Estimate;
