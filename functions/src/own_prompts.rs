@@ -5,8 +5,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use sn17_app::ports::PortResult;
 use sn17_app::{App, PromptSet};
 use sn17_aws::blobs::{ListedFile, S3Blobs};
+use sn17_list_file::prompt_set::{Import, OWN_FILES_MAX, OWN_FOLDER, OwnFile};
 use sn17_outbound::Outbound;
-use sn17_prompt_set::{Import, OWN_FILES_MAX, OWN_FOLDER, OwnFile};
 use sn17_wire::prompt::RefusedWords;
 
 /// Seconds after which an import begins no more pictures. It has ended before the next minute's begins.

@@ -24,7 +24,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
-use sn17_installer::process;
+use sn17_deploy::installer::process;
 
 use crate::ci::job::{self, Job};
 use crate::report::Report;

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use fs_err as fs;
 use parking_lot::Mutex;
 use serde::{Serialize, Serializer};
-pub(crate) use sn17_installer::tools::Skipped;
+pub(crate) use sn17_deploy::installer::tools::Skipped;
 
 use crate::workspace::Workspace;
 use times::Stage;

@@ -14,8 +14,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-pub(crate) use sn17_installer::tools::{installed, step};
-pub(crate) use sn17_installer::{cache, environment};
+pub(crate) use sn17_deploy::installer::tools::{installed, step};
+pub(crate) use sn17_deploy::installer::{cache, environment};
 
 use crate::report::Skipped;
 

@@ -22,6 +22,7 @@ pub mod sending;
 mod settings;
 pub mod storage;
 pub mod subnet;
+pub mod wallet;
 pub mod weights;
 
 pub use call_error::{CallError, CallReason};

@@ -4,9 +4,9 @@ use std::net::{SocketAddr, ToSocketAddrs};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use crate::installer::environment::{self, Environment};
 use anyhow::Context;
 use serde_json::json;
-use sn17_installer::environment::{self, Environment};
 
 use crate::progress::Progress;
 use crate::sdk::{self, Refusal, Sdk};

@@ -19,6 +19,7 @@ mod front;
 pub mod generators;
 mod hotkey;
 mod image;
+pub mod installer;
 pub mod models;
 pub mod parameters;
 pub mod plan;

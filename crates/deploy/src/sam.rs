@@ -5,10 +5,10 @@ use std::path::Path;
 use std::process::Command;
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use crate::installer::process;
 use anyhow::Context;
 use fs_err as fs;
 use serde_json::{Value, json};
-use sn17_installer::process;
 
 use crate::account::Account;
 use crate::advice;

@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
+use crate::installer::process;
 use anyhow::Context;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use sn17_installer::process;
 
 use crate::policy::Defaults;
 use crate::progress::Progress;

@@ -13,6 +13,7 @@ pub mod measures;
 mod notes;
 mod number_format;
 pub mod numbers;
+pub mod prompt_set;
 mod review;
 mod row;
 mod table;

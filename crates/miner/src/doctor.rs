@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use clap::Args;
 use sn17_app::{LoadedPrompt, ScoringJob};
+use sn17_chain::wallet::address;
 use sn17_core::Hotkey;
 use sn17_core::acceptance::Assessment;
 use sn17_core::policy::Policy;
@@ -16,7 +17,6 @@ use sn17_models::Choice;
 use sn17_program::terminal::printable;
 use sn17_render::{CpuRenderer, RenderBudget};
 use sn17_score::{Scorer, ScorerOptions};
-use sn17_wallet::address;
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::ss58;
 use sn17_wire::synapse::{AnswerError, Axon};

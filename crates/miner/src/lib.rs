@@ -185,7 +185,7 @@ impl Identity {
             urls.extend(url.map(|url| (axon.clone(), url)));
             validators.push(axon);
         }
-        let keypair = Arc::new(sn17_wallet::hotkey(&file)?);
+        let keypair = Arc::new(sn17_chain::wallet::hotkey(&file)?);
         let subnet = self.network.subnet(keypair.hotkey(), &file)?;
         Ok(Opened { keypair, validators, urls, subnet, invitation: None })
     }
@@ -202,7 +202,7 @@ impl Identity {
         } else {
             guest::hotkey_file(&invitation)?
         };
-        let keypair = Arc::new(sn17_wallet::hotkey(&file)?);
+        let keypair = Arc::new(sn17_chain::wallet::hotkey(&file)?);
         let validators = vec![Link::invited(&invitation, Arc::clone(&keypair))?.axon];
         Ok(Opened { keypair, validators, urls: Vec::new(), subnet: None, invitation: Some(invitation) })
     }

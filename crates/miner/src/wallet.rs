@@ -129,7 +129,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("hotkey");
         let address = create(&file).unwrap();
-        assert_eq!(ss58::encode(&sn17_wallet::hotkey(&file).unwrap().hotkey()), address);
+        assert_eq!(ss58::encode(&sn17_chain::wallet::hotkey(&file).unwrap().hotkey()), address);
         assert!(create(&file).is_err(), "an existing key is never overwritten");
 
         let other = folder.path().join("other");
@@ -137,7 +137,7 @@ mod tests {
         let text = std::fs::read_to_string(&file).unwrap().replace(&address, &foreign);
         std::fs::write(&file, text).unwrap();
         assert!(
-            format!("{:#}", anyhow::Error::from(sn17_wallet::hotkey(&file).unwrap_err()))
+            format!("{:#}", anyhow::Error::from(sn17_chain::wallet::hotkey(&file).unwrap_err()))
                 .contains("does not belong")
         );
     }

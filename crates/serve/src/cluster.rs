@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use reqwest::Url;
 use sn17_app::App;
-use sn17_prompt_set::FollowedCollector;
+use sn17_list_file::prompt_set::FollowedCollector;
 use tokio::task::JoinHandle;
 
 use super::borrowing;

@@ -13,9 +13,9 @@ use std::time::Duration;
 use anyhow::Context as _;
 use clap::Args;
 use serde::{Deserialize, Serialize};
+use sn17_chain::wallet::address;
 use sn17_program::host::{self, SystemClock};
 use sn17_program::{runtime, stop_signal};
-use sn17_wallet::address;
 use sn17_wire::prompts::GetPrompts;
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::validators::Proof;
@@ -60,7 +60,7 @@ fn sign(keypair: &Keypair) -> Signatures {
 }
 
 pub fn run(args: &SignerArgs) -> anyhow::Result<()> {
-    let keypair = sn17_wallet::hotkey(&args.hotkey)?;
+    let keypair = sn17_chain::wallet::hotkey(&args.hotkey)?;
     runtime()?.block_on(async {
         let signal = stop_signal();
         let listener = listen(&args.socket).await?;
@@ -159,13 +159,17 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let (file, socket) = (folder.path().join("hotkey"), folder.path().join("signer"));
         std::fs::write(&file, format!(r#"{{"secretSeed": "0x{}"}}"#, "17".repeat(32))).unwrap();
-        let keypair = sn17_wallet::hotkey(&file).unwrap();
+        let keypair = sn17_chain::wallet::hotkey(&file).unwrap();
         let asked = proof(&socket).await.unwrap_err();
         assert!(asked.to_string().contains("sn17 signer --hotkey"), "{asked}");
 
         let refused = listen(&file).await.unwrap_err();
         assert!(refused.to_string().ends_with("is no socket: name a path that is free"), "{refused}");
-        assert_eq!(sn17_wallet::hotkey(&file).unwrap().hotkey(), keypair.hotkey(), "the key is still there");
+        assert_eq!(
+            sn17_chain::wallet::hotkey(&file).unwrap().hotkey(),
+            keypair.hotkey(),
+            "the key is still there"
+        );
         // A socket stays behind when its process ends.
         drop(UnixListener::bind(&socket).unwrap());
         let listener = listen(&socket).await.unwrap();

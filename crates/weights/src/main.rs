@@ -87,7 +87,7 @@ fn main() -> anyhow::Result<()> {
 
 async fn run(arguments: Arguments) -> anyhow::Result<()> {
     let mode = if arguments.send { Mode::Send } else { Mode::DryRun };
-    let keypair = sn17_wallet::hotkey(&arguments.hotkey)?;
+    let keypair = sn17_chain::wallet::hotkey(&arguments.hotkey)?;
     let Chain { endpoint, netuid, spec_versions } = arguments.chain;
     let settings = Settings { netuid, spec_versions, ..Settings::new(vec![endpoint.clone()]) };
     let answer_within = settings.answer_within;

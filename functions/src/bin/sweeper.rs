@@ -12,7 +12,7 @@ use sn17_aws::queue::generators::GeneratorQueue;
 use sn17_aws::settings::Role;
 use sn17_aws::stack_settings::{SettingsRow, StackSettings};
 use sn17_functions::{FOLLOW_COLLECTOR, OwnPrompts, Started, Sweeper, init_telemetry};
-use sn17_prompt_set::FollowedCollector;
+use sn17_list_file::prompt_set::FollowedCollector;
 
 #[tokio::main]
 async fn main() -> Result<(), Error> {

@@ -29,12 +29,12 @@ async fn set_weights(started: &Started) -> anyhow::Result<Value> {
         return Ok(json!({ "skipped": format!("the network is {}", mode.name()) }));
     }
     let file = started.clients.any_secret(&variable("SN17_HOTKEY_SECRET_ID")?).await?;
-    let keypair = sn17_wallet::unencrypted(file.as_bytes())
+    let keypair = sn17_chain::wallet::unencrypted(file.as_bytes())
         .context("put an unencrypted hotkey file into the secret of WeightsHotkeySecretArn")?;
     anyhow::ensure!(
         keypair.hotkey() == app.validator(),
         "the secret holds the hotkey {}: put that of ValidatorHotkey there",
-        sn17_wallet::address(&keypair)
+        sn17_chain::wallet::address(&keypair)
     );
     // A failure here must not keep the miners from being paid.
     if variable(FOLLOW_COLLECTOR).is_ok()

@@ -16,7 +16,8 @@ pub(crate) fn hotkey_file(input: &[u8]) -> bool {
     if input.starts_with(b"$NACL") {
         return false;
     }
-    let Ok(key) = in_folder(&["hotkey"], input, |folder| sn17_wallet::hotkey(&folder.join("hotkey"))) else {
+    let Ok(key) = in_folder(&["hotkey"], input, |folder| sn17_chain::wallet::hotkey(&folder.join("hotkey")))
+    else {
         return false;
     };
     assert!(

@@ -11,7 +11,7 @@ use anyhow::Context;
 use fs_err::{self as fs, File};
 use process_wrap::std::{CommandWrap, ProcessGroup, ProcessSession};
 
-use sn17_installer::process;
+use sn17_deploy::installer::process;
 
 /// A server answers within this after its start, on a machine that is busy.
 const READY_WITHIN: Duration = Duration::from_secs(180);

@@ -9,7 +9,7 @@ use fs_err as fs;
 use sn17_deploy::account::Variables;
 
 use crate::background::Background;
-use sn17_installer::environment::Environment;
+use sn17_deploy::installer::environment::Environment;
 
 /// The engines' versions: what is known of them was found out with these.
 pub const MINISTACK: Environment = Environment {

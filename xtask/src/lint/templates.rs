@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use fs_err as fs;
-use sn17_installer::environment::{self, Environment};
-use sn17_installer::process;
+use sn17_deploy::installer::environment::{self, Environment};
+use sn17_deploy::installer::process;
 use walkdir::{DirEntry, WalkDir};
 
 /// It comes with AWS's schemas, so it needs no network or account, and its findings change only with this version.

@@ -3,12 +3,12 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use sn17_chain::wallet::address;
 use sn17_core::policy::Policy;
 use sn17_miner::link::Link;
 use sn17_program::host;
 use sn17_serve::{Config, JudgeChoice, JudgingArgs, Server};
 use sn17_splat::procedural;
-use sn17_wallet::address;
 use sn17_wire::metagraph::{Metagraph, NeuronEntry};
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::synapse::Axon;

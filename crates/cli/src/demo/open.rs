@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use sn17_app::DUELS_PAGE_MAX;
+use sn17_chain::wallet::address;
 use sn17_core::policy::{MinerRules, Policy, TaskRules};
 use sn17_generator::Generator;
 use sn17_miner::events::Event;
@@ -14,7 +15,6 @@ use sn17_miner::link::Link;
 use sn17_miner::work;
 use sn17_program::stop_signal;
 use sn17_serve::{Config, JudgeChoice, JudgingArgs, Server};
-use sn17_wallet::address;
 
 use super::client::Client;
 use super::folder::fresh_data;

@@ -33,7 +33,7 @@ pub(super) async fn run(args: &CollectArgs) -> anyhow::Result<()> {
         keep_apart(out, [args.hotkey.as_path()])?;
         sn17_program::output::check_folder(out.parent().unwrap_or(out))?;
     }
-    let keypair = sn17_wallet::hotkey(&args.hotkey)?;
+    let keypair = sn17_chain::wallet::hotkey(&args.hotkey)?;
     let prompts = Collector::new(&args.url).fetch(&keypair).await?;
     let rules = Policy::default();
     let received = prompts.len();

@@ -5,9 +5,9 @@ use std::time::Duration;
 use anyhow::Context as _;
 use reqwest::{Client, Response, StatusCode, redirect};
 use sn17_core::prompts::collector::Receipt;
+use sn17_list_file::prompt_set::collector::{fetch_batch, refusal};
 use sn17_outbound::address;
 use sn17_program::host;
-use sn17_prompt_set::collector::{fetch_batch, refusal};
 use sn17_wire::prompts::{GetPrompts, SubmitPrompts};
 use sn17_wire::sr25519::Keypair;
 

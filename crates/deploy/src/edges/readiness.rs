@@ -3,7 +3,7 @@
 use std::thread;
 use std::time::{Duration, Instant};
 
-use sn17_installer::{environment, process};
+use crate::installer::{environment, process};
 
 use super::keys::AccessKey;
 use crate::account::{Account, SAM};

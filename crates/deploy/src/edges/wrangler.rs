@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
+use crate::installer::process::{self, BESIDE_LIMIT};
+use crate::installer::{cache, tools};
 use anyhow::Context;
 use fs_err as fs;
 use serde_json::Value;
-use sn17_installer::process::{self, BESIDE_LIMIT};
-use sn17_installer::{cache, tools};
 
 use super::files::{Files, read_json, write_secret};
 

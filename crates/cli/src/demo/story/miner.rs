@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use anyhow::Context as _;
+use sn17_chain::wallet::address;
 use sn17_generator::Generator;
 use sn17_miner::events::Event;
 use sn17_miner::link::Link;
 use sn17_miner::work;
 use sn17_program::terminal::printable;
 use sn17_serve::Server;
-use sn17_wallet::address;
 use sn17_wire::history::{MinerReply, MinerVerdict};
 use sn17_wire::sr25519::Keypair;
 use tokio::sync::mpsc;

@@ -16,8 +16,10 @@ use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
 use sn17_outbound::Outbound;
 use sn17_wire::prompt::RefusedWords;
 
-use crate::PromptList;
-use crate::pictures::{FETCHED_AT_ONCE, URLS_MAX, checked, has_picture_name, is_shown, keep, urls_in};
+use crate::prompt_set::PromptList;
+use crate::prompt_set::pictures::{
+    FETCHED_AT_ONCE, URLS_MAX, checked, has_picture_name, is_shown, keep, urls_in,
+};
 
 /// Where the operator's files are.
 pub const OWN_FOLDER: &str = "own/";

@@ -10,7 +10,7 @@ use sn17_store::{Embedded, MemoryBlobs, Options};
 use tracing::instrument::WithSubscriber as _;
 
 use super::*;
-use crate::pictures::tests::picture;
+use crate::prompt_set::pictures::tests::picture;
 
 /// The operator's files, and a network that draws from their library.
 struct Network {

@@ -44,13 +44,13 @@ pub enum KeyfileError {
     /// The password is wrong, or the file is damaged.
     #[error("the password does not open it")]
     WrongPassword,
-    /// The same of the password in [`crate::PASSWORD`].
-    #[error("it is encrypted, and the password in the variable {variable} does not open it", variable = crate::PASSWORD)]
+    /// The same of the password in [`crate::wallet::PASSWORD`].
+    #[error("it is encrypted, and the password in the variable {variable} does not open it", variable = crate::wallet::PASSWORD)]
     WrongVariable,
     /// There is no password, and nobody to ask.
     #[error(
         "it is encrypted, and there is no terminal to ask for its password ({0}); set the variable {variable} to it",
-        variable = crate::PASSWORD
+        variable = crate::wallet::PASSWORD
     )]
     NoTerminal(std::io::Error),
     /// The limits of the key derivation are fixed, so this means that there is not enough memory.

@@ -5,7 +5,7 @@ use std::process::Command;
 use std::time::Duration;
 use std::{env, fmt};
 
-use crate::process;
+use crate::installer::process;
 
 /// The error of something that cannot be tried on this machine, with the reason.
 #[derive(Debug)]

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use crate::{cache, process, tools};
+use crate::installer::{cache, process, tools};
 
 const INSTALL_LIMIT: Duration = Duration::from_secs(900);
 

@@ -8,7 +8,7 @@ use sn17_app::App;
 use sn17_app::ports::PortResult;
 use sn17_wire::prompts::GetPrompts;
 
-use crate::collector::fetch_batch;
+use crate::prompt_set::collector::fetch_batch;
 
 /// Leaves the sweeper function enough of its 120 s to write the batch.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(45);
