@@ -8,9 +8,9 @@ use serde::Serialize;
 use sn17_core::policy::Policy;
 use sn17_model::{Accuracy, Fault, Hour, Point, Season, Setup, Tally};
 
+use crate::budget::{Budget, at_budget};
 use crate::contenders::{Contender, contenders};
 use crate::leaderboard::LeaderboardPage;
-use crate::search::{Budget, at_budget};
 
 const JUDGES: [Accuracy; 2] = [Accuracy::Flat, Accuracy::Graded];
 /// The contender whose season the leaderboard is shown of.

@@ -7,7 +7,6 @@
 //! * [`Patterns`] and [`Staging`]: texts and pictures as people send them.
 //!
 //! Everything follows from a seed, has +Y up and [`SPLATS`] splats, and is [`SIZE`] units large unless its size is the trick.
-//! `cargo run -p sn17-golden --bin write-specimens -- --help` writes them to files.
 
 #![expect(
     clippy::cast_possible_truncation,

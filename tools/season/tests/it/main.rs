@@ -1,9 +1,12 @@
 //! Ratings that must follow from what was played, and what a comparison tells.
 
+mod rerate;
 mod studio;
 
 use sn17_model::{Accuracy, Point, Season};
-use sn17_season::{Budget, Comparison, Size, at_budget, contenders, plot, rerate, table};
+use sn17_season::{Budget, Comparison, Size, at_budget, contenders, plot, table};
+
+use crate::rerate::rerate;
 
 #[test]
 fn du_1_ratings_follow_from_what_was_played() {

@@ -17,7 +17,7 @@ use sn17_model::{ModelJudge, Played, Point, Season, entry_score, kendall_tau_b};
 ///
 /// Of the policy only the judge's orders and pictures, the rating system and fair play count: whatever else differs
 /// would have made another season. So would other ratings where the closest pair meets.
-pub fn rerate(season: &Season, policy: &Policy) -> (Vec<Point>, Vec<f64>) {
+pub(crate) fn rerate(season: &Season, policy: &Policy) -> (Vec<Point>, Vec<f64>) {
     let mut rows = Rows { items: BTreeMap::new(), present: BTreeSet::new(), season, policy };
     let (mut duels, mut judge_calls) = (0_u64, 0);
     let mut curve = Vec::new();
