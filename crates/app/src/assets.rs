@@ -2,11 +2,13 @@
 
 use sn17_core::TaskId;
 use sn17_core::state::KeyHash;
-use sn17_domain::asset::{Asset, AssetId, BatchId, versions};
-use sn17_domain::batch::model::BatchListing;
-use sn17_domain::pending::{self, PendingWork, Work};
-use sn17_domain::record::{self, RecordKey};
-use sn17_domain::stored::keys;
+use sn17_domain::decisions::asset::versions;
+use sn17_domain::decisions::pending::{self, PendingWork, Work};
+use sn17_domain::model::asset::Asset;
+use sn17_domain::model::batch::BatchListing;
+use sn17_domain::model::id::{AssetId, BatchId};
+use sn17_domain::model::record::{self, RecordKey};
+use sn17_domain::model::stored::keys;
 
 use crate::App;
 use crate::ports::PortResult;

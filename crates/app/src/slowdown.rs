@@ -3,8 +3,8 @@
 use parking_lot::Mutex;
 use sn17_core::UnixMs;
 use sn17_core::ledger::QueueName;
-use sn17_domain::slowdown::Slowdown;
-use sn17_domain::slowdown::controller::{self, Measurement, OverloadResponse, Published};
+use sn17_domain::decisions::slowdown_controller::{self, Measurement, OverloadResponse, Published};
+use sn17_domain::model::slowdown::Slowdown;
 
 use crate::App;
 use crate::ports::PortResult;
@@ -29,17 +29,17 @@ impl App {
         if !self.regime.slows_down_under_load() {
             return Ok(());
         }
-        if !controller::is_significant(backlog) && self.record::<Slowdown>(ONLY).await?.is_none() {
+        if !slowdown_controller::is_significant(backlog) && self.record::<Slowdown>(ONLY).await?.is_none() {
             return Ok(());
         }
         // Results in progress do not count, or more workers would look like more of a shortage.
         let backlog = self.ports.queue.waiting(QueueName::Scoring).await?;
         let measurement = Measurement { at: self.now(), backlog, miners: self.roster().await?.len() };
         let Published { previous, next } =
-            transact(self, move |tx| controller::publish(tx, measurement, response)).await?;
+            transact(self, move |tx| slowdown_controller::publish(tx, measurement, response)).await?;
         match next {
             // The templates' metric filter matches this message and its fields.
-            Some(next) if controller::is_reported(previous.as_ref(), measurement) => tracing::warn!(
+            Some(next) if slowdown_controller::is_reported(previous.as_ref(), measurement) => tracing::warn!(
                 backlog,
                 cooldown_factor = next.cooldown_factor,
                 advice = next.advice(),

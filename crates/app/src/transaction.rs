@@ -10,8 +10,8 @@ use parking_lot::Mutex;
 use sn17_core::ledger::{LoadSpec, Step, View};
 use sn17_core::state::{Key, Task};
 use sn17_core::{TaskId, UnixMs};
-use sn17_domain::event::Event;
-use sn17_domain::record::{Record, RecordKey};
+use sn17_domain::model::event::Event;
+use sn17_domain::model::record::{Record, RecordKey};
 use sn17_domain::transaction::{Decision, Transaction};
 
 use crate::App;

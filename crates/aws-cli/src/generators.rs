@@ -6,7 +6,7 @@ use sn17_app::records::Record as _;
 use sn17_deploy::generators::records::{Record, Records};
 use sn17_deploy::parameters::GENERATORS;
 use sn17_deploy::stack::Stack;
-use sn17_domain::stack_generator::{Definition, GeneratorState};
+use sn17_domain::model::stack_generator::{Definition, GeneratorState};
 use sn17_store::transfer::Entry;
 
 use crate::folder::{BLOBS, entries};
@@ -73,7 +73,7 @@ fn unfinished_generators(backup: &Path) -> anyhow::Result<Records> {
 #[cfg(test)]
 mod tests {
     use sn17_core::{TaskId, UnixMs};
-    use sn17_domain::stack_generator::{Phase, StoredFile};
+    use sn17_domain::model::stack_generator::{Phase, StoredFile};
 
     use super::*;
 

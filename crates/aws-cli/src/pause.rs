@@ -12,7 +12,7 @@ use sn17_core::state::{Key, Task};
 use sn17_deploy::generators::records;
 use sn17_deploy::stack::Stack;
 use sn17_deploy::target::Target;
-use sn17_domain::task::Schedule;
+use sn17_domain::model::task::Schedule;
 
 use crate::cloud::Cloud;
 use crate::table::Table;

@@ -22,7 +22,7 @@ use sn17_deploy::sn17::{FIRST_OWNER, SMOKE_OWNER};
 use sn17_deploy::source::Source;
 use sn17_deploy::stack::Stack;
 use sn17_deploy::{models, plan, policy};
-use sn17_domain::task::Retention;
+use sn17_domain::model::task::Retention;
 use sn17_store::transfer::Entry;
 
 use crate::bucket::Bucket;

@@ -4,7 +4,7 @@
 use anyhow::Context as _;
 use clap::Args;
 use serde::Serialize;
-use sn17_domain::stack_generator::Definition;
+use sn17_domain::model::stack_generator::Definition;
 use sn17_generator::{GeneratorArgs, StateFolder, hosted};
 use sn17_program::terminal::print_json;
 use sn17_wire::synapse::PromptKind;

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use serde_json::json;
 use sn17_core::library::labels::read_tags;
-use sn17_domain::asset::Status;
-use sn17_domain::batch::responses::{AssetBody, BatchSummary, CancelResponse, RetryResponse};
+use sn17_domain::model::asset::Status;
+use sn17_domain::model::batch::responses::{AssetBody, BatchSummary, CancelResponse, RetryResponse};
 use sn17_program::runtime;
 use sn17_program::terminal::{print, print_json, printable};
 

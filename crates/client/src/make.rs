@@ -16,7 +16,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use serde_json::{Value, json};
 use sn17_core::library::{Labels, labels};
-use sn17_domain::{cost, file_name};
+use sn17_domain::model::{cost, file_name};
 use sn17_program::output::{Output, check_file, check_folder};
 use sn17_program::terminal::{print_json, printable};
 use sn17_program::{runtime, stop_signal};

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use clap::ValueEnum as _;
 use clap::builder::{EnumValueParser, PossibleValue, PossibleValuesParser, TypedValueParser};
-use sn17_domain::mesh_export::{self, ExportOptions, Scale, TEXTURE_SIZES, TRIANGLES, TextureFormat};
+use sn17_domain::model::mesh_export::{self, ExportOptions, Scale, TEXTURE_SIZES, TRIANGLES, TextureFormat};
 use sn17_list_file::measures;
 use sn17_mesh::Options;
 use sn17_program::output::Output;

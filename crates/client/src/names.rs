@@ -7,9 +7,10 @@ mod search;
 use std::path::Path;
 
 use anyhow::Context as _;
-use sn17_domain::asset::{AssetId, MeshSettings};
-use sn17_domain::batch::responses::AssetBody;
-use sn17_domain::file_name::folded;
+use sn17_domain::model::asset::MeshSettings;
+use sn17_domain::model::batch::responses::AssetBody;
+use sn17_domain::model::file_name::folded;
+use sn17_domain::model::id::AssetId;
 use sn17_program::terminal::printable;
 
 use crate::api::new_task::TaskRequest;

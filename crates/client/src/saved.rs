@@ -4,8 +4,8 @@ use std::path::Path;
 
 use clap::ValueEnum as _;
 use serde_json::{Value, json};
-use sn17_domain::asset::MeshSettings;
-use sn17_domain::mesh_export::Scale;
+use sn17_domain::model::asset::MeshSettings;
+use sn17_domain::model::mesh_export::Scale;
 use sn17_splat::{Export, MeshFormat};
 
 use crate::mesh::{MeshArgs, Origin, by_ending, mesh_format_of};

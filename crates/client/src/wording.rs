@@ -1,9 +1,9 @@
 //! Tables, counts and costs for people.
 
-use sn17_domain::batch::estimate::Estimate;
-use sn17_domain::batch::model::Counts;
-use sn17_domain::batch::responses::BatchSummary;
-use sn17_domain::cost;
+use sn17_domain::model::batch::Counts;
+use sn17_domain::model::batch::estimate::Estimate;
+use sn17_domain::model::batch::responses::BatchSummary;
+use sn17_domain::model::cost;
 use sn17_program::table::{Column, table_lines};
 use sn17_wire::v1::TaskReply;
 

@@ -1,48 +1,12 @@
 //! The model of tasks and miners, and the decisions that change them. This crate is pure and internal: it does no I/O, and
 //! unlike `sn17-core` it is free to change.
 //!
-//! Start with [`task`] for the model, [`stored`] for the storage format and [`transaction`] for how a decision runs.
+//! The crate has three layers. Each layer uses only the layers before it, which `cargo xtask check-deps` checks:
+//!
+//! 1. [`model`]: the types, their storage format, and the rules that need no store.
+//! 2. [`transaction`]: how a decision reads from the store and stages writes.
+//! 3. [`decisions`]: the functions that take a transaction.
 
-pub mod access;
-pub mod asset;
-pub mod audience;
-pub mod batch;
-pub mod bill;
-pub mod billing;
-pub mod category;
-pub mod competition;
-pub mod concurrency;
-pub mod cost;
-pub mod event;
-pub mod failure;
-pub mod failure_reason;
-pub mod file_name;
-pub mod judge_wait;
-pub mod knockout;
-pub mod library;
-pub mod lifecycle;
-pub mod list_prices;
-pub mod members;
-pub mod mesh_export;
-pub mod miner;
-pub mod pending;
-pub mod pull;
-pub mod queue;
-pub mod ranking;
-pub mod ratings;
-pub mod record;
-pub mod report;
-pub mod results;
-pub mod retry;
-pub mod slowdown;
-pub mod source_meshes;
-pub mod stack_generator;
-pub mod stored;
-mod string_conversions;
-pub mod submissions;
-pub mod task;
-pub mod teams;
+pub mod decisions;
+pub mod model;
 pub mod transaction;
-pub mod votes;
-pub mod warnings;
-pub mod work_class;

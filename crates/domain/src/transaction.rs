@@ -20,8 +20,8 @@ use sn17_core::policy::Policy;
 use sn17_core::regime::Regime;
 use sn17_core::state::{Item, Key};
 
-use crate::event::Event;
-use crate::record::{self, CorruptRecord, Record, RecordKey, RecordName, RecordWrite, Versioned};
+use crate::model::event::Event;
+use crate::model::record::{self, CorruptRecord, Record, RecordKey, RecordName, RecordWrite, Versioned};
 
 /// The result of a decision, or of a part of a decision.
 pub type Decision<T> = Result<T, Interrupt>;

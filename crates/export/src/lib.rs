@@ -27,7 +27,7 @@ pub mod stored;
 mod textures;
 
 use anyhow::Context as _;
-use sn17_domain::mesh_export::{ExportOptions, MESH_INCOMPLETE, TEXTURES_STRETCHED, TextureFormat};
+use sn17_domain::model::mesh_export::{ExportOptions, MESH_INCOMPLETE, TEXTURES_STRETCHED, TextureFormat};
 use sn17_glb::Document;
 use sn17_source_mesh::open;
 use sn17_splat::{MeshFormat, Splats};

@@ -3,7 +3,7 @@
 use anyhow::ensure;
 use glam::DVec3;
 use serde_json::{Value, json};
-use sn17_domain::mesh_export::{ExportOptions, Origin, Scale};
+use sn17_domain::model::mesh_export::{ExportOptions, Origin, Scale};
 use sn17_glb::{Document, index_of, items};
 use sn17_splat::{MeshFormat, MeshOptions};
 

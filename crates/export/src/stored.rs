@@ -2,7 +2,7 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use sn17_domain::mesh_export::ExportOptions;
+use sn17_domain::model::mesh_export::ExportOptions;
 use sn17_splat::{Limits, MeshFormat, MeshOptions};
 use sn17_wire::v1::Warning;
 

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::bail;
 use clap::Args;
-use sn17_domain::concurrency::CONCURRENCY_MAX;
+use sn17_domain::model::concurrency::CONCURRENCY_MAX;
 use sn17_splat_file::{Turn, Up, UpAxes};
 
 use crate::key::Environment;

@@ -9,7 +9,7 @@ use anyhow::{Context as _, anyhow, ensure};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::RequestBuilder;
 use serde_json::{Value, json};
-use sn17_domain::task::inputs::View;
+use sn17_domain::model::task::inputs::View;
 use sn17_program::host;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 use sn17_wire::v1::Warning;

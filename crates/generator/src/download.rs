@@ -7,8 +7,8 @@ use base64::Engine as _;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use reqwest::{Client, Url};
 use serde_json::Value;
-use sn17_domain::category::Category;
-use sn17_domain::failure::Failure;
+use sn17_domain::decisions::failure::Failure;
+use sn17_domain::model::category::Category;
 use sn17_program::proxy::Proxy;
 use sn17_splat_file::EmbeddedFile;
 

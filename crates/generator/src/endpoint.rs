@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use reqwest::{Client, StatusCode, Url};
-use sn17_domain::category::Category;
-use sn17_domain::failure::Failure;
+use sn17_domain::decisions::failure::Failure;
+use sn17_domain::model::category::Category;
 use sn17_outbound::address;
 use sn17_program::asked_pause::AskedPause;
 use sn17_program::proxy::Proxy;

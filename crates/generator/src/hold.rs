@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use sn17_domain::category::Category;
-use sn17_domain::miner::pause::Pause;
+use sn17_domain::model::category::Category;
+use sn17_domain::model::pause::Pause;
 use sn17_program::host::SystemClock;
 
 use crate::failure::not_started;

@@ -9,8 +9,8 @@ use reqwest::header::{COOKIE, HeaderValue};
 use reqwest::multipart::{Form, Part};
 use reqwest::{Client, ClientBuilder, RequestBuilder, Response, StatusCode, Url, redirect};
 use serde_json::Value;
-use sn17_domain::category::Category;
-use sn17_domain::failure::Failure;
+use sn17_domain::decisions::failure::Failure;
+use sn17_domain::model::category::Category;
 use sn17_outbound::address;
 use sn17_program::proxy::{self, Proxy};
 

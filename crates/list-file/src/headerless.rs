@@ -3,8 +3,8 @@
 use std::cmp::Reverse;
 
 use anyhow::Context as _;
-use sn17_domain::batch::api::LIST_ROWS_MAX;
-use sn17_domain::batch::list_file::ParsedList;
+use sn17_domain::model::batch::api::LIST_ROWS_MAX;
+use sn17_domain::model::batch::list_file::ParsedList;
 use sn17_input_file::columns::{Header, Row};
 
 use crate::appearance::Appearance;

@@ -1,7 +1,7 @@
 //! Reads a list that has one prompt on each line, with or without bullets, check boxes and section titles.
 
-use sn17_domain::batch::api::LIST_ROWS_MAX;
-use sn17_domain::batch::list_file::ParsedList;
+use sn17_domain::model::batch::api::LIST_ROWS_MAX;
+use sn17_domain::model::batch::list_file::ParsedList;
 use sn17_input_file::table;
 
 use crate::appearance::Appearance;

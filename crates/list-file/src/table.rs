@@ -1,8 +1,9 @@
 //! Reads the rows of a table.
 
-use sn17_domain::asset::{Field, MeshSettings};
-use sn17_domain::batch::api::LIST_ROWS_MAX;
-use sn17_domain::batch::list_file::ParsedList;
+use sn17_domain::model::asset::MeshSettings;
+use sn17_domain::model::asset::field::Field;
+use sn17_domain::model::batch::api::LIST_ROWS_MAX;
+use sn17_domain::model::batch::list_file::ParsedList;
 use sn17_input_file::columns::{Header, Row};
 
 use crate::appearance::Appearance;

@@ -1,6 +1,6 @@
 //! Decides whether a text is a table with a header, a table without a header, or one prompt on each line.
 
-use sn17_domain::batch::list_file::ParsedList;
+use sn17_domain::model::batch::list_file::ParsedList;
 use sn17_input_file::{WRITTEN_BYTES_MAX, columns, decode_text};
 
 use crate::appearance::Appearance;

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use anyhow::Context as _;
-use sn17_domain::members::MemberRejection;
+use sn17_domain::decisions::members::MemberRejection;
 use sn17_program::settings_folder::settings_folder;
 use sn17_program::trust::is_untrusted;
 use sn17_wire::members::JoinLink;

@@ -18,8 +18,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sn17_app::{App, Mode, records};
-use sn17_domain::stack_generator::schedule::{Admission, Message, admit};
-use sn17_domain::stack_generator::{Definition, GeneratorState, Phase};
+use sn17_domain::decisions::stack_generator::schedule::{Admission, Message, admit};
+use sn17_domain::model::stack_generator::{Definition, GeneratorState, Phase};
 use sn17_generator::hosted;
 
 use lease::{Claim, Lease};

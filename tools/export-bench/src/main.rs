@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
 use clap::Parser;
-use sn17_domain::mesh_export::ExportOptions;
+use sn17_domain::model::mesh_export::ExportOptions;
 use sn17_export::{Outcome, Request};
 use sn17_splat::MeshFormat;
 

@@ -29,7 +29,7 @@ const BOUNDARIES: [Boundary; 2] = [
             "NEW_IN_LIBRARY",
             "ADOPTED_BY_LIBRARY",
         ],
-        allowed: &["crates/core/", "crates/domain/src/stored"],
+        allowed: &["crates/core/", "crates/domain/src/model/stored"],
         advice: "use `Schedule::of`, `Retention::of` or `TaskModel`",
     },
     Boundary {
@@ -86,6 +86,6 @@ mod tests {
         let source = "task.queue_times();\napp.ports\n    .ledger\n    .transact(id)";
         assert_eq!(violations("crates/app/src/queue.rs", source).len(), 2);
         assert_eq!(violations("crates/app/src/transaction/attempt.rs", source).len(), 1);
-        assert_eq!(violations("crates/domain/src/stored.rs", source).len(), 0);
+        assert_eq!(violations("crates/domain/src/model/stored.rs", source).len(), 0);
     }
 }

@@ -4,17 +4,21 @@ use std::collections::BTreeSet;
 
 use futures_util::future::try_join_all;
 use sn17_core::library::labels::{NAME_CHARS_MAX, read_name};
-use sn17_domain::asset::request::GeneratorSettings;
-use sn17_domain::asset::{Asset, BatchId, orders};
-use sn17_domain::batch::api::{FOLDER_BATCHES_MAX, LIST_ROWS_MAX, Limit, ListRow, PlanRequest, RowDefaults};
-use sn17_domain::batch::estimate::{self, Estimate, Estimator};
-use sn17_domain::batch::model::OrderedRow;
-use sn17_domain::batch::pairing::{Comparison, List, is_same_list_name};
-use sn17_domain::batch::plan::{self, RowPlan};
-use sn17_domain::batch::responses::{DroppedRow, PlanResponse, PlannedRow, RowAction};
-use sn17_domain::batch::row::{self, ValidRow};
-use sn17_domain::batch::{Batch, matching, submission};
-use sn17_domain::stored::keys;
+use sn17_domain::decisions::asset::orders;
+use sn17_domain::decisions::batch::pairing::{Comparison, List, is_same_list_name};
+use sn17_domain::decisions::batch::plan::{self, RowPlan};
+use sn17_domain::decisions::batch::{matching, submission};
+use sn17_domain::model::asset::Asset;
+use sn17_domain::model::asset::request::GeneratorSettings;
+use sn17_domain::model::batch::api::{
+    FOLDER_BATCHES_MAX, LIST_ROWS_MAX, Limit, ListRow, PlanRequest, RowDefaults,
+};
+use sn17_domain::model::batch::estimate::{self, Estimate, Estimator};
+use sn17_domain::model::batch::responses::{DroppedRow, PlanResponse, PlannedRow, RowAction};
+use sn17_domain::model::batch::row::{self, ValidRow};
+use sn17_domain::model::batch::{Batch, OrderedRow};
+use sn17_domain::model::id::BatchId;
+use sn17_domain::model::stored::keys;
 use sn17_domain::transaction::Transaction;
 use sn17_wire::v1::GeneratorList;
 

@@ -1,9 +1,9 @@
 //! Finds the tasks that a team already has for the rows of a plan (BT-1).
 
-use sn17_domain::asset::wishes;
-use sn17_domain::batch::loans::{self, Offers};
-use sn17_domain::batch::plan::{Loan, RowPlan};
-use sn17_domain::batch::submission;
+use sn17_domain::decisions::asset::wishes;
+use sn17_domain::decisions::batch::loans::{self, Offers};
+use sn17_domain::decisions::batch::plan::{Loan, RowPlan};
+use sn17_domain::decisions::batch::submission;
 use sn17_domain::transaction::Transaction;
 
 use crate::ports::PortResult;

@@ -3,13 +3,14 @@
 use serde_json::Value;
 use sn17_core::library::Labels;
 use sn17_core::library::labels::TAG_CHARS_MAX;
-use sn17_domain::asset::links::add_tags;
-use sn17_domain::asset::request::Request;
-use sn17_domain::asset::{Asset, BatchId};
-use sn17_domain::batch::api::{ListRow, RowSubmission, SubmitRequest};
-use sn17_domain::batch::responses::AssetBody;
-use sn17_domain::batch::row;
-use sn17_domain::batch::submission::{self, Applied, RowRejection, SubmittedRow};
+use sn17_domain::decisions::asset::links::add_tags;
+use sn17_domain::decisions::batch::submission::{self, Applied, RowRejection, SubmittedRow};
+use sn17_domain::model::asset::Asset;
+use sn17_domain::model::asset::request::Request;
+use sn17_domain::model::batch::api::{ListRow, RowSubmission, SubmitRequest};
+use sn17_domain::model::batch::responses::AssetBody;
+use sn17_domain::model::batch::row;
+use sn17_domain::model::id::BatchId;
 
 use super::error::BatchError;
 use super::planning::require_library;

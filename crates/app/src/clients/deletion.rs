@@ -4,11 +4,12 @@ use sn17_core::ledger::LoadSpec;
 use sn17_core::library::filing;
 use sn17_core::state::{Key, Task};
 use sn17_core::{Hotkey, TaskId, task};
-use sn17_domain::access::Caller;
-use sn17_domain::asset::{AssetId, versions};
-use sn17_domain::lifecycle::deletion;
-use sn17_domain::pending::{self, PendingWork, Work};
-use sn17_domain::task::Retention;
+use sn17_domain::decisions::asset::versions;
+use sn17_domain::decisions::deletion;
+use sn17_domain::decisions::pending::{self, PendingWork, Work};
+use sn17_domain::model::access::Caller;
+use sn17_domain::model::id::AssetId;
+use sn17_domain::model::task::Retention;
 use sn17_domain::transaction::{Decision, Transaction};
 
 use crate::App;

@@ -1,8 +1,10 @@
 //! Lets the tasks of a changed asset follow the asset: stops the unwanted tasks, and updates names, tags and links.
 
 use sn17_core::TaskId;
-use sn17_domain::asset::{AssetId, Status, links, store, versions, wishes};
-use sn17_domain::pending::{self, NewLabels, Work};
+use sn17_domain::decisions::asset::{links, store, versions, wishes};
+use sn17_domain::decisions::pending::{self, NewLabels, Work};
+use sn17_domain::model::asset::Status;
+use sn17_domain::model::id::AssetId;
 
 use crate::App;
 use crate::assets::{finish_work, pending_work, refresh_versions};

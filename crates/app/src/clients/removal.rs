@@ -5,9 +5,9 @@ use std::ops::AddAssign;
 use serde::{Deserialize, Serialize};
 use sn17_core::index::OpenPosition;
 use sn17_core::state::{Item, KeyHash, Task, TaskState};
-use sn17_domain::asset::{versions, wishes};
-use sn17_domain::task::metadata::TaskMetadata;
-use sn17_domain::teams::removal;
+use sn17_domain::decisions::asset::{versions, wishes};
+use sn17_domain::decisions::teams::removal;
+use sn17_domain::model::task::metadata::TaskMetadata;
 
 use crate::App;
 use crate::assets::refresh_versions;

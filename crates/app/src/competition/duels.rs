@@ -7,7 +7,7 @@ use sn17_core::matchmaking::{Draw, Pace};
 use sn17_core::policy::Policy;
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, History, Item, Key, Neuron};
 use sn17_core::{Hotkey, TaskId, duel};
-use sn17_domain::competition;
+use sn17_domain::decisions::competition;
 use sn17_wire::duels::DuelRecord;
 
 use crate::App;

@@ -4,9 +4,9 @@
 use sn17_core::library::filing::{self, Plan};
 use sn17_core::state::{Prompt, Task};
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::task::Retention;
-use sn17_domain::task::inputs::View;
-use sn17_domain::task::metadata::TaskMetadata;
+use sn17_domain::model::task::Retention;
+use sn17_domain::model::task::inputs::View;
+use sn17_domain::model::task::metadata::TaskMetadata;
 use sn17_wire::ss58;
 
 use crate::App;

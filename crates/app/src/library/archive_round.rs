@@ -5,8 +5,8 @@ use sn17_core::ledger::LoadSpec;
 use sn17_core::library::Shelving;
 use sn17_core::library::filing::Round;
 use sn17_core::state::{Key, TaskState};
-use sn17_domain::stored::keys;
-use sn17_domain::task::metadata::TaskMetadata;
+use sn17_domain::model::stored::keys;
+use sn17_domain::model::task::metadata::TaskMetadata;
 
 use crate::App;
 use crate::files::renewal::renew_late_results;

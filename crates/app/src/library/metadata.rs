@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use futures_util::future::try_join_all;
 use sn17_core::TaskId;
 use sn17_core::state::{KeyHash, Task};
-use sn17_domain::record;
-use sn17_domain::stored::{self, keys};
-use sn17_domain::task::metadata::TaskMetadata;
+use sn17_domain::model::record;
+use sn17_domain::model::stored::{self, keys};
+use sn17_domain::model::task::metadata::TaskMetadata;
 
 use crate::App;
 use crate::ports::PortResult;

@@ -3,9 +3,9 @@
 use sn17_core::pull::{Pull, PullReply};
 use sn17_core::state::Prompt;
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::competition::{self, PullMode};
-use sn17_domain::pull::{PullOptions, Pulled};
-use sn17_domain::task::inputs::TaskInputs;
+use sn17_domain::decisions::competition::{self, PullMode};
+use sn17_domain::model::pull::{PullOptions, Pulled};
+use sn17_domain::model::task::inputs::TaskInputs;
 use sn17_wire::dendrite::VerifiedDendrite;
 
 use crate::App;

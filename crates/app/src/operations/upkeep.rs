@@ -6,7 +6,7 @@ use futures_util::{StreamExt as _, stream};
 use sn17_core::ledger::Effect;
 use sn17_core::state::Key;
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::submissions;
+use sn17_domain::decisions::submissions;
 
 use crate::App;
 use crate::clients::trash::purge_due_tasks;

@@ -4,8 +4,8 @@
 //! rewritten before their blobs expire.
 
 use sn17_core::prompts::collector::{CollectorRules, Refresh};
-use sn17_domain::asset::id::hex_hash;
-use sn17_domain::record::RecordKey;
+use sn17_domain::model::id::hex_hash;
+use sn17_domain::model::record::RecordKey;
 
 use crate::App;
 use crate::ports::PortResult;

@@ -4,10 +4,10 @@
 
 use sn17_core::state::{Key, Task};
 use sn17_core::{Hotkey, TaskId, task};
-use sn17_domain::asset::wishes;
-use sn17_domain::event::Event;
-use sn17_domain::ratings;
-use sn17_domain::task::Retention;
+use sn17_domain::decisions::asset::wishes;
+use sn17_domain::decisions::ratings;
+use sn17_domain::model::event::Event;
+use sn17_domain::model::task::Retention;
 use sn17_domain::transaction::{Decision, Transaction};
 
 use crate::App;

@@ -8,7 +8,7 @@ use sn17_core::repeats::{Entry, Recent};
 use sn17_core::settle::Finding;
 use sn17_core::state::{Prompt, Submission};
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::record::RecordKey;
+use sn17_domain::model::record::RecordKey;
 use sn17_wire::ss58;
 
 use crate::files::blobs::former_blob;

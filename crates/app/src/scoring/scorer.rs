@@ -5,7 +5,7 @@ use bytes::Bytes;
 use sn17_core::scoring::MetricRules;
 use sn17_core::settle::{Finding, Remarks};
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::ranking::{Measurement, Ranking};
+use sn17_domain::model::ranking::{Measurement, Ranking};
 
 use crate::LoadedPrompt;
 use crate::files::pictures::Previews;

@@ -4,8 +4,8 @@ use sn17_core::ledger::{Effect, LoadSpec};
 use sn17_core::settle::{Finding, Remarks};
 use sn17_core::state::{Key, Prompt, SubmissionState, TaskKind};
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::judge_wait;
-use sn17_domain::submissions::{self, Settlement};
+use sn17_domain::decisions::judge_wait;
+use sn17_domain::decisions::submissions::{self, Settlement};
 
 use crate::files::blobs::fetch;
 use crate::files::input_images::input_image;

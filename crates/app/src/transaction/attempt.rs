@@ -11,8 +11,8 @@ use sn17_core::UnixMs;
 use sn17_core::ledger::{DecisionId, LoadSpec, Step, Stored, View};
 use sn17_core::policy::Policy;
 use sn17_core::regime::Regime;
-use sn17_domain::event::Event;
-use sn17_domain::record::RecordWrite;
+use sn17_domain::model::event::Event;
+use sn17_domain::model::record::RecordWrite;
 use sn17_domain::transaction::{Changes, Decision, Interrupt, Snapshot, Transaction};
 
 use crate::App;

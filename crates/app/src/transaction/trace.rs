@@ -4,7 +4,7 @@
 
 use sn17_core::state::{DuelNonce, TaskKind};
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::event::{Event, Judging, Stage};
+use sn17_domain::model::event::{Event, Judging, Stage};
 use sn17_wire::ss58;
 use sn17_wire::status::SettledSubmission;
 

@@ -9,8 +9,8 @@ use sn17_app::{AddTask, App, Caller, KeyLimits, KeyMove, LabelChange, LoadedProm
 use sn17_core::TaskId;
 use sn17_core::policy::{OnDemandRules, Policy};
 use sn17_core::state::Origin;
-use sn17_domain::library::trash::TrashRejection;
-use sn17_domain::task::metadata::TaskMetadata;
+use sn17_domain::decisions::library::trash::TrashRejection;
+use sn17_domain::model::task::metadata::TaskMetadata;
 use sn17_store::Options;
 use sn17_store::conformance::{ManualClock, samples};
 use sn17_store::stepped::{Disk, Writer};

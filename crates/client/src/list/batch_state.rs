@@ -1,10 +1,10 @@
 //! What a run and its rows know about their batch.
 
-use sn17_domain::asset::AssetId;
-use sn17_domain::batch::api::{Limit, PlanRequest, RowSubmission};
-use sn17_domain::batch::patch::Change;
-use sn17_domain::batch::receipt::Receipt;
-use sn17_domain::batch::responses::{AssetBody, BatchSummary, DroppedRow, RowAction};
+use sn17_domain::model::batch::api::{Limit, PlanRequest, RowSubmission};
+use sn17_domain::model::batch::patch::Change;
+use sn17_domain::model::batch::receipt::Receipt;
+use sn17_domain::model::batch::responses::{AssetBody, BatchSummary, DroppedRow, RowAction};
+use sn17_domain::model::id::AssetId;
 use tokio::time::Instant;
 
 /// What a run knows about its batch.

@@ -3,7 +3,7 @@
 use std::io::{IsTerminal as _, stdin};
 use std::path::PathBuf;
 
-use sn17_domain::file_name::stem_of_prompt;
+use sn17_domain::model::file_name::stem_of_prompt;
 use sn17_program::stop_signal;
 use sn17_program::terminal::{print, print_json, printable};
 

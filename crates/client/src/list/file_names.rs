@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sn17_domain::file_name::{folded, numbered};
+use sn17_domain::model::file_name::{folded, numbered};
 use sn17_program::terminal::printable;
 
 use super::folder::Folder;

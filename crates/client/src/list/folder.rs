@@ -5,7 +5,7 @@ use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use sn17_domain::file_name::numbered;
+use sn17_domain::model::file_name::numbered;
 use sn17_program::output::check_folder;
 
 /// The folder within it for the journal, the lock and the contact sheet's pictures.

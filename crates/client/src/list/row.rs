@@ -10,11 +10,12 @@ use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 use sn17_core::library::Labels;
 use sn17_core::library::labels::{read_name, read_tags};
-use sn17_domain::asset::{Field, MeshSettings};
-use sn17_domain::batch::api::ListRow;
-use sn17_domain::batch::list_file::RowProblem;
-use sn17_domain::batch::row::check_mesh;
-use sn17_domain::file_name::{stem_of_name, stem_of_prompt};
+use sn17_domain::model::asset::MeshSettings;
+use sn17_domain::model::asset::field::Field;
+use sn17_domain::model::batch::api::ListRow;
+use sn17_domain::model::batch::list_file::RowProblem;
+use sn17_domain::model::batch::row::check_mesh;
+use sn17_domain::model::file_name::{stem_of_name, stem_of_prompt};
 use sn17_input_file::{PICTURE_BYTES_MAX, read_within};
 use unicode_normalization::UnicodeNormalization as _;
 

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use sn17_domain::cost;
+use sn17_domain::model::cost;
 use sn17_program::terminal::printable;
 use sn17_wire::v1::TaskReply;
 

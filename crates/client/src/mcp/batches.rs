@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use anyhow::Context as _;
 use serde::Deserialize;
-use sn17_domain::batch::responses::RetryResponse;
+use sn17_domain::model::batch::responses::RetryResponse;
 use sn17_program::terminal::printable;
 use tokio::time::Instant;
 

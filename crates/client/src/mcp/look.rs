@@ -8,7 +8,7 @@ use base64::prelude::BASE64_STANDARD;
 use rmcp::RoleServer;
 use rmcp::model::{ContentBlock, ProgressNotificationParam};
 use rmcp::service::RequestContext;
-use sn17_domain::cost;
+use sn17_domain::model::cost;
 use sn17_picture::{Frame, Picture};
 use sn17_program::terminal::printable;
 use sn17_wire::v1::{TaskReply, TaskResult};

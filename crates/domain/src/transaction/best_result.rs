@@ -1,4 +1,4 @@
-//! Picks the best result of an ending task by its [rankings](crate::ranking).
+//! Picks the best result of an ending task by its [rankings](crate::model::ranking).
 //!
 //! The rules of `sn17-core` break the judge's ties by score, and many of those rules can end a task. The choice is therefore
 //! corrected here, in the same commit.
@@ -6,8 +6,8 @@
 use sn17_core::ledger::{Change, Write};
 use sn17_core::state::{Item, Key, Task, TaskState};
 
-use super::{Decision, Transaction};
-use crate::stored::keys;
+use crate::model::stored::keys;
+use crate::transaction::{Decision, Transaction};
 
 impl Transaction<'_> {
     pub(super) fn pick_best_result(&self, write: &mut Write) -> Decision<()> {

@@ -6,8 +6,8 @@ use sn17_core::TaskId;
 use sn17_core::ledger::{Change, Write};
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, Item, Key, Task, TaskKind, TaskState};
 
-use super::Transaction;
-use crate::event::{Event, Stage};
+use crate::model::event::{Event, Stage};
+use crate::transaction::Transaction;
 
 impl Transaction<'_> {
     pub(super) fn report_ending(&mut self, write: &Write) {

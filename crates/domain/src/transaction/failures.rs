@@ -1,13 +1,13 @@
-//! Stores the [true reason](crate::failure_reason) in the commit that fails a task, whichever rule of `sn17-core` ends the task.
+//! Stores the [true reason](crate::model::failure_reason) in the commit that fails a task, whichever rule of `sn17-core` ends the task.
 
 use sn17_core::ledger::{Change, LoadSpec, Write};
 use sn17_core::state::{Item, Key, Submission, TaskState};
 use sn17_core::{Hotkey, TaskId};
 
-use super::{Decision, Interrupt, Transaction};
-use crate::failure_reason;
-use crate::record::{ONLY, RecordKey};
-use crate::slowdown::Slowdown;
+use crate::model::failure_reason;
+use crate::model::record::{ONLY, RecordKey};
+use crate::model::slowdown::Slowdown;
+use crate::transaction::{Decision, Interrupt, Transaction};
 
 impl Transaction<'_> {
     pub(super) fn explain_failures(&self, writes: &mut [Write]) -> Decision<()> {

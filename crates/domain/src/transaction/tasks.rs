@@ -5,10 +5,10 @@ use sn17_core::library::Shelving;
 use sn17_core::state::{Item, Key, Task, TaskState};
 use sn17_core::{TaskId, keeping};
 
-use super::{Decision, Transaction};
-use crate::stored::{self, keys};
-use crate::task::metadata::TaskMetadata;
-use crate::task::{Schedule, TaskModel};
+use crate::model::stored::{self, keys};
+use crate::model::task::metadata::TaskMetadata;
+use crate::model::task::{Schedule, TaskModel};
+use crate::transaction::{Decision, Transaction};
 
 impl<'a> Transaction<'a> {
     /// A task in the form that the rules of `sn17-core` take. Unlike [`Self::task`], this does not load the metadata.

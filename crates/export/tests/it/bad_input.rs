@@ -2,7 +2,7 @@
 
 use image::{ImageFormat, RgbImage};
 use serde_json::{Value, json};
-use sn17_domain::mesh_export::{ExportOptions, Origin};
+use sn17_domain::model::mesh_export::{ExportOptions, Origin};
 use sn17_export::{Request, from_source};
 use sn17_glb::Document;
 use sn17_splat::MeshFormat::{self, Glb, Obj};

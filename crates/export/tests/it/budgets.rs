@@ -3,7 +3,7 @@
 use glam::Vec3;
 use image::{ImageFormat, RgbImage};
 use serde_json::json;
-use sn17_domain::mesh_export::ExportOptions;
+use sn17_domain::model::mesh_export::ExportOptions;
 use sn17_export::{Outcome, preview};
 use sn17_glb::Document;
 use sn17_splat::MeshFormat::{Glb, Usdz};

@@ -2,7 +2,7 @@
 
 use image::{DynamicImage, ImageFormat, Rgb, RgbImage, Rgba, RgbaImage};
 use serde_json::json;
-use sn17_domain::mesh_export::{ExportOptions, Origin, TextureFormat};
+use sn17_domain::model::mesh_export::{ExportOptions, Origin, TextureFormat};
 use sn17_export::Outcome;
 use sn17_glb::Document;
 use sn17_splat::MeshFormat::{Glb, Obj, ObjZip, Usdz};

@@ -3,7 +3,7 @@
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::json;
-use sn17_domain::failure::Failure;
+use sn17_domain::decisions::failure::Failure;
 use sn17_generator::{Diagnosis, Generator, GeneratorArgs, Order};
 use sn17_splat::procedural::{Quality, object};
 use sn17_test_support::services::{KEY, MockService, Received, Status, fal, gradio, image, trellis_cpp};

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use sn17_core::TaskId;
-use sn17_domain::category::Category;
-use sn17_domain::task::inputs::TaskInputs;
+use sn17_domain::model::category::Category;
+use sn17_domain::model::task::inputs::TaskInputs;
 use sn17_generator::{Inputs, Order, invalid_task, not_started};
 
 use super::network::Network;

@@ -3,10 +3,10 @@
 use sn17_core::TaskId;
 use sn17_core::alerts::{Alert, IN_A_ROW};
 use sn17_core::scoring::PromptKind as Kind;
-use sn17_domain::category::Category;
-use sn17_domain::failure::Failure;
-use sn17_domain::miner::pause::Pause;
-use sn17_domain::report::{PARKED_MAX, Report};
+use sn17_domain::decisions::failure::Failure;
+use sn17_domain::model::category::Category;
+use sn17_domain::model::pause::Pause;
+use sn17_domain::model::report::{PARKED_MAX, Report};
 use sn17_generator::{Diagnosis, Order, without_public_addresses};
 use sn17_wire::synapse::PromptKind;
 use tokio::time::Instant;

@@ -9,8 +9,8 @@ use sn17_core::TaskId;
 use sn17_core::alerts::Watch;
 use sn17_core::on_demand::paid_job::Demand;
 use sn17_core::spending::Spent;
-use sn17_domain::miner::pause::Pause;
-use sn17_domain::report::Report;
+use sn17_domain::model::pause::Pause;
+use sn17_domain::model::report::Report;
 use sn17_generator::Generator;
 use tokio::sync::Semaphore;
 

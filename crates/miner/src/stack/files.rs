@@ -10,7 +10,7 @@ use bytes::Bytes;
 use futures_util::TryStreamExt as _;
 use sn17_app::App;
 use sn17_app::ports::{BlobKey, PortErrorKind, PortResult};
-use sn17_domain::stack_generator::{FILES_FOLDER, StoredFile};
+use sn17_domain::model::stack_generator::{FILES_FOLDER, StoredFile};
 use sn17_generator::{KEPT_FOLDER, StateFolder, Storage};
 
 use super::lease::Lease;

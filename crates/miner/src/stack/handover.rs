@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sn17_app::App;
-use sn17_domain::stack_generator::schedule::Message;
-use sn17_domain::stack_generator::{GeneratorState, Phase};
+use sn17_domain::decisions::stack_generator::schedule::Message;
+use sn17_domain::model::stack_generator::{GeneratorState, Phase};
 use sn17_generator::{Generator, JobOwner, StateFolder};
 
 use super::lease::{Claim, Lease};

@@ -12,7 +12,7 @@ use sn17_core::state::{
     Duel, DuelNonce, DuelState, Entry, Item, Key, Prompt, SubmissionState, Task, TaskKind,
 };
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::task::Retention;
+use sn17_domain::model::task::Retention;
 use sn17_program::host::SystemClock;
 use sn17_wire::ss58;
 

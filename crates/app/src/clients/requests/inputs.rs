@@ -6,8 +6,8 @@ use bytes::Bytes;
 use futures_util::future::try_join_all;
 use sn17_core::library::Maker;
 use sn17_core::scoring::PromptKind;
-use sn17_domain::miner::capabilities;
-use sn17_domain::task::inputs::{TaskInputs, View};
+use sn17_domain::model::miner::capabilities;
+use sn17_domain::model::task::inputs::{TaskInputs, View};
 use sn17_wire::ss58;
 use sn17_wire::v1::{Generator, WrongField};
 

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use sn17_core::TaskId;
 use sn17_core::state::{Delivery, Task, TaskResult};
-use sn17_domain::mesh_export::ExportOptions;
+use sn17_domain::model::mesh_export::ExportOptions;
 use sn17_splat::{Export, MeshFormat};
 
 use super::{WebhookOutcome, Webhooks};

@@ -3,8 +3,8 @@
 use sn17_core::UnixMs;
 use sn17_core::spending::Spent;
 use sn17_core::submit::{Submit, SubmitReply};
-use sn17_domain::billing::PaidCalls;
-use sn17_domain::submissions::{self, ReceivedSubmission};
+use sn17_domain::decisions::billing::PaidCalls;
+use sn17_domain::decisions::submissions::{self, ReceivedSubmission};
 use sn17_wire::v1::Warning;
 
 use crate::App;

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use anyhow::Context as _;
-use sn17_domain::asset::changes::AssetChange;
-use sn17_domain::batch::api::{RowSubmission, SUBMITTED_ROWS_MAX, SubmitRequest};
-use sn17_domain::batch::receipt::Receipt;
-use sn17_domain::batch::responses::{AssetBody, RowAction, RowOutcome};
+use sn17_domain::decisions::asset::changes::AssetChange;
+use sn17_domain::model::batch::api::{RowSubmission, SUBMITTED_ROWS_MAX, SubmitRequest};
+use sn17_domain::model::batch::receipt::Receipt;
+use sn17_domain::model::batch::responses::{AssetBody, RowAction, RowOutcome};
 use sn17_program::terminal::printable;
 use sn17_wire::v1::Problem;
 
@@ -305,8 +305,8 @@ fn note_asset(Item { link, job, wish, .. }: &mut Item) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use sn17_domain::asset::AssetId;
-    use sn17_domain::batch::api::ListRow;
+    use sn17_domain::model::batch::api::ListRow;
+    use sn17_domain::model::id::AssetId;
 
     use super::*;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
-use sn17_domain::task::inputs::{OptionValues, View, read_options};
+use sn17_domain::model::task::inputs::{OptionValues, View, read_options};
 use sn17_wire::v1::{CreateTask, FieldError, ImageSource, TaskOptions, WrongField};
 
 use crate::refusal::{Refusal, Words};

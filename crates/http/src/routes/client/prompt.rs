@@ -13,7 +13,7 @@ use sn17_app::{AddTask, LoadedPrompt};
 use sn17_core::policy::TaskRules;
 use sn17_core::scoring::PromptKind;
 use sn17_core::state::Extras;
-use sn17_domain::task::inputs::View;
+use sn17_domain::model::task::inputs::View;
 use sn17_wire::client::{
     AddTaskJson, ClientError, FormField, check_model, choose_prompt, chosen_seed_of, read_chosen_seed,
     read_origin, read_prompt,

@@ -9,15 +9,17 @@ use axum::http::request::Parts;
 use axum::response::Response;
 use serde::de::DeserializeOwned;
 use sn17_app::{AppliedRow, BatchError, Caller};
-use sn17_domain::asset::BatchId;
-use sn17_domain::batch::api::{
+use sn17_domain::decisions::batch::submission::RowRejection;
+use sn17_domain::model::batch::api::{
     CancelRequest, LIST_ROWS_MAX, PlanRequest, RetryRequest, RowSubmission, SUBMITTED_ROWS_MAX, SubmitRequest,
 };
-use sn17_domain::batch::responses::{AssetBody, RetryResponse, RowOutcome, SubmitResponse};
+use sn17_domain::model::batch::responses::{AssetBody, RetryResponse, RowOutcome, SubmitResponse};
 #[cfg(feature = "openapi")]
-use sn17_domain::batch::responses::{AssetPage, BatchPage, BatchSummary, CancelResponse, PlanResponse};
-use sn17_domain::batch::row::title_of;
-use sn17_domain::batch::submission::RowRejection;
+use sn17_domain::model::batch::responses::{
+    AssetPage, BatchPage, BatchSummary, CancelResponse, PlanResponse,
+};
+use sn17_domain::model::batch::row::title_of;
+use sn17_domain::model::id::BatchId;
 use sn17_wire::v1::WrongField;
 
 use super::create::read_task;

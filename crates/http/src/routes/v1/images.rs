@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::response::Response;
 use sn17_app::Caller;
-use sn17_domain::task::inputs::View;
+use sn17_domain::model::task::inputs::View;
 use sn17_wire::ss58;
 
 use super::results::send_image;

@@ -1,0 +1,122 @@
+//! Runs the competition's rules of `sn17-core` that have a stage to report.
+
+use sn17_core::duel::{self, Ruled, Ruling};
+use sn17_core::ledger::OpenPage;
+use sn17_core::lending::{self, ReturnReply, Returned};
+use sn17_core::matchmaking::{self, Draw, Pace};
+use sn17_core::policy::Policy;
+use sn17_core::pull::{self, Pull, PullReply};
+use sn17_core::state::{BorrowedTask, DuelNonce, Item, Key, Prompt, Session, TaskKind};
+use sn17_core::{Hotkey, TaskId, borrowing};
+
+use crate::model::event::{Event, Judging, Stage};
+use crate::model::pull::Pulled;
+use crate::model::slowdown::{Slowdown, retry_time};
+use crate::transaction::{Decision, Transaction, is_commit};
+
+/// Variations of a pull.
+#[derive(Clone, Copy, Debug)]
+pub struct PullMode {
+    /// A simulation has scripted the miner's next prompt, which takes the place of a duel.
+    pub is_scripted: bool,
+    /// The host may have lost the miner's result, so an overdue task is replaced.
+    pub replaces_overdue: bool,
+    /// Set while scoring is behind, with random bits for the time at which a miner without a task returns.
+    pub slowdown: Option<(Slowdown, u128)>,
+}
+
+pub fn pull(tx: &mut Transaction<'_>, request: &Pull, mode: PullMode) -> Decision<Pulled> {
+    let hotkey = request.hotkey;
+    let view = tx.load(pull::load(hotkey))?;
+    let overdue = pull::overdue(view, &hotkey, tx.now, tx.policy).filter(|_| mode.replaces_overdue);
+    let replacing = overdue.map(|task| Pull { lost: Some(task), ..request.clone() });
+    let decide = if mode.is_scripted { pull::decide_scripted } else { pull::decide };
+    let mut step = decide(view, replacing.as_ref().unwrap_or(request), tx.now, tx.policy);
+    if let Some((slowdown, random)) = mode.slowdown {
+        step = slowdown.limit_pull(step, view, hotkey, retry_time(tx.now, random, tx.policy));
+    }
+    let (reply, seed) = tx.apply(pull::with_seed(view, &hotkey, step))?;
+    let PullReply::Task { id, .. } = reply else { return Ok(Pulled::without_task(reply)) };
+    if let Some(Item::Session(Session { assignment: Some(new), .. })) = tx.staged(Key::Session(hotkey)) {
+        tx.emit(Event::assigned(view, id, new.kind, hotkey, tx.now));
+    }
+    Ok(Pulled { seed, is_withdrawn: pull::is_withdrawn(view, id), ..Pulled::without_task(reply) })
+}
+
+/// Creates the next duel, if one is due (DU-2). During a slowdown, `policy` has longer time limits than the network's policy.
+pub fn make_duel(
+    tx: &mut Transaction<'_>,
+    draw: &Draw,
+    pace: &Pace,
+    policy: &Policy,
+) -> Decision<Option<DuelNonce>> {
+    let view = tx.load(matchmaking::load())?;
+    let made = tx.apply(matchmaking::decide_at(view, draw, pace, tx.now, policy))?;
+    if let Some(nonce) = made {
+        tx.emit(Event::Stage {
+            task: draw.task,
+            kind: TaskKind::Duel(nonce),
+            stage: Stage::Created { began: tx.now },
+        });
+    }
+    Ok(made)
+}
+
+/// Commits the verdict on a duel (DU-1).
+pub fn rule_duel(
+    tx: &mut Transaction<'_>,
+    nonce: DuelNonce,
+    ruling: &Ruling,
+    judging: Judging,
+) -> Decision<Ruled> {
+    let view = tx.load_keys([Key::Duel(nonce)])?;
+    let ruled = tx.apply(duel::rule(view, nonce, ruling, tx.now, tx.policy))?;
+    if let Some((_, duel)) = view.duel(nonce).filter(|_| ruled == Ruled::Now) {
+        tx.emit(Event::Stage { task: duel.task, kind: TaskKind::Duel(nonce), stage: Stage::Judged(judging) });
+    }
+    Ok(ruled)
+}
+
+/// Lends the text tasks on one page of a queue to a validator.
+pub fn lend_page(
+    tx: &mut Transaction<'_>,
+    page: OpenPage,
+    request: &lending::Request,
+) -> Decision<lending::Lent> {
+    let view = tx.load(lending::load_page(page.queue, page.after, page.limit))?;
+    let lent = tx.apply(lending::lend_page(view, request, tx.now, tx.policy))?;
+    for (id, _) in &lent.texts {
+        tx.emit(Event::assigned(view, *id, TaskKind::Organic, request.validator, tx.now));
+    }
+    Ok(lent)
+}
+
+/// Lends these tasks to a validator. Returns the tasks that were still available.
+pub fn lend(tx: &mut Transaction<'_>, tasks: &[TaskId], validator: Hotkey) -> Decision<Vec<TaskId>> {
+    let view = tx.load(lending::load(tasks))?;
+    let lent = tx.apply(lending::lend(view, tasks, validator, tx.now, tx.policy))?;
+    for id in &lent {
+        tx.emit(Event::assigned(view, *id, TaskKind::Organic, validator, tx.now));
+    }
+    Ok(lent)
+}
+
+/// Accepts a validator's result for scoring.
+pub fn accept_return(tx: &mut Transaction<'_>, returned: &Returned) -> Decision<ReturnReply> {
+    let view = tx.load(lending::load_return(returned.task, returned.validator))?;
+    let reply = tx.apply(lending::take_back(view, returned, tx.now, tx.policy))?;
+    if let Some(Item::Submission(submission)) = tx.staged(Key::Submission(returned.task, returned.validator))
+    {
+        tx.emit(Event::submitted(returned.task, returned.validator, submission));
+    }
+    Ok(reply)
+}
+
+/// Adds a task of another gateway. Returns false if the gateway has lent the task before.
+pub fn borrow(tx: &mut Transaction<'_>, borrowed: &BorrowedTask, prompt: &Prompt) -> Decision<bool> {
+    let step = borrowing::add(tx.load(borrowing::load(borrowed.task))?, borrowed, prompt, tx.now, tx.policy);
+    if is_commit(&step) {
+        tx.emit(Event::stage(borrowed.task, Stage::Created { began: tx.now }));
+    }
+    tx.apply(step)
+}

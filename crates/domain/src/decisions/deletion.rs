@@ -1,0 +1,84 @@
+//! Deletes a task, and everything that may quote its prompt. The host deletes the blobs.
+
+use sn17_core::library::filing;
+use sn17_core::state::{Key, Task};
+use sn17_core::{Hotkey, TaskId, task};
+
+use crate::decisions::asset::versions;
+use crate::decisions::library::quota;
+use crate::model::miner::status::MinerStatus;
+use crate::model::stored::{self, keys};
+use crate::model::task::metadata::DeletedTask;
+use crate::model::task::source_mesh::Expiry;
+use crate::model::task::{Retention, Schedule};
+use crate::transaction::{Decision, Transaction};
+
+/// How long a miner has to report its paid calls for a deleted task: a day.
+const LAST_REPORT_SECS: u64 = 24 * 3600;
+
+/// Deletes an ended task with its metadata, and frees its storage. Returns the task, or `None` if the task is open or gone.
+pub fn delete(tx: &mut Transaction<'_>, id: TaskId) -> Decision<Option<Task>> {
+    let view = tx.load_keys([Key::Task(id)])?;
+    let Some(deleted) = tx.apply(task::delete(view, id, tx.now))? else { return Ok(None) };
+    if stored::may_have_metadata(&deleted, tx.regime) {
+        let key = keys::metadata(deleted.owner, id);
+        let assets = tx.get(&key)?.as_ref().map(versions::assets_of).unwrap_or_default();
+        if !assets.is_empty() && deleted.holders.iter().any(|holder| !holder.finished) {
+            let until = tx.now.plus_secs(LAST_REPORT_SECS);
+            tx.put(&keys::deleted_task(id), &DeletedTask { assets, until })?;
+        }
+        tx.delete(&key)?;
+    }
+    let retention = Retention::of(&deleted);
+    if let Retention::Library { bytes, .. } = retention {
+        quota::resize(tx, 0, bytes)?;
+    }
+    if retention.is_library() || tx.regime.waits_for_originals() {
+        release_source_meshes(tx, id)?;
+    }
+    Ok(Some(deleted))
+}
+
+/// Removes the prompt from a settled submission, and returns the blob of its splat. An archived submission expires again.
+pub fn forget_submission(tx: &mut Transaction<'_>, id: TaskId, hotkey: Hotkey) -> Decision<Option<String>> {
+    let view = tx.load_keys([Key::Submission(id, hotkey)])?;
+    let expires = tx.now.plus_secs(tx.policy.submissions.lifetime_secs);
+    tx.apply(filing::released(task::forget_submission(view, id, hotkey), expires))
+}
+
+/// Removes generators' messages about a task. One commit cleans one miner's status, so repeat this while it returns true.
+pub fn forget_messages(tx: &mut Transaction<'_>, id: TaskId, task: &Task) -> Decision<bool> {
+    if tx.regime.presence_rules().is_none() && !Schedule::of(task).is_queued() {
+        return Ok(false);
+    }
+    let has_errors = tx.get(&keys::generator_errors(id))?.is_some();
+    if !has_errors && task.holders.iter().all(|holder| holder.finished) {
+        return Ok(false);
+    }
+    // An offline miner's last pause is never overwritten.
+    let mut quoting = tx
+        .list::<MinerStatus>()?
+        .into_values()
+        .filter(|status| status.without_message_of(id).is_some_and(|clean| clean != *status));
+    if let Some(listed) = quoting.next() {
+        let key = keys::miner_status(listed.presence.hotkey);
+        if let Some(clean) = tx.get(&key)?.and_then(|status| status.without_message_of(id)) {
+            tx.put(&key, &clean)?;
+        }
+    }
+    let has_more = quoting.next().is_some();
+    if !has_more {
+        tx.delete(&keys::generator_errors(id))?;
+    }
+    Ok(has_more)
+}
+
+/// Lets the record of the source meshes expire. Until then, a miner that presents its ticket learns that the task is deleted.
+fn release_source_meshes(tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
+    let Some(mut meshes) = tx.get(&keys::source_meshes(id))? else { return Ok(()) };
+    for mesh in &mut meshes {
+        mesh.is_task_deleted = true;
+        mesh.expiry = mesh.expiry.min(Expiry::At(tx.now.plus_secs(tx.policy.submissions.lifetime_secs)));
+    }
+    tx.put(&keys::source_meshes(id), &meshes)
+}

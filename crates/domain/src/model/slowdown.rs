@@ -1,0 +1,216 @@
+//! Slows a competition down while scoring is behind (CD-3). `decisions::slowdown_controller` decides how much, and
+//! this file applies the result.
+
+use serde::{Deserialize, Serialize};
+use sn17_core::ledger::{Change, Effect, Step, View, Write};
+use sn17_core::matchmaking::Pace;
+use sn17_core::policy::{DuelRules, Policy};
+use sn17_core::pull::PullReply;
+use sn17_core::state::{Item, Key, Session, Submission, SubmissionState, TaskKind};
+use sn17_core::{Hotkey, TaskId, UnixMs};
+
+use crate::model::record::Record;
+
+/// A measurement outlasts two missed sweeps on AWS. If the sweeps stop, so does the slowdown.
+const LIFETIME_SECS: u64 = 180;
+/// A delay differs from the mean by at most this share. More jitter would widen the spread of equal miners' rewards.
+const JITTER: f64 = 0.25;
+/// A slowdown starts with full jitter, which separates miners that started together. The jitter falls by 1 in this many cooldowns.
+const JITTER_DECAY_COOLDOWNS: f64 = 12.0;
+/// Shorter cooldowns count as this long, because the backlog is measured only once a minute on AWS.
+const ROUND_SECS_MIN: u64 = 60;
+
+/// The published state of the scoring backlog. The record exists only while scoring is behind.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Slowdown {
+    /// The number of results that wait for a score.
+    pub backlog: u64,
+    /// Cooldowns are this many times as long as the policy's, on average. At least 1.
+    pub cooldown_factor: f64,
+    pub withheld: Withheld,
+    pub(crate) since: UnixMs,
+    pub(crate) measured_at: UnixMs,
+    /// The part of the factor's logarithm that past measurements contribute.
+    pub(crate) integral: f64,
+}
+
+/// The tasks that miners do not get, because the backlog has reached a limit.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Withheld {
+    Nothing,
+    /// Includes duels.
+    SyntheticTasks,
+    AllTasks,
+}
+
+impl Record for Slowdown {
+    const KIND: &'static str = "slowdown";
+
+    fn expires(&self) -> Option<UnixMs> {
+        Some(self.measured_at.plus_secs(LIFETIME_SECS))
+    }
+}
+
+impl Slowdown {
+    /// The state and its remedy, for the operator.
+    pub fn advice(&self) -> String {
+        let withheld = match self.withheld {
+            Withheld::Nothing => "",
+            Withheld::SyntheticTasks => " Miners get only clients' tasks.",
+            Withheld::AllTasks => " Miners get no tasks.",
+        };
+        format!(
+            "{} results are waiting, and cooldowns are {:.1} times as long as usual.{withheld} Check that the scorers are running, \
+             or add capacity: cores or a GPU for `sn17 serve`; ScorerConcurrency or WorkerMax on AWS",
+            self.backlog, self.cooldown_factor
+        )
+    }
+
+    /// False if the operator has turned the slowing off.
+    pub fn delays_miners(&self) -> bool {
+        self.cooldown_factor > 1.0
+    }
+
+    /// The seconds to add to the cooldown after a submission.
+    pub fn delay_secs(&self, random: u128, policy: &Policy) -> u64 {
+        let age = rounds(self.measured_at.ms_since(self.since), policy);
+        let jitter = JITTER.max(1.0 - age / JITTER_DECAY_COOLDOWNS);
+        let share = 1.0 + jitter * (2.0 * unit_interval(random) - 1.0);
+        scale(policy.miners.cooldown_secs, (self.cooldown_factor - 1.0) * share)
+    }
+
+    /// Gives slowed miners more time to stay active, and to pull and finish their duels.
+    pub fn stretch_duels(&self, policy: &Policy) -> Policy {
+        let mut stretched = *policy;
+        let DuelRules { inactive_secs, pull_secs, open_secs, .. } = &mut stretched.duels;
+        for secs in [inactive_secs, pull_secs, open_secs] {
+            *secs = scale(*secs, self.cooldown_factor);
+        }
+        // After this time, a miner's history shows the duel's prompt and result to the opponent.
+        stretched.duels.open_secs = stretched.duels.open_secs.min(policy.duel_secs_max());
+        stretched.duels.pull_secs = stretched.duels.pull_secs.min(stretched.duels.open_secs);
+        stretched
+    }
+
+    /// Keeps the share of duels among the tasks constant. Few miners already get new duels only as they finish earlier duels.
+    pub fn duel_pace(&self, active: &[Session], now: UnixMs, policy: &Policy) -> Pace {
+        if active.len() < policy.duels.few_miners.below {
+            return Pace::among(active, now, policy);
+        }
+        let per_minute = scale(policy.duels.per_minute.into(), self.cooldown_factor.recip());
+        Pace::fixed(&DuelRules { per_minute: per_minute.try_into().unwrap_or(u32::MAX), ..policy.duels })
+    }
+
+    /// Replaces the assignment of a withheld task with a new cooldown. The cooldown is stored, so polling faster gains nothing.
+    pub(crate) fn limit_pull(
+        &self,
+        mut step: Step<PullReply>,
+        view: &View,
+        hotkey: Hotkey,
+        retry_at: UnixMs,
+    ) -> Step<PullReply> {
+        let is_assignment = matches!(step, Step::Commit { reply: PullReply::Task { .. }, .. });
+        let assignment = written_session(&mut step).and_then(|session| session.assignment.as_ref());
+        let is_withheld = is_assignment && assignment.is_some_and(|new| self.withholds(new.kind));
+        let Some((row, session)) = view.session(&hotkey).filter(|_| is_withheld) else { return step };
+        let cooldown_until = retry_at.secs();
+        // Any assignment that the session still has was about to be replaced, because it is lost or overdue.
+        let deferred = Session { cooldown_until, assignment: None, ..session.clone() };
+        Step::Commit {
+            writes: vec![Write::replace(Key::Session(hotkey), row, Item::Session(deferred))],
+            reply: PullReply::OnCooldown { cooldown_until, violations: session.violations },
+        }
+    }
+
+    fn withholds(&self, kind: TaskKind) -> bool {
+        match self.withheld {
+            Withheld::Nothing => false,
+            Withheld::SyntheticTasks => kind != TaskKind::Organic,
+            Withheld::AllTasks => true,
+        }
+    }
+}
+
+/// When a miner that got no task returns. The returns are spread over one cooldown, so that clients' tasks keep finding miners.
+pub(crate) fn retry_time(now: UnixMs, random: u128, policy: &Policy) -> UnixMs {
+    now.plus_secs(1 + scale(round_secs(policy), unit_interval(random)))
+}
+
+/// Lengthens the cooldown that a submission starts.
+pub(crate) fn add_delay<R>(step: &mut Step<R>, delay_secs: u64) {
+    if let Some(session) = written_session(step) {
+        session.cooldown_until = session.cooldown_until.saturating_add(delay_secs);
+    }
+}
+
+/// Adds a verdict's penalty to the running cooldown. `sn17-core` keeps the longer of the two, so a delay would hide the penalty.
+pub(crate) fn stack_penalty(step: &mut Step<bool>, view: &View, hotkey: Hotkey, policy: &Policy) {
+    if let (Some(penalised), Some((_, before))) = (written_session(step), view.session(&hotkey)) {
+        let stacked = before.cooldown_until.saturating_add(policy.miners.penalty_secs);
+        penalised.cooldown_until = penalised.cooldown_until.max(stacked);
+    }
+}
+
+/// Postpones the resending of an overdue submission, whose message is probably still queued. A copy would inflate the backlog.
+/// A submission that would have been given up by now is resent at doubling intervals, without using up its resends.
+pub(crate) fn postpone_resend(
+    view: &View,
+    id: TaskId,
+    hotkey: Hotkey,
+    now: UnixMs,
+    policy: &Policy,
+) -> Option<Write> {
+    let (row, submission) = view.submission(id, &hotkey)?;
+    let SubmissionState::Submitted { resends, resend_at } = submission.state else { return None };
+    let rules = &policy.submissions;
+    if now < resend_at {
+        return None;
+    }
+    let age_secs = now.ms_since(submission.submitted_at) / 1000;
+    let may_be_lost = age_secs >= rules.resend_secs * (u64::from(rules.resends_max) + 1);
+    let resend_at = now.plus_secs(if may_be_lost { age_secs } else { rules.resend_secs });
+    let postponed =
+        Submission { state: SubmissionState::Submitted { resends, resend_at }, ..submission.clone() };
+    let write = Write::replace(Key::Submission(id, hotkey), row, Item::Submission(postponed));
+    Some(if may_be_lost { write.causing(Effect::Score { task: id, hotkey }) } else { write })
+}
+
+pub(crate) fn written_session<R>(step: &mut Step<R>) -> Option<&mut Session> {
+    let Step::Commit { writes, .. } = step else { return None };
+    for write in writes {
+        if let Change::Put(Item::Session(session), _) = &mut write.change {
+            return Some(session);
+        }
+    }
+    None
+}
+
+/// A round is the time in which every miner normally gets one task.
+fn round_secs(policy: &Policy) -> u64 {
+    policy.miners.cooldown_secs.max(ROUND_SECS_MIN)
+}
+
+pub(crate) fn rounds(ms: u64, policy: &Policy) -> f64 {
+    ratio(ms, round_secs(policy) * 1000)
+}
+
+fn unit_interval(random: u128) -> f64 {
+    let [first, second, ..] = random.to_le_bytes();
+    f64::from(u16::from_le_bytes([first, second])) / f64::from(u16::MAX)
+}
+
+#[expect(clippy::cast_precision_loss, reason = "counts and durations are far below 2^53")]
+pub(crate) fn ratio(numerator: u64, denominator: u64) -> f64 {
+    numerator as f64 / denominator as f64
+}
+
+#[expect(
+    clippy::cast_precision_loss,
+    clippy::cast_possible_truncation,
+    clippy::cast_sign_loss,
+    reason = "the values are small, and the cast saturates"
+)]
+fn scale(value: u64, factor: f64) -> u64 {
+    (value as f64 * factor).round() as u64
+}
