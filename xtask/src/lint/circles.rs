@@ -1,7 +1,8 @@
 //! No files of a crate import each other in a circle. A module may use its parents.
 //!
 //! It reads the `use` lines at the top of each file, as the formatter leaves them. In `sn17-app` it also reads calls, and no two folders
-//! may depend on each other.
+//! may depend on each other. In `sn17-domain` the model, the transaction and the decisions are layers, and no two folders of a layer may
+//! depend on each other.
 
 mod calls;
 
@@ -15,6 +16,9 @@ use crate::workspace::Workspace;
 
 /// A path within a crate, without `crate`.
 type Module = Vec<String>;
+
+/// The top-level modules of `sn17-domain`. A layer may use only the layers before it.
+const DOMAIN_LAYERS: [&str; 3] = ["model", "transaction", "decisions"];
 
 /// One line for each circle.
 pub(crate) fn check(workspace: &Workspace) -> anyhow::Result<Vec<String>> {
@@ -32,7 +36,7 @@ pub(crate) fn check(workspace: &Workspace) -> anyhow::Result<Vec<String>> {
         faults.extend(circles(&sources).into_iter().map(fault));
         // Its commands share much, and two folders can import each other while no two files do.
         if package.name == "xtask" {
-            faults.extend(circles(&by_top_module(&sources)).into_iter().map(fault));
+            faults.extend(circles(&by_folder(&sources, 1)).into_iter().map(fault));
         }
         if package.name == "sn17-app" {
             faults.extend(
@@ -41,8 +45,39 @@ pub(crate) fn check(workspace: &Workspace) -> anyhow::Result<Vec<String>> {
                 }),
             );
         }
+        if package.name == "sn17-domain" {
+            faults
+                .extend(layer_faults(&sources).into_iter().map(|fault| format!("{}: {fault}", package.name)));
+        }
     }
     Ok(faults)
+}
+
+/// One line for each file that is outside [`DOMAIN_LAYERS`] or uses a later layer, and for each cycle among the layers' folders.
+fn layer_faults(sources: &BTreeMap<Module, String>) -> Vec<String> {
+    let mut faults = Vec::new();
+    for (module, source) in sources.iter().filter(|(module, _)| !module.is_empty()) {
+        let name = module.join("::");
+        let Some(own_layer) = layer_of(module) else {
+            faults.push(format!("{name} is in no layer: move it into one of {}", DOMAIN_LAYERS.join(", ")));
+            continue;
+        };
+        for path in imports(source).into_iter().chain(calls::inline_paths(source)) {
+            if let Some(layer) = layer_of(&resolved(module, &path)).filter(|layer| *layer > own_layer) {
+                faults.push(format!("{name} must not use {}, which is a later layer", DOMAIN_LAYERS[layer]));
+            }
+        }
+    }
+    faults.dedup();
+    for cycle in circles(&by_folder(sources, 2)) {
+        faults.push(format!("these folders import each other: {cycle}"));
+    }
+    faults
+}
+
+fn layer_of(module: &Module) -> Option<usize> {
+    let top_module = module.first()?;
+    DOMAIN_LAYERS.iter().position(|layer| layer == top_module)
 }
 
 /// The cycles among a crate's top-level modules, counting calls of `App`'s methods and imports through the crate's root.
@@ -65,15 +100,15 @@ fn folder_cycles(sources: &BTreeMap<Module, String>) -> BTreeSet<String> {
         }
         source.extend(paths.iter().map(|path| format!("\nuse crate::{path};")));
     }
-    circles(&by_top_module(&explicit))
+    circles(&by_folder(&explicit, 1))
 }
 
-/// The sources as if each module of the crate's root were one file, with the imports of all files below it.
-fn by_top_module(sources: &BTreeMap<Module, String>) -> BTreeMap<Module, String> {
+/// The sources as if each module that is `depth` levels below the crate's root were one file, with the imports of all files below it.
+fn by_folder(sources: &BTreeMap<Module, String>, depth: usize) -> BTreeMap<Module, String> {
     let mut joined: BTreeMap<Module, String> = BTreeMap::new();
     for (module, source) in sources {
-        let top_module = module.iter().take(1).cloned().collect();
-        let text = joined.entry(top_module).or_default();
+        let folder = module.iter().take(depth).cloned().collect();
+        let text = joined.entry(folder).or_default();
         for path in imports(source) {
             *text += &format!("\nuse crate::{};", resolved(module, &path).join("::"));
         }
@@ -185,7 +220,7 @@ mod tests {
         let sources =
             files.iter().map(|(file, text)| (module_of(Path::new(file)), (*text).to_owned())).collect();
         assert_eq!(circles(&sources), BTreeSet::new());
-        assert_eq!(circles(&by_top_module(&sources)), BTreeSet::from(["a, b".to_owned()]));
+        assert_eq!(circles(&by_folder(&sources, 1)), BTreeSet::from(["a, b".to_owned()]));
     }
 
     #[test]
@@ -211,6 +246,32 @@ mod tests {
                 .collect();
             assert_eq!(folder_cycles(&sources).contains("a, b"), has_cycle, "{text}");
         }
+    }
+
+    fn domain_faults(files: &[(&str, &str)]) -> Vec<String> {
+        let sources = files.iter().map(|(file, text)| (module_of(Path::new(file)), format!("\n{text}\n")));
+        layer_faults(&sources.collect())
+    }
+
+    #[test]
+    fn a_layer_uses_only_earlier_layers() {
+        let allowed = [("lib.rs", ""), ("decisions/a.rs", "use crate::{model::A, transaction::B};")];
+        assert_eq!(domain_faults(&allowed), [""; 0]);
+        for text in ["use crate::transaction::B;", "fn f() {\n    crate::transaction::run();\n}"] {
+            let faults = domain_faults(&[("model/a.rs", text)]);
+            assert_eq!(faults, ["model::a must not use transaction, which is a later layer"], "{text}");
+        }
+        let outside = domain_faults(&[("extra.rs", "")]);
+        assert_eq!(outside, ["extra is in no layer: move it into one of model, transaction, decisions"]);
+    }
+
+    #[test]
+    fn the_folders_of_a_layer_form_no_cycle() {
+        let files = [
+            ("model/a/one.rs", "use crate::model::b::two::Thing;"),
+            ("model/b/one.rs", "use crate::model::a::two::Thing;"),
+        ];
+        assert_eq!(domain_faults(&files), ["these folders import each other: model::a, model::b"]);
     }
 
     #[test]
