@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn the_options_page_says_what_is_taken() {
+    fn the_options_page_describes_everything() {
         sn17_surface::check_page(Cli::command());
     }
 }

@@ -1,6 +1,8 @@
 //! `cargo xtask book`: the manual as a book with search, which mdBook builds from a copy of the pages.
 
+mod api;
 mod html;
+mod reference;
 mod sources;
 
 use std::path::PathBuf;
@@ -17,8 +19,15 @@ const BUILD_LIMIT: Duration = Duration::from_secs(600);
 /// The program that shows a file in the user's browser.
 const OPENER: &str = if cfg!(target_os = "macos") { "open" } else { "xdg-open" };
 
+/// Whether the book gets the programs' options. Generating those pages compiles the programs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Options {
+    Generate,
+    Omit,
+}
+
 pub(crate) fn run(workspace: &Workspace, open: bool) -> anyhow::Result<()> {
-    let first_page = build(workspace)?;
+    let first_page = build(workspace, Options::Generate)?;
     println!("{}", first_page.display());
     if open && let Err(error) = Command::new(OPENER).arg(&first_page).stdin(Stdio::null()).spawn() {
         eprintln!("No browser can be opened ({OPENER}: {error}): open the file yourself.");
@@ -27,12 +36,14 @@ pub(crate) fn run(workspace: &Workspace, open: bool) -> anyhow::Result<()> {
 }
 
 /// Builds the book anew and checks its links; the file of its first page.
-pub(crate) fn build(workspace: &Workspace) -> anyhow::Result<PathBuf> {
+pub(crate) fn build(workspace: &Workspace, options: Options) -> anyhow::Result<PathBuf> {
     let folder = workspace.keep().join("book");
     if folder.exists() {
         fs::remove_dir_all(&folder)?;
     }
-    sources::write(&workspace.root, &folder.join("src"))?;
+    let sources = folder.join("src");
+    sources::write(&workspace.root, &sources)?;
+    reference::add(workspace, &sources, options)?;
     fs::copy(workspace.root.join("docs/book.toml"), folder.join("book.toml"))?;
 
     let mut mdbook = Command::new(mdbook::program(workspace)?);

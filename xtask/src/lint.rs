@@ -61,7 +61,7 @@ pub(crate) fn without_compiler(workspace: &Workspace, report: &Report) {
     report.check("fmt", || process::succeed(&mut workspace.cargo(&["fmt", "--all", "--check"]), CHECK_LIMIT));
     check_dependencies(workspace, report);
     report.check("links", || faults(&links::check(workspace)?));
-    report.check("book", || book::build(workspace));
+    report.check("book", || book::build(workspace, book::Options::Omit));
     report.check("python", || check_python(workspace));
     report.check("cfn-lint", || templates::check(&workspace.root));
     report.check("workflows", || workflows::check(workspace));

@@ -95,7 +95,7 @@ enum Command {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true, required = true)]
         arguments: Vec<String>,
     },
-    /// Builds the manual as a book with search, in target/book/html, and checks its links.
+    /// Builds the manual and the generated reference as a book with search, in target/book/html, and checks its links.
     Book {
         /// Show it in a browser.
         #[arg(long)]

@@ -1,93 +1,121 @@
-//! The page with every option of every program, made from what clap knows.
+//! A program's page in the book: its commands and their options, generated from what clap knows.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use std::path::PathBuf;
+use std::path::Path;
 use std::{env, fs};
 
 use clap::{Arg, Command};
 
 use crate::programs::is_from_clap;
 
-/// Set to anything, it has the pages written that are made from code.
-const VARIABLE: &str = "SN17_WRITE_DOCS";
-const PAGE: &str = "docs/reference/options.md";
+/// `cargo xtask book` sets this variable to the folder that receives the pages.
+const FOLDER_VARIABLE: &str = "SN17_REFERENCE_DIR";
 
-/// Fails the test that calls it unless `docs/reference/options.md` says what the program takes. The program's part of the page begins
-/// with a heading of its name, and ends at the next one of that size.
+/// Checks that the program's page can describe every command and option. Writes the page if the book is being built.
 ///
 /// # Panics
-/// With the first line that differs, and the command that writes the page anew.
+/// With the commands and options that have no help text.
 #[track_caller]
-pub fn check_page(program: Command) {
-    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../..").join(PAGE);
-    let name = program.get_name().to_owned();
-    let page = fs::read_to_string(&path).expect("the page can be read");
-    let expected = with_part(&page, &name, &part(program));
-    if env::var_os(VARIABLE).is_some() {
-        fs::write(&path, &expected).expect("the page can be written");
-        return;
-    }
-    let differs = expected.lines().zip(page.lines()).find(|(expected, found)| expected != found);
-    assert!(
-        expected == page,
-        "{PAGE} does not say what `{name}` takes: {differs:?}\nThis writes it anew: {VARIABLE}=1 cargo test -p {} \
-         options_page",
-        env::var("CARGO_PKG_NAME").unwrap_or_default(),
-    );
-}
-
-/// The page with another part for this program.
-fn with_part(page: &str, name: &str, part: &str) -> String {
-    let heading = format!("\n## {name}\n");
-    let start = page.find(&heading).map_or(page.len(), |start| start + 1);
-    let end = page[start..].find("\n## ").map_or(page.len(), |end| start + end + 1);
-    let after = &page[end..];
-    let blank = if after.is_empty() { "" } else { "\n" };
-    format!("{}{part}{blank}{after}", &page[..start])
-}
-
-/// The heading of a program with its own options, a list of its commands, and the options of each.
-fn part(mut program: Command) -> String {
+pub fn check_page(mut program: Command) {
     program.build();
-    let name = program.get_name().to_owned();
-    let mut sections = Vec::new();
-    visit(&program, &name, &mut sections);
-    let mut text = format!("## {name}\n");
-    if let Some((_, own)) = sections.extract_if(.., |(called, _)| *called == name).next() {
-        text += &own;
+    let sections = sections(&program, program.get_name());
+    assert_eq!(without_help(&sections), [""; 0], "add a doc comment to each of these");
+    if let Some(folder) = env::var_os(FOLDER_VARIABLE) {
+        let file = Path::new(&folder).join(format!("{}.md", program.get_name()));
+        fs::write(file, page(program.get_name(), &sections)).expect("the page can be written");
     }
-    if sections.is_empty() {
-        return text;
+}
+
+struct Section<'a> {
+    /// The command as it is typed, such as `sn17 keys add`.
+    name: String,
+    about: String,
+    options: Vec<&'a Arg>,
+}
+
+impl Section<'_> {
+    fn link(&self) -> String {
+        format!("[`{}`](#{})", self.name, self.name.replace(' ', "-"))
     }
-    text += "\n| command | |\n| --- | --- |\n";
-    for (called, section) in &sections {
-        let about = section.lines().nth(1).unwrap_or_default();
-        let anchor = called.replace(' ', "-");
+}
+
+/// The sections of a command and of its subcommands. A command that only groups subcommands has no section.
+fn sections<'a>(command: &'a Command, name: &str) -> Vec<Section<'a>> {
+    let options: Vec<&Arg> = command.get_arguments().filter(|argument| is_shown(argument)).collect();
+    let mut found = Vec::new();
+    if !options.is_empty() || !command.has_subcommands() {
+        let about = command.get_about().map(|about| cell(&about.to_string())).unwrap_or_default();
+        found.push(Section { name: name.to_owned(), about, options });
+    }
+    for below in command.get_subcommands().filter(|below| below.get_name() != "help" && !below.is_hide_set())
+    {
+        found.extend(sections(below, &format!("{name} {}", below.get_name())));
+    }
+    found
+}
+
+fn is_shown(argument: &Arg) -> bool {
+    !is_from_clap(argument) && !argument.is_hide_set()
+}
+
+fn without_help(sections: &[Section<'_>]) -> Vec<String> {
+    let mut names = Vec::new();
+    for section in sections {
+        if section.about.is_empty() {
+            names.push(section.name.clone());
+        }
+        let options = section.options.iter().filter(|option| option.get_help().is_none());
+        names.extend(options.map(|option| format!("{} {}", section.name, usage(option))));
+    }
+    names
+}
+
+fn page(program: &str, sections: &[Section<'_>]) -> String {
+    let mut text = format!(
+        "# {program}\n\n`--help` describes some options in more detail. An environment variable that sets an option is listed below \
+         the option. The command line takes precedence.\n"
+    );
+    let commands: Vec<_> = sections.iter().filter(|section| section.name != program).collect();
+    if !commands.is_empty() {
+        text += "\n| command | |\n| --- | --- |\n";
+    }
+    for section in commands {
         // Writing to a string cannot fail.
-        let _ = writeln!(text, "| [`{called}`](#{anchor}) | {about} |");
+        let _ = writeln!(text, "| {} | {} |", section.link(), section.about);
     }
-    for (called, section) in sections {
-        let _ = write!(text, "\n### {called}\n{section}");
+    let mut printed = BTreeMap::new();
+    for section in sections {
+        if section.name != program {
+            let _ = write!(text, "\n## {}\n", section.name);
+        }
+        let _ = write!(text, "\n{}\n{}", section.about, options(section, &mut printed));
     }
     text
 }
 
-/// Adds the section of a command, and those of the commands below it. One that has only these needs none.
-fn visit(command: &Command, called: &str, sections: &mut Vec<(String, String)>) {
-    let is_shown = |argument: &&Arg| !is_from_clap(argument) && !argument.is_hide_set();
-    let rows: String = command.get_arguments().filter(is_shown).map(row).collect();
-    if !rows.is_empty() || !command.has_subcommands() {
-        let about = command.get_about().map(|about| cell(&about.to_string())).unwrap_or_default();
-        let mut section = format!("\n{about}\n");
-        if !rows.is_empty() {
-            section += &format!("\n| option | default | meaning |\n| --- | --- | --- |\n{rows}");
+/// A table of the section's options. An option that an earlier section has described gets only a link to that section.
+/// `printed` holds that link for each row that is already on the page.
+fn options(section: &Section<'_>, printed: &mut BTreeMap<String, String>) -> String {
+    let mut rows = String::new();
+    let mut shared: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    for option in &section.options {
+        let row = row(option);
+        if let (Some(link), Some(long)) = (printed.get(&row), option.get_long()) {
+            shared.entry(link.clone()).or_default().push(format!("`--{long}`"));
+        } else {
+            rows += &row;
+            printed.insert(row, section.link());
         }
-        sections.push((called.to_owned(), section));
     }
-    let is_shown = |below: &&Command| below.get_name() != "help" && !below.is_hide_set();
-    for below in command.get_subcommands().filter(is_shown) {
-        visit(below, &format!("{called} {}", below.get_name()), sections);
+    let mut text = String::new();
+    if !rows.is_empty() {
+        text = format!("\n| option | default | meaning |\n| --- | --- | --- |\n{rows}");
     }
+    for (link, flags) in shared {
+        let _ = writeln!(text, "\nOptions shared with {link}: {}.", flags.join(", "));
+    }
+    text
 }
 
 fn row(argument: &Arg) -> String {
@@ -178,16 +206,22 @@ mod tests {
             )
     }
 
+    /// The page without its title and introduction.
+    fn body(mut program: Command) -> String {
+        program.build();
+        let page = page("tool", &sections(&program, "tool"));
+        page.split_once("precedence.\n").unwrap().1.to_owned()
+    }
+
     #[test]
     fn every_command_that_is_not_hidden_has_its_options() {
         assert_eq!(
-            part(program()),
-            "## tool\n\n\
-             | command | |\n| --- | --- |\n\
+            body(program()),
+            "\n| command | |\n| --- | --- |\n\
              | [`tool stop`](#tool-stop) | End it. |\n\
              | [`tool draw`](#tool-draw) | Draw a picture. |\n\n\
-             ### tool stop\n\nEnd it.\n\n\
-             ### tool draw\n\nDraw a picture.\n\n\
+             ## tool stop\n\nEnd it.\n\n\
+             ## tool draw\n\nDraw a picture.\n\n\
              | option | default | meaning |\n| --- | --- | --- |\n\
              | `FILE` | required | What to draw. |\n\
              | `-o, --out A\\|B`<br>`TOOL_OUT` |  | Where to. |\n\
@@ -198,22 +232,24 @@ mod tests {
     }
 
     #[test]
-    fn the_options_of_the_program_itself_come_first() {
-        let tool = Command::new("tool").about("Draw.").arg(Arg::new("fast").long("fast").help("In a hurry."));
-        let own = "## tool\n\nDraw.\n\n| option | default | meaning |\n| --- | --- | --- |\n\
-                   | `--fast FAST` |  | In a hurry. |\n";
-        assert_eq!(part(tool.clone()), own);
-        let commands = "\n| command | |\n| --- | --- |\n| [`tool stop`](#tool-stop) | End it. |\n\n\
-                        ### tool stop\n\nEnd it.\n";
-        let with_command = tool.subcommand(Command::new("stop").about("End it."));
-        assert_eq!(part(with_command), format!("{own}{commands}"));
+    fn a_shared_option_is_described_once() {
+        let with_url =
+            |name, help| Command::new(name).about("Run.").arg(Arg::new("url").long("url").help(help));
+        let commands =
+            [with_url("a", "The server."), with_url("b", "The server."), with_url("c", "The image.")];
+        let body = body(Command::new("tool").subcommands(commands));
+        assert_eq!(body.matches("The server.").count(), 1);
+        assert!(
+            body.contains("## tool b\n\nRun.\n\nOptions shared with [`tool a`](#tool-a): `--url`.\n"),
+            "{body}"
+        );
+        assert!(body.ends_with("| `--url URL` |  | The image. |\n"), "{body}");
     }
 
     #[test]
-    fn each_program_has_its_own_part_of_the_page() {
-        let page = "# Options\n\n## a\n\nold\n\n## ab\n\nkept\n";
-        assert_eq!(with_part(page, "a", "## a\n\nnew\n"), "# Options\n\n## a\n\nnew\n\n## ab\n\nkept\n");
-        assert_eq!(with_part(page, "ab", "## ab\n\nnew\n"), "# Options\n\n## a\n\nold\n\n## ab\n\nnew\n");
-        assert_eq!(with_part("# Options\n", "a", "## a\n"), "# Options\n## a\n");
+    fn a_command_or_option_without_help_is_reported() {
+        let mut tool = program().subcommand(Command::new("run").arg(Arg::new("url").long("url")));
+        tool.build();
+        assert_eq!(without_help(&sections(&tool, "tool")), ["tool run", "tool run --url URL"]);
     }
 }

@@ -15,7 +15,7 @@ use crate::test::build::{self, Packages, Programs};
 use crate::test::stacks::{self, EntryPoint};
 use crate::test::{self, archive, deployed, edges, guards, images, product, zips};
 use crate::workspace::Workspace;
-use crate::{lint, process};
+use crate::{book, lint, process};
 
 /// The jobs that deploy the unoptimised functions.
 const AWS_JOBS: [Job; 7] =
@@ -50,11 +50,16 @@ pub(crate) fn run(workspace: &Workspace, jobs: &[Job], report: &Report) {
         scope.spawn(move || schedule.test_on_emulators(&aws, edge_builds));
         schedule.step(Job::Clients, test::test_clients);
         schedule.step(Job::Manual, test::test_manual);
+        schedule.step(Job::Manual, build_whole_book);
         schedule.step_with(Job::Long, &product, test::test_long);
         schedule.step_with(Job::Tools, &tools, test::test_tools);
     });
     schedule.step(Job::Zips, zips::run);
     schedule.step(Job::Archive, archive::run);
+}
+
+fn build_whole_book(workspace: &Workspace, report: &Report) {
+    report.check("book with options", || book::build(workspace, book::Options::Generate));
 }
 
 const fn dev_job(edge: Edge) -> Job {

@@ -94,7 +94,7 @@ pub(crate) struct Forwarded {
     /// Which programs are used; before all other arguments.
     #[arg(long, default_value = "shipped")]
     build: Build,
-    /// As docs/reference/options.md lists them.
+    /// The arguments of `sn17-aws`.
     #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
     arguments: Vec<OsString>,
 }

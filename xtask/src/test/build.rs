@@ -147,7 +147,7 @@ impl Packages<'_> {
         }
     }
 
-    fn cargo_test(self, workspace: &Workspace) -> Command {
+    pub(crate) fn cargo_test(self, workspace: &Workspace) -> Command {
         let mut command = workspace.cargo(&["test", "--no-fail-fast"]);
         self.select(workspace, &mut command);
         let arguments: &[&str] = match self {
