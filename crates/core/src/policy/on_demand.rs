@@ -109,7 +109,7 @@ impl FullPolicy {
         Self { base, on_demand }
     }
 
-    /// The policy `on-demand`, for miners whom the operator trusts. `docs/teams/costs-and-failures.md` gives the reasons.
+    /// The policy `on-demand`, for miners whom the operator trusts. `docs/teams/generators.md` describes such a network.
     pub fn on_demand() -> Self {
         let mut base = Policy::default();
         let Policy { miners, tasks, submissions, fair_play, .. } = &mut base;
