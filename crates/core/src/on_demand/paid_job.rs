@@ -1,4 +1,4 @@
-//! The states of a job at a rented generator, and what its miner does in each. `docs/teams/generators.md` has the same table.
+//! The states of a job at a hosted generator, and what its miner does in each. `docs/internals/adr/0036-generators.md` has the table.
 
 use serde::{Deserialize, Serialize};
 
