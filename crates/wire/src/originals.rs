@@ -1,4 +1,4 @@
-//! How a miner sends its generator's own mesh. `docs/clients/meshes.md` describes the exchange.
+//! How a miner sends its generator's own mesh. `docs/reference/protocol.md` describes the exchange.
 
 use serde::{Deserialize, Serialize};
 

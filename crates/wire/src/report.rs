@@ -1,4 +1,4 @@
-//! What a miner tells a network on demand besides its pull or submission. `docs/teams/costs-and-failures.md` describes the exchange.
+//! What a miner tells a network on demand besides its pull or submission. `docs/reference/protocol.md` describes the exchange.
 
 use std::fmt::Write as _;
 

@@ -1,4 +1,4 @@
-//! The report that a miner sends to an on-demand network with a pull or a submission. `docs/teams/costs-and-failures.md` describes the exchange.
+//! The report that a miner sends to an on-demand network with a pull or a submission. `docs/reference/protocol.md` describes the exchange.
 //!
 //! The JSON is a superset of the frozen [`sn17_wire::report::Report`].
 
