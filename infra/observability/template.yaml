@@ -456,7 +456,7 @@ Resources:
       AlarmActions: [!Ref AlarmTopic]
       OKActions: [!Ref AlarmTopic]
 
-  # ---- A task's way (docs/operators/tracing.md) ------------------------------------------------------------------------------
+  # ---- A task's way (docs/operators/one-machine.md) --------------------------------------------------------------------------
 
   TaskQuery:
     Type: AWS::Logs::QueryDefinition
