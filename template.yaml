@@ -3,7 +3,7 @@ Transform: AWS::Serverless-2016-10-31
 Description: >-
   sn17: the 404-GEN network (Bittensor subnet 17) on Lambda, DynamoDB, S3 and SQS.
 
-# `sn17-aws deploy` deploys this, and uploads the models. infra/README.md also has the way by hand.
+# `sn17-aws deploy` deploys this, and uploads the models. docs/operators/aws.md also describes a manual deployment.
 #
 # Nothing here is named in the source: functions learn every name from their environment. tests/it/template.rs holds
 # this file against the constants of sn17-aws and against the rule that no permission has a wildcard.

@@ -13,7 +13,7 @@ Description: >-
 #   aws iam create-access-key --user-name "$(aws cloudformation describe-stacks --stack-name sn17-edge \
 #     --query "Stacks[0].Outputs[?OutputKey=='WorkerUser'].OutputValue" --output text)"
 #
-# docs/runbooks/edge.md says where they go and how they are changed.
+# docs/operators/edges.md says where they go and how they are changed.
 
 Parameters:
   Table:

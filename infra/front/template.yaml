@@ -107,7 +107,7 @@ Resources:
       TargetType: ip
       Port: 4443
       Protocol: TCP
-      # Whether the container answers. If the edge does not, another container would be no help: docs/runbooks/edge.md
+      # Whether the container answers. If the edge does not, another container would be no help: docs/operators/edges.md
       # says what watches over it.
       HealthCheckProtocol: HTTP
       HealthCheckPath: /healthz
