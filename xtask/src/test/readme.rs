@@ -1,4 +1,4 @@
-//! The commands of each reader's first page, run as the reader runs them.
+//! The README's examples and the commands of each reader's first page, run as the reader runs them.
 
 use std::path::Path;
 use std::process::Command;
@@ -23,14 +23,20 @@ const IN_EMPTY_FOLDER: [(&str, Option<&str>); 4] = [
     ("docs/teams/first-object.md", None),
     ("docs/miners/first-submission.md", None),
     ("docs/operators/first-network.md", None),
-    ("docs/clients/simulate.md", Some("Simulation")),
+    ("docs/clients/api.md", Some("Simulation")),
 ];
+/// The README's sections that work in an empty folder. The job `aws-operations` runs the operator's `aws demo`.
+const README_EXAMPLES: [&str; 2] = ["As a client", "As a miner"];
 /// The contributor's first page, whose commands change a crate and test it.
 const FIRST_CHANGE: &str = "docs/internals/first-change.md";
 
 /// Runs each page from top to bottom in a shell of its own, with the program that the demo builds.
 pub(crate) fn run(workspace: &Workspace, report: &Report) {
     // One after the other: they use the same port.
+    for heading in README_EXAMPLES {
+        let name = format!("README.md, {heading}");
+        report.check(&name, || run_in_empty_folder(workspace, "README.md", Some(heading)));
+    }
     for (page, heading) in IN_EMPTY_FOLDER {
         report.check(page, || run_in_empty_folder(workspace, page, heading));
     }
@@ -122,6 +128,20 @@ mod tests {
     fn the_first_deployment_begins_with_the_demo_and_its_commands_parse() {
         let page = include_str!("../../../docs/operators/first-deployment.md");
         assert_eq!(shell_blocks(markdown::lines(page)), "", "nothing runs these commands");
+        assert_begins_with_the_demo_and_parses(page);
+    }
+
+    #[test]
+    fn the_readme_has_no_unchecked_example() {
+        let page = include_str!("../../../README.md");
+        let blocks = |heading| shell_blocks(markdown::section(page, heading));
+        assert_eq!(blocks("Use the network"), README_EXAMPLES.map(blocks).concat());
+        assert_eq!(shell_blocks(markdown::lines(page)), ["Try it", "Use the network"].map(blocks).concat());
+        assert_begins_with_the_demo_and_parses(page);
+    }
+
+    /// Checks the page's `cargo xtask` commands.
+    fn assert_begins_with_the_demo_and_parses(page: &str) {
         let code = markdown::lines(page).filter(|line| line.code.is_some());
         let commands: Vec<&str> = code
             .filter_map(|line| Some(line.text.split_once("cargo xtask ")?.1.split([')', '#']).next()?.trim()))
