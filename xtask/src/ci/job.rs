@@ -30,7 +30,7 @@ pub(crate) enum Job {
     Clients,
     /// Simulations, fuzzing, the released surface, vectors in WASM, the tools and xtask.
     Tools,
-    /// The commands of each reader's first page.
+    /// The README's examples, and the commands of each reader's first page.
     Manual,
     /// Every job above.
     All,

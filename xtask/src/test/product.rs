@@ -16,6 +16,8 @@ use crate::workspace::Workspace;
 
 const DEMO: [&str; 3] = ["run", "--", "demo"];
 const TEST: [&str; 1] = ["test"];
+/// The README's section with these two commands. The job `manual` runs its other `sh` blocks.
+const SECTION: &str = "Try it";
 /// How the manual installs the program that the demo has built.
 const INSTALL: [&str; 5] = ["install", "--locked", "--debug", "--path", "crates/cli"];
 
@@ -66,7 +68,7 @@ fn typed(arguments: &[&str]) -> String {
 
 fn check_readme(workspace: &Workspace) -> anyhow::Result<()> {
     let text = fs::read_to_string(workspace.root.join("README.md"))?;
-    let commands = readme::shell_blocks(markdown::lines(&text));
+    let commands = readme::shell_blocks(markdown::section(&text, SECTION));
     let tested = format!("{}\n{}\n", typed(&DEMO), typed(&TEST));
     ensure!(commands == tested, "the README's commands are\n{commands}but {} runs\n{tested}", file!());
     Ok(())
