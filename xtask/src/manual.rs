@@ -6,14 +6,18 @@ use walkdir::WalkDir;
 
 /// Folders that have pages, besides the root.
 const FOLDERS: [&str; 2] = ["docs", "infra"];
+/// Folders whose pages are only at their top. Their subfolders may hold builds and `node_modules`.
+const SOURCE_FOLDERS: [&str; 3] = ["edge", "functions", "gpu-workers"];
 /// The folder of the decision records.
 pub(crate) const DECISIONS: &str = "docs/internals/adr";
 
 /// All pages as seen from `root`, sorted.
 pub(crate) fn pages(root: &Path) -> anyhow::Result<Vec<PathBuf>> {
-    let below = FOLDERS.map(|folder| root.join(folder)).into_iter().filter(|folder| folder.exists());
+    let existing = |folder: &str| Some(root.join(folder)).filter(|path| path.exists());
+    let whole = FOLDERS.into_iter().filter_map(existing).map(WalkDir::new);
+    let tops = SOURCE_FOLDERS.into_iter().filter_map(existing).chain([root.to_owned()]);
     let mut pages = Vec::new();
-    for entry in below.map(WalkDir::new).chain([WalkDir::new(root).max_depth(1)]).flatten() {
+    for entry in whole.chain(tops.map(|folder| WalkDir::new(folder).max_depth(1))).flatten() {
         let file = entry?.into_path();
         if file.extension().is_some_and(|extension| extension == "md") {
             pages.push(file.strip_prefix(root)?.to_owned());
@@ -33,4 +37,18 @@ pub(crate) fn folder_with(files: &[(&str, &str)]) -> tempfile::TempDir {
         fs_err::write(file, text).unwrap();
     }
     folder
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn markdown_in_a_build_or_a_dependency_is_not_a_page() {
+        let expected = ["README.md", "docs/miners/mining.md", "edge/README.md"];
+        let others = ["edge/worker/node_modules/a/README.md", "edge/worker/build/README.md", "target/a.md"];
+        let files = Vec::from_iter(expected.into_iter().chain(others).map(|name| (name, "")));
+        let folder = folder_with(&files);
+        assert_eq!(pages(folder.path()).unwrap(), expected.map(PathBuf::from));
+    }
 }
