@@ -52,7 +52,7 @@ ALEXNET = Source(
 )
 
 HELP = (
-    "give a folder of downloaded weights with --weights DIR (docs/operators/scoring.md says which files it holds), "
+    "give a folder of downloaded weights with --weights DIR (docs/internals/training.md describes the folder), "
     "or make models of the same shapes with random weights with --random"
 )
 

@@ -5,7 +5,7 @@
 //!
 //! The first edition's layer knows low-poly objects and few generated ones, and marks detail down. The second one's, and its two
 //! layers for tricks, were trained on 3,418 views of 287 objects, with tricks as kinds of damage: low-poly models, generated
-//! ones, 48 pieces of furniture and 90 photographs made into solids. docs/operators/scoring.md names their sources.
+//! ones, 48 pieces of furniture and 90 photographs made into solids. docs/internals/training.md names their sources.
 
 use serde::de::DeserializeOwned;
 use sn17_score::Layer;

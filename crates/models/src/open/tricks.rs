@@ -1,4 +1,4 @@
-//! The second edition's rules against tricks, with their limits and words. docs/operators/tricks.md says what each is for.
+//! The second edition's rules against tricks, with their limits and words. docs/operators/scoring.md says what each is for.
 
 use sn17_score::tricks::{Excuse, Flat, Ghost, Pictures, Pile, Rules, Writing, WrongColour};
 
