@@ -8,7 +8,7 @@ use crate::parameters::{Parameters, Worker};
 /// The parameter that says whether the template makes the budget.
 pub(crate) const IN_STACK: &str = "BudgetInStack";
 const MONTH_SECS: f64 = 730.0 * 3600.0;
-/// Dollars for a GB-second of Lambda, as in docs/operators/costs.md.
+/// Dollars for a GB-second of Lambda, as in docs/reference/cost-model.md.
 const ARM_PRICE: f64 = 13.3334e-6;
 const X86_PRICE: f64 = 16.6667e-6;
 

@@ -1,4 +1,4 @@
-//! The estimated monthly cost of a stack. The cost model in `tools/scaling` writes the figures, and `docs/operators/costs.md` too.
+//! The estimated monthly cost of a stack. The cost model in `tools/scaling` writes the figures, and `docs/reference/cost-model.md`.
 
 use std::collections::BTreeMap;
 

@@ -24,7 +24,7 @@ fn check(name: &str, expected: &str) {
 #[tokio::test]
 async fn the_costs_are_as_documented_and_within_their_budgets() {
     let (operations, stacks) = (measure().await, stacks());
-    check("docs/operators/costs.md", &costs::document(&operations, &stacks));
+    check("docs/reference/cost-model.md", &costs::document(&operations, &stacks));
     let figures = costs::figures(&operations, &stacks);
     check("crates/deploy/src/estimate.json", &format!("{:#}\n", serde_json::json!(figures)));
     let (idle, objects) = (figures["idle_generators"], figures["objects_from_generators"]);

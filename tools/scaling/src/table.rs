@@ -101,7 +101,7 @@ The peak load, called *flood* below, is 100,000 `add_task` requests, 400,000 sta
 from {MINERS} miners with no cooldown. One API key sends a tenth of the client requests, and {API_KEYS} other keys share the rest.
 The simulation omits four things:
 
-* Submissions and their verdicts are not simulated (see [Costs](../operators/costs.md)). They write to a separate partition key per task or miner.
+* Submissions and their verdicts are not simulated (see [the cost model](cost-model.md)). They write to a separate partition key per task or miner.
 * No simulated request has an `Idempotency-Key`. Such a request writes one extra item under a separate partition key.
 * Rate limits are not simulated, because they are counted in memory.
 * The DynamoDB stream is not simulated. The stream gets one record per `add_task`. DynamoDB partitions the stream like the table,
@@ -362,6 +362,6 @@ Even with enough shards, 100,000 tasks per second exceed these default limits:
 
 * DynamoDB allows each table 40,000 WRU and 40,000 RRU per second.
 * A new on-demand DynamoDB table supports 4,000 writes and 12,000 reads per second until it scales up.
-* Lambda allows 1,000 concurrent executions, or [fewer in a new account](../../infra/README.md#a-new-account).
+* Lambda allows 1,000 concurrent executions, or [fewer in a new account](../operators/aws.md#a-new-account).
 * sn17's default policy allows a million open tasks. At 100,000 tasks per second, a network reaches that limit in ten seconds.
 ";

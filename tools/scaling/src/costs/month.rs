@@ -122,7 +122,7 @@ pub(super) fn lines(operations: &[Operation], stack: &Stack, traffic: Traffic) -
         ),
         ("scheduled sweeps and leaderboard updates".to_owned(), schedules(operations, stack, traffic)),
         ("metrics".to_owned(), metrics(stack, traffic)),
-        ("logs, including [traces](tracing.md)".to_owned(), logs(stack, traffic)),
+        ("logs, including traces".to_owned(), logs(stack, traffic)),
         (
             "storage: blobs and their versions, models, the table and its backup".to_owned(),
             storage(stack, traffic),
@@ -131,7 +131,7 @@ pub(super) fn lines(operations: &[Operation], stack: &Stack, traffic: Traffic) -
         ("[client tasks](#a-million-tasks) and comparisons of their results".to_owned(), tasks),
         ("synthetic tasks".to_owned(), synthetic),
         ("duels".to_owned(), duels),
-        ("[duplicate detection](competition.md#repeats)".to_owned(), repeats(operations, traffic)),
+        ("duplicate detection".to_owned(), repeats(operations, traffic)),
         ("scoring and judging".to_owned(), scoring(stack, traffic) + machines(stack, traffic)),
     ]
 }
