@@ -31,7 +31,7 @@ Parameters:
   ValidatorHotkey:
     Type: String
     AllowedPattern: ^5[1-9A-HJ-NP-Za-km-z]{47}$
-    Description: The validator's address (ss58), which miners address their requests to.
+    Description: The validator's SS58 address, which miners address their requests to.
   Policy:
     Type: String
     Default: "{}"
@@ -81,7 +81,7 @@ Parameters:
     Default: ""
     MaxLength: 512
     AllowedPattern: ^([{].*[}])?$
-    Description: A JSON object, on one line, with extra fields for every request to that API. It must hold no secret.
+    Description: A JSON object, on one line, with extra fields for every request to that API. It must not contain secrets.
   ModerationTimeoutSecs:
     Type: Number
     Default: 5
@@ -93,17 +93,17 @@ Parameters:
     Type: String
     Default: "false"
     AllowedValues: ["false", "true"]
-    Description: Whether pictures are taken without asking, for a moderation API that reads only texts.
+    Description: Whether images are accepted unchecked, for a moderation API that reads only text.
   ModerationOptional:
     Type: String
     Default: "false"
     AllowedValues: ["false", "true"]
-    Description: Whether prompts are taken unchecked while the moderation API fails, instead of being refused.
+    Description: Whether prompts are accepted unchecked while the moderation API fails, instead of being rejected.
   EdgeUrl:
     Type: String
     Default: ""
     AllowedPattern: ^(https?://[A-Za-z0-9.:/_-]+)?$
-    Description: The host that takes bodies above Lambda's 6 MiB, named in the refusal of those; none if empty.
+    Description: The host that accepts bodies above Lambda's 6 MiB, named in the error for such a body; empty for none.
   Domains:
     Type: String
     Default: ""
@@ -223,13 +223,13 @@ Parameters:
     Type: String
     Default: zai-org/GLM-4.1V-9B-Thinking
     AllowedPattern: ^[A-Za-z0-9./:_-]{1,128}$
-    Description: The vision-language model that judges, as the API calls it. The default is the original's.
+    Description: The vision-language model that judges, as the API calls it. The default is upstream's.
   JudgeExtraBody:
     Type: String
     Default: ""
     MaxLength: 512
     AllowedPattern: ^([{].*[}])?$
-    Description: A JSON object, on one line, with extra fields for every request to that model. It must hold no secret.
+    Description: A JSON object, on one line, with extra fields for every request to that model. It must not contain secrets.
   JudgeKeySecretArn:
     Type: String
     Default: ""
@@ -618,7 +618,7 @@ Resources:
     DeletionPolicy: Delete
     UpdateReplacePolicy: Delete
     Properties:
-      Description: What the distribution adds to each request, so that the functions answer it and nobody else.
+      Description: What the distribution adds to each request, so that the functions reject all other callers.
       GenerateSecretString: { PasswordLength: 64, ExcludePunctuation: true }
 
   # ---- Queues --------------------------------------------------------------------------------------------------------
@@ -2079,7 +2079,7 @@ Resources:
   Gateway5xx:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      AlarmDescription: gateway answers 5xx. docs/runbooks/aws.md#5xx
+      AlarmDescription: gateway responds with 5xx. docs/runbooks/aws.md#5xx
       Namespace: AWS/Lambda
       MetricName: Url5xxCount
       Dimensions: [{ Name: FunctionName, Value: !Ref Gateway }]
@@ -2111,7 +2111,7 @@ Resources:
   Miner5xx:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      AlarmDescription: miner answers 5xx. docs/runbooks/aws.md#5xx
+      AlarmDescription: miner responds with 5xx. docs/runbooks/aws.md#5xx
       Namespace: AWS/Lambda
       MetricName: Url5xxCount
       Dimensions: [{ Name: FunctionName, Value: !Ref Miner }]
@@ -2514,13 +2514,13 @@ Resources:
 
 Outputs:
   Url:
-    Description: The network's address, for clients, miners and operators alike; plain HTTP works too.
+    Description: The network's URL, for clients, miners and operators alike; plain HTTP works too.
     Value: !Sub "https://${Distribution.DomainName}"
   GatewayFunctionUrl:
-    Description: Where the distribution reaches gateway, which answers nobody else.
+    Description: Where the distribution reaches gateway, which rejects all other callers.
     Value: !GetAtt GatewayUrl.FunctionUrl
   MinerFunctionUrl:
-    Description: Where the distribution reaches miner, which answers nobody else.
+    Description: Where the distribution reaches miner, which rejects all other callers.
     Value: !GetAtt MinerUrl.FunctionUrl
   TableName:
     Description: The table.

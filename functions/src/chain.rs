@@ -47,7 +47,7 @@ fn parsed<T>(name: &str, text: &str, faults: &mut Vec<String>) -> Option<T>
 where
     T: FromStr<Err: std::fmt::Display>,
 {
-    text.parse().map_err(|error| faults.push(format!("{name} is wrong: {error}"))).ok()
+    text.parse().map_err(|error| faults.push(format!("{name} is invalid: {error}"))).ok()
 }
 
 /// The function's state between events. The last block seen is kept in the ledger instead, so that a new instance

@@ -41,7 +41,7 @@ fn is_from_front(request: &Request, secret: &Secret) -> bool {
 }
 
 fn refusal() -> Response {
-    let message = "this address answers the network's distribution only: use the network's own address";
+    let message = "this URL serves only the network's CloudFront distribution: use the network's own URL";
     (StatusCode::FORBIDDEN, message).into_response()
 }
 

@@ -64,8 +64,8 @@ async fn read_whole(answer: Response) -> Response {
     match axum::body::to_bytes(body, usize::MAX).await {
         Ok(bytes) => Response::from_parts(parts, bytes.into()),
         Err(error) => {
-            tracing::error!(%error, "an answer broke off before it was sent");
-            (StatusCode::BAD_GATEWAY, "the answer could not be read whole, ask again").into_response()
+            tracing::error!(%error, "a response was interrupted before it was sent");
+            (StatusCode::BAD_GATEWAY, "the response could not be read completely, try again").into_response()
         }
     }
 }

@@ -48,7 +48,7 @@ impl ModerationSettings {
             ..ModerationArgs::default()
         };
         if let Err(error) = args.moderation() {
-            variables.refuse(format!("{URL} or {TIMEOUT_SECS} is wrong: {error}"));
+            variables.refuse(format!("{URL} or {TIMEOUT_SECS} is invalid: {error}"));
         }
         let key_secret_id = variables.text(KEY_SECRET_ID);
         variables.checked(args.moderation_url.is_some().then_some(Self { args, key_secret_id }))

@@ -32,7 +32,7 @@ impl<F: Fn(&str) -> Option<String>> Variables<F> {
     }
 
     pub(crate) fn number(&mut self, name: &str) -> Option<u64> {
-        self.text(name)?.parse().map_err(|_| self.refuse(format!("{name} is no whole number"))).ok()
+        self.text(name)?.parse().map_err(|_| self.refuse(format!("{name} is not a whole number"))).ok()
     }
 
     pub(crate) fn parsed<T: FromStr<Err = String>>(&mut self, name: &str) -> Option<T> {

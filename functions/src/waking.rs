@@ -16,7 +16,7 @@ pub async fn announce_new_tasks(queue: &GeneratorQueue, event: &Event) {
     if event.records.iter().any(is_new_task)
         && let Err(error) = queue.send(&Message::default(), 0).await
     {
-        tracing::warn!(%error, "the generators hear of a new task only with the next sweep");
+        tracing::warn!(%error, "the generators are notified of a new task only at the next sweep");
     }
 }
 

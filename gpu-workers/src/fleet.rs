@@ -45,7 +45,7 @@ pub enum FleetError {
     #[error("a loop ended by itself")]
     LoopEnded(#[source] Option<JoinError>),
     /// Not all messages were returned to the queue in time; it delivers the rest again when their leases expire.
-    #[error("the queue did not take back what was in hand")]
+    #[error("the queue did not take back the unfinished jobs")]
     NotGivenBack,
 }
 
@@ -78,14 +78,14 @@ impl Fleet {
             _ = told.recv() => {}
             ended = loops.join_next() => return Err(FleetError::LoopEnded(ended.and_then(Result::err))),
         }
-        tracing::info!(drain_secs = self.drain.as_secs(), "stopping: what is in hand may finish");
+        tracing::info!(drain_secs = self.drain.as_secs(), "stopping: running jobs may finish");
         stop.send_replace(true);
         tokio::select! {
             ended = all_ended(&mut loops) => return ended,
             () = tokio::time::sleep(self.drain) => {}
             _ = told.recv() => {}
         }
-        tracing::warn!(loops.busy = loops.len(), "stopping: giving back what is in hand");
+        tracing::warn!(loops.busy = loops.len(), "stopping: returning unfinished jobs to the queue");
         give_back.send_replace(true);
         let ended = tokio::time::timeout(GIVE_BACK_WITHIN, all_ended(&mut loops)).await;
         ended.map_err(|_elapsed| FleetError::NotGivenBack)?

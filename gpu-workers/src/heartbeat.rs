@@ -22,7 +22,7 @@ pub struct Heartbeat {
 #[derive(Debug, thiserror::Error)]
 pub enum HeartbeatError {
     /// The file cannot be read: the worker has not started, or writes to another file.
-    #[error("cannot see the heartbeat {}", file.display())]
+    #[error("cannot read the heartbeat {}", file.display())]
     Unseen {
         file: PathBuf,
         /// The error of the operating system.
@@ -101,7 +101,7 @@ mod tests {
         let file = folder.path().join("heartbeat");
         let now = SystemTime::now();
         let unseen = check(&file, now).unwrap_err().to_string();
-        assert!(unseen.starts_with("cannot see the heartbeat"), "{unseen}");
+        assert!(unseen.starts_with("cannot read the heartbeat"), "{unseen}");
         Heartbeat::new(file.clone(), 1).beat(0);
         assert!(check(&file, now).is_ok());
         let later = check(&file, now + SILENCE_MAX + Duration::from_secs(30)).unwrap_err();

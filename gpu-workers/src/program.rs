@@ -85,7 +85,7 @@ where
             _ = told.recv() => return Ok(()),
         };
         fleet.run(told).await?;
-        tracing::info!("stopped: nothing is in hand");
+        tracing::info!("stopped: no jobs are running");
         Ok(())
     })
 }

@@ -273,7 +273,7 @@ Resources:
   FrontDown:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      AlarmDescription: No container answers, so miners reach nothing. docs/runbooks/edge.md#front-down
+      AlarmDescription: No container responds, so miners reach nothing. docs/runbooks/edge.md#front-down
       Namespace: AWS/NetworkELB
       MetricName: HealthyHostCount
       Dimensions:
@@ -291,7 +291,7 @@ Resources:
   FrontUnhealthy:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      AlarmDescription: A container does not answer its health checks. docs/runbooks/edge.md#front-down
+      AlarmDescription: A container does not respond to its health checks. docs/runbooks/edge.md#front-down
       Namespace: AWS/NetworkELB
       MetricName: UnHealthyHostCount
       Dimensions:
@@ -309,7 +309,7 @@ Resources:
   FrontResets:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      AlarmDescription: Containers reset connections, perhaps before miners have their answers. docs/runbooks/edge.md#front-resets
+      AlarmDescription: Containers reset connections, perhaps before miners have their responses. docs/runbooks/edge.md#front-resets
       Namespace: AWS/NetworkELB
       MetricName: TCP_Target_Reset_Count
       Dimensions: [{ Name: LoadBalancer, Value: !GetAtt LoadBalancer.LoadBalancerFullName }]

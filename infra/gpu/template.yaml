@@ -71,10 +71,10 @@ Parameters:
     Default: arn:aws:sqs:us-east-1:000000000000:none
     Description: ARN of the judging queue; needed for the built-in judge.
   Judge: { Type: String, Default: "", Description: "Who judges: built-in, model or none; as JudgeUrl says if empty." }
-  JudgeUrl: { Type: String, Description: Where the vision model answers; there is none if empty. }
+  JudgeUrl: { Type: String, Description: The vision model's URL; empty for none. }
   Shards: { Type: Number, Description: Shards of the queues of open tasks and of the calendar of due items. }
   Policy: { Type: String, Description: The rules of the game as JSON text. }
-  ValidatorHotkey: { Type: String, Description: The validator's address (ss58). }
+  ValidatorHotkey: { Type: String, Description: The validator's SS58 address. }
 
 Conditions:
   UsesSpot: !Equals [!Ref Spot, "true"]

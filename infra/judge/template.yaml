@@ -40,7 +40,7 @@ Parameters:
   JudgingQueueName: { Type: String, Description: Its name. }
   Shards: { Type: Number, Description: Shards of the queues of open tasks and of the calendar of due items. }
   Policy: { Type: String, Description: The rules of the game as JSON text. }
-  ValidatorHotkey: { Type: String, Description: "The validator's address (ss58)." }
+  ValidatorHotkey: { Type: String, Description: "The validator's SS58 address." }
 
 Conditions:
   HasKey: !Not [!Equals [!Ref JudgeKeySecretArn, ""]]

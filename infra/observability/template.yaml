@@ -88,7 +88,7 @@ Resources:
   ScoringDeadLettersNotEmpty:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      AlarmDescription: Submissions were delivered three times without an answer. docs/runbooks/aws.md#dead-letters
+      AlarmDescription: Submissions were delivered three times without being processed. docs/runbooks/aws.md#dead-letters
       Namespace: AWS/SQS
       MetricName: ApproximateNumberOfMessagesVisible
       Dimensions: [{ Name: QueueName, Value: !Ref ScoringDeadLetters }]
@@ -120,7 +120,7 @@ Resources:
   JudgingDeadLettersNotEmpty:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      AlarmDescription: Results were delivered five times without an answer. docs/runbooks/aws.md#dead-letters
+      AlarmDescription: Results were delivered five times without being processed. docs/runbooks/aws.md#dead-letters
       Namespace: AWS/SQS
       MetricName: ApproximateNumberOfMessagesVisible
       Dimensions: [{ Name: QueueName, Value: !Ref JudgingDeadLetters }]
@@ -378,7 +378,7 @@ Resources:
   TableReadThrottles:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      AlarmDescription: The table refuses reads. docs/runbooks/aws.md#table-throttles
+      AlarmDescription: The table throttles reads. docs/runbooks/aws.md#table-throttles
       Namespace: AWS/DynamoDB
       MetricName: ReadThrottleEvents
       Dimensions: [{ Name: TableName, Value: !Ref Table }]
@@ -394,7 +394,7 @@ Resources:
   TableWriteThrottles:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      AlarmDescription: The table refuses writes. docs/runbooks/aws.md#table-throttles
+      AlarmDescription: The table throttles writes. docs/runbooks/aws.md#table-throttles
       Namespace: AWS/DynamoDB
       MetricName: WriteThrottleEvents
       Dimensions: [{ Name: TableName, Value: !Ref Table }]
@@ -410,7 +410,7 @@ Resources:
   OpenReadThrottles:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      AlarmDescription: The index open refuses reads. docs/runbooks/aws.md#table-throttles
+      AlarmDescription: The index open throttles reads. docs/runbooks/aws.md#table-throttles
       Namespace: AWS/DynamoDB
       MetricName: ReadThrottleEvents
       Dimensions: [{ Name: TableName, Value: !Ref Table }, { Name: GlobalSecondaryIndexName, Value: open }]
@@ -426,7 +426,7 @@ Resources:
   OpenWriteThrottles:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      AlarmDescription: The index open refuses writes. docs/runbooks/aws.md#table-throttles
+      AlarmDescription: The index open throttles writes. docs/runbooks/aws.md#table-throttles
       Namespace: AWS/DynamoDB
       MetricName: WriteThrottleEvents
       Dimensions: [{ Name: TableName, Value: !Ref Table }, { Name: GlobalSecondaryIndexName, Value: open }]
@@ -443,7 +443,7 @@ Resources:
   DueWriteThrottles:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      AlarmDescription: The index due refuses writes. docs/runbooks/aws.md#table-throttles
+      AlarmDescription: The index due throttles writes. docs/runbooks/aws.md#table-throttles
       Namespace: AWS/DynamoDB
       MetricName: WriteThrottleEvents
       Dimensions: [{ Name: TableName, Value: !Ref Table }, { Name: GlobalSecondaryIndexName, Value: due }]

@@ -117,7 +117,7 @@ def rented_generators_make_an_object_or_say_why_not() -> None:
             service.failure = "the prompt is filtered"
             assert_fails(generator, service.failure)
             service.is_held = True
-            assert_fails(f"{generator} --timeout 5", "not finished within 5 s")
+            assert_fails(f"{generator} --timeout 5", "did not finish within 5 s")
             assert service.jobs[-1].is_cancelled == (kind not in (Meshy, Tripo))
             service.has_credit = False
             assert_fails(generator, "the balance is exhausted", "credit")
@@ -130,7 +130,7 @@ def the_doctor_asks_on_a_terminal() -> None:
         for typed, code, jobs in [(b"\n", 1, 0), (b"y\n", 0, 2)]:
             os.write(keyboard, typed)
             said = sn17(f"miner doctor --generator {FAL}@{fal.url}", code=code, stdin=terminal)
-            assert "Go on? [y/N]" in said and len(fal.jobs) == jobs
+            assert "Continue? [y/N]" in said and len(fal.jobs) == jobs
 
 
 def a_bench_pays_what_it_has_announced() -> None:

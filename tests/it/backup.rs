@@ -74,7 +74,7 @@ async fn a_bit_that_has_turned_in_any_file_of_a_backup_is_named() {
     let (backup, new) = (folder.path().join("backup"), folder.path().join("new"));
     let back_up = ["backup", text(&backup), "--data", text(&data)];
     stdout(&back_up);
-    assert!(failure(&back_up).contains("is there already"));
+    assert!(failure(&back_up).contains("already exists"));
 
     let sums = fs::read_to_string(backup.join("SHA256SUMS")).unwrap();
     assert!(sums.contains("  blobs/submissions/") && sums.contains("  tls/key.pem"), "{sums}");
@@ -84,10 +84,10 @@ async fn a_bit_that_has_turned_in_any_file_of_a_backup_is_named() {
         turned[whole.len() / 2] ^= 4;
         fs::write(&file, turned).unwrap();
         let said = failure(&["restore", text(&backup), "--data", text(&new)]);
-        assert!(said.contains(&format!("{name} is damaged; take another backup")) && !new.exists(), "{said}");
+        assert!(said.contains(&format!("{name} is damaged; use another backup")) && !new.exists(), "{said}");
         fs::write(&file, whole).unwrap();
     }
-    assert!(stdout(&["restore", text(&backup), "--dry-run"]).contains("is whole"));
+    assert!(stdout(&["restore", text(&backup), "--dry-run"]).contains("is complete"));
 }
 
 #[tokio::test]
@@ -109,7 +109,10 @@ async fn a_backup_goes_into_any_empty_folder_that_is_really_outside() {
     ] {
         let (is_done, said) = outcome(&["backup", text(&path(backup)), "--data", text(&path(data))]);
         assert_eq!((is_done, said.contains("would be lost")), (!is_inside, is_inside), "{backup}: {said}");
-        assert_eq!(outcome(&["restore", text(&path(backup)), "--dry-run"]).1.contains("is whole"), is_done);
+        assert_eq!(
+            outcome(&["restore", text(&path(backup)), "--dry-run"]).1.contains("is complete"),
+            is_done
+        );
     }
 }
 
@@ -175,7 +178,7 @@ async fn a_signal_leaves_no_secrets_behind() {
         }
         signal(name, child.id());
         let said = String::from_utf8(child.wait_with_output().unwrap().stderr).unwrap();
-        assert!(said.contains("stopped by a signal; no backup is made"), "{name}: {said}");
+        assert!(said.contains("stopped by a signal; no backup was made"), "{name}: {said}");
         assert_eq!(fs::read_dir(&backups).unwrap().count(), 0, "{name}");
     }
 }

@@ -80,7 +80,7 @@ impl Case<'_> {
         let folder = file.parent().unwrap().display();
         said.contains(text(&file))
             || name.ends_with(".jnl") && said.contains(&format!("{folder}/*.jnl is missing"))
-            || name.starts_with("blobs/kept/") && said.contains(&format!("{folder} lacks a picture"))
+            || name.starts_with("blobs/kept/") && said.contains(&format!("{folder} lacks an image"))
             || name
                 .strip_prefix("blobs/")
                 .is_some_and(|blob| said.contains(&format!("blob {blob} is damaged")))
@@ -117,7 +117,7 @@ impl Case<'_> {
     /// Whether `restore` names the damage, which its dry run then does too.
     fn in_backup(&self) -> Result<bool, String> {
         let (is_done, said) = outcome(&["restore", text(&self.root), "--dry-run"]);
-        if is_done && said.contains("is whole") {
+        if is_done && said.contains("is complete") {
             return self.restores_whole(&self.root).map(|()| false);
         }
         let data = self.scratch.join("restored");

@@ -52,7 +52,7 @@ async fn functions_answer_the_distribution_only(host: Host) {
         let answer =
             Answer::read(server.http.get(format!("{url}/healthz")).send().await.unwrap()).await.unwrap();
         assert_eq!(answer.status, 403, "{}", answer.text());
-        assert!(answer.text().contains("use the network's own address"), "{}", answer.text());
+        assert!(answer.text().contains("use the network's own URL"), "{}", answer.text());
     }
     assert_eq!(server.get("/healthz").await.status, 200);
 }

@@ -41,7 +41,7 @@ async fn a_trial_finds_out_a_judge_that_always_says_the_same() {
 
     judge.then(vec![Fault::Status(404, None); 2]);
     let said = failure(&command);
-    assert!(said.contains("answered 404") && said.contains("--judge-model"), "{said}");
+    assert!(said.contains("responded with 404") && said.contains("--judge-model"), "{said}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -84,11 +84,11 @@ async fn addresses_are_checked_when_a_task_is_made(host: Host) {
     let as_user = web.replace("http://", "http://me@");
     let picture = STANDARD.encode(payload::picture());
     for (task, words) in [
-        (json!({ "image": format!("{web}/gone.jpg") }), "it is answered with status 404"),
+        (json!({ "image": format!("{web}/gone.jpg") }), "the server responded with status 404"),
         (json!({ "image": format!("{web}/page") }), "it is text and not a picture"),
-        (json!({ "image": as_user }), "it must not hold a user"),
-        (json!({ "image": picture, "webhook": as_user }), "it must not hold a user"),
-        (json!({ "image": picture, "deliver": { "splat.glb": as_user } }), "it must not hold a user"),
+        (json!({ "image": as_user }), "it must not contain a user"),
+        (json!({ "image": picture, "webhook": as_user }), "it must not contain a user"),
+        (json!({ "image": picture, "deliver": { "splat.glb": as_user } }), "it must not contain a user"),
     ] {
         let refused = send(create(&server, &task)).await;
         assert!(refused.status == 422 && refused.text().contains(words), "{}", refused.text());

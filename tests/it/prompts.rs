@@ -115,7 +115,7 @@ async fn a_collector_tells_generators_and_validators_what_to_do() {
 
     let elsewhere =
         ["prompts", "collect", "--url", &format!("{}/else", collector.url), "--hotkey", &stranger];
-    assert!(failure(&elsewhere).contains("is its URL right?"));
+    assert!(failure(&elsewhere).contains("check its URL"));
 }
 
 /// A model that writes lists of prompts that it has not written before, or sentences if it is asked for JSON.
@@ -148,9 +148,9 @@ async fn models_write_lists_and_sentences_that_pass_every_filter() {
         tokio::task::spawn_blocking(run).await.unwrap()
     };
     let table = generate(&["--model", "a", "--model", "b", "--report", &report]).await;
-    assert!(table.contains("refused: has a stop word"), "{table}");
+    assert!(table.contains("rejected: has a stop word"), "{table}");
     assert!(table.contains("by                     a: 40 of 42 lines"), "{table}");
-    assert!(table.contains("calls                  2: 2 answered"), "{table}");
+    assert!(table.contains("calls                  2: 2 responded"), "{table}");
     let first = lines(&file);
     assert_eq!(first.len(), 40);
     let figures: Value = serde_json::from_slice(&std::fs::read(&report).unwrap()).unwrap();
@@ -197,7 +197,7 @@ async fn a_network_without_pictures_draws_its_own() {
             "--size",
             "96",
         ]);
-        assert!(said.starts_with("3 pictures in "), "{said}");
+        assert!(said.starts_with("3 images in "), "{said}");
         let mut files: Vec<_> = std::fs::read_dir(&out).unwrap().map(|entry| entry.unwrap().path()).collect();
         files.sort();
         files.iter().map(|file| std::fs::read(file).unwrap()).collect::<Vec<_>>()
@@ -239,7 +239,7 @@ fn pictures_are_fetched_from_the_public_internet_only() {
     }
     let out = text(&folder.path().join("pictures"));
     let said = failure(&["prompts", "pictures", "--urls", &text(&list), "--out", &out]);
-    assert!(said.contains("line 2, for one"), "{said}");
+    assert!(said.contains("for example, line 2"), "{said}");
     assert!(own.accept().is_err(), "somebody has connected");
 }
 

@@ -41,7 +41,7 @@ fn a_list_with_a_line_that_refuses_nothing_does_not_start() {
     std::fs::write(path("words.txt"), "gun\n***\n").unwrap();
     let said = failure(&["serve", "--data", &path("data"), "--refused-words", &path("words.txt")]);
     assert!(
-        said.contains("words.txt is no list of refused words: line 2: `***` has no letter or digit"),
+        said.contains("words.txt is not a valid list of blocked words: line 2: `***` has no letter or digit"),
         "{said}"
     );
 }

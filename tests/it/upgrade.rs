@@ -154,7 +154,7 @@ fn unpacked(release: &Release) -> User {
 fn restore_backup(data: &Path) {
     let backup = data.with_file_name("backup");
     fs::remove_dir_all(data).unwrap();
-    assert!(binary::stdout(&["restore", backup.to_str().unwrap(), "--dry-run"]).contains("is whole"));
+    assert!(binary::stdout(&["restore", backup.to_str().unwrap(), "--dry-run"]).contains("is complete"));
     binary::stdout(&["restore", backup.to_str().unwrap(), "--data", data.to_str().unwrap()]);
 }
 

@@ -65,7 +65,7 @@ async fn a_bench_names_each_fault_goes_on_after_a_crash_and_is_compared_later() 
         ("accepted", "null[]"),
         ("failed", "it has no faces"),
         ("failed", "CUDA out of memory"),
-        ("failed", "has not ended within 5 s"),
+        ("failed", "did not finish within 5 s"),
         ("passed", "empty"),
         ("accepted", "the same object as for prompt 1"),
     ];
@@ -94,7 +94,7 @@ async fn a_bench_names_each_fault_goes_on_after_a_crash_and_is_compared_later() 
         [1, 1, 0].map(Some),
         "{against}"
     );
-    assert_eq!(against["duels"][0]["reason"], "the judge's answer depends on the order");
+    assert_eq!(against["duels"][0]["reason"], "the judge's verdict depends on the order");
 }
 
 /// A chat's webhook, and the messages that arrive there.

@@ -70,13 +70,13 @@ async fn no_command_changes_a_folder_that_is_not_for_it() {
     fs::create_dir(path("killed-restore/.restoring-a1b2c3")).unwrap();
     let wrong = [
         (path("backup"), "`sn17 restore "),
-        (with_files(path("home"), &[".bashrc", "notes.txt", "ledger/2026.csv"]), "holds no network"),
-        (path("models"), "holds no network"),
+        (with_files(path("home"), &[".bashrc", "notes.txt", "ledger/2026.csv"]), "contains no network"),
+        (path("models"), "contains no network"),
         (path("file"), "--data"),
         (path("no-store"), "begin-anew"),
         (path("unmounted"), "begin-anew"),
         (path("unplugged"), "is a link to /nowhere"),
-        (path("killed-restore"), "has not ended"),
+        (path("killed-restore"), "has not finished"),
     ];
 
     let (standings, new) = (network.with_file_name("standings.json"), path("new"));
@@ -108,9 +108,9 @@ async fn no_command_changes_a_folder_that_is_not_for_it() {
     copy(&network, &path("another"));
     let folders = wrong.iter().map(|(folder, _)| folder.clone()).chain([path("another")]);
     for folder in folders {
-        assert_refused(&format!("backup @ --data {}", text(&network)), &folder, "is there already");
+        assert_refused(&format!("backup @ --data {}", text(&network)), &folder, "already exists");
         if folder != path("backup") {
-            assert_refused(&format!("restore @ --data {new}"), &folder, "is no whole backup");
+            assert_refused(&format!("restore @ --data {new}"), &folder, "is not a complete backup");
         }
         assert_refused(&format!("restore {} --data @", text(&path("backup"))), &folder, "is not empty");
         if folder != path("home") && folder != path("models") {

@@ -124,7 +124,7 @@ impl<'a> Network<'a> {
             !root.exists() || fs::read_dir(root)?.flatten().all(|entry| entry.file_name() == "lost+found");
         anyhow::ensure!(
             is_free || scratch.is_dir(),
-            "{} is there already; name a new or an empty folder",
+            "{} already exists; choose a new or empty folder",
             root.display()
         );
         for folder in [&scratch, &root.join(BLOBS)] {
@@ -132,14 +132,18 @@ impl<'a> Network<'a> {
             fs::set_permissions(folder, Permissions::from_mode(0o700))?;
         }
         let lock = File::open(&scratch)?;
-        lock.try_lock()
-            .with_context(|| format!("another backup writes to {}: wait for it", root.display()))?;
+        lock.try_lock().with_context(|| {
+            format!("another backup is writing to {}: wait for it to finish", root.display())
+        })?;
         Ok(Draft { root: root.to_owned(), scratch, _lock: lock })
     }
 
     pub(crate) fn back_up(&self, sn17: &Sn17, draft: Draft) -> anyhow::Result<()> {
         let (mode, shown) = (self.table.mode()?, draft.root.display());
-        anyhow::ensure!(mode != Mode::Restoring, "the stack holds half of a restore: run that again first");
+        anyhow::ensure!(
+            mode != Mode::Restoring,
+            "the stack has an unfinished restore: run `sn17-aws restore` again first"
+        );
         let is_live = mode < Mode::Paused && !self.with_deleted;
         let copy = || {
             self.copy(sn17, &draft)
@@ -154,17 +158,14 @@ impl<'a> Network<'a> {
         eprint!("{}", checked.faults);
         println!(
             "{shown} is written{}: {items} items, {}",
-            if checked.faults.is_empty() { " and checked" } else { ", with faults" },
+            if checked.faults.is_empty() { " and checked" } else { ", with errors" },
             checked.size
         );
         generators::describe_backup(&draft.root)?;
         if is_live {
             println!("the network was running: to move it, back it up after `sn17-aws pause`");
         }
-        anyhow::ensure!(
-            checked.is_whole,
-            "{shown} does not restore a whole network: keep the earlier backups"
-        );
+        anyhow::ensure!(checked.is_whole, "{shown} is an incomplete backup: keep the earlier backups");
         Ok(())
     }
 

@@ -72,7 +72,7 @@ impl Cloud {
         let stack = Stack::get(&self.account, name)?;
         anyhow::ensure!(
             stack.parameters.contains_key(HOTKEY),
-            "the stack {name} is no network of sn17: check --stack"
+            "the stack {name} is not an sn17 network: check --stack"
         );
         Ok(stack)
     }

@@ -54,7 +54,7 @@ pub(crate) fn run(release: &Release, arguments: &DeleteArgs) -> anyhow::Result<(
             cloud.account.id, cloud.account.region
         );
         let typed = stdin().lines().next().transpose()?.unwrap_or_default();
-        anyhow::ensure!(typed.trim() == name, "{name} is not deleted: that is another name");
+        anyhow::ensure!(typed.trim() == name, "{name} is not deleted: the name does not match");
     }
     if let Some(folder) = &arguments.backup {
         pause::check_release(stack)?;

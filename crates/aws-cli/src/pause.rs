@@ -60,7 +60,7 @@ pub(crate) fn resume(target: &Target) -> anyhow::Result<()> {
     let table = &Table::new(cloud, stack.output("TableName")?);
     anyhow::ensure!(
         table.mode()? != Mode::Restoring,
-        "{} holds half of a restore: run that again",
+        "{} has an unfinished restore: run `sn17-aws restore` again",
         stack.name
     );
     end(cloud, stack, table)?;
@@ -153,7 +153,7 @@ fn tell_what_is_open(cloud: &Cloud, table: &Table<'_>) -> anyhow::Result<()> {
     let queue = Queue::read(table, &open)?;
     if !queue.tasks.is_empty() {
         let count = queue.tasks.len();
-        cloud.progress.say("pause", &format!("tasks that stay queued, and go on after `resume`: {count}"));
+        cloud.progress.say("pause", &format!("tasks that stay queued, and continue after `resume`: {count}"));
     }
     open.retain(|key| !queue.tasks.contains(key));
     let submissions = open.iter().filter(|key| is_submission(key)).count();

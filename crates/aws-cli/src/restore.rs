@@ -69,7 +69,8 @@ pub(crate) fn run(release: &Release, RestoreArgs { backup, mut deploy }: Restore
     eprint!("{}", checked.faults);
     let (id, preset) = (models::sha256(&backup.join(SUMS))?, parameters(&backup, progress)?);
     if !preset.contains_key(policy::POLICY) && !deploy.names_policy() {
-        progress.say("policy", "the backup has none, so the stack's own counts; --policy names another");
+        progress
+            .say("policy", "the backup has no policy, so the stack keeps its own; use --policy to change it");
     }
     let stack = match Stack::settle(account, name, Some(plan::HOTKEY), progress)? {
         Some(stack) => stack,

@@ -312,13 +312,13 @@ impl Reading {
             match self.body.try_next().await {
                 Ok(Some(bytes)) => self.pending = bytes,
                 Ok(None) if self.left == 0 => return Ok(None),
-                Ok(None) => return Err(self.error(PortErrorKind::Unavailable, "it broke off")),
+                Ok(None) => return Err(self.error(PortErrorKind::Unavailable, "it was interrupted")),
                 Err(error) => return Err(self.error(PortErrorKind::Unavailable, &chain(&error))),
             }
         }
         let chunk = self.pending.split_to(self.pending.len().min(CHUNK_BYTES_MAX));
         let Some(left) = self.left.checked_sub(chunk.len() as u64) else {
-            return Err(self.error(PortErrorKind::Corrupt, "it is longer than it was said to be"));
+            return Err(self.error(PortErrorKind::Corrupt, "it is longer than its declared length"));
         };
         self.left = left;
         if left == 0 {
@@ -334,7 +334,7 @@ impl Reading {
                 Ok(None) => return Ok(()),
                 Ok(Some(bytes)) if bytes.is_empty() => {}
                 Ok(Some(_)) => {
-                    return Err(self.error(PortErrorKind::Corrupt, "it is longer than it was said to be"));
+                    return Err(self.error(PortErrorKind::Corrupt, "it is longer than its declared length"));
                 }
                 Err(error) => return Err(self.error(PortErrorKind::Corrupt, &chain(&error))),
             }

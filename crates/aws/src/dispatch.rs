@@ -16,7 +16,7 @@ use crate::queue::priority::PriorityQueue;
 /// # Errors
 /// `Corrupt` for anything but a list of effects. Retrying such a record does not help.
 pub fn effects_in(fx: &str) -> PortResult<Vec<Effect>> {
-    let corrupt = |error| PortError::new(PortErrorKind::Corrupt, format!("no list of effects: {error}"));
+    let corrupt = |error| PortError::new(PortErrorKind::Corrupt, format!("not a list of effects: {error}"));
     serde_json::from_str(fx).map_err(corrupt)
 }
 

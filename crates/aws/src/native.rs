@@ -41,7 +41,7 @@ impl Clients {
     pub async fn secret(&self, id: &str) -> PortResult<String> {
         let text = self.any_secret(id).await?;
         if text.chars().count() < SECRET_CHARS_MIN {
-            let message = format!("secret `{id}` is no text of at least {SECRET_CHARS_MIN} characters");
+            let message = format!("secret `{id}` must be text of at least {SECRET_CHARS_MIN} characters");
             return Err(PortError::new(PortErrorKind::Corrupt, message));
         }
         Ok(text)

@@ -355,7 +355,7 @@ impl Queue for SqsQueue {
 pub fn effect_in(queue: QueueName, body: &str) -> PortResult<Effect> {
     let corrupt = |reason: String| PortError::new(PortErrorKind::Corrupt, reason);
     let effect: Effect =
-        serde_json::from_str(body).map_err(|error| corrupt(format!("no effect: {error}")))?;
+        serde_json::from_str(body).map_err(|error| corrupt(format!("not an effect: {error}")))?;
     if effect.queue() == queue {
         return Ok(effect);
     }

@@ -20,7 +20,7 @@ pub struct CallError {
 #[derive(Debug, thiserror::Error)]
 pub enum CallReason {
     /// The node refused the request.
-    #[error("refused with code {code}: {message}")]
+    #[error("rejected with code {code}: {message}")]
     Refused { code: i32, message: String },
     /// It did not answer in time.
     #[error("timeout")]

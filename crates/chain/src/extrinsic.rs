@@ -46,7 +46,7 @@ pub struct Call(Vec<u8>);
 
 /// A commit is too long for the runtime.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("a commit of {bytes} bytes, where {COMMIT_BYTES_MAX} are allowed")]
+#[error("the commit has {bytes} bytes, and the limit is {COMMIT_BYTES_MAX}")]
 pub struct CommitTooLong {
     /// The commit's length in bytes.
     pub bytes: usize,

@@ -371,7 +371,7 @@ impl Metagraph {
                 self.newer.call_once(|| {
                     tracing::warn!(
                         "the chain's runtime is newer (spec version {found}) than those that this release knows ({known}); \
-                         it is read all the same, since its answers fit and agree"
+                         continuing, because its responses are valid and consistent"
                     );
                 });
                 Ok(snapshot)

@@ -73,7 +73,7 @@ impl Answers {
     }
 
     pub(crate) fn take<T: DeserializeOwned>(&mut self) -> Result<T, CallError> {
-        let (method, answer) = self.0.next().ok_or_else(|| failed(BATCH, "an answer is missing"))?;
+        let (method, answer) = self.0.next().ok_or_else(|| failed(BATCH, "a response is missing"))?;
         let value = answer.map_err(|error| CallError { method, reason: refused(&error) })?;
         serde_json::from_value(value).map_err(|error| failed(method, &format!("Parse error: {error}")))
     }

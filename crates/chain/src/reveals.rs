@@ -113,6 +113,6 @@ fn likely_cause(snapshot: &Snapshot, validator: &Neuron) -> String {
         least => format!("they broke a rule of the subnet, such as a version key of at least {least}"),
     };
     format!(
-        "it could not decrypt them, or {rule}; run `sn17-weights set` without --send, and update sn17 if that finds no fault"
+        "it could not decrypt them, or {rule}; run `sn17-weights set` without --send, and update sn17 if that finds no problem"
     )
 }

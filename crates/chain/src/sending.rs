@@ -196,12 +196,12 @@ impl fmt::Display for Validity {
         const INVALID: [&str; 13] = [
             "the call is not expected",
             "the fee cannot be paid",
-            "the nonce is of the future",
+            "the nonce is in the future",
             "the nonce has been used",
             "the signature is bad",
             "the block it is bound to is too old",
             "the block is full",
-            "refused by the runtime's own rules",
+            "rejected by the runtime's own rules",
             "mandatory calls only",
             "mandatory calls only",
             "the signer is not allowed",
@@ -215,12 +215,12 @@ impl fmt::Display for Validity {
         match self {
             Self::Valid { longevity_blocks } => write!(formatter, "valid for {longevity_blocks} blocks"),
             Self::Invalid { index, custom } => {
-                let name = INVALID.get(usize::from(*index)).copied().unwrap_or("for a reason unknown here");
+                let name = INVALID.get(usize::from(*index)).copied().unwrap_or("for an unknown reason");
                 write!(formatter, "invalid: {name}")?;
                 with_number(formatter, custom)
             }
             Self::Unknown { index, custom } => {
-                write!(formatter, "not to be told: reason {index}")?;
+                write!(formatter, "validity unknown: reason {index}")?;
                 with_number(formatter, custom)
             }
         }

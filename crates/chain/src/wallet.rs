@@ -82,11 +82,11 @@ fn passwords(value: &str) -> impl Iterator<Item = &str> {
 }
 
 fn ask_and_decrypt(file: &Path, content: &[u8]) -> Result<Vec<u8>, KeyfileError> {
-    let mut question = format!("{} is encrypted. Its password: ", file.display());
+    let mut question = format!("{} is encrypted. Password: ", file.display());
     for _ in 1..PASSWORD_TRIES {
         match keyfile::decrypt(content, &ask(&question)?) {
             Err(KeyfileError::WrongPassword) => {
-                "This password does not open it. Its password: ".clone_into(&mut question);
+                "Wrong password. Password: ".clone_into(&mut question);
             }
             opened => return opened,
         }

@@ -70,17 +70,17 @@ pub enum Obstacle {
     #[error("the hotkey is not registered on the subnet")]
     NotRegistered,
     /// `NotEnoughStakeToSetWeights`.
-    #[error("the stake is {stake_rao} rao, and {least_rao} are asked for")]
+    #[error("the stake is {stake_rao} rao, and {least_rao} are required")]
     Stake {
         /// The setter's stake, as consensus counts it.
         stake_rao: u64,
         least_rao: u64,
     },
     /// `IncorrectWeightVersionKey`.
-    #[error("the version key is {version_key}, and {least} is asked for")]
+    #[error("the version key is {version_key}, and {least} is required")]
     VersionKey { version_key: u64, least: u64 },
     /// `SettingWeightsTooFast`.
-    #[error("weights were set at block {last_update}, and may be again at block {next}")]
+    #[error("weights were set at block {last_update}, and can be set again at block {next}")]
     TooFast {
         /// The block at which they were last set.
         last_update: u64,
@@ -105,7 +105,7 @@ pub enum Obstacle {
     #[error("{weights} weights, and Null consensus allows each of the subnet's mechanisms {most}")]
     TooManyForNull { weights: usize, most: usize },
     /// `WeightVecLengthIsLow`.
-    #[error("{weights} weights, and {least} are asked for")]
+    #[error("{weights} weights, and {least} are required")]
     TooFew {
         weights: usize,
         /// The minimum number of weights.

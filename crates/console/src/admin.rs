@@ -222,7 +222,7 @@ impl Admin {
         match self {
             Self::Server(server) => server.dump(file).await,
             Self::Store(app) => {
-                let mut pieces = app.ports().ledger.dump().context("this store makes no dump")?;
+                let mut pieces = app.ports().ledger.dump().context("this store cannot be dumped")?;
                 while let Some(piece) = pieces.next().await {
                     file.write_all(&piece?)?;
                 }
@@ -262,7 +262,7 @@ fn running(data: &Path) -> anyhow::Result<(String, String)> {
     };
     let running = running.with_context(|| {
         let data = data.display();
-        format!("no network runs over {data}: start it (`sn17 serve --data {data}`), or name the URL of another one")
+        format!("no network is running in {data}: start it with `sn17 serve --data {data}`, or pass another network's URL")
     })?;
     Ok((running.url, folder.admin_key()?))
 }

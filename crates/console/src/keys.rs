@@ -103,7 +103,7 @@ async fn replace(admin: &Admin, key: &str, advice: &Advice) -> anyhow::Result<()
     };
     let prefix = new.key.get(..PREFIX_CHARS).unwrap_or_default();
     show_once(admin, &new.key, &mut io::stdout()).await.with_context(|| {
-        format!("the old key is revoked; `{}` makes another", advice.command(&["replace", prefix]))
+        format!("the old key is revoked; `{}` creates a new key", advice.command(&["replace", prefix]))
     })?;
     let replaced = format!("{} ({})", new.replaces, new.owner);
     eprintln!(
@@ -155,7 +155,7 @@ async fn is_owner(admin: &Admin, name: &str) -> anyhow::Result<bool> {
 async fn show_once(admin: &Admin, key: &str, output: &mut impl Write) -> anyhow::Result<()> {
     // Not `println!`, which ends the program when it fails.
     let Err(error) = writeln!(output, "{key}") else { return Ok(()) };
-    admin.revoke_keys(key).await.context("a key was made that cannot be shown, and it cannot be revoked")?;
+    admin.revoke_keys(key).await.context("a key was created, but cannot be shown or revoked")?;
     Err(error).context("the key cannot be shown, so it has been revoked")
 }
 

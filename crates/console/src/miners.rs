@@ -134,12 +134,13 @@ async fn invite(InviteArgs { name, again, hours, address, network }: InviteArgs)
     let invitation = match network.open()? {
         Admin::Server(server) if again => server.invite_again(&name, hours * 3600).await?,
         Admin::Server(server) => server.invite(&name, hours * 3600).await?,
-        Admin::Store(_) => anyhow::bail!("a link needs the network's address: start `sn17 serve` first"),
+        Admin::Store(_) => anyhow::bail!("a link needs the network's URL: start `sn17 serve` first"),
     };
     let url = named
         .or(invitation.url.filter(|url| url.starts_with("https:")))
         .or_else(|| own_url(invitation.listen?));
-    let url = url.context("say with --address HOST:PORT where the guest reaches this network")?;
+    let url =
+        url.context("pass --address with the HOST:PORT at which the invited miner reaches this network")?;
     let mut link = JoinLink::new(
         url,
         ss58::decode(&invitation.validator)?,
@@ -189,7 +190,7 @@ fn warn_of_paid_jobs(name: &str, paid_jobs: Option<PaidJobs>) {
 fn own_url(listen: SocketAddr) -> Option<String> {
     if listen.ip().is_loopback() {
         eprintln!(
-            "Only this machine reaches the network; `sn17 serve --listen 0.0.0.0:{}` lets others in.",
+            "Only this machine can reach the network; `sn17 serve --listen 0.0.0.0:{}` accepts other machines.",
             listen.port()
         );
     }

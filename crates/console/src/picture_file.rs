@@ -37,7 +37,7 @@ impl PictureFormat {
         let Frame { width, height, pixels } = frame;
         let mut bytes = Vec::new();
         let encoded = match self {
-            Self::Png => return frame.to_png().context("cannot encode the picture"),
+            Self::Png => return frame.to_png().context("cannot encode the image"),
             Self::Jpeg => JpegEncoder::new_with_quality(&mut bytes, JPEG_QUALITY).encode(
                 pixels,
                 *width,
@@ -48,7 +48,7 @@ impl PictureFormat {
                 WebPEncoder::new_lossless(&mut bytes).encode(pixels, *width, *height, ExtendedColorType::Rgb8)
             }
         };
-        encoded.with_context(|| format!("cannot encode a picture of {width}x{height} px"))?;
+        encoded.with_context(|| format!("cannot encode an image of {width}x{height} px"))?;
         Ok(bytes)
     }
 }

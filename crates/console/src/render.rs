@@ -103,7 +103,7 @@ pub fn run(args: &RenderArgs) -> anyhow::Result<()> {
     if let Some(share) = outside(&scene, &camera) {
         let advice =
             if args.center { "a larger --radius shows more" } else { "--center moves it to the middle" };
-        eprintln!("{}: {share} lies outside of the picture; {advice}", args.file.display());
+        eprintln!("{}: {share} lies outside the image; {advice}", args.file.display());
     }
     args.output.write(&format.encode(&frame)?)
 }

@@ -63,7 +63,7 @@ pub struct ScoreArgs {
 fn picture_as_miners_get_it(file: &Path) -> anyhow::Result<Vec<u8>> {
     let bytes = read_within(file, PICTURE_BYTES_MAX)?;
     let picture = fitted(&bytes, &TaskRules::default());
-    Ok(picture.with_context(|| format!("{} cannot be a prompt", file.display()))?.into_owned())
+    Ok(picture.with_context(|| format!("{} cannot be used as a prompt", file.display()))?.into_owned())
 }
 
 /// Measures the file and prints the result.
@@ -83,7 +83,7 @@ pub fn run(args: &ScoreArgs) -> anyhow::Result<()> {
     let splats = inspect(&splat).map_or(0, |info| usize::try_from(info.splats).unwrap_or(usize::MAX));
     if splats > SPLATS_MAX {
         eprintln!(
-            "{}: the network refuses more than {SPLATS_MAX} splats, and these are {splats}",
+            "{}: the network rejects more than {SPLATS_MAX} splats, and this object has {splats}",
             args.file.display()
         );
     }
@@ -124,7 +124,7 @@ pub fn run(args: &ScoreArgs) -> anyhow::Result<()> {
     }
     if Edition::of(scorer.manifest()).is_some_and(|edition| edition != Edition::Five) {
         // Not on standard output, where scripts expect a metric's line to end with its number.
-        eprintln!("with {}, lpips is computed by SSIM of small pictures", scorer.version());
+        eprintln!("with {}, lpips is computed by SSIM of small images", scorer.version());
     }
     println!("alignment  {alignment:.4}");
     println!("iqa        {iqa:.4}");
@@ -137,7 +137,7 @@ pub fn run(args: &ScoreArgs) -> anyhow::Result<()> {
         println!("subject    {}", printable(&subject));
     }
     if let Some(reason) = reason {
-        println!("refused    {reason}");
+        println!("rejected   {reason}");
     }
     if let Some(ranking) = ranking {
         print_ranking(&ranking, &rules);

@@ -38,7 +38,7 @@ impl Account {
     /// Installs the SAM CLI if need be, and finds out who the caller is.
     pub fn open(mut variables: Variables) -> anyhow::Result<Self> {
         let programs = SAM.programs().context(
-            "the SAM CLI cannot be installed; it takes Python 3.10 or later with venv as `python3`, and PyPI",
+            "the SAM CLI cannot be installed; it requires Python 3.10 or later with venv as `python3`, and access to PyPI",
         )?;
         let named = |variables: &Variables, name: &str| {
             let set = variables.iter().rfind(|(set, _)| set == name).map(|(_, value)| value.clone());
@@ -52,7 +52,7 @@ impl Account {
         let sdk = Sdk::start(command(&programs.join("python"), &variables))?;
         let region = sdk.call("local", "region", json!({})).map_err(explained)?;
         let region = region.as_str().map(str::to_owned).context(
-            "no region is set: give one with --region, or set AWS_REGION. AWS's console shows your account's",
+            "no region is set: give one with --region, or set AWS_REGION. The AWS console shows your account's region",
         )?;
         let caller = sdk.call("sts", "get_caller_identity", json!({})).map_err(explained)?;
         Ok(Self { id: sdk::text(&caller, "/Account")?, sdk, region, emulator, programs, variables })
@@ -148,8 +148,7 @@ fn advice(refusal: &Refusal) -> Option<String> {
         }
         "ProfileNotFound" => format!("{message}: name a profile of ~/.aws/config in AWS_PROFILE, or unset it"),
         "InvalidClientTokenId" | "SignatureDoesNotMatch" | "UnrecognizedClientException" => format!(
-            "AWS does not take these credentials ({message}): check the access key, and that the region is enabled \
-             for the account"
+            "AWS rejected these credentials ({message}): check the access key, and that the region is enabled for the account"
         ),
         "ExpiredToken" | "TokenRetrievalError" | "UnauthorizedSSOTokenError" | "SSOTokenLoadError"
         | "LoginRefreshRequired" => format!("the AWS credentials have expired ({message}): sign in again"),

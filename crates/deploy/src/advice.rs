@@ -1,6 +1,6 @@
 //! What to do about AWS's refusals.
 
-const NAME_IS_HELD: &str = "another CloudFront distribution holds a name of Domains, also if its stack is paused: deploy that \
+const NAME_IS_HELD: &str = "another CloudFront distribution uses a name in Domains, even if its stack is paused: deploy that \
      stack with `Domains=` and change DNS first (docs/operators/backup.md#on-aws), or leave Domains out for now";
 const NO_CODE_DEPLOY: &str = "this account's plan lacks a service, probably CodeDeploy, which Stage=prod needs: upgrade to the \
      paid plan, or use Stage=dev";
@@ -33,8 +33,8 @@ const ADVICE: [(&str, &str); 14] = [
     // This refusal has the code CNAMEAlreadyExists too.
     (
         "DNS record that points to another CloudFront",
-        "the DNS record of a name in Domains points to another CloudFront distribution: deploy without Domains, and point \
-         the record at the address that is printed (docs/operators/backup.md#on-aws)",
+        "the DNS record of a name in Domains points to another CloudFront distribution: deploy without Domains, and point the \
+         record at the host name that is printed (docs/operators/backup.md#on-aws)",
     ),
     // CloudFormation passes on either a service's code or only its message.
     ("CNAMEAlreadyExists", NAME_IS_HELD),

@@ -37,7 +37,7 @@ pub(crate) fn preview(
     // No deployment uses this folder, so deleting its files cannot disturb one.
     let upload = Upload { account, bucket, folder: format!("{NAME}/{}", stack.name) };
     delete(account, stack)?;
-    let changes = progress.during("stack", "CloudFormation works out the changes", |_| {
+    let changes = progress.during("stack", "CloudFormation is calculating the changes", |_| {
         let url = upload.package(change)?;
         create(account, (stack, declared), change, &url)
     });
@@ -55,7 +55,7 @@ impl Upload<'_> {
     /// Uploads the template and everything that it refers to. Returns the template's URL.
     fn package(&self, change: Change<'_>) -> anyhow::Result<String> {
         let Self { account, bucket, folder } = self;
-        let temporary = tempfile::tempdir().context("cannot make a temporary folder")?;
+        let temporary = tempfile::tempdir().context("cannot create a temporary folder")?;
         let file = temporary.path().join("packaged.json");
         sam::package(account, change.template, (bucket, folder), &file)?;
         let mut template = fs::read_to_string(&file)?;
@@ -127,10 +127,10 @@ fn create(
             "FAILED" if reason.contains("didn't contain changes") || reason.contains("No updates") => {
                 return Ok(Vec::new());
             }
-            "FAILED" => bail!("CloudFormation would refuse this deployment: {reason}"),
+            "FAILED" => bail!("CloudFormation would reject this deployment: {reason}"),
             _ => ensure!(
                 start.elapsed() < CREATE_LIMIT,
-                "CloudFormation has not worked out the changes: try again"
+                "CloudFormation has not calculated the changes: try again"
             ),
         }
         std::thread::sleep(stack::poll_interval(account));

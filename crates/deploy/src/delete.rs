@@ -100,7 +100,8 @@ fn remove(account: &Account, stack: &Stack, progress: Progress) -> anyhow::Resul
     while let Some(left) = Stack::find(account, name)?.filter(|left| left.status != "DELETE_COMPLETE") {
         anyhow::ensure!(
             left.status != "DELETE_FAILED",
-            "the stack {name} was not deleted: mend what its events in CloudFormation's console name, and run this again with --no-backup"
+            "the stack {name} was not deleted: fix the errors that its events show in the CloudFormation console, and run this \
+             again with --no-backup"
         );
         left.wait(account, progress)?;
     }

@@ -251,7 +251,7 @@ impl DeployArgs {
 
     fn named(&self, mut preset: Values) -> anyhow::Result<Values> {
         if let Some(file) = &self.prompts {
-            anyhow::ensure!(file.is_file(), "--prompts {} is no file", file.display());
+            anyhow::ensure!(file.is_file(), "--prompts {} is not a file", file.display());
         }
         anyhow::ensure!(
             self.policy.is_none() || self.policy_parameter().is_none(),
@@ -372,7 +372,7 @@ fn reminders(account: &Account, stack: &Stack) -> anyhow::Result<Vec<String>> {
         ),
         (
             account.emulator.is_some(),
-            "note     this address is an emulator's; only `cargo xtask aws up` gives one that can be reached",
+            "note     this is an emulator's URL; only `cargo xtask aws up` gives one that can be reached",
         ),
     ]
     .map(|(applies, line)| applies.then(|| line.to_owned()));
@@ -391,7 +391,7 @@ pub fn print_variables(target: &Target) -> anyhow::Result<()> {
     let account = target.open()?;
     let stack = Stack::get(&account, &target.stack)?;
     let admin_key = stack.secret(&account, "AdminKeySecret")?;
-    let hotkey = stack.parameters.get(HOTKEY).context("the stack is no network of sn17")?;
+    let hotkey = stack.parameters.get(HOTKEY).context("the stack is not an sn17 network")?;
     print!("{}", variables(Access { url: &stack.output("Url")?, admin_key: &admin_key }, hotkey));
     Ok(())
 }

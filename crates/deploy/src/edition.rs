@@ -45,10 +45,10 @@ pub fn noted(account: &Account, stack: &str) -> anyhow::Result<Option<String>> {
     let key = json!({ "pk": { "S": RECORDS }, "sk": { "S": "only" } });
     let read = json!({ "TableName": stack.output("TableName")?, "Key": key, "ConsistentRead": true });
     if let Some(name) = account.sdk.call("dynamodb", "get_item", read)?["Item"]["v"]["S"].as_str() {
-        return serde_json::from_str(name).context("the record `scored-by` holds no name");
+        return serde_json::from_str(name).context("the record `scored-by` is not a valid name");
     }
     let bucket = stack.output("BucketName")?;
-    let folder = tempfile::tempdir().context("cannot make a temporary folder")?;
+    let folder = tempfile::tempdir().context("cannot create a temporary folder")?;
     let file = folder.path().join("note");
     match account.sdk.call("s3", "download_file", json!({ "Bucket": bucket, "Key": NOTE, "Filename": file }))
     {
@@ -92,8 +92,8 @@ pub(crate) fn warning(parameters: &Parameters) -> Option<String> {
     }
     (version == FIRST && parameters.worker() != Worker::None).then(|| {
         format!(
-            "the stack keeps {FIRST}, which accepts cards, crosses and boxes with pictures on them, painted words, ghosts, \
-             piles and wrong colours; {MODELS}={NEWEST} refuses them (docs/operators/scoring.md)"
+            "the stack keeps {FIRST}, which accepts cards, crosses and boxes with images on them, painted words, ghosts, piles \
+             and wrong colours; {MODELS}={NEWEST} rejects them (docs/operators/scoring.md)"
         )
     })
 }

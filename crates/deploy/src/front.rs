@@ -50,7 +50,7 @@ pub(crate) fn place(
         ))
     });
     let (a, b) = pair.with_context(|| {
-        format!("the front needs two public subnets of one VPC in different zones, other than {ZONE_WITHOUT_ARM}: name them with --subnets A,B")
+        format!("the front needs two public subnets of one VPC in different zones, other than {ZONE_WITHOUT_ARM}: pass them with --subnets A,B")
     })?;
     let value =
         |(name, subnet, pointer): (&str, &&Value, _)| Ok((name.to_owned(), sdk::text(subnet, pointer)?));

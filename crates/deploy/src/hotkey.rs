@@ -19,7 +19,7 @@ pub(crate) fn address(given: &str) -> anyhow::Result<String> {
     }
     anyhow::ensure!(
         Path::new(given).is_file(),
-        "--hotkey is neither an ss58 address nor a file: give the address, or a file such as \
+        "--hotkey is neither an SS58 address nor a file: give the address, or a file such as \
          ~/.bittensor/wallets/NAME/hotkeys/NAME"
     );
     in_file(Path::new(given))
@@ -74,7 +74,7 @@ fn in_file(file: &Path) -> anyhow::Result<String> {
     };
     named(fs::read(file)?).or_else(|| named(fs::read(public).ok()?)).with_context(|| {
         format!(
-            "{} is encrypted, or no hotkey's file: give the hotkey's ss58 address with --hotkey",
+            "{} is encrypted, or is not a hotkey file: give the hotkey's SS58 address with --hotkey",
             file.display()
         )
     })

@@ -25,7 +25,7 @@ pub fn upload(
     progress: Progress,
 ) -> anyhow::Result<Vec<String>> {
     let place = uri.strip_prefix("s3://").and_then(|place| place.split_once('/'));
-    let (bucket, prefix) = place.with_context(|| format!("{uri} is no folder of S3"))?;
+    let (bucket, prefix) = place.with_context(|| format!("{uri} is not an S3 folder"))?;
     let mut uploaded = Vec::new();
     for (name, sum) in files(&fs::read(folder.join(MANIFEST))?)? {
         let (file, key) = (folder.join(&name), format!("{prefix}{name}"));
@@ -39,7 +39,7 @@ pub fn upload(
         }
         anyhow::ensure!(
             sha256(&file)? == sum,
-            "{} is damaged: delete it, and run this again, which downloads it anew",
+            "{} is damaged: delete it, and run this command again to download it",
             file.display()
         );
         let input = json!({ "Filename": file, "Bucket": bucket, "Key": key, "ExtraArgs": { "Metadata": { SUM: sum } } });
@@ -60,7 +60,10 @@ pub fn upload(
 /// The files of a set with their SHA-256, in the order of their upload: a set counts as there once its manifest is.
 fn files(manifest: &[u8]) -> anyhow::Result<Vec<(String, String)>> {
     let mut named = BTreeMap::new();
-    collect(&serde_json::from_slice(manifest).with_context(|| format!("{MANIFEST} is no JSON"))?, &mut named);
+    collect(
+        &serde_json::from_slice(manifest).with_context(|| format!("{MANIFEST} is not valid JSON"))?,
+        &mut named,
+    );
     Ok(named.into_iter().chain([(MANIFEST.to_owned(), hex::encode(Sha256::digest(manifest)))]).collect())
 }
 

@@ -37,7 +37,7 @@ pub enum Worker {
 
 /// Reads `NAME=VALUE`; the value is all that follows the first `=`.
 pub fn pair(text: &str) -> Result<(String, String), String> {
-    let (name, value) = text.split_once('=').ok_or("a parameter is written NAME=VALUE")?;
+    let (name, value) = text.split_once('=').ok_or("expected NAME=VALUE")?;
     Ok((name.to_owned(), value.to_owned()))
 }
 
@@ -113,14 +113,16 @@ impl Parameters {
             anyhow::ensure!(length <= most, "{name} has {length} characters: shorten it to {most}");
         }
         if declared["Type"] == "Number" {
-            let number: u64 =
-                value.parse().ok().with_context(|| format!("{name} is a whole number, not `{value}`"))?;
+            let number: u64 = value
+                .parse()
+                .ok()
+                .with_context(|| format!("{name} must be a whole number, not `{value}`"))?;
             let (least, most) = (declared["MinValue"].as_u64(), declared["MaxValue"].as_u64());
             if let Some(least) = least.filter(|least| number < *least) {
-                anyhow::bail!("{name} is {least} at least, not {number}");
+                anyhow::bail!("{name} must be at least {least}, not {number}");
             }
             if let Some(most) = most.filter(|most| number > *most) {
-                anyhow::bail!("{name} is {most} at most, not {number}");
+                anyhow::bail!("{name} must be at most {most}, not {number}");
             }
         }
         Ok(())
@@ -239,9 +241,9 @@ pub mod tests {
         assert_eq!(error("Worker=cpu"), "Worker cannot be `cpu`: choose one of auto, Lambda, CPU, GPU, none");
         assert!(error("Worker=GPU").starts_with("containers need WorkerImage"));
         assert_eq!(error("WorkerImage=123456"), "WorkerImage has 6 characters: shorten it to 5");
-        assert_eq!(error("WaitingMiners=-1"), "WaitingMiners is a whole number, not `-1`");
-        assert_eq!(error("ScorerConcurrency=1"), "ScorerConcurrency is 2 at least, not 1");
-        assert_eq!(error("ReservedConcurrency=501"), "ReservedConcurrency is 500 at most, not 501");
+        assert_eq!(error("WaitingMiners=-1"), "WaitingMiners must be a whole number, not `-1`");
+        assert_eq!(error("ScorerConcurrency=1"), "ScorerConcurrency must be at least 2, not 1");
+        assert_eq!(error("ReservedConcurrency=501"), "ReservedConcurrency must be at most 500, not 501");
         assert!(
             parameters("", "WorkerImage=1=345 ScorerConcurrency=2 ReservedConcurrency=500 JudgeUrl=").is_ok()
         );

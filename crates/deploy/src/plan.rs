@@ -77,7 +77,7 @@ impl<'a> Plan<'a> {
         if let Some(built_for) = source.architecture(account)?.map(|built_for| built_for.to_string()) {
             anyhow::ensure!(
                 *named.entry("Architecture".to_owned()).or_insert_with(|| built_for.clone()) == built_for,
-                "these functions are built for {built_for}: leave Architecture out"
+                "these functions are built for {built_for}: omit Architecture"
             );
         }
         let template = account.sdk.template(&source.root().join("template.yaml"))?;
@@ -136,7 +136,7 @@ impl<'a> Plan<'a> {
         let own = self.parameters.get(HOTKEY);
         anyhow::ensure!(
             own == given,
-            "the stack has the hotkey {own}: leave --hotkey out, or replace it with {HOTKEY}={given}"
+            "the stack has the hotkey {own}: omit --hotkey, or replace it with {HOTKEY}={given}"
         );
         Ok(())
     }
@@ -156,7 +156,7 @@ impl<'a> Plan<'a> {
     /// Builds, deploys, and uploads the models.
     pub fn carry_out(&self, sn17: &Sn17, bucket: Option<&str>) -> anyhow::Result<Stack> {
         let Self { account, stack, progress, .. } = *self;
-        let temporary = tempfile::tempdir().context("cannot make a temporary folder")?;
+        let temporary = tempfile::tempdir().context("cannot create a temporary folder")?;
         self.check_policy(sn17)?;
         let secrets = revision::changed_secrets(account, stack, &self.parameters)?;
         let worker = self.parameters.worker();
@@ -190,7 +190,7 @@ impl<'a> Plan<'a> {
     /// With rules that they cannot read, the functions would not start.
     pub(crate) fn check_policy(&self, sn17: &Sn17) -> anyhow::Result<()> {
         let Some(policy) = self.parameters.set.get("Policy") else { return Ok(()) };
-        let temporary = tempfile::tempdir().context("cannot make a temporary folder")?;
+        let temporary = tempfile::tempdir().context("cannot create a temporary folder")?;
         let file = temporary.path().join("Policy");
         fs::write(&file, policy)?;
         sn17.policy(file.as_os_str(), Defaults::Competition)

@@ -56,7 +56,7 @@ pub fn choose(
     };
     anyhow::ensure!(
         !(wishes.competition && chosen.as_deref().is_some_and(is_on_demand)),
-        "--competition contradicts the policy, which is on demand: leave out the one or the other"
+        "--competition contradicts the policy, which is on demand: omit one of them"
     );
     Ok(chosen)
 }

@@ -84,7 +84,7 @@ pub(crate) fn unreserved(account: &Account) -> anyhow::Result<u64> {
     let settings = account.sdk.call("lambda", "get_account_settings", json!({}))?;
     settings["AccountLimit"]["UnreservedConcurrentExecutions"]
         .as_u64()
-        .context("Lambda does not tell its quota")
+        .context("Lambda did not report its quota")
 }
 
 /// Executions that a stack reserves.
@@ -126,8 +126,8 @@ fn fit_concurrency(
         let needed = shared_needed(parameters);
         anyhow::ensure!(
             needed <= shared.max(before.as_ref().map_or(0, shared_needed)),
-            "Lambda has {shared} executions at once for this stack, and it needs {needed}: {ASK_FOR_CONCURRENCY}, or \
-             lower WaitingMiners or ScorerConcurrency"
+            "Lambda has {shared} concurrent executions for this stack, and it needs {needed}: {ASK_FOR_CONCURRENCY}, or lower \
+             WaitingMiners or ScorerConcurrency"
         );
     }
     fit_event_sources(shared, parameters, before.as_ref(), has_generators)?;
@@ -138,7 +138,7 @@ fn fit_concurrency(
         }
     }
     let chosen = FITTED.map(|name| format!("{name}={}", parameters.get(name)));
-    let mut notes = vec![format!("Lambda has {available} executions at once: {}", chosen.join(" "))];
+    let mut notes = vec![format!("Lambda has {available} concurrent executions: {}", chosen.join(" "))];
     if shared < UNRESERVED_MIN {
         notes.push(format!(
             "that serves a few miners; for more, {ASK_FOR_CONCURRENCY}, and deploy with --fit-quota"
@@ -168,7 +168,7 @@ fn fit_event_sources(
     let background = background_peak(parameters, has_generators);
     anyhow::ensure!(
         raised.is_empty() || background < shared,
-        "Lambda has {shared} executions at once for this stack, and its background work could take {background}, which \
+        "Lambda has {shared} concurrent executions for this stack, and its background work could take {background}, which \
          leaves none for requests: {ASK_FOR_CONCURRENCY}, or lower {}",
         raised.join(" and ")
     );
@@ -292,7 +292,7 @@ mod tests {
     fn what_does_not_fit_is_refused_with_what_to_do() {
         assert!(
             fitted(9, "", "")
-                .starts_with("Lambda has 9 executions at once for this stack, and it needs 10: ask")
+                .starts_with("Lambda has 9 concurrent executions for this stack, and it needs 10: ask")
         );
         assert!(fitted(10, "", "ScorerConcurrency=3").contains("it needs 12"));
         assert!(

@@ -29,7 +29,7 @@ impl Release {
     pub fn installed() -> anyhow::Result<Self> {
         let program =
             std::env::current_exe().and_then(fs::canonicalize).context("cannot find this program")?;
-        let programs = program.parent().context("this program is in no folder")?.to_owned();
+        let programs = program.parent().context("this program has no parent folder")?.to_owned();
         Ok(Self { folder: programs.with_file_name(FOLDER), programs })
     }
 }

@@ -43,7 +43,7 @@ struct Heard {
 /// Creates or updates the stack; whether anything has changed.
 pub fn deploy(account: &Account, change: Change<'_>, progress: Progress) -> anyhow::Result<bool> {
     let Change { stack, template, parameters, bucket } = change;
-    let folder = tempfile::tempdir().context("cannot make a temporary folder")?;
+    let folder = tempfile::tempdir().context("cannot create a temporary folder")?;
     let mut sam = command(account, "deploy", template, folder.path())?;
     sam.env("SAM_CLI_POLL_DELAY", stack::poll_interval(account).as_secs_f64().to_string());
     sam.args(["--output", "json", "--no-fail-on-empty-changeset", "--stack-name", stack]);
@@ -62,7 +62,7 @@ pub fn deploy(account: &Account, change: Change<'_>, progress: Progress) -> anyh
     let mut heard = Heard::default();
     let finished = progress.during(
         "stack",
-        &format!("{stack}: SAM uploads the code and works out the changes"),
+        &format!("{stack}: SAM uploads the code and calculates the changes"),
         |state| {
             process::run_with(&mut sam, CHANGE_LIMIT, |line| {
                 if heard.take(line) {
@@ -86,7 +86,7 @@ pub(crate) fn package(
     (bucket, prefix): (&str, &str),
     output: &Path,
 ) -> anyhow::Result<()> {
-    let folder = tempfile::tempdir().context("cannot make a temporary folder")?;
+    let folder = tempfile::tempdir().context("cannot create a temporary folder")?;
     let mut sam = command(account, "package", template, folder.path())?;
     sam.args(["--s3-bucket", bucket, "--s3-prefix", prefix, "--use-json", "--no-progressbar"]);
     let finished = process::run(sam.arg("--output-template-file").arg(output), CHANGE_LIMIT)?;
@@ -173,7 +173,7 @@ impl Heard {
     /// AWS's reasons, or else SAM's, and what to do.
     fn failure(&self, said: &str) -> String {
         let reasons = if self.faults.is_empty() { said.trim().to_owned() } else { self.faults.join("\n") };
-        let advice = advice::for_deployment(&reasons).unwrap_or("mend that");
+        let advice = advice::for_deployment(&reasons).unwrap_or("fix that");
         format!("{reasons}\n{advice}, then run this again")
     }
 }
@@ -216,6 +216,6 @@ mod tests {
 
     #[test]
     fn without_events_the_reason_is_that_of_sam() {
-        assert_eq!(heard(&[]).failure("No such bucket\n"), "No such bucket\nmend that, then run this again");
+        assert_eq!(heard(&[]).failure("No such bucket\n"), "No such bucket\nfix that, then run this again");
     }
 }

@@ -79,10 +79,10 @@ impl Sdk {
         let (requests, answers) = &mut *self.pipes.lock();
         let mut request = json!({ "service": service, "operation": operation });
         request["input"] = input;
-        writeln!(requests, "{request}").context("AWS's SDK has ended")?;
+        writeln!(requests, "{request}").context("the AWS SDK exited unexpectedly")?;
         loop {
-            let line = answers.lines().next().context("AWS's SDK has ended")??;
-            match serde_json::from_str(&line).context("cannot understand AWS's SDK")? {
+            let line = answers.lines().next().context("the AWS SDK exited unexpectedly")??;
+            match serde_json::from_str(&line).context("cannot parse the AWS SDK's output")? {
                 Line::Output(output) => return Ok(output),
                 Line::Error(refusal) => return Err(refusal).context(format!("{service} {operation}")),
                 Line::Sent(bytes) => sent(bytes),
@@ -125,7 +125,7 @@ impl std::error::Error for Refusal {}
 /// The text at a JSON pointer of an answer.
 pub fn text(answer: &Value, pointer: &str) -> anyhow::Result<String> {
     let text = answer.pointer(pointer).and_then(Value::as_str).map(str::to_owned);
-    text.with_context(|| format!("AWS's answer has no {pointer}"))
+    text.with_context(|| format!("AWS's response has no {pointer}"))
 }
 
 /// The rows of a list in an answer, which AWS may leave out if it is empty.

@@ -46,7 +46,7 @@ impl Sn17 {
             command.arg("--on-demand");
         }
         let changes = answer(command.arg(policy))?;
-        Ok(serde_json::from_str::<Value>(&changes).context("`sn17 policy` prints no JSON")?.to_string())
+        Ok(serde_json::from_str::<Value>(&changes).context("`sn17 policy` did not print JSON")?.to_string())
     }
 
     /// Checks a list of hosted generators against this process's environment, which has their keys.
@@ -57,13 +57,13 @@ impl Sn17 {
     ) -> anyhow::Result<T> {
         let mut command = Command::new(&self.program);
         let checked = answer(command.arg("check-generators").args(options).args(["--", list]))?;
-        serde_json::from_str(&checked).context("`sn17 check-generators` prints no list")
+        serde_json::from_str(&checked).context("`sn17 check-generators` did not print a list")
     }
 
     /// The response of `GET /admin/miners`.
     pub(crate) fn miners(&self, access: Access<'_>) -> anyhow::Result<Value> {
         let listed = answer(self.operator(access).args(["miners", "list", "--json", "--url", access.url]))?;
-        serde_json::from_str(&listed).context("`sn17 miners` prints no JSON")
+        serde_json::from_str(&listed).context("`sn17 miners` did not print JSON")
     }
 
     pub(crate) fn remove_price(&self, access: Access<'_>, miner: &str) -> anyhow::Result<()> {
@@ -78,10 +78,10 @@ impl Sn17 {
             get.args(["models", "get", version]).stdin(Stdio::null()).stderr(Stdio::inherit()).output()?;
         anyhow::ensure!(
             got.status.success(),
-            "the models cannot be downloaded; the next run goes on with them"
+            "the models cannot be downloaded; the next run resumes the download"
         );
         let said = String::from_utf8_lossy(&got.stdout);
-        let (_, folder) = said.split_once(" is in ").context("`sn17 models get` names no folder")?;
+        let (_, folder) = said.split_once(" is in ").context("`sn17 models get` did not print a folder")?;
         Ok(folder.trim_end_matches('\n').into())
     }
 
@@ -117,7 +117,7 @@ impl Sn17 {
             answer(self.operator(access).arg("keys").args(arguments).args(["--url", access.url]))
         };
         let listed: Value =
-            serde_json::from_str(&keys(&["list", "--json"])?).context("`sn17 keys` prints no JSON")?;
+            serde_json::from_str(&keys(&["list", "--json"])?).context("`sn17 keys` did not print JSON")?;
         if rows(&listed).any(|key| key["owner"] != SMOKE_OWNER) {
             return Ok(None);
         }

@@ -97,7 +97,10 @@ impl Stack {
             Next::Create | Next::Delete => Ok(None),
             Next::Update => Ok(Some(stack)),
             Next::Wait => {
-                anyhow::bail!("the stack {name} is in {}: run this again when that has ended", stack.status)
+                anyhow::bail!(
+                    "the stack {name} is in {}: run this again when that has finished",
+                    stack.status
+                )
             }
             Next::Ask(advice) => anyhow::bail!("the stack {name} is in {}: {advice}", stack.status),
         }
@@ -212,7 +215,7 @@ fn next(status: &str) -> Next {
         _ if status.ends_with("_IN_PROGRESS") => Next::Wait,
         _ if status.ends_with("_COMPLETE") => Next::Update,
         "UPDATE_ROLLBACK_FAILED" => Next::Ask(
-            "mend what its events in CloudFormation's console name, choose \"Continue update rollback\" there, and \
+            "fix the errors that its events show in the CloudFormation console, choose \"Continue update rollback\" there, and \
              run this again",
         ),
         "ROLLBACK_FAILED" | "DELETE_FAILED" => Next::Ask(

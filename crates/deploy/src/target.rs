@@ -45,7 +45,7 @@ fn stack_name(text: &str) -> Result<String, &'static str> {
         && text.chars().all(|any| any.is_ascii_alphanumeric() || any == '-');
     is_valid
         .then(|| text.to_owned())
-        .ok_or("a stack's name is a letter, and then letters, digits and hyphens")
+        .ok_or("a stack name must start with a letter, and contain only letters, digits and hyphens")
 }
 
 #[cfg(test)]

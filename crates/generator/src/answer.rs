@@ -56,7 +56,7 @@ impl Converted {
         keep_file: impl FnOnce() -> String,
     ) -> Made {
         let original = self.source_mesh.transpose().unwrap_or_else(|error| {
-            let mut message = format!("clients will not get the generator's own mesh: {error:#}");
+            let mut message = format!("clients will not get the source mesh: {error:#}");
             if order.is_on_demand() {
                 message = format!("the source mesh is not in the library: {error:#}; {}", keep_file());
             }

@@ -34,7 +34,7 @@ pub fn unpack(file: &[u8], folder: &Path, bytes_max: u64) -> anyhow::Result<Path
         let mut entry = archive.by_index(index).context(DAMAGED)?;
         let written = entry.name().context(DAMAGED)?.replace('\\', "/");
         let is_inside = !written.starts_with('/') && written.split('/').all(|part| part != "..");
-        ensure!(is_inside, "its ZIP archive names a file outside of itself: `{}`", written.escape_debug());
+        ensure!(is_inside, "its ZIP archive names a file outside the archive: `{}`", written.escape_debug());
         // macOS adds a hidden file for each real one.
         let is_hidden = written.split('/').any(|part| part.starts_with("._") || part == "__MACOSX");
         if !entry.is_file() || is_hidden {
@@ -63,13 +63,16 @@ fn only_object(names: &[String]) -> anyhow::Result<&str> {
     let stems: BTreeSet<_> = objects.iter().map(|(_, name)| Path::new(name).file_stem()).collect();
     let Some(&(best_rank, best)) = objects.iter().min() else {
         let has_fbx = names.iter().any(|name| name.to_lowercase().ends_with(".fbx"));
-        ensure!(!has_fbx, "its ZIP archive holds FBX, which is not read: have it export GLB or OBJ");
-        bail!("its ZIP archive holds no splat or mesh");
+        ensure!(
+            !has_fbx,
+            "its ZIP archive contains FBX, which is not supported: have the generator export GLB or OBJ"
+        );
+        bail!("its ZIP archive contains no splat or mesh");
     };
     let has_twin = objects.iter().filter(|(rank, _)| *rank == best_rank).count() > 1;
     ensure!(
         stems.len() == 1 && !has_twin,
-        "its ZIP archive holds several objects ({}, …): have it return one",
+        "its ZIP archive contains several objects ({}, …): have the generator return one",
         best.escape_debug()
     );
     Ok(best)
@@ -115,8 +118,8 @@ mod tests {
         for (file, words) in [
             (packed(&["a.glb", "b.glb"]), "several objects"),
             (packed(&["1/a.glb", "2/a.glb"]), "several objects"),
-            (packed(&["../a.glb"]), "outside of itself"),
-            (packed(&["a.FBX", "a.png"]), "holds FBX"),
+            (packed(&["../a.glb"]), "outside the archive"),
+            (packed(&["a.FBX", "a.png"]), "contains FBX"),
             (packed(&["a.png"]), "no splat or mesh"),
             (packed(&many.iter().map(String::as_str).collect::<Vec<_>>()), "more than 1000 files"),
             (huge, "when unpacked"),

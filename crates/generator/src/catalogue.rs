@@ -91,7 +91,7 @@ impl<'a> Spec<'a> {
                             text.contains("{model}") && (text.contains("{version}") || !model.contains(':'));
                         ensure!(
                             is_model,
-                            "{name} has no such model; for another address write {name}{needs}@http://HOST:PORT"
+                            "{name} has no such model; for another URL, write {name}{needs}@http://HOST:PORT"
                         );
                         preset.model = Some(model.to_owned());
                     }
@@ -127,7 +127,7 @@ fn find(name: &str) -> Option<(&'static str, &'static str)> {
 fn read_own(file: &Path) -> anyhow::Result<Preset> {
     let mut preset: Preset = read_json(file)?;
     preset.apply_model_settings();
-    preset.validate().with_context(|| format!("the preset {} is wrong", file.display()))?;
+    preset.validate().with_context(|| format!("the preset {} is invalid", file.display()))?;
     if let Some(comfyui) = &mut preset.comfyui {
         comfyui.workflow =
             comfyui.workflow.take().map(|workflow: PathBuf| file.with_file_name("").join(workflow));

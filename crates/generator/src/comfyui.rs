@@ -90,7 +90,7 @@ impl ComfyUi {
         let request = self.service.request(&Request::get("/queue"))?.timeout(POLL_TIMEOUT);
         let reply = self.service.send(request).await?;
         self.service.check_status(&reply)?;
-        ensure!(!reply.json.is_null(), "{} answers with no JSON for its queue", self.service.name);
+        ensure!(!reply.json.is_null(), "{} did not return JSON for its queue", self.service.name);
         Ok(reply.json)
     }
 
@@ -311,11 +311,13 @@ impl ComfyUi {
         let service = &self.service;
         let fault = reply.json["node_errors"].as_object().and_then(|nodes| nodes.iter().next());
         if let Some((id, node)) = fault.filter(|_| !reply.status.is_success()) {
-            return Err(service.failure(&format!("refuses the workflow: {}", self.fault_of(id, node))));
+            return Err(service.failure(&format!("rejected the workflow: {}", self.fault_of(id, node))));
         }
         service.check_status(reply)?;
         let Some(id) = reply.json["prompt_id"].as_str() else {
-            return Err(service.failure(&format!("answers without `prompt_id`: {}", service.message(reply))));
+            return Err(
+                service.failure(&format!("responded without `prompt_id`: {}", service.message(reply)))
+            );
         };
         Ok(id.to_owned())
     }

@@ -154,11 +154,11 @@ impl Command {
         let timeouts = self.timeouts.fetch_add(1, Ordering::Relaxed) + 1;
         if is_on_demand && timeouts >= TIMEOUTS_MAX && !self.has_finished.load(Ordering::Relaxed) {
             let cause = format!(
-                "the command has never ended within {secs} s; restart the miner with a longer --timeout"
+                "the command has never finished within {secs} s; restart the miner with a longer --timeout"
             );
             self.hold.begin(Category::Timeout, cause, TOO_SLOW_PAUSE);
         }
-        let message = format!("`{}` has not ended within {secs} s; --timeout allows more", self.line.program);
+        let message = format!("`{}` did not finish within {secs} s; increase --timeout", self.line.program);
         Diagnosis::new(message).in_category(Category::Timeout).into()
     }
 
@@ -167,9 +167,9 @@ impl Command {
             return Err(OtherKindOnly(task.kind).into());
         }
         let folder = tempfile::Builder::new().prefix("sn17-").tempdir();
-        let folder = Scratch::new(folder.context("cannot make a temporary folder; set TMPDIR")?);
+        let folder = Scratch::new(folder.context("cannot create a temporary folder; set TMPDIR")?);
         std::fs::create_dir(folder.path().join(written::SUBFOLDER))
-            .context("cannot make a temporary folder; set TMPDIR")?;
+            .context("cannot create a temporary folder; set TMPDIR")?;
         let run = self.run(self.prepared(task, folder.path())?, &folder);
         let within = if is_on_demand { self.within_on_demand } else { self.within };
         let printed =
@@ -183,7 +183,7 @@ impl Command {
             .find(|(placeholder, file)| self.has(placeholder) && file.is_file());
         let file = named.map(|(_, file)| file).or_else(|| written::find(folder.path())).with_context(|| {
             let (program, known) = (&self.line.program, EXTENSIONS.join(", ."));
-            format!("`{program}` has ended without writing the file {OUT}, or into {{out/}} one that ends in .{known}")
+            format!("`{program}` exited without writing the file {OUT}, or into {{out/}} one that ends in .{known}")
         })?;
         Answer::read(file, Some(folder)).await
     }
@@ -311,7 +311,7 @@ fn last_words(log: &[u8]) -> String {
     // The first word may be the rest of a secret, which would not be recognised.
     let is_cut = log.len() >= LAST_WORDS_BYTES && text.split_whitespace().nth(1).is_some();
     let words = text.split_whitespace().skip(usize::from(is_cut)).collect::<Vec<_>>().join(" ");
-    if words.is_empty() { "it has printed nothing".to_owned() } else { words }
+    if words.is_empty() { "it printed nothing".to_owned() } else { words }
 }
 
 #[cfg(test)]
@@ -371,9 +371,9 @@ mod tests {
         assert_eq!(answer("cp {image} {out}", PromptKind::Image, &picture).await.unwrap(), "a picture");
         let beside = "sh -c 'cp {image} $(dirname {image})/object.ply; test -f {out}'";
         assert_eq!(answer(beside, PromptKind::Image, &picture).await.unwrap(), "a picture");
-        assert!(failure("cp {image} {out}").await.contains("pictures only"));
+        assert!(failure("cp {image} {out}").await.contains("images only"));
         let error = answer("echo {prompt}", PromptKind::Image, &picture).await.unwrap_err();
-        assert!(error.to_string().contains("texts only"), "{error}");
+        assert!(error.to_string().contains("text only"), "{error}");
     }
 
     #[tokio::test]
@@ -402,7 +402,7 @@ mod tests {
             ),
             ("true {prompt} {out}", "without writing the file"),
             ("python make.py", "must have {prompt} or {image}"),
-            ("python 'make.py {prompt}", "a quote without its end"),
+            ("python 'make.py {prompt}", "an unclosed quote"),
             ("./not-there {prompt}", "cannot start `./not-there`"),
         ] {
             let said = failure(line).await;

@@ -27,7 +27,7 @@ impl ConsentArgs {
             return Ok(());
         }
         ensure!(stdin().is_terminal(), "this would make up to {calls}{limit}; add --yes to agree");
-        eprint!("This makes up to {calls}{limit}. Go on? [y/N] ");
+        eprint!("This makes up to {calls}{limit}. Continue? [y/N] ");
         // On a thread of its own, since the runtime would wait for the line even after Ctrl-C.
         let (sender, line) = tokio::sync::oneshot::channel();
         std::thread::spawn(move || sender.send(stdin().lines().next()));

@@ -227,14 +227,14 @@ impl Endpoint {
         let failed = |error: reqwest::Error| {
             if error.is_timeout() && !error.is_connect() {
                 let message = format!(
-                    "{} has not finished its answer within {} s",
+                    "{} did not finish its response within {} s",
                     self.named(url),
                     self.within.as_secs()
                 );
                 Diagnosis::new(message).in_category(Category::Timeout).into()
             } else {
                 anyhow::Error::from(error.without_url())
-                    .context(format!("{} does not answer", self.named(url)))
+                    .context(format!("{} does not respond", self.named(url)))
             }
         };
         let mut answer = send().await.map_err(failed)?;
@@ -245,7 +245,7 @@ impl Endpoint {
         }
         let body = sn17_outbound::read_within(&mut answer, ANSWER_BYTES_MAX).await.map_err(failed)?;
         let body =
-            body.with_context(|| format!("{} answers with over {ANSWER_BYTES_MAX} bytes", self.named(url)))?;
+            body.with_context(|| format!("{} returned more than {ANSWER_BYTES_MAX} bytes", self.named(url)))?;
         Ok((answer.status(), body))
     }
 }

@@ -98,8 +98,7 @@ impl External {
             }
             None => {
                 advice = catalogue::advice(name);
-                let unknown =
-                    |error| anyhow!("{error:#}; `sn17 miner presets` lists the generators that have a name");
+                let unknown = |error| anyhow!("{error:#}; `sn17 miner presets` lists the presets");
                 Adapter::Endpoint(Endpoint::new(name, timeout).map_err(unknown)?)
             }
         };
@@ -277,9 +276,9 @@ impl External {
     fn unreadable(&self, file: &[u8], error: anyhow::Error) -> anyhow::Error {
         let service = self.adapter.service();
         let start = service.map_or_else(|| shown(file), |service| service.quote(file));
-        let no_object = format!("the generator's answer is no splat or mesh; it begins with: {start}");
+        let no_object = format!("the generator's response is not a splat or mesh; it begins with: {start}");
         let mut diagnosis = if error.is::<BadMesh>() {
-            Diagnosis::new(error.context("the generator's answer")).with(Failure::BadOutput).permanent()
+            Diagnosis::new(error.context("the generator's response")).with(Failure::BadOutput).permanent()
         } else if matches!(error.downcast_ref(), Some(sn17_splat::ImportError::Text { .. })) {
             // The reader's own quotation of a text could end within a key, where it would not be recognised.
             Diagnosis::new(no_object)
@@ -363,7 +362,7 @@ impl External {
         }
         tokio::time::timeout(self.timeout, work).await.map_err(|_| {
             let message = format!(
-                "{} has not finished within {} s; --timeout allows more",
+                "{} did not finish within {} s; increase --timeout",
                 service.name,
                 self.timeout.as_secs()
             );

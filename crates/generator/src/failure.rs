@@ -16,16 +16,16 @@ impl fmt::Display for OtherKindOnly {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(match self.0 {
             PromptKind::Text => {
-                "the generator takes pictures only, and this prompt is a text (--image-server makes a picture of it)"
+                "the generator takes images only, and this prompt is text (--image-server turns text into an image)"
             }
-            PromptKind::Image => "the generator takes texts only, and this prompt is a picture",
+            PromptKind::Image => "the generator takes text only, and this prompt is an image",
         })
     }
 }
 
 /// No connection was made, so the service has not seen the request.
 #[derive(Debug, thiserror::Error)]
-#[error("{0} cannot be reached; start it, or correct its address")]
+#[error("{0} cannot be reached; start it, or correct its URL")]
 pub(crate) struct Unreachable(pub(crate) String);
 
 /// Not a failure: the service is working on the job, and a [stepwise](crate::Order::is_stepwise) attempt does not wait.
@@ -132,7 +132,7 @@ pub(crate) fn withdrawn() -> anyhow::Error {
 
 pub(crate) fn lost_response(cause: impl fmt::Display) -> anyhow::Error {
     let message = format!(
-        "a paid request has no usable answer: {cause:#}; the request may have started a paid job, so it is not sent again"
+        "a paid request has no usable response: {cause:#}; the request may have started a paid job, so it is not sent again"
     );
     Diagnosis::new(message).with(Failure::LostResponse).permanent().into()
 }

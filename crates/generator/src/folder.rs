@@ -18,7 +18,7 @@ pub(super) fn splats_in(folder: &Path) -> anyhow::Result<Vec<PathBuf>> {
     files.sort_by_cached_key(|file| (!is_usual(file), file.clone()));
     anyhow::ensure!(
         !files.is_empty(),
-        "{} holds no splats: looked for files that end in .{}, except hidden ones and subfolders",
+        "{} contains no splats: looked for files that end in .{}, except hidden ones and subfolders",
         folder.display(),
         EXTENSIONS.join(", .")
     );
@@ -63,7 +63,7 @@ mod tests {
         }
         std::fs::create_dir(folder.path().join("older.ply")).unwrap();
         let words = splats_in(folder.path()).unwrap_err().to_string();
-        assert!(words.contains("holds no splats: looked for files that end in .spz, "), "{words}");
+        assert!(words.contains("contains no splats: looked for files that end in .spz, "), "{words}");
 
         for name in ["ROBOT.PLY", "a hat.Spz", "lamp.ply", "lamp.glb"] {
             std::fs::write(folder.path().join(name), "a splat").unwrap();

@@ -64,7 +64,7 @@ impl Gradio {
         }
         service.check_status(&reply)?;
         let config = serde_json::from_value(reply.json.take());
-        config.map_err(|_| service.failure(&format!("is no Gradio app: {}", service.message(&reply))))
+        config.map_err(|_| service.failure(&format!("is not a Gradio app: {}", service.message(&reply))))
     }
 
     /// Its index, and the defaults of its inputs.
@@ -171,7 +171,7 @@ impl Gradio {
         if ended["success"] != true {
             self.check_quota(&ended, values)?;
             let cause = service.stated_error(&ended["output"]).or_else(|| service.stated_error(&ended));
-            let cause = cause.as_deref().unwrap_or("the app tells no cause; see its log");
+            let cause = cause.as_deref().unwrap_or("the app reports no cause; see its log");
             return Err(service.failure(&format!("has failed in `{}`: {cause}", call.call)));
         }
         Ok(ended.pointer_mut("/output/data").map(Value::take).unwrap_or_default())

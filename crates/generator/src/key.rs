@@ -38,9 +38,9 @@ impl ApiKey {
         ensure!(!key.is_empty(), "set the environment variable {variable} to your API key");
         let value = HeaderValue::from_str(&format!("{prefix}{key}")).ok().filter(|_| key.is_ascii());
         let mut value =
-            value.with_context(|| format!("{variable} has a character that no key has; copy it again"))?;
+            value.with_context(|| format!("{variable} contains an invalid character; copy the key again"))?;
         value.set_sensitive(true);
-        let header = header.parse().ok().context("`key.header` is no name of a header")?;
+        let header = header.parse().ok().context("`key.header` is not a valid header name")?;
         Ok(Self { variable: variable.clone(), header, value, prefix_bytes: prefix.len() })
     }
 

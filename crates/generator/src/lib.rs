@@ -241,11 +241,11 @@ impl Generator {
     /// Why [`Self::make`] has had nothing to offer for a prompt of this kind.
     pub const fn why_nothing(&self, kind: PromptKind) -> &'static str {
         match (self.is_built_in(), kind) {
-            (true, PromptKind::Image) => "the built-in generator makes nothing of pictures",
+            (true, PromptKind::Image) => "the built-in generator does not support image prompts",
             (true, PromptKind::Text) => {
-                "the built-in generator is to make only what it knows, and does not know this thing"
+                "the built-in generator is limited to known objects, and does not know this object"
             }
-            (false, _) => "the generator's answer is empty",
+            (false, _) => "the generator's response is empty",
         }
     }
 

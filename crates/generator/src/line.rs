@@ -25,7 +25,7 @@ pub(super) struct Line {
 
 impl Line {
     pub(super) fn read(line: &str, home: Option<&Path>) -> anyhow::Result<Self> {
-        let split = |line| shlex::split(line).context("the generator's command has a quote without its end");
+        let split = |line| shlex::split(line).context("the generator's command has an unclosed quote");
         let masked = without_quoted(line);
         let words: Vec<(String, String)> = split(line)?.into_iter().zip(split(&masked)?).collect();
         let count = words.iter().take_while(|(_, bare)| is_variable(bare)).count();

@@ -72,8 +72,9 @@ pub(crate) async fn draw(server: &Job, task: &ProtocolTask, order: &Order<'_>) -
     let picture = server.generate(task, order).await?;
     if sn17_picture::Picture::new(&picture).and_then(|picture| picture.decode()).is_err() {
         let start = server.service.quote(&picture);
-        let error =
-            server.service.failure(&format!("answers with no PNG, JPEG or WebP; it begins with: {start}"));
+        let error = server
+            .service
+            .failure(&format!("did not return a PNG, JPEG or WebP image; it begins with: {start}"));
         return Err(server.reject_file(task, &picture, order, error));
     }
     server.accept_file(task);

@@ -341,10 +341,7 @@ impl Step {
             check_pointers([field])?;
         }
         let may_upload = self.json.is_none() && known.contains(&"image");
-        ensure!(
-            self.upload.is_none() || may_upload,
-            "`upload` needs a picture, and takes the place of `json`"
-        );
+        ensure!(self.upload.is_none() || may_upload, "`upload` needs an image, and replaces `json`");
         ensure!(self.form.is_empty() || self.upload.is_some(), "`form` needs `upload`");
         ensure!(
             self.view.is_none_or(|view| self.upload.is_some() && !self.paid && known.contains(&view.name())),
@@ -381,7 +378,7 @@ fn check_names(template: &Value, known: &[&str]) -> anyhow::Result<()> {
 
 fn check_pointers<'a>(pointers: impl IntoIterator<Item = &'a String>) -> anyhow::Result<()> {
     match pointers.into_iter().find(|pointer| !is_pointer(pointer)) {
-        Some(wrong) => bail!("`{wrong}` is no JSON pointer; write `/{}`", wrong.replace('.', "/")),
+        Some(wrong) => bail!("`{wrong}` is not a JSON pointer; write `/{}`", wrong.replace('.', "/")),
         None => Ok(()),
     }
 }

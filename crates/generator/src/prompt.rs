@@ -32,7 +32,7 @@ pub(crate) fn extension_of(picture: &[u8]) -> &'static str {
 }
 
 pub(crate) fn decode_picture(task: &ProtocolTask) -> anyhow::Result<Vec<u8>> {
-    BASE64_STANDARD.decode(&task.prompt).context("the picture is not valid base64").map_err(invalid_task)
+    BASE64_STANDARD.decode(&task.prompt).context("the image is not valid base64").map_err(invalid_task)
 }
 
 /// Converts WebP, since not every service takes it.
@@ -42,7 +42,7 @@ pub(crate) fn png_or_jpeg(picture: Vec<u8>) -> anyhow::Result<Vec<u8>> {
     }
     let mut png = Vec::new();
     let decoded = sn17_picture::Picture::new(&picture).map_err(invalid_task)?.decode();
-    let decoded = decoded.context("the picture cannot be read").map_err(invalid_task)?;
+    let decoded = decoded.context("the image cannot be read").map_err(invalid_task)?;
     decoded.write_to(Cursor::new(&mut png), image::ImageFormat::Png)?;
     Ok(png)
 }

@@ -154,7 +154,7 @@ impl Service {
         if url.origin() != self.base.origin() {
             let other = url.origin().ascii_serialization();
             return Err(self.failure(&format!(
-                "wants a request sent to {other}; if you trust that, make it the address"
+                "asks for a request to {other}; if you trust that host, use it as the generator's URL"
             )));
         }
         let mut builder = self.client.request(request.method.clone(), url);
@@ -189,7 +189,7 @@ impl Service {
             .await
             .map_err(|error| self.broken(error))?;
         let body =
-            body.ok_or_else(|| self.failure(&format!("answers with over {ANSWER_BYTES_MAX} bytes")))?;
+            body.ok_or_else(|| self.failure(&format!("returned more than {ANSWER_BYTES_MAX} bytes")))?;
         let retry_after = sn17_outbound::retry_after(&response).min(RETRY_AFTER_MAX);
         let status = response.status();
         let start = &body[..body.len().min(MESSAGE_BYTES_MAX)];
@@ -211,7 +211,7 @@ impl Service {
     pub(crate) async fn json(&self, request: RequestBuilder) -> anyhow::Result<Value> {
         let reply = self.send(request).await?;
         self.check_status(&reply)?;
-        ensure!(!reply.json.is_null(), "{} answers with no JSON: {}", self.name, self.message(&reply));
+        ensure!(!reply.json.is_null(), "{} did not return JSON: {}", self.name, self.message(&reply));
         Ok(reply.json)
     }
 
@@ -229,7 +229,7 @@ impl Service {
             (Some(key), _) if reply.is_about_account() => {
                 format!("; check the account's credit, and the key in {}", key.variable)
             }
-            (_, 300..=399) => "; give the address that it redirects to".to_owned(),
+            (_, 300..=399) => "; use the URL that it redirects to".to_owned(),
             (_, 413) => "; let its proxy take larger requests, in nginx with client_max_body_size".to_owned(),
             _ => String::new(),
         };
@@ -271,7 +271,7 @@ impl Service {
         if is_unsent {
             return error.context(Unreachable(self.name.clone()));
         }
-        error.context(format!("{} has not finished its answer", self.name))
+        error.context(format!("{} did not finish its response", self.name))
     }
 
     /// The message of a failure, if the answer has one.
@@ -317,7 +317,7 @@ pub(crate) fn form_with(field: &str, picture: &[u8]) -> anyhow::Result<Form> {
 pub(crate) fn parse_url(text: &str) -> anyhow::Result<Url> {
     let url = Url::parse(&if text.contains("://") { text.to_owned() } else { format!("http://{text}") });
     let url = url.ok().filter(|url| matches!(url.scheme(), "http" | "https"));
-    url.with_context(|| format!("{} is no address of the form http://HOST:PORT", address::shown(text)))
+    url.with_context(|| format!("{} is not a URL of the form http://HOST:PORT", address::shown(text)))
 }
 
 pub(crate) fn host_of(url: &Url) -> &str {

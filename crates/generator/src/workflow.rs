@@ -149,7 +149,7 @@ fn place_prompt(graph: &mut Value) -> anyhow::Result<PromptKind> {
             Ok(PromptKind::Text)
         }
         _ => bail!(
-            "it has {} LoadImage nodes: write {{image}} where the picture's name goes, or {{prompt}} where the text goes",
+            "it has {} LoadImage nodes: write {{image}} where the image's name goes, or {{prompt}} where the text goes",
             loaders.len()
         ),
     }

@@ -184,7 +184,7 @@ fn read_jobs(
         } else if let Some(made) = Drawn::of_grid(&splat) {
             models.send(Step { id, prompt, rules, made }).is_ok()
         } else {
-            answers.refuse(id, "the picture is no grid of four views".to_owned())?;
+            answers.refuse(id, "the image is not a grid of four views".to_owned())?;
             true
         };
         if !is_taken {
@@ -262,7 +262,10 @@ fn measure_all(
                 answers.fail(id, &error)?;
                 if is_model && let Err(error) = scorer.check() {
                     // Only a new process recovers a lost GPU context. Aborting tells the waiting callers at once.
-                    tracing::error!(error = in_one_line(&error.into()), "the models are not sound any more");
+                    tracing::error!(
+                        error = in_one_line(&error.into()),
+                        "the models no longer pass their check"
+                    );
                     std::process::abort();
                 }
             }

@@ -21,7 +21,7 @@ pub enum JobError {
     #[error(transparent)]
     Metrics(#[from] ScoreError),
     /// The prompt picture cannot be decoded.
-    #[error("cannot decode the prompt picture")]
+    #[error("cannot decode the prompt image")]
     PromptPicture(#[from] PictureError),
     /// Rendering failed on our side: the device failed, or it took too long. A splat that is too costly to render is
     /// not an error but [`Measured::Invalid`](crate::Measured::Invalid).
@@ -66,10 +66,10 @@ pub enum JobError {
     #[error("scoring exceeded its timeout")]
     TooLong,
     /// The pipe broke: the scoring process or its parent has ended.
-    #[error("the pipe of the scoring process broke")]
+    #[error("the connection to the scoring process was lost")]
     Pipe(#[from] io::Error),
     /// One side of the pipe sent a message that the other cannot parse.
-    #[error("the scoring process and its parent do not understand each other")]
+    #[error("the scoring process sent an unexpected message")]
     Message(#[from] serde_json::Error),
     /// The scoring process announced a picture that exceeds the size limit.
     #[error("a preview of {0} bytes is too large")]

@@ -96,6 +96,6 @@ pub fn measure_grid(
 ) -> Result<Scored, JobError> {
     match Drawn::of_grid(png) {
         Some(mut grid) => grid.measure(prompt, rules, scorer)?.finish(),
-        None => Ok(Finding::Invalid { reason: "the picture is not a judge's grid".to_owned() }.into()),
+        None => Ok(Finding::Invalid { reason: "the image is not a judge's grid".to_owned() }.into()),
     }
 }

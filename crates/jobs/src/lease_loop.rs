@@ -168,7 +168,7 @@ impl LeaseLoop {
             }
             Ok(_) => {}
             Err(error) => {
-                tracing::error!(%error, "a delivery could not be handled, it will come again");
+                tracing::error!(%error, "a delivery could not be handled, and will be retried");
             }
         }
         outcome.ok()
@@ -215,6 +215,6 @@ async fn turned(flag: &watch::Receiver<bool>) {
 }
 
 async fn pause(queue: QueueName, error: &PortError) {
-    tracing::error!(?queue, %error, "a queue does not answer");
+    tracing::error!(?queue, %error, "a queue does not respond");
     tokio::time::sleep(PAUSE).await;
 }

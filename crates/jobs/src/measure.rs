@@ -249,7 +249,7 @@ impl Drawn {
         };
         let Examined { raw, refusal, for_ranking } = self.examine(decoded, scorer)?;
         if !raw.is_finite() {
-            tracing::error!("the models gave figures that are no finite numbers, so the score is 0");
+            tracing::error!("the models returned values that are not finite numbers, so the score is 0");
         }
         let text = match prompt {
             LoadedPrompt::Text(text) => Some(text),

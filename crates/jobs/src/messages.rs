@@ -113,7 +113,7 @@ pub(crate) fn read_exactly(input: &mut impl Read, bytes: u64) -> Result<Vec<u8>,
     if input.by_ref().take(bytes).read_to_end(&mut payload)? as u64 == bytes {
         return Ok(payload);
     }
-    Err(io::Error::new(io::ErrorKind::UnexpectedEof, "a job broke off").into())
+    Err(io::Error::new(io::ErrorKind::UnexpectedEof, "a job was interrupted").into())
 }
 
 #[cfg(test)]

@@ -209,7 +209,10 @@ impl ScoringProcess {
     }
 
     async fn run(&self, header: &JobHeader, payloads: [&[u8]; 2]) -> Result<Scored, JobError> {
-        Ok(self.ask(header, payloads).await?.ok_or_else(|| io::Error::other("an answer has no finding"))?)
+        Ok(self
+            .ask(header, payloads)
+            .await?
+            .ok_or_else(|| io::Error::other("a response has no measurements"))?)
     }
 
     async fn ask(&self, header: &JobHeader, payloads: [&[u8]; 2]) -> Result<Option<Scored>, JobError> {
@@ -374,7 +377,7 @@ impl Answers {
             match self.answer().await {
                 Ok((id, scored)) => waiting.tell(id, scored),
                 Err(error) => {
-                    tracing::warn!(error = in_one_line(&error), "the scoring process answers no more");
+                    tracing::warn!(error = in_one_line(&error), "the scoring process no longer responds");
                     waiting.close();
                     return;
                 }

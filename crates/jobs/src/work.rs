@@ -89,7 +89,7 @@ where
     loop {
         match step().await {
             Err(error) if tries < PORT_TRIES_MAX => {
-                tracing::warn!(%error, tries, "a port failed, trying again");
+                tracing::warn!(%error, tries, "a storage or queue operation failed, trying again");
                 tries += 1;
                 tokio::time::sleep(PORT_PAUSE).await;
             }

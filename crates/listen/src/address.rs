@@ -44,7 +44,7 @@ fn read(text: &str, default: SocketAddr) -> Result<SocketAddr, String> {
         return Ok(SocketAddr::new(ip, default.port()));
     }
     if text.contains('/') {
-        return Err("an address is no URL: write it like 127.0.0.1:4443".to_owned());
+        return Err("expected an address such as 127.0.0.1:4443, not a URL".to_owned());
     }
     let (host, port) = match text.rsplit_once(':') {
         Some((host, port)) => (host, Some(port)),
@@ -54,16 +54,16 @@ fn read(text: &str, default: SocketAddr) -> Result<SocketAddr, String> {
     let port = match port.map(str::parse) {
         None => default.port(),
         Some(Ok(port)) => port,
-        Some(Err(_)) => return Err("the port is not within 0 and 65535, as in 127.0.0.1:4443".to_owned()),
+        Some(Err(_)) => return Err("the port must be from 0 to 65535, as in 127.0.0.1:4443".to_owned()),
     };
     if host.is_empty() {
         return Ok(SocketAddr::new(default.ip(), port));
     }
     let addresses = (host, port).to_socket_addrs();
-    let addresses: Vec<_> = addresses.map_err(|error| format!("cannot find `{host}`: {error}"))?.collect();
+    let addresses: Vec<_> = addresses.map_err(|error| format!("cannot resolve `{host}`: {error}"))?.collect();
     // `localhost` may stand for two. Miners know only addresses of IPv4.
     let preferred = addresses.iter().find(|address| address.is_ipv4()).or(addresses.first());
-    preferred.copied().ok_or_else(|| format!("`{host}` has no address"))
+    preferred.copied().ok_or_else(|| format!("`{host}` has no IP address"))
 }
 
 #[cfg(test)]

@@ -257,7 +257,7 @@ async fn send(response: Response<Body>, is_head: bool, sending: &mut Answering) 
     parts.headers.entry(DATE).or_insert(HeaderValue::try_from(now)?);
     sending.send_response(Response::from_parts(parts, ())).await?;
     while !is_head && let Some(frame) = body.frame().await {
-        let frame = frame.map_err(|error| anyhow::anyhow!(error).context("the response broke off"))?;
+        let frame = frame.map_err(|error| anyhow::anyhow!(error).context("the response was interrupted"))?;
         if let Ok(data) = frame.into_data() {
             timeout(PAUSE_MAX, sending.send_data(data)).await.context("the client reads nothing")??;
         }

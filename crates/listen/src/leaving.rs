@@ -54,7 +54,7 @@ impl Leaving {
         let timer = tokio::spawn(async move {
             tokio::time::sleep(within).await;
             if left.lock().take().is_some() {
-                tracing::debug!(secs = within.as_secs(), "an answer was taken too slowly");
+                tracing::debug!(secs = within.as_secs(), "a client read a response too slowly");
             }
         });
         Self { body, timer: timer.abort_handle() }

@@ -139,7 +139,7 @@ fn connections_max() -> usize {
     let files_max = rlimit::increase_nofile_limit(OTHER_FILES + CONNECTIONS_MAX).unwrap_or(OTHER_FILES);
     let connections = connections_within(files_max);
     if connections < CONNECTIONS_MAX {
-        tracing::warn!(files_max, connections, "few open files are allowed, raise `ulimit -n`");
+        tracing::warn!(files_max, connections, "the limit on open files is low; raise `ulimit -n`");
     }
     usize::try_from(connections).unwrap_or(usize::MAX)
 }

@@ -46,7 +46,7 @@ impl LimitedListener {
             match self.listener.accept().await {
                 Ok((stream, peer)) => match self.by_address.take(self.proxies.holder(peer.ip()), 1) {
                     Ok(share) => return (stream, peer, ConnectionSlot { _permit: permit, _share: share }),
-                    Err(_) => tracing::debug!(%peer, "too many connections of one address"),
+                    Err(_) => tracing::debug!(%peer, "too many connections from one IP address"),
                 },
                 Err(error) => {
                     tracing::warn!(%error, "cannot accept a connection");

@@ -21,7 +21,7 @@ pub(crate) type Taken = BoxFuture<'static, Result<(), NotWanted>>;
 
 /// The client has cancelled its request, or is gone.
 #[derive(Clone, Copy, Debug, thiserror::Error)]
-#[error("the client does not wait for the answer any more")]
+#[error("the client no longer waits for the response")]
 pub(crate) struct NotWanted;
 
 /// The streams of one connection.

@@ -160,9 +160,9 @@ impl Chat {
         match &outcome {
             Ok(completion) => {
                 span.record("llm.tokens", completion.tokens);
-                tracing::debug!(llm.tokens = completion.tokens, duration_ms, "a model answered");
+                tracing::debug!(llm.tokens = completion.tokens, duration_ms, "a model responded");
             }
-            Err(error) => tracing::debug!(%error, duration_ms, "a model did not answer"),
+            Err(error) => tracing::debug!(%error, duration_ms, "a model did not respond"),
         }
         outcome
     }
@@ -273,7 +273,7 @@ impl Chat {
                 tracing::warn!(
                     parameter = parameter.name(),
                     llm.model = self.endpoint.model,
-                    "the endpoint does not take it, so it is left out"
+                    "the endpoint does not support this parameter, so it is omitted"
                 );
                 omitted.push(*parameter);
             }
@@ -383,7 +383,7 @@ impl Chat {
             tracing::warn!(
                 tokens,
                 llm.model = self.endpoint.model,
-                "the server cuts questions to its context, which has to be larger"
+                "the server truncates requests; increase its context size"
             );
         }
         if let Some(cost) = reply.cost() {

@@ -13,7 +13,7 @@ pub struct Completion {
     pub text: String,
     /// Tokens of the question and the answer together; an estimate if the endpoint does not report them.
     pub tokens: u64,
-    /// Whether the answer was cut off at its maximum of tokens, which is an error unless [`crate::Request::may_be_cut`]
+    /// Whether the response was cut off at its token limit, which is an error unless [`crate::Request::may_be_cut`]
     /// is set.
     pub is_cut: bool,
     /// What the answer could have begun with, each with its probability; empty unless [`crate::Request::alternatives`] asks
@@ -165,16 +165,16 @@ impl Reply {
         let [choice] = <[Choice; 1]>::try_from(self.choices)
             .map_err(|choices| format!("the reply has {} choices instead of one", choices.len()))?;
         if choice.message.refusal.as_ref().is_some_and(|refusal| !refusal.is_empty()) {
-            return Err("the model refused to answer".to_owned());
+            return Err("the model declined to respond".to_owned());
         }
         let ending = choice.finish_reason.map(|reason| reason.to_ascii_lowercase());
         let is_cut = ending.as_deref().is_some_and(|reason| CUT.contains(&reason));
         match ending.as_deref() {
             Some(reason) if WHOLE.contains(&reason) => {}
             Some(_) if is_cut && may_be_cut => {}
-            Some(_) if is_cut => return Err("the answer was cut off at its maximum of tokens".to_owned()),
-            Some("content_filter") => return Err("the answer was withheld by a content filter".to_owned()),
-            Some(_) | None => return Err("the answer did not end by itself".to_owned()),
+            Some(_) if is_cut => return Err("the response was cut off at its token limit".to_owned()),
+            Some("content_filter") => return Err("the response was withheld by a content filter".to_owned()),
+            Some(_) | None => return Err("the response did not finish normally".to_owned()),
         }
         let has_thoughts = choice.message.has_thoughts();
         let text = text_of(choice.message.content);
@@ -182,8 +182,8 @@ impl Reply {
             return Ok((text, is_cut));
         }
         let note =
-            if has_thoughts { ": the server takes all that the model said for its reasoning" } else { "" };
-        Err(format!("the answer is empty{note}"))
+            if has_thoughts { ": the server treats the model's whole output as reasoning" } else { "" };
+        Err(format!("the response is empty{note}"))
     }
 }
 
@@ -296,8 +296,8 @@ mod tests {
             (json!({"choices": [whole, whole]}), "2 choices"),
             (json!({"choices": [choice(said.clone(), json!("length"))]}), "cut off"),
             (json!({"choices": [choice(said.clone(), json!("content_filter"))]}), "content filter"),
-            (json!({"choices": [choice(said.clone(), json!("tool_calls"))]}), "did not end by itself"),
-            (json!({"choices": [choice(said, Value::Null)]}), "did not end by itself"),
+            (json!({"choices": [choice(said.clone(), json!("tool_calls"))]}), "did not finish normally"),
+            (json!({"choices": [choice(said, Value::Null)]}), "did not finish normally"),
             (json!({"choices": [choice(json!({"content": null}), json!("stop"))]}), "empty"),
             (json!({"choices": [choice(json!({"content": " \n"}), json!("stop"))]}), "empty"),
             (json!({"choices": [choice(json!({}), json!("stop"))]}), "empty"),
@@ -308,7 +308,7 @@ mod tests {
             (json!({"choices": [choice(json!({"content": {"text": "yes"}}), json!("stop"))]}), "empty"),
             (
                 json!({"choices": [choice(json!({"reasoning": "yes", "reasoning_content": "yes"}), json!("stop"))]}),
-                "for its reasoning",
+                "as reasoning",
             ),
         ];
         for (reply, expected) in cases {

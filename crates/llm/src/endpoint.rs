@@ -64,7 +64,7 @@ pub struct ApiKey(String);
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum EndpointError {
     /// The base URL is not a URL.
-    #[error("the base URL is no URL: {0}")]
+    #[error("the base URL is not a valid URL: {0}")]
     NotAUrl(String),
     /// The base URL uses http, so the key would be sent unencrypted.
     #[error(
@@ -72,10 +72,10 @@ pub enum EndpointError {
     )]
     NotEncrypted,
     /// The base URL contains a user or a password, which would end up in logs.
-    #[error("the base URL must not hold a user or a password: give a key as the API key")]
+    #[error("the base URL must not contain a user or a password: give a key as the API key")]
     HasUser,
     /// The base URL has a query or a fragment, so the API's path cannot be appended.
-    #[error("the base URL must not hold a query or a fragment: give a key as the API key")]
+    #[error("the base URL must not contain a query or a fragment: give a key as the API key")]
     HasQuery,
     /// The key has characters that cannot be sent in a header.
     #[error("the API key must be visible ASCII characters")]
@@ -157,13 +157,13 @@ impl Endpoint {
                 "above 0 and at most an hour",
                 !self.timeout.is_zero() && self.timeout <= TIMEOUT_MAX,
             ),
-            ("the maximum of tokens", "at least 1", self.max_tokens >= 1),
+            ("the token limit", "at least 1", self.max_tokens >= 1),
             ("the temperature", "0 to 2", (0.0..=2.0).contains(&self.temperature)),
             ("the calls in flight", "1 to 1,024", (1..=IN_FLIGHT_MAX).contains(&self.max_in_flight)),
             ("the calls per minute", "at least 1", self.calls_per_minute != Some(0)),
             (
                 "the tokens per day",
-                "at least the maximum of tokens of one answer",
+                "at least the token limit of one response",
                 self.tokens_per_day.is_none_or(|tokens| tokens >= u64::from(self.max_tokens)),
             ),
             ("the tries", "1 to 10", (1..=TRIES_MAX).contains(&self.tries)),
@@ -239,7 +239,7 @@ mod tests {
         assert_eq!(url("https://:hidden@api.example/v1"), Err(EndpointError::HasUser));
         assert_eq!(url("https://api.example/v1?key=hidden"), Err(EndpointError::HasQuery));
         assert_eq!(url("https://api.example/v1#hidden"), Err(EndpointError::HasQuery));
-        let error = url("https//hidden").expect_err("it is no URL");
+        let error = url("https//hidden").expect_err("it is not a valid URL");
         assert!(!error.to_string().contains("hidden"), "{error}");
     }
 
@@ -264,7 +264,7 @@ mod tests {
             ("the model", |endpoint| endpoint.model = "m".repeat(201)),
             ("the timeout", |endpoint| endpoint.timeout = Duration::ZERO),
             ("the timeout", |endpoint| endpoint.timeout = Duration::from_secs(3_601)),
-            ("the maximum of tokens", |endpoint| endpoint.max_tokens = 0),
+            ("the token limit", |endpoint| endpoint.max_tokens = 0),
             ("the temperature", |endpoint| endpoint.temperature = f32::NAN),
             ("the temperature", |endpoint| endpoint.temperature = 2.1),
             ("the calls in flight", |endpoint| endpoint.max_in_flight = 0),

@@ -49,11 +49,11 @@ impl OpenAiJudge {
         let completion = self.chat.complete(&request).await.map_err(|error| match error {
             // Servers refuse them in more ways than can be recognised.
             ChatError::Refused(reason) => ChatError::Refused(format!(
-                "{reason}; if address, key and model are right, it may give no probabilities: try --judge-omit logprobs"
+                "{reason}; if the URL, key and model are right, it may give no probabilities: try --judge-omit logprobs"
             )),
             ChatError::Invalid(_) | ChatError::Away(_) | ChatError::Unavailable(_) | ChatError::Throttled { .. } => error,
         })?;
-        single::yes(&completion).ok_or_else(|| invalid("the answer is neither yes nor no"))
+        single::yes(&completion).ok_or_else(|| invalid("the response is neither yes nor no"))
     }
 }
 

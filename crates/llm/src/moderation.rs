@@ -162,15 +162,15 @@ impl Moderation {
             return Ok(());
         }
         let asked = timeout(self.timeout, self.ask(prompt)).await;
-        match asked.unwrap_or_else(|_elapsed| Err(format!("no answer within {:?}", self.timeout))) {
+        match asked.unwrap_or_else(|_elapsed| Err(format!("no response within {:?}", self.timeout))) {
             Ok(None) => Ok(()),
             Ok(Some(reason)) => Err(PromptRefusal::Refused(reason)),
             Err(error) if self.is_optional => {
-                tracing::warn!(error, "the moderation API fails, so a prompt is taken unchecked");
+                tracing::warn!(error, "the moderation API fails, so a prompt is accepted unchecked");
                 Ok(())
             }
             Err(error) => {
-                tracing::error!(error, "the moderation API fails, so a prompt is refused");
+                tracing::error!(error, "the moderation API fails, so a prompt is rejected");
                 Err(PromptRefusal::Unchecked { retry_after_secs: RETRY_SECS })
             }
         }
@@ -200,10 +200,10 @@ impl Moderation {
             let reply = reply.ok().flatten().unwrap_or_default();
             let message = server_message::redacted(&reply, self.api_key.as_ref(), &question.input.texts());
             let message = message.map(|message| format!(": {message}")).unwrap_or_default();
-            return Err(format!("it answers with status {}{message}", response.status().as_u16()));
+            return Err(format!("it responded with status {}{message}", response.status().as_u16()));
         }
         let reply = reply.map_err(lost)?;
-        reason(&reply.ok_or_else(|| format!("its answer is larger than {REPLY_BYTES_MAX} bytes"))?)
+        reason(&reply.ok_or_else(|| format!("its response is larger than {REPLY_BYTES_MAX} bytes"))?)
     }
 }
 
@@ -211,9 +211,9 @@ impl Moderation {
 fn reason(reply: &[u8]) -> Result<Option<String>, String> {
     // The error itself may quote the answer, and that the prompt.
     let Reply { results } = serde_json::from_slice(without_mark(reply))
-        .map_err(|_| "its answer is not that of a moderation API".to_owned())?;
+        .map_err(|_| "its response is not that of a moderation API".to_owned())?;
     if results.is_empty() {
-        return Err("its answer has no results".to_owned());
+        return Err("its response has no results".to_owned());
     }
     if !results.iter().any(|finding| finding.flagged) {
         return Ok(None);
@@ -269,8 +269,8 @@ mod tests {
             ),
             (r#"{"results": [{"flagged": false}, {"flagged": true}]}"#, Ok(Some("it is flagged"))),
             ("\u{feff}{\"results\": [{\"flagged\": false}]}", Ok(None)),
-            (r#"{"results": []}"#, Err("its answer has no results")),
-            (r#"{"flagged": false}"#, Err("its answer is not that of a moderation API")),
+            (r#"{"results": []}"#, Err("its response has no results")),
+            (r#"{"flagged": false}"#, Err("its response is not that of a moderation API")),
         ] {
             let found = reason(reply.as_bytes());
             let expected = expected.map(|reason| reason.map(str::to_owned)).map_err(str::to_owned);

@@ -57,7 +57,7 @@ impl Attempts {
         let deadline = Instant::now() + self.within;
         let mut flawed: Vec<(Made, Flaw)> = Vec::new();
         let mut task = task.clone();
-        let mut why = "the network would refuse what was made".to_owned();
+        let mut why = "the network would reject the generated object".to_owned();
         let without_object = loop {
             let Made { spz, original, took } = match self.one(generator, &task, deadline, report).await {
                 Ok(Some(made)) => made,
@@ -76,7 +76,7 @@ impl Attempts {
                 return Ending::Object(spz, original);
             }
             if flawed.iter().any(|(earlier, _)| earlier.spz == spz) {
-                report(Event::Failed("the generator makes the same object of another seed".to_owned()));
+                report(Event::Failed("the generator makes the same object with another seed".to_owned()));
                 break Ending::Failed;
             }
             let Err(flaw) = precheck::examine(&spz, &task, rules, self.scorer_for(rules)).await else {
@@ -124,7 +124,7 @@ impl Attempts {
                 Ok(Err(error)) => error,
                 Err(_) => {
                     anyhow::anyhow!(
-                        "the generator has not answered within {} s; --timeout allows more",
+                        "the generator did not respond within {} s; increase --timeout",
                         self.within.as_secs()
                     )
                 }
@@ -241,11 +241,11 @@ mod tests {
     #[tokio::test]
     async fn an_empty_answer_is_a_failure_but_a_pass_on_purpose_is_not_and_each_says_why() {
         for (name, kind, expected, why) in [
-            ("true {prompt}", PromptKind::Text, Ending::Failed, "answer is empty"),
-            ("sh -c ': > {out}' {image}", PromptKind::Image, Ending::Failed, "answer is empty"),
-            ("true {prompt}", PromptKind::Image, Ending::Passed, "takes texts only"),
-            ("builtin:procedural", PromptKind::Image, Ending::Passed, "nothing of pictures"),
-            ("builtin:known-only", PromptKind::Text, Ending::Passed, "does not know this thing"),
+            ("true {prompt}", PromptKind::Text, Ending::Failed, "response is empty"),
+            ("sh -c ': > {out}' {image}", PromptKind::Image, Ending::Failed, "response is empty"),
+            ("true {prompt}", PromptKind::Image, Ending::Passed, "takes text only"),
+            ("builtin:procedural", PromptKind::Image, Ending::Passed, "does not support image prompts"),
+            ("builtin:known-only", PromptKind::Text, Ending::Passed, "does not know this object"),
         ] {
             let said = Mutex::new(String::new());
             let report = |event: Event<'_>| said.lock().unwrap().push_str(&format!("{event:?}"));

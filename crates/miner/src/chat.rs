@@ -69,7 +69,7 @@ impl Webhook {
         if status.is_redirection() {
             let to = target(&answer).map(|url| format!(" to {}/…", url.origin().ascii_serialization()));
             anyhow::bail!(NoWebhook(format!(
-                "the URL of --notify redirects with {status}{}, perhaps to a login; give the webhook's own address",
+                "the URL of --notify redirects with {status}{}, perhaps to a login; give the webhook's own URL",
                 to.unwrap_or_default()
             )));
         }
@@ -82,12 +82,12 @@ impl Webhook {
         let body = String::from_utf8_lossy(&body);
         let body = body.trim_start_matches('\u{feff}').trim();
         let said = || excerpt(self.without_secrets(&reason(body)).as_bytes());
-        anyhow::ensure!(status.is_success(), "the URL of --notify answers with {status} and {}", said());
-        anyhow::ensure!(!is_refusal(body), "the chat of --notify has not taken the message: {}", said());
+        anyhow::ensure!(status.is_success(), "the URL of --notify responded with {status} and {}", said());
+        anyhow::ensure!(!is_refusal(body), "the chat of --notify did not accept the message: {}", said());
         anyhow::ensure!(
             !is_page(body),
             NoWebhook(format!(
-                "the URL of --notify answers with a web page, {}; give the webhook's own address",
+                "the URL of --notify responded with a web page, {}; give the webhook's own URL",
                 said()
             ))
         );

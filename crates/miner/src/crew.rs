@@ -46,7 +46,7 @@ where
 
     /// Waits until a loop has ended; `None` if there is none. May be cancelled.
     pub(super) async fn ended(&mut self) -> Option<anyhow::Result<()>> {
-        let axon = match self.loops.join_next().await?.context("a miner ended badly") {
+        let axon = match self.loops.join_next().await?.context("a miner stopped with an error") {
             Ok(axon) => axon,
             Err(error) => return Some(Err(error)),
         };

@@ -110,7 +110,7 @@ pub(super) async fn run(args: &DoctorArgs) -> anyhow::Result<()> {
     if let (Some(file), Some(prompt)) = (&args.splat, &args.prompt) {
         line("splat", local_score(file, prompt, models.as_ref(), looks_for_tricks).await);
     }
-    anyhow::ensure!(troubles == 0, "{troubles} of these must be put right before mining");
+    anyhow::ensure!(troubles == 0, "{troubles} of these must be fixed before mining");
     Ok(())
 }
 
@@ -159,7 +159,7 @@ async fn check_source(
             let generator = generator?;
             if let (Err(refusal), 1..) = (&consent, paid_calls(&generator)) {
                 generator.check().await?;
-                anyhow::bail!("it answers, but was asked for no object: {refusal}");
+                anyhow::bail!("it responds, but no object was requested: {refusal}");
             }
             let sample = sample(&generator, &picture, looks_for_tricks).await?;
             largest = largest.max(sample.spz.len());
@@ -264,7 +264,9 @@ pub(super) async fn check(link: &Link) -> anyhow::Result<()> {
 
 async fn clock(link: &Link) -> anyhow::Result<String> {
     let skew = link.clock_skew_secs().await.map_err(unreached)?;
-    let Some(skew) = skew else { return Ok("not compared: the validator does not tell its time".to_owned()) };
+    let Some(skew) = skew else {
+        return Ok("not compared: the validator does not report its time".to_owned());
+    };
     let side = if skew < 0 { "ahead of" } else { "behind" };
     anyhow::ensure!(
         skew.unsigned_abs() <= SKEW_SECS_MAX,
@@ -316,18 +318,18 @@ async fn registration(link: &Link) -> (anyhow::Result<String>, anyhow::Result<St
                 "{message} (check this machine's clock, and the HOTKEY of --validator; a proxy in front of the validator \
                  must pass on headers with underscores in their names, nginx with: underscores_in_headers on)"
             );
-            (Err(anyhow::anyhow!(advice)), unknown("the signature is refused"))
+            (Err(anyhow::anyhow!(advice)), unknown("the signature was rejected"))
         }
         Err(error @ (LinkError::Answer(AnswerError::Malformed(_)) | LinkError::Foreign { .. })) => {
             let advice = format!(
-                "{error}; if this is no validator of the subnet, correct the HOST:PORT of --validator"
+                "{error}; if this is not a validator of the subnet, correct the HOST:PORT of --validator"
             );
-            (Err(anyhow::anyhow!(advice)), unknown("no validator answers"))
+            (Err(anyhow::anyhow!(advice)), unknown("the server is not a validator"))
         }
         Err(error @ LinkError::Answer(AnswerError::Refused { .. })) => {
             let advice =
-                format!("{error}; the fault may be the validator's: try again later, or another one");
-            (Err(anyhow::anyhow!(advice)), unknown("the validator does not answer as expected"))
+                format!("{error}; the validator may be at fault: try again later, or try another validator");
+            (Err(anyhow::anyhow!(advice)), unknown("the validator does not respond as expected"))
         }
         Err(error) => (Err(unreached(error)), unknown("the validator cannot be reached")),
     }
@@ -383,7 +385,7 @@ async fn local_score(
             let Assessment { score, fault, .. } =
                 Assessment::new(&metrics, refusal, &policy.metrics, threshold);
             let label = if synthetic { " (SYNTHETIC weights, it means nothing)" } else { "" };
-            let words = format!("score {score:.3}, {threshold} is asked for{label}");
+            let words = format!("score {score:.3}, {threshold} is required{label}");
             if let Some(fault) = fault {
                 anyhow::bail!("{words}; {fault}");
             }

@@ -13,7 +13,7 @@ use crate::wallet;
 
 /// The guest's hotkey, which is made at the first call. So the same command starts the miner again.
 pub(super) fn hotkey_file(invitation: &JoinLink) -> anyhow::Result<PathBuf> {
-    let file = default_file(invitation).context("there is no home folder: name a hotkey with --hotkey")?;
+    let file = default_file(invitation).context("there is no home folder: pass a hotkey with --hotkey")?;
     if !file.exists() {
         let folder = file.parent().unwrap_or(&file);
         std::fs::create_dir_all(folder).with_context(|| format!("cannot create {}", folder.display()))?;
@@ -41,7 +41,7 @@ pub(super) async fn join(link: &Link, invitation: &JoinLink) -> anyhow::Result<(
         }
         Ok(Err(reason)) => reason,
         Err(LinkError::Unreachable(error, _)) if is_untrusted(&error) => {
-            "its certificate is not the link's, so another network answers there: ask the operator for a new link".to_owned()
+            "its certificate does not match the link, so another network is running there: ask the operator for a new link".to_owned()
         }
         Err(error) => format!("{error}; check that the network runs, and that this machine can reach it"),
     };

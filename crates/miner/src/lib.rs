@@ -95,12 +95,11 @@ enum Action {
 }
 
 /// The options for each thing that a miner needs, as errors list them.
-const SOURCE: &str =
-    "where splats come from: --generator URL, --splats DIR, or --procedural to try things out";
-const HOTKEY: &str = "your hotkey: --wallet.name NAME --wallet.hotkey NAME, or --hotkey FILE (sn17 miner new-key FILE \
-                      makes one)";
-const VALIDATORS: &str = "whom to mine for: --network finney, or --validator HOTKEY@HOST:PORT (sn17 serve runs one on this \
-                          machine, and prints its HOTKEY beside `validator` and HOST:PORT beside `http`)";
+const SOURCE: &str = "a generator: --generator URL, --splats DIR, or --procedural for a test";
+const HOTKEY: &str = "your hotkey: --wallet.name NAME --wallet.hotkey NAME, or --hotkey FILE (sn17 miner new-key FILE creates \
+                      one)";
+const VALIDATORS: &str = "a validator: --network finney, or --validator HOTKEY@HOST:PORT (sn17 serve runs one on this machine, \
+                          and prints its HOTKEY beside `validator` and HOST:PORT beside `http`)";
 
 /// The miner's hotkey and the validators that it works for.
 #[derive(Args, Clone, Debug)]

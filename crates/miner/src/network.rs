@@ -135,7 +135,7 @@ impl Subnet {
                         tell(trouble);
                     }
                     let meanwhile = match known {
-                        Some(_) => "the miner goes on with the validators that it knows",
+                        Some(_) => "the miner continues with the validators that it knows",
                         None => "no task is pulled yet from validators on the chain",
                     };
                     tracing::error!("{error:#}; {meanwhile}, looking again in {} s", retry_after.as_secs());

@@ -65,7 +65,7 @@ pub(crate) async fn hand_in_all(link: &Link, outbox: &Outbox, report: &impl Fn(E
         let Some(schedule) = schedules.get_mut(&original.name) else { continue };
         match step(link, outbox, original).await {
             Ok(true) => {
-                tracing::info!(task.id = original.task, "the client gets the generator's own mesh");
+                tracing::info!(task.id = original.task, "the client gets the source mesh");
                 outbox.remove(original);
             }
             Ok(false) => {}
@@ -93,7 +93,7 @@ fn after_failure(
     schedule.refusals += u32::from(!was_never_submitted);
     if is_orphaned || *status == StatusCode::UNPROCESSABLE_ENTITY || schedule.refusals >= REFUSALS_MAX {
         let kept = outbox.set_aside(original).map(|file| format!("; it is kept as {}", file.display()));
-        report(Event::Failed(format!("the generator's own mesh: {error:#}{}", kept.unwrap_or_default())));
+        report(Event::Failed(format!("the source mesh: {error:#}{}", kept.unwrap_or_default())));
     }
 }
 
@@ -126,7 +126,7 @@ async fn send(request: RequestBuilder) -> anyhow::Result<Vec<u8>> {
     let status = response.status();
     let body = sn17_outbound::read_within(&mut response, ANSWER_BYTES_MAX)
         .await?
-        .context("the answer is too long")?;
+        .context("the response is too long")?;
     if status.is_success() {
         return Ok(body);
     }

@@ -118,7 +118,7 @@ impl Outbox {
         match written {
             Ok(()) => Original { unsaved: None, ..original },
             Err(error) => {
-                tracing::warn!("a generator's own mesh would not outlast a restart: {error:#}");
+                tracing::warn!("a source mesh would not survive a restart: {error:#}");
                 original
             }
         }

@@ -135,7 +135,7 @@ pub async fn check(spz: &[u8], rules: &SubmissionRules, looks_for_tricks: bool) 
     let (spz, rules) = (spz.to_vec(), *rules);
     tokio::task::spawn_blocking(move || draw(&spz, &rules, looks_for_tricks))
         .await?
-        .context("the network would refuse this splat")
+        .context("the network would reject this splat")
 }
 
 fn draw(spz: &[u8], rules: &SubmissionRules, looks_for_tricks: bool) -> anyhow::Result<f64> {

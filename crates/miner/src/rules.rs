@@ -50,7 +50,7 @@ impl Rules {
 }
 
 fn changed(before: f64, now: f64) -> Option<String> {
-    before.total_cmp(&now).is_ne().then(|| format!("the threshold is {now} in place of {before}"))
+    before.total_cmp(&now).is_ne().then(|| format!("the threshold is {now} instead of {before}"))
 }
 
 fn known_members<T: Default + DeserializeOwned + serde::Serialize>(published: &Value) -> T {
@@ -77,7 +77,7 @@ mod tests {
     fn each_change_is_told_once() {
         let mut rules = Rules::default();
         assert_eq!([rules.note_threshold(0.5), rules.note_threshold(0.5)], [None, None]);
-        assert!(change(rules.note_threshold(0.6)).contains("the threshold is 0.6 in place of 0.5"));
+        assert!(change(rules.note_threshold(0.6)).contains("the threshold is 0.6 instead of 0.5"));
 
         let first =
             json!({ "version": "a1", "submissions": { "splats_max": 9000, "of_a_later_version": 1 } });

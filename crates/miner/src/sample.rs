@@ -62,13 +62,13 @@ pub(super) async fn sample(
     let (made, of) = match generator.make(&task(TASK.to_owned(), PromptKind::Text)?).await {
         Err(error) if error.is::<OtherKindOnly>() => {
             let made = generator.make(&task(TASK.to_owned(), PromptKind::Image)?).await;
-            (made, "a picture; it takes no texts, so without --image-server the miner skips them")
+            (made, "an image; it takes no text prompts, so without --image-server the miner skips them")
         }
         made => (made, "a text"),
     };
     generator.release(TASK, None).await;
     let Made { spz, took, .. } =
-        made?.context("the generator runs, but its answer is empty, which skips a task")?;
+        made?.context("the generator runs, but its response is empty, which skips a task")?;
     let spz = precheck::fitted(spz, &SubmissionRules::default()).await;
     let splats = sn17_splat::decode(&spz, &Limits::default())?;
     let saved =
@@ -76,7 +76,7 @@ pub(super) async fn sample(
     let saved = match saved {
         Ok(()) => format!("see {}, and set --up if it is not upright", picture.display()),
         Err(error) => format!(
-            "its picture cannot be saved in {} ({error:#}); --save-image names another file",
+            "its image cannot be saved in {} ({error:#}); --save-image selects another file",
             picture.display()
         ),
     };

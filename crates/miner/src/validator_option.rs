@@ -26,7 +26,7 @@ impl NamedValidator {
                 (host.to_owned(), port.parse().with_context(|| format!("{port} is not a port"))?)
             }
         };
-        let hotkey = ss58::decode(hotkey).with_context(|| format!("{hotkey} is not an ss58 address"))?;
+        let hotkey = ss58::decode(hotkey).with_context(|| format!("{hotkey} is not an SS58 address"))?;
         Ok(Self { axon: Axon { ip, port, hotkey }, url })
     }
 }

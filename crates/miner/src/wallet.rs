@@ -72,7 +72,7 @@ impl WalletArgs {
             names.sort();
             let names = if names.is_empty() { "no hotkey".to_owned() } else { names.join(", ") };
             anyhow::bail!(
-                "there is no {}; that folder has {names} (to make one: {})",
+                "there is no {}; that folder has {names} (to create one: {})",
                 file.display(),
                 btcli("wallet new-hotkey", &file)
             );
@@ -106,7 +106,7 @@ pub(super) fn btcli(command: &str, file: &Path) -> String {
 
 /// Makes a new hotkey file that only its owner may read; returns the hotkey's ss58 address.
 pub fn create(file: &Path) -> anyhow::Result<String> {
-    anyhow::ensure!(!file.exists(), "{} exists already", file.display());
+    anyhow::ensure!(!file.exists(), "{} already exists", file.display());
     let seed = host::random_secret();
     let keypair = Keypair::from_mini_secret(&seed);
     let address = ss58::encode(&keypair.hotkey());
@@ -158,7 +158,7 @@ mod tests {
         assert_eq!(wallet(Some("second")).file(None).unwrap(), hotkeys.join("second"));
         let words = wallet(None).file(None).unwrap_err().to_string();
         assert!(
-            words.contains("that folder has first, second (to make one: BT_WALLET=default btcli"),
+            words.contains("that folder has first, second (to create one: BT_WALLET=default btcli"),
             "{words}"
         );
         assert!(from_home(Path::new("~/wallets")).unwrap().is_absolute());

@@ -116,7 +116,7 @@ pub(super) async fn mine_at(place: &Place, link: &Link, generator: &Generator, o
         .is_err()
     {
         let left = outbox.waiting().len();
-        report(Event::Failed(format!("{left} of the generator's own meshes are not confirmed yet")));
+        report(Event::Failed(format!("{left} source meshes are not confirmed yet")));
     }
 }
 
@@ -265,7 +265,7 @@ async fn round_of_competition(place: &Place, shift: &Shift<'_>, course: &mut Cou
     tell(course.watch.note_cooldown(pause.as_secs()), report);
     match original {
         Some(_) if answer.ticket.is_some() && shift.outbox.backlog().is_some() => report(Event::Failed(
-            "the generator's own mesh is not sent, since too many wait for their upload".to_owned(),
+            "the source mesh is not sent, since too many wait for their upload".to_owned(),
         )),
         Some(original) => shift.outbox.submitted(original, answer.ticket),
         None => {}

@@ -284,7 +284,7 @@ fn environment(cache: &Path, progress: &mut dyn FnMut(&str)) -> Result<PathBuf, 
     progress(&format!("making a Python environment in {}", venv.display()));
     run_step(Command::new("python3").args(["-m", "venv", "--clear"]).arg(&venv))
         .map_err(ExportError::Environment)?;
-    progress("installing PyTorch and the networks' libraries; some gigabytes, once");
+    progress("installing PyTorch and the models' libraries; several gigabytes, once");
     let requirements = folder.join("requirements.txt");
     fs::write(&requirements, REQUIREMENTS).map_err(file_error(&requirements))?;
     let mut pip = Command::new(&python);

@@ -26,7 +26,7 @@ pub enum PlaceError {
     #[error("{0}")]
     Link(BrokenLink),
     /// It holds what must not be replaced, or mixed with the set.
-    #[error("`{}` holds {what}, so nothing was changed there; name another folder, or move that away", folder.display())]
+    #[error("`{}` contains {what}, so nothing was changed there; choose another folder, or move that away", folder.display())]
     Taken { folder: PathBuf, what: String },
 }
 

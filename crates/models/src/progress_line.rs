@@ -79,7 +79,7 @@ fn say(text: &str) {
 fn announcement(progress: Progress) -> String {
     let left = megabytes(progress.bytes_total - progress.bytes_there);
     format!(
-        "the models that score are downloaded from Hugging Face: {left} MB, once for all networks on this machine"
+        "the scoring models are downloaded from Hugging Face: {left} MB, once for all networks on this machine"
     )
 }
 

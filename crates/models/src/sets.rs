@@ -122,7 +122,7 @@ pub enum SetError {
     #[error(transparent)]
     Write(#[from] WriteError),
     /// Nobody has exported the original's models on this machine.
-    #[error("the original's models are not on this machine; `sn17 models get original` makes them")]
+    #[error("404-GEN's models are not on this machine; `sn17 models get original` creates them")]
     NotExported,
     /// A set could not be deleted.
     #[error("cannot delete `{}`: {cause}; {}", path.display(), for_unwritable(path))]

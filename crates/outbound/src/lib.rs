@@ -74,13 +74,13 @@ const PRIVATE_NAMES: [&str; 4] = ["localhost", "local", "internal", "home.arpa"]
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum OutboundError {
     /// Not a URL with a host.
-    #[error("it is no URL")]
+    #[error("it is not a valid URL")]
     NotAUrl,
     /// Its scheme is not allowed: the answer could be read and changed on the way.
-    #[error("it must be https, as every redirect from it")]
+    #[error("it must be https, and so must every redirect from it")]
     NotEncrypted,
     /// It contains a user or a password.
-    #[error("it must not hold a user or a password")]
+    #[error("it must not contain a user or a password")]
     HasUser,
     /// It has this address, which is in a private network.
     #[error("it leads to {0}, which is not on the public internet")]
@@ -91,7 +91,7 @@ pub enum OutboundError {
     #[error("it redirects more than {REDIRECTS_MAX} times")]
     Redirects,
     /// The server answered with another status than 200.
-    #[error("it is answered with status {0}")]
+    #[error("the server responded with status {0}")]
     Status(u16),
     /// The answer is larger than the caller allows.
     #[error("it has more than {0} bytes")]

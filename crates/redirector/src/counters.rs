@@ -28,7 +28,7 @@ impl Default for Counters {
     fn default() -> Self {
         let mut registry = Registry::with_prefix("sn17");
         let answers = Family::default();
-        registry.register("redirector_answers", "Requests answered; 307 is sent on", answers.clone());
+        registry.register("redirector_answers", "Responses by status; 307 is a redirect", answers.clone());
         Self { registry, answers }
     }
 }

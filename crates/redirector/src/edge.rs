@@ -24,7 +24,7 @@ pub(super) enum EdgeError {
     #[error("must begin with https:// or http://")]
     Scheme,
     /// It has a user, a query or a fragment, which a redirect could not keep.
-    #[error("may have a host, a port and a path, nothing else")]
+    #[error("may only have a host, a port and a path")]
     Surplus,
 }
 

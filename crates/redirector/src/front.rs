@@ -106,7 +106,7 @@ fn connections_max() -> u32 {
     let connections = files_max.saturating_sub(OTHER_FILES).max(1);
     let connections = u32::try_from(connections).unwrap_or(CONNECTIONS_MAX).min(CONNECTIONS_MAX);
     if connections < CONNECTIONS_MAX {
-        tracing::warn!(files_max, connections, "few open files are allowed, raise `ulimit -n`");
+        tracing::warn!(files_max, connections, "the limit on open files is low; raise `ulimit -n`");
     }
     connections
 }

@@ -71,7 +71,7 @@ async fn redirect(args: RedirectorArgs) -> anyhow::Result<()> {
     tracing::info!("stopping: open connections may finish");
     stop.send_replace(true);
     for front in fronts {
-        front.await.context("a listener ended badly")?;
+        front.await.context("a listener stopped with an error")?;
     }
     Ok(())
 }

@@ -90,7 +90,7 @@ pub enum RenderError {
         maximum: u64,
     },
     /// So many splats lie over each other that rendering would take too long.
-    #[error("{found} splats lie over each other on average, at most {maximum} can be rendered")]
+    #[error("{found} splats overlap on average, at most {maximum} can be rendered")]
     TooMuchOverdraw {
         /// Number of splats found over a pixel, on average.
         found: u64,
@@ -107,7 +107,7 @@ pub enum RenderError {
     #[error("the device failed: {0}")]
     Device(String),
     /// The picture is empty or too large.
-    #[error("a picture of {size_px} px cannot be rendered, its size must be 1 to {maximum} px")]
+    #[error("an image of {size_px} px cannot be rendered, its size must be 1 to {maximum} px")]
     Size {
         /// The size asked for.
         size_px: u32,

@@ -34,7 +34,7 @@ pub enum InvalidSplat {
     },
     /// The splats are so large that they can only be a blur.
     #[error(
-        "every splat is as large as the object: the file holds sizes where their natural logarithms belong"
+        "every splat is as large as the object: the file contains sizes instead of their natural logarithms"
     )]
     PlainSizes,
     /// Too large a share of the splats is transparent.

@@ -23,7 +23,7 @@ impl fmt::Display for BrokenLink {
         let (link, target) = (self.link.display(), self.target.display());
         write!(
             formatter,
-            "`{link}` is a link to `{target}`, which is not there; mount its disk, or delete the link"
+            "`{link}` is a link to `{target}`, which does not exist; mount its disk, or delete the link"
         )
     }
 }

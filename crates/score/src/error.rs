@@ -23,7 +23,7 @@ pub enum ScoreError {
     Run { role: Role, message: String },
     /// A model's answer to the sample input is too far from the CPU's answer.
     #[error(
-        "model `{role}` differs from the CPU's answer by {deviation:.3}, and the limit is {limit}; update the GPU's driver, \
+        "model `{role}` differs from the CPU's output by {deviation:.3}, and the limit is {limit}; update the GPU's driver, \
          hide the GPU with CUDA_VISIBLE_DEVICES, or use `--provider cpu`"
     )]
     WrongAnswer { role: Role, deviation: f32, limit: f32 },
@@ -43,7 +43,7 @@ pub enum ScoreError {
     ViewsSize(usize),
     /// The prompt picture is empty or too large, or its number of bytes does not match its size.
     #[error(
-        "a prompt picture of {width}x{height} px with {bytes} bytes is not RGBA of 1 to {PROMPT_SIZE_PX_MAX} px a side"
+        "a prompt image of {width}x{height} px with {bytes} bytes is not RGBA of 1 to {PROMPT_SIZE_PX_MAX} px a side"
     )]
     PromptSize { width: usize, height: usize, bytes: usize },
 }

@@ -43,7 +43,7 @@ impl Provider {
             ProviderChoice::Auto => Ok(match try_cuda() {
                 Ok(()) => Self::Cuda,
                 Err(error) => {
-                    tracing::warn!(error, "CUDA does not work, the models run on the processor instead");
+                    tracing::warn!(error, "CUDA does not work, the models run on the CPU instead");
                     Self::Cpu
                 }
             }),

@@ -89,8 +89,8 @@ pub enum RuntimeError {
     TooOld { path: PathBuf, found: String },
     /// CUDA is required but does not work.
     #[error(
-        "the models cannot run on CUDA: {0}; it takes ORT_DYLIB_PATH to an onnxruntime-gpu, with CUDA 13 and cuDNN 9 where \
-         the loader finds them, and a GPU"
+        "the models cannot run on CUDA: {0}; set ORT_DYLIB_PATH to the library of onnxruntime-gpu, and check that a GPU, CUDA \
+         13 and cuDNN 9 are installed"
     )]
     Cuda(String),
     /// The file is not a loadable ONNX Runtime library.
@@ -209,7 +209,7 @@ fn fetch(python: &Path, folder: &Path) -> Result<PathBuf, RuntimeError> {
     run(Command::new(python).args(["-m", "zipfile", "-e"]).arg(&wheel).arg(&unpacked))?;
 
     let library = library_in(&unpacked.join("onnxruntime").join("capi"))
-        .ok_or_else(|| RuntimeError::Fetch("the wheel holds no libonnxruntime".to_owned()))?;
+        .ok_or_else(|| RuntimeError::Fetch("the wheel contains no libonnxruntime".to_owned()))?;
     let name =
         library.file_name().ok_or_else(|| RuntimeError::Fetch("the library has no name".to_owned()))?;
     let target = folder.join(name);

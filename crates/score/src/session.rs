@@ -225,7 +225,7 @@ impl LoadedModel {
             return Ok(());
         }
         let role = self.models[0].0;
-        Err(ScoreError::Run { role, message: "it answers otherwise than at first".to_owned() })
+        Err(ScoreError::Run { role, message: "its output has changed since the first run".to_owned() })
     }
 
     /// Compares the first answer with that of the unoptimised graph on the CPU. `checked` is that of [`Manifest::model_path`].

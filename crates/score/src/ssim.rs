@@ -59,7 +59,7 @@ pub fn cyclic_pairs(frames: &[u8], width: usize, height: usize) -> Vec<f32> {
         "a frame of {width}x{height} pixels is smaller than the window"
     );
     let frame_values = CHANNELS * width * height;
-    assert!(frames.len().is_multiple_of(frame_values), "the last frame is not whole");
+    assert!(frames.len().is_multiple_of(frame_values), "the last frame is incomplete");
     let frames: Vec<&[u8]> = frames.chunks_exact(frame_values).collect();
     first_pairs(&frames, [width, height], frames.len())
 }

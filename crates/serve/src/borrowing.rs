@@ -162,7 +162,7 @@ impl Borrower {
     }
 
     async fn take(&self, link: &GatewayLink, task: LentTask) -> anyhow::Result<BorrowedTask> {
-        let task = upright(task, self.app.policy().tasks).await.context("its picture cannot be used")?;
+        let task = upright(task, self.app.policy().tasks).await.context("its image cannot be used")?;
         Ok(self.app.borrow(&link.url, &task).await?)
     }
 
@@ -178,7 +178,7 @@ impl Borrower {
         if let Ok(proof) = self.proof().await
             && let Err(error) = link.return_task(proof, its_id, &failure).await
         {
-            tracing::debug!(gateway, %its_id, error = format!("{error:#}"), "the gateway is not told");
+            tracing::debug!(gateway, %its_id, error = format!("{error:#}"), "the gateway was not notified");
         }
     }
 
@@ -191,7 +191,7 @@ impl Borrower {
             let (why, asked) = match self.try_to_return(&link, &task).await {
                 Ok(Returned::Accepted) => {
                     if self.has_recovered(gateway) {
-                        tracing::info!(gateway, "a gateway takes results again");
+                        tracing::info!(gateway, "a gateway accepts results again");
                     }
                     tracing::info!(gateway, %its_id, "returned a task");
                     end = BorrowedEnd::Returned;
@@ -206,7 +206,11 @@ impl Borrower {
                 Err(error) => (format!("{error:#}"), Duration::ZERO),
             };
             if self.has_failed(gateway) {
-                tracing::warn!(gateway, why, "a gateway takes no results: they are sent again for a minute");
+                tracing::warn!(
+                    gateway,
+                    why,
+                    "a gateway does not accept results: they are sent again for a minute"
+                );
             }
             // A longer wait would lose the result, so one more try is made before its time is over.
             let left = Duration::from_millis(task.until.0.saturating_sub(self.app.now().0));

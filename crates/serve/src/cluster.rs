@@ -119,7 +119,7 @@ async fn follow(app: Arc<App>, peer: GatewayLink) {
             }
             Err(error) if heard_at.elapsed() > SILENT_AFTER && !is_missed => {
                 let error = format!("{error:#}");
-                tracing::warn!(peer = peer.url, error, "a gateway of the cluster does not answer");
+                tracing::warn!(peer = peer.url, error, "a gateway of the cluster does not respond");
                 is_missed = true;
                 if let Some(node_id) = listed.take() {
                     app.forget_peer(node_id);

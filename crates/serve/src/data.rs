@@ -97,10 +97,10 @@ impl DataFolder {
         match kind {
             Kind::Network => Ok(Self::at(root)),
             Kind::Free => anyhow::bail!(
-                "{shown} holds no network: name its folder with --data, or start one with `sn17 serve --data {shown}`"
+                "{shown} contains no network: pass the network's folder with --data, or start one with `sn17 serve --data {shown}`"
             ),
             Kind::File | Kind::Other(_) => {
-                anyhow::bail!("{shown} holds no network: name its folder with --data")
+                anyhow::bail!("{shown} contains no network: pass the network's folder with --data")
             }
             Kind::Backup | Kind::HalfRestored | Kind::WithoutStore(_) => {
                 Err(anyhow::Error::msg(kind.refusal(root).unwrap_or_default()))
@@ -116,7 +116,7 @@ impl DataFolder {
             Kind::Backup => "a backup",
             Kind::Network | Kind::HalfRestored | Kind::WithoutStore(_) => "the data folder of a network",
         };
-        anyhow::bail!("{} is {what}: name another folder", root.display())
+        anyhow::bail!("{} is {what}: choose another folder", root.display())
     }
 
     /// Whether a network has committed anything in this folder.
@@ -229,7 +229,7 @@ impl DataFolder {
         let make = || ss58::encode(&sr25519::Keypair::from_mini_secret(&host::random_secret()).hotkey());
         let text = self.secret(HOTKEY, make)?;
         ss58::decode(&text)
-            .with_context(|| format!("{}/{HOTKEY} is not an ss58 address", self.root.display()))
+            .with_context(|| format!("{}/{HOTKEY} is not an SS58 address", self.root.display()))
     }
 
     /// Writes a note of where this process listens.
@@ -391,7 +391,7 @@ mod tests {
         let root = outside.path().join("file");
         std::fs::write(&root, "").unwrap();
         assert!(DataFolder::create(&root).unwrap_err().to_string().contains("file"));
-        assert!(DataFolder::open(&root).unwrap_err().to_string().contains("file holds no network"));
+        assert!(DataFolder::open(&root).unwrap_err().to_string().contains("file contains no network"));
     }
 
     #[test]
@@ -401,7 +401,7 @@ mod tests {
         let refused = || {
             let error = DataFolder::open(&root).unwrap_err().to_string();
             assert!(
-                error.contains("data holds no network") && error.contains("sn17 serve --data "),
+                error.contains("data contains no network") && error.contains("sn17 serve --data "),
                 "{error}"
             );
         };

@@ -55,7 +55,7 @@ impl GatewayLink {
     pub(super) fn listed(gateway: &Gateway) -> anyhow::Result<Self> {
         let url = Url::parse(&format!("https://{}:{}", gateway.domain, gateway.http_port))?;
         let is_plain = url.host_str().is_some_and(|host| host.eq_ignore_ascii_case(&gateway.domain));
-        anyhow::ensure!(is_plain && url.path() == "/", "its domain is no host name");
+        anyhow::ensure!(is_plain && url.path() == "/", "its domain is not a valid host name");
         Self::public(&url)
     }
 
@@ -146,12 +146,12 @@ fn builder() -> reqwest::ClientBuilder {
 async fn read(request: RequestBuilder, bytes_max: usize) -> anyhow::Result<TasksReply> {
     let mut answer = request.send().await.map_err(address::shown_by)?;
     let body = sn17_outbound::read_within(&mut answer, bytes_max).await?;
-    let body = body.with_context(|| format!("its answer has more than {bytes_max} bytes"))?;
+    let body = body.with_context(|| format!("its response has more than {bytes_max} bytes"))?;
     if answer.status() != StatusCode::OK {
         let words: String = String::from_utf8_lossy(&body).chars().take(200).collect();
-        anyhow::bail!("it answers {}: {}", answer.status().as_u16(), words.escape_debug());
+        anyhow::bail!("it responded with {}: {}", answer.status().as_u16(), words.escape_debug());
     }
-    TasksReply::read(&body).context("its answer is not what a gateway says")
+    TasksReply::read(&body).context("its response is not that of a gateway")
 }
 
 #[cfg(test)]

@@ -52,7 +52,7 @@ impl JudgingArgs {
         }
         anyhow::ensure!(self.named != Some(JudgeChoice::Model), "--judge model needs --judge-url");
         let noted =
-            || folder.judge().context("name this network's judge once more, with --judge or --judge-url");
+            || folder.judge().context("select this network's judge again, with --judge or --judge-url");
         Ok(match self.named.map_or_else(noted, |named| Ok(Some(named)))? {
             Some(JudgeChoice::Model) => {
                 tracing::warn!("a vision model has judged this network so far, but --judge-url is missing");
@@ -70,7 +70,7 @@ impl JudgingArgs {
             (JudgeChoice::Model, Some(url)) => {
                 format!("{} at {url}; the log says how it does on a test question", self.model.judge_model)
             }
-            (JudgeChoice::BuiltIn, _) => "built-in: the networks that score".to_owned(),
+            (JudgeChoice::BuiltIn, _) => "built-in: the scoring models".to_owned(),
             _ => "none, so no duels (--judge built-in, or --judge-url for a vision model)".to_owned(),
         }
     }
@@ -95,7 +95,7 @@ impl JudgingArgs {
 /// Asks a question with a known answer as soon as the judge is there. The app logs what is wrong with a judge that fails it.
 async fn test(app: Arc<App>, judge: Arc<dyn Judge>) {
     let Ok(Ok(known)) = tokio::task::spawn_blocking(pairs::plain).await else {
-        return tracing::warn!("the pictures of the judge's test question cannot be drawn");
+        return tracing::warn!("the images of the judge's test question cannot be rendered");
     };
     loop {
         let secs = match app.try_judge(&*judge, &known).await {
@@ -105,7 +105,9 @@ async fn test(app: Arc<App>, judge: Arc<dyn Judge>) {
                 return tracing::info!("the judge has passed its test question");
             }
             Ok(()) | Err(_) => {
-                return tracing::warn!("the judge has failed its test question; `sn17 judge try` says more");
+                return tracing::warn!(
+                    "the judge has failed its test question; `sn17 judge try` shows details"
+                );
             }
         };
         tokio::time::sleep(Duration::from_secs(secs)).await;

@@ -82,7 +82,7 @@ pub(crate) async fn sweeps(app: Arc<App>, store: Embedded) {
             _ = sweep.tick() => {
                 match app.sweep().await {
                     Ok(done) if done == sn17_app::Upkeep::default() => {}
-                    Ok(done) => tracing::debug!(?done, "looked after overdue items"),
+                    Ok(done) => tracing::debug!(?done, "handled overdue items"),
                     Err(error) => pause("ledger", &error).await,
                 }
                 if let Err(error) = app.settle_dead_letters().await {
@@ -177,7 +177,7 @@ pub(crate) async fn prompts(app: Arc<App>, followed: Option<(FollowedCollector, 
 }
 
 async fn pause(what: &str, error: &PortError) {
-    tracing::error!(%error, "the {what} does not answer");
+    tracing::error!(%error, "the {what} does not respond");
     tokio::time::sleep(PAUSE).await;
 }
 

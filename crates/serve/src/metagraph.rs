@@ -81,7 +81,7 @@ fn version(file: &Path) -> anyhow::Result<Option<Version>> {
     match std::fs::metadata(file).and_then(|metadata| Ok((metadata.modified()?, metadata.len()))) {
         Ok(version) => Ok(Some(version)),
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(error).with_context(|| format!("cannot look at {}", file.display())),
+        Err(error) => Err(error).with_context(|| format!("cannot access {}", file.display())),
     }
 }
 

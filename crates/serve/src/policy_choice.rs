@@ -13,7 +13,7 @@ use sn17_store::Embedded;
 use crate::config::{Config, Verdicts};
 use crate::data::DataFolder;
 
-const NAME_IT: &str = "name this network's policy once more, with --policy on-demand or --competition";
+const NAME_IT: &str = "select this network's policy again, with --policy on-demand or --competition";
 
 /// The policy as far as it is known before the store is open. So a wrong one is refused before the folder is changed.
 pub(crate) fn expected(config: &Config) -> anyhow::Result<FullPolicy> {

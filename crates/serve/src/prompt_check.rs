@@ -30,7 +30,7 @@ impl PromptCheckArgs {
         let text = TextFile::read(file, WRITTEN_BYTES_MAX)?;
         let words = table::column_alone(text.as_str(), &WORD_COLUMNS);
         let words = words.and_then(|words| Ok(RefusedWords::read(&words)?));
-        words.with_context(|| format!("{} is no list of refused words", file.display()))
+        words.with_context(|| format!("{} is not a valid list of blocked words", file.display()))
     }
 
     /// Who refuses prompts, as `serve` prints it at its start; none if nobody does.
@@ -38,7 +38,7 @@ impl PromptCheckArgs {
         let words = self.refused_words.as_ref().map(|file| format!("the words in {}", file.display()));
         let service = self.moderation.moderation_url.clone();
         let rules: Vec<String> = words.into_iter().chain(service).collect();
-        (!rules.is_empty()).then(|| format!("refused by {}", rules.join(" and by ")))
+        (!rules.is_empty()).then(|| format!("checked by {}", rules.join(" and by ")))
     }
 
     /// The check of each prompt.
@@ -77,7 +77,7 @@ mod tests {
         assert!(error.ends_with("line 3: `***` has no letter or digit"), "{error}");
         let error = format!("{:#}", words(b"gun\n\n***\n").unwrap_err());
         assert!(
-            error.ends_with(" is no list of refused words: line 3: `***` has no letter or digit"),
+            error.ends_with(" is not a valid list of blocked words: line 3: `***` has no letter or digit"),
             "{error}"
         );
         assert!(PromptCheckArgs::default().words().unwrap().is_empty());

@@ -77,7 +77,7 @@ fn upgrade_notice(edition: Edition) -> Option<String> {
     let name = edition.name();
     match edition {
         Edition::Two | Edition::Three => {
-            Some(format!("{name} refuses more honest results than later sets. {ADDS}"))
+            Some(format!("{name} rejects more honest results than later sets. {ADDS}"))
         }
         Edition::Four => Some(format!("this network scores with {name}. {ADDS}")),
         Edition::One | Edition::Five => None,
@@ -114,8 +114,9 @@ async fn noted(folder: &DataFolder, app: &App, data: &Path) -> anyhow::Result<Op
         // Earlier releases have noted it as it was typed, most likely beside the data folder.
         let places = [models.clone(), data.join("..").join(&models)];
         let place = places.into_iter().find(|place| place.is_dir());
-        let place = place
-            .with_context(|| format!("{} names {}, which is no folder", file.display(), models.display()))?;
+        let place = place.with_context(|| {
+            format!("{} names {}, which is not a folder", file.display(), models.display())
+        })?;
         return Ok(Some(Choice::Folder(if models.is_absolute() { models } else { real_path(&place) })));
     }
     anyhow::ensure!(noted.is_some() || !app.has_real_scores().await?, "{} is missing", file.display());
@@ -149,7 +150,7 @@ impl Start {
     ) -> anyhow::Result<Self> {
         let (named, has_standings) = (config.models.clone().map(with_whole_path), app.has_standings().await?);
         let noted = if named.is_none() && has_standings {
-            let advice = "name the models that have rated this network's miners once more, with --models";
+            let advice = "select the models that have rated this network's miners again, with --models";
             noted(folder, app, &config.data).await.context(advice)?
         } else {
             let mut noted = folder.models().unwrap_or_default().map(with_whole_path);
@@ -263,7 +264,7 @@ mod tests {
     #[test]
     fn a_network_with_an_earlier_edition_learns_what_the_newest_adds() {
         let notice = upgrade_notice(Edition::Four).unwrap();
-        assert!(notice.contains("whole prompt") && !notice.contains("refuses"), "{notice}");
+        assert!(notice.contains("whole prompt") && !notice.contains("rejects"), "{notice}");
         assert!(notice.contains(&format!("`--models {}`", Edition::NEWEST.name())), "{notice}");
         assert_eq!(upgrade_notice(Edition::NEWEST), None);
     }

@@ -67,7 +67,7 @@ impl Part {
     async fn stop(self) {
         self.stop.send_replace(true);
         if let Err(error) = self.task.await {
-            tracing::error!(%error, "a part of the network ended badly");
+            tracing::error!(%error, "a part of the network stopped with an error");
         }
     }
 }
@@ -276,12 +276,12 @@ impl Server {
         tokio::select! {
             told = signal => told?,
             reason = self.store.stopped() => anyhow::bail!(
-                "the store in {} has stopped: {reason}; start again once that is mended",
+                "the store in {} has stopped: {reason}; start again once that is fixed",
                 self.folder.ledger().display()
             ),
         }
         service_manager::tell_stopping();
-        tracing::info!("stopping: open requests and the submission in hand may finish");
+        tracing::info!("stopping: open requests and the current submission may finish");
         tokio::select! {
             () = self.stop() => Ok(()),
             told = stop_signal() => told,
@@ -315,7 +315,7 @@ fn check_purpose(config: &Config) -> anyhow::Result<()> {
         || !matches!((folder.models(), folder.judge()), (Ok(None), Ok(None | Some(JudgeChoice::None))));
     anyhow::ensure!(
         config.routes != Routes::Collector || !scores(),
-        "{} is the data folder of a network that scores, not of a collector: name another with --data",
+        "{} is the data folder of a network that scores, not of a collector: choose another with --data",
         config.data.display()
     );
     Ok(())
@@ -367,7 +367,7 @@ async fn registered(config: &Config, folder: &DataFolder, app: &Arc<App>) -> any
     metagraph.apply(app).await?;
     if let Some(file) = config.metagraph.as_ref().filter(|file| !file.exists()) {
         tracing::warn!(
-            "there is no {} (--metagraph): nobody is registered until it is there",
+            "there is no {} (--metagraph): nobody is registered until the file exists",
             file.display()
         );
     }

@@ -17,6 +17,6 @@ pub(super) fn tell_stopping() {
 #[cfg(unix)]
 fn tell(state: sd_notify::NotifyState<'_>) {
     if let Err(error) = sd_notify::notify(&[state]) {
-        tracing::warn!(%error, "cannot tell the service manager how far this program is; see NOTIFY_SOCKET");
+        tracing::warn!(%error, "cannot notify the service manager; see NOTIFY_SOCKET");
     }
 }

@@ -90,9 +90,9 @@ async fn listen(socket: &Path) -> anyhow::Result<UnixListener> {
         Ok(file) if file.file_type().is_socket() => {
             std::fs::remove_file(socket).with_context(|| format!("cannot replace {}", socket.display()))?;
         }
-        Ok(_) => anyhow::bail!("{} exists and is no socket: name a path that is free", socket.display()),
+        Ok(_) => anyhow::bail!("{} exists and is not a socket: choose an unused path", socket.display()),
         Err(error) if error.kind() == ErrorKind::NotFound => {}
-        Err(error) => return Err(error).with_context(|| format!("cannot look at {}", socket.display())),
+        Err(error) => return Err(error).with_context(|| format!("cannot access {}", socket.display())),
     }
     let listener =
         UnixListener::bind(socket).with_context(|| format!("cannot listen at {}", socket.display()))?;
@@ -134,7 +134,7 @@ async fn signatures(socket: &Path) -> anyhow::Result<Signatures> {
         stream.take(ANSWER_BYTES_MAX).read_to_end(&mut answer).await?;
         anyhow::Ok(serde_json::from_slice(&answer)?)
     };
-    let signed = tokio::time::timeout(SIGNED_WITHIN, asked).await.context("it does not answer");
+    let signed = tokio::time::timeout(SIGNED_WITHIN, asked).await.context("it does not respond");
     signed.flatten().with_context(|| {
         let socket = socket.display();
         format!("no signature from {socket}: is `sn17 signer --hotkey FILE {socket}` running?")
@@ -164,7 +164,7 @@ mod tests {
         assert!(asked.to_string().contains("sn17 signer --hotkey"), "{asked}");
 
         let refused = listen(&file).await.unwrap_err();
-        assert!(refused.to_string().ends_with("is no socket: name a path that is free"), "{refused}");
+        assert!(refused.to_string().ends_with("is not a socket: choose an unused path"), "{refused}");
         assert_eq!(
             sn17_chain::wallet::hotkey(&file).unwrap().hotkey(),
             keypair.hotkey(),

@@ -189,7 +189,7 @@ async fn verdict(State(control): State<Control>, Json(verdict): Json<ScriptedVer
         Err(error) => return refuse(&format!("hotkey: {error}")),
     };
     if !(0.0..=1.0).contains(&verdict.score) {
-        return refuse("score must be within 0 and 1");
+        return refuse("score must be from 0 to 1");
     }
     if !control.script.push(hotkey, verdict) {
         return refuse(&format!("at most {SCRIPT_MAX} verdicts may wait for a miner"));

@@ -73,7 +73,10 @@ impl Certificate {
                 }
                 Err(error) if told != Some(written) => {
                     let error = format!("{error:#}");
-                    tracing::warn!(error, "the changed TLS certificate cannot be used: the old one still is");
+                    tracing::warn!(
+                        error,
+                        "the changed TLS certificate cannot be used: the old certificate stays in use"
+                    );
                     told = Some(written);
                 }
                 Err(_) => {}

@@ -147,7 +147,7 @@ pub(crate) fn read_head(dump: &mut impl Read) -> io::Result<u8> {
     let mut head = [0; MAGIC.len() + 1];
     dump.read_exact(&mut head)?;
     match head {
-        [magic @ .., _] if magic != MAGIC => Err(io::Error::other("it holds no rows of sn17")),
+        [magic @ .., _] if magic != MAGIC => Err(io::Error::other("it is not an sn17 database dump")),
         [.., format] if format > FORMAT => Err(io::Error::other(format!(
             "it has format {format}, and this program reads up to {FORMAT}: use the version that runs the network"
         ))),
@@ -221,7 +221,7 @@ mod tests {
             (with(1, PART_BYTES_MAX + 1, b""), "larger than any can be"),
             (with(1 << 16, 0, b""), "larger than any can be"),
             ([MAGIC, &[FORMAT + 1]].concat(), "use the version that runs the network"),
-            (b"<html>Not found</html>".to_vec(), "no rows of sn17"),
+            (b"<html>Not found</html>".to_vec(), "not an sn17 database dump"),
         ] {
             let folder = tempfile::tempdir().unwrap();
             let Err(OpenError::Content(error)) = load_dump(&dump[..], &folder.path().join("store")) else {

@@ -214,10 +214,10 @@ fn upgrade(folder: &Path, draft: &Path, format: u8, steps: &[Step]) -> Result<()
     let needed = 2 * megabytes;
     if let Some(free) = free_bytes(folder).map(|free| free / 1_000_000).filter(|free| *free < needed) {
         return Err(
-            format!("to bring it to format {to} takes {needed} MB of disk, and {free} are free").into()
+            format!("the upgrade to format {to} needs {needed} MB of disk, and {free} are free").into()
         );
     }
-    tracing::info!(megabytes, "bringing the store from format {format} to {to}");
+    tracing::info!(megabytes, "upgrading the store from format {format} to {to}");
     if let Err(error) = write_draft(folder, draft, format, steps) {
         // What cannot be removed now is removed by the next upgrade.
         let _ = fs::remove_dir_all(draft);

@@ -82,7 +82,7 @@ impl Watchdog {
         let since = self.commit_since.load(Ordering::Relaxed);
         let running_ms = self.elapsed_ms().saturating_sub(since.saturating_sub(1));
         if since > 0 && Duration::from_millis(running_ms) >= commit_max {
-            self.stop(format!("a commit hangs since {running_ms} ms"));
+            self.stop(format!("a commit has been stuck for {running_ms} ms"));
         }
     }
 
@@ -105,6 +105,6 @@ mod tests {
         watchdog.watched(|| watchdog.look(Duration::ZERO));
         assert_eq!(watchdog.check().unwrap_err().kind, PortErrorKind::Unavailable);
         watchdog.stop("later reasons do not count");
-        assert!(watchdog.reason().unwrap().starts_with("a commit hangs"));
+        assert!(watchdog.reason().unwrap().starts_with("a commit has been stuck"));
     }
 }

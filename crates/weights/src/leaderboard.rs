@@ -85,12 +85,12 @@ async fn fetch(base: &Endpoint) -> anyhow::Result<Vec<u8>> {
         .send()
         .await
         .map_err(reqwest::Error::without_url)
-        .with_context(|| format!("{base} does not answer"))?;
+        .with_context(|| format!("{base} does not respond"))?;
     let status = response.status();
-    anyhow::ensure!(status == reqwest::StatusCode::OK, "it answers {status}");
+    anyhow::ensure!(status == reqwest::StatusCode::OK, "it responded with {status}");
     let mut bytes = Vec::new();
     while let Some(chunk) = response.chunk().await? {
-        anyhow::ensure!(bytes.len() + chunk.len() <= ANSWER_BYTES_MAX, "its answer is too long");
+        anyhow::ensure!(bytes.len() + chunk.len() <= ANSWER_BYTES_MAX, "its response is too long");
         bytes.extend_from_slice(&chunk);
     }
     Ok(bytes)
@@ -98,14 +98,17 @@ async fn fetch(base: &Endpoint) -> anyhow::Result<Vec<u8>> {
 
 impl Board {
     fn parse(bytes: &[u8], now: UnixMs) -> anyhow::Result<Self> {
-        Self::of(serde_json::from_slice(bytes).context("that is no leaderboard")?, now)
+        Self::of(serde_json::from_slice(bytes).context("it is not a leaderboard")?, now)
     }
 
     pub(crate) fn of(reply: LeaderboardReply, now: UnixMs) -> anyhow::Result<Self> {
         let taken = reply.taken.context("the network has no standings yet")?;
         let age_secs = Duration::from_millis(now.0).as_secs_f64() - taken;
         let is_recent = age_secs.abs() <= AGE_SECS_MAX;
-        anyhow::ensure!(is_recent, "the standings are {age_secs:.0} s old, and may be {AGE_SECS_MAX:.0}");
+        anyhow::ensure!(
+            is_recent,
+            "the standings are {age_secs:.0} s old, and the limit is {AGE_SECS_MAX:.0}"
+        );
         Ok(Self { reply, age_secs })
     }
 

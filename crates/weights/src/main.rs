@@ -96,7 +96,7 @@ async fn run(arguments: Arguments) -> anyhow::Result<()> {
     if spec_versions.is_newer(snapshot.spec_version) {
         let found = snapshot.spec_version;
         warn(&format!(
-            "the chain's runtime {found} is newer than the known {spec_versions}; its answers fit all the same"
+            "the chain's runtime {found} is newer than the known {spec_versions}; continuing, because its responses are valid"
         ));
     }
     let hotkey = ss58::encode(&keypair.hotkey());

@@ -68,7 +68,7 @@ impl SetArgs {
         };
         let weights = Weights::relative(&relative)?;
         let plan = weights::preflight(snapshot, hotkey, weights, self.version_key)
-            .context("the chain would refuse them")?;
+            .context("the chain would reject them")?;
         print(&plan)?;
         call_of(&plan, snapshot, self.reveal_round, now)
     }
@@ -83,7 +83,7 @@ pub(crate) fn call_of(
 ) -> anyhow::Result<Call> {
     match &plan.route {
         Route::Set => {
-            anyhow::ensure!(reveal_round.is_none(), "the subnet takes weights as they are, and no commits");
+            anyhow::ensure!(reveal_round.is_none(), "the subnet takes plain weights, not commits");
             Ok(Call::set_weights(plan.netuid, &plan.weights, plan.version_key))
         }
         Route::CommitTimelocked { payload, commit_version, .. } => {
@@ -92,7 +92,7 @@ pub(crate) fn call_of(
             let round = reveal_round.unwrap_or(last);
             anyhow::ensure!(
                 round > published,
-                "round {round} hides nothing: quicknet has come to round {published} already"
+                "round {round} hides nothing: quicknet has already reached round {published}"
             );
             anyhow::ensure!(
                 round <= last,

@@ -27,14 +27,14 @@ impl Unattended {
             "the standings come from synthetic models (docs/operators/one-machine.md#weights)"
         );
         let snapshot = Metagraph::new(self.nodes.clone())?.fetch(now, None).await;
-        let snapshot = snapshot.context("the chain cannot be read; name other nodes if that lasts")?;
+        let snapshot = snapshot.context("the chain cannot be read; use other nodes if this continues")?;
         if let Some(warning) = snapshot.mechanisms_warning() {
             tracing::warn!("{warning}");
         }
         let relative = Weights::relative(&board.paid(Scheme::Network, &snapshot)?)?;
         let plan = match weights::preflight(&snapshot, &self.keypair.hotkey(), relative, self.version_key) {
             Err(Obstacle::TooFast { .. }) => return Ok(None),
-            plan => plan.context("the chain would refuse them (docs/operators/one-machine.md#weights)")?,
+            plan => plan.context("the chain would reject them (docs/operators/one-machine.md#weights)")?,
         };
         let call = call_of(&plan, &snapshot, None, now)?;
         let mut failures = Vec::new();
@@ -48,7 +48,7 @@ impl Unattended {
             }
         }
         anyhow::bail!(
-            "no node has taken them; try `sn17-weights set`, or name other nodes: {}",
+            "no node accepted them; try `sn17-weights set`, or use other nodes: {}",
             failures.join("; ")
         )
     }

@@ -116,11 +116,11 @@ fn host_request(
         parts.headers.entry(CONTENT_LENGTH).or_insert_with(|| bytes.into());
     }
     let refused =
-        |what: &str| ConnectorError::user(format!("the host does not take the request's {what}").into());
+        |what: &str| ConnectorError::user(format!("the host does not accept the request's {what}").into());
     let headers = Fields::try_from(parts.headers).map_err(|_| refused("headers"))?;
     let (writer, contents) = wit_stream::new();
     let (ending, trailers) =
-        wit_future::new(|| Err(ErrorCode::InternalError(Some("the body broke off".to_owned()))));
+        wit_future::new(|| Err(ErrorCode::InternalError(Some("the body was interrupted".to_owned()))));
     let (request, sent) = Request::new(headers, Some(contents), trailers, Some(options));
     request.set_method(&parts.method.into()).map_err(|()| refused("method"))?;
     let scheme = parts.uri.scheme().map(Into::into);
@@ -201,7 +201,7 @@ struct BrokenOff(String);
 
 impl std::fmt::Display for BrokenOff {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(formatter, "the answer broke off: {}", self.0)
+        write!(formatter, "the response was interrupted: {}", self.0)
     }
 }
 

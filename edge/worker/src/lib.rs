@@ -32,7 +32,7 @@ async fn respond(request: &web_sys::Request, env: &Env, context: &Context) -> Re
     let service = match Service::of(env) {
         Ok(service) => service,
         Err(error) => {
-            tracing::error!(%error, "the Worker's variables are faulty");
+            tracing::error!(%error, "the Worker's variables are invalid");
             return (StatusCode::INTERNAL_SERVER_ERROR, "internal error").into_response();
         }
     };

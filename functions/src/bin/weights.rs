@@ -33,7 +33,7 @@ async fn set_weights(started: &Started) -> anyhow::Result<Value> {
         .context("put an unencrypted hotkey file into the secret of WeightsHotkeySecretArn")?;
     anyhow::ensure!(
         keypair.hotkey() == app.validator(),
-        "the secret holds the hotkey {}: put that of ValidatorHotkey there",
+        "the secret contains the hotkey {}: store the hotkey of ValidatorHotkey instead",
         sn17_chain::wallet::address(&keypair)
     );
     // A failure here must not keep the miners from being paid.
@@ -44,7 +44,9 @@ async fn set_weights(started: &Started) -> anyhow::Result<Value> {
     }
     let setter = Unattended {
         nodes: chain_settings(|name| variable(name).ok())?,
-        version_key: variable("SN17_VERSION_KEY")?.parse().context("WeightsVersionKey is no whole number")?,
+        version_key: variable("SN17_VERSION_KEY")?
+            .parse()
+            .context("WeightsVersionKey is not a whole number")?,
         keypair,
     };
     let leaderboard = app.leaderboard().await?.context("the network has no standings yet")?;

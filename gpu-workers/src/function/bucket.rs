@@ -30,7 +30,7 @@ pub(super) async fn fetch(blobs: &dyn Blobs, prefix: &str, folder: &Path) -> any
 async fn fetch_file(blobs: &dyn Blobs, prefix: &str, file: &File, folder: &Path) -> anyhow::Result<()> {
     let File { name, sha256 } = file;
     let is_plain = BlobKey(name.clone()).parts().is_ok_and(|parts| parts.len() == 1);
-    ensure!(is_plain, "{prefix}/{FILE_NAME} names `{name}`, which is no plain name of a file");
+    ensure!(is_plain, "{prefix}/{FILE_NAME} names `{name}`, which is not a plain file name");
     let (whole, partial) = (folder.join(name), folder.join(format!("{name}.part")));
     if whole.is_file() {
         return Ok(());

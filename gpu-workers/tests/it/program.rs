@@ -238,7 +238,7 @@ fn sigterm_ends_it_well_even_while_the_queue_does_not_answer() {
     };
     let log = std::fs::read_to_string(&log).unwrap();
     assert_eq!(status.code(), Some(0), "{log}");
-    assert!(log.contains("stopped: nothing is in hand"), "{log}");
+    assert!(log.contains("stopped: no jobs are running"), "{log}");
 }
 
 /// The network is unreachable, so another error would show that the worker has gone past the check.

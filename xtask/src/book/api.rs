@@ -10,8 +10,7 @@ const CONSTRAINTS: [&str; 8] =
 
 pub(super) fn page(document: &Value) -> Result<String, fmt::Error> {
     let mut page =
-        "# HTTP API\n\nEvery network serves this description as `/openapi.json`.\n\n## Routes\n"
-            .to_owned();
+        "# HTTP API\n\nEvery network serves this description as `/openapi.json`.\n\n## Routes\n".to_owned();
     for (path, operations) in entries(&document["paths"]) {
         for (method, operation) in entries(operations) {
             writeln!(page, "\n### `{} {path}`", method.to_uppercase())?;

@@ -71,7 +71,7 @@ fn a_released_folder_moves_to_a_stack_and_back_though_each_step_is_killed() {
     for step in ["it is empty", "files    copying", "table    writing", "queues   sending"] {
         operator.kills(restore, step);
     }
-    operator.fails("sn17-aws resume", "half of a restore: run that again");
+    operator.fails("sn17-aws resume", "unfinished restore: run `sn17-aws restore` again");
     operator.succeeds(restore, "table    writing 0 of");
     operator.succeeds(restore, "is restored from first already");
     let (stack, deployed) = (operator.stack(), operator.deployed());
@@ -85,14 +85,14 @@ fn a_released_folder_moves_to_a_stack_and_back_though_each_step_is_killed() {
     assert_eq!((OF_FOLDER.add_task(&deployed), OF_FOLDER.visit(&deployed)), (503, before.clone()));
     for step in ["table    reading", "files    copying", "opening the store"] {
         operator.kills("sn17-aws backup second", step);
-        operator.fails("sn17 restore second --dry-run", "no whole backup");
+        operator.fails("sn17 restore second --dry-run", "not a complete backup");
     }
     assert!(
         operator
             .succeeds("sn17-aws backup second", "files    copying 0 of")
             .contains("second is written and checked")
     );
-    operator.fails("sn17-aws backup second", "is there already");
+    operator.fails("sn17-aws backup second", "already exists");
     operator.fails("sn17-aws restore second", "moved is not changed");
     operator.succeeds("sn17 restore second --data back", "--policy back/policy.json");
     verify_indexes(&operator, "back");

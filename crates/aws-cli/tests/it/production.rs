@@ -111,7 +111,7 @@ fn check_weights(operator: &Operator, stack: &Stack, node: &FakeNode) {
     // Subnet 17, the one uid 1 with the whole weight, version key 0.
     assert!(hex::encode(&node.submitted()[0]).ends_with("110004010004ffff0000000000000000"));
     node.change(|chain| chain.verdict = vec![1, 0, 1]);
-    fails("no node has taken them");
+    fails("no node accepted them");
 
     let status_after = |reveal| {
         node.change(|chain| {
@@ -128,7 +128,7 @@ fn check_weights(operator: &Operator, stack: &Stack, node: &FakeNode) {
     assert!(applied["alarm"] == false && applied["applied_at"].is_u64(), "{applied}");
 
     node.answer_with(|_, _, _| Some(sn17_test_support::chain_node::status(503)));
-    fails("name other nodes");
+    fails("use other nodes");
 }
 
 /// Writes the record of uid 1 with a result, and the leaderboard that the sweeper would make of it.

@@ -240,7 +240,7 @@ fn due_entry(entry: &Attributes) -> PortResult<Due> {
 }
 
 fn invalid(entry: &Attributes) -> PortError {
-    PortError::new(PortErrorKind::Corrupt, format!("an index holds the entry {entry:?}"))
+    PortError::new(PortErrorKind::Corrupt, format!("an index contains the entry {entry:?}"))
 }
 
 #[cfg(test)]

@@ -148,7 +148,7 @@ fn is_out_of_reach(view: &View, position: OpenPosition, now: UnixMs) -> bool {
 
 fn position_of(entry: &Attributes) -> PortResult<OpenPosition> {
     field(entry, OPEN_SORT).and_then(parse_open_sort).ok_or_else(|| {
-        let message = format!("the index of open tasks holds {:?}", field(entry, OPEN_SORT));
+        let message = format!("the index of open tasks contains {:?}", field(entry, OPEN_SORT));
         PortError::new(PortErrorKind::Corrupt, message)
     })
 }

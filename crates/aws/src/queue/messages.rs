@@ -55,7 +55,7 @@ impl SqsQueue {
             Err(error) => return all(port_error("send messages", &error)),
         };
         let unanswered =
-            PortError::new(PortErrorKind::Unavailable, "SQS does not say whether a message was taken");
+            PortError::new(PortErrorKind::Unavailable, "SQS does not say whether a message was accepted");
         let mut outcomes: Vec<PortResult<()>> = all(unanswered);
         for entry in output.successful() {
             if let Some(outcome) = entry.id().parse().ok().and_then(|id: usize| outcomes.get_mut(id)) {

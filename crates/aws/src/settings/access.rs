@@ -81,7 +81,7 @@ pub(super) fn secret(text: &str) -> Result<Secret, String> {
     if text.chars().count() >= SECRET_CHARS_MIN {
         return Ok(Secret(text.to_owned()));
     }
-    Err(format!("is no secret of at least {SECRET_CHARS_MIN} characters"))
+    Err(format!("must be a secret of at least {SECRET_CHARS_MIN} characters"))
 }
 
 /// A part of AWS's credentials.
@@ -89,8 +89,7 @@ fn credential(text: &str) -> Result<String, String> {
     if text.len() <= CREDENTIAL_BYTES_MAX && text.bytes().all(|byte| byte.is_ascii_graphic()) {
         return Ok(text.to_owned());
     }
-    Err("is no part of AWS credentials: it has spaces, other characters than ASCII's, or is too long"
-        .to_owned())
+    Err("is not a valid AWS credential: it has spaces or non-ASCII characters, or is too long".to_owned())
 }
 
 /// A word that can become part of a host's name.
@@ -99,5 +98,5 @@ fn region(text: &str) -> Result<String, String> {
     if text.len() <= REGION_BYTES_MAX && text.bytes().all(allowed) {
         return Ok(text.to_owned());
     }
-    Err("is no name of a region, such as `eu-central-1`".to_owned())
+    Err("is not a valid region name, such as `eu-central-1`".to_owned())
 }

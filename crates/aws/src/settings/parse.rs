@@ -29,7 +29,7 @@ pub(super) fn table_name(text: &str) -> Result<String, String> {
     if (3..=255).contains(&text.len()) && text.bytes().all(allowed) {
         return Ok(text.to_owned());
     }
-    Err("is no name of a table: 3 to 255 letters, digits, `_`, `-` and `.`".to_owned())
+    Err("is not a valid table name: use 3 to 255 letters, digits, `_`, `-` and `.`".to_owned())
 }
 
 /// Amazon S3's rule for names of buckets, except for its reserved prefixes and suffixes.
@@ -43,7 +43,7 @@ pub(super) fn bucket_name(text: &str) -> Result<String, String> {
     {
         return Ok(text.to_owned());
     }
-    Err("is no name of a bucket: 3 to 63 lower-case letters, digits, `-` and `.`".to_owned())
+    Err("is not a valid bucket name: use 3 to 63 lower-case letters, digits, `-` and `.`".to_owned())
 }
 
 /// An absolute URL of a host.
@@ -54,7 +54,7 @@ pub(super) fn url(text: &str) -> Result<String, String> {
     if is_host && text.len() <= URL_BYTES_MAX && text.bytes().all(|byte| byte.is_ascii_graphic()) {
         return Ok(text.to_owned());
     }
-    Err("is no URL of a host: `https://host` or `http://host`, a path if need be".to_owned())
+    Err("is not a valid URL: use `https://host` or `http://host`, with an optional path".to_owned())
 }
 
 /// The URL of a queue: its host, then its account and its name.
@@ -64,7 +64,7 @@ pub(super) fn queue_url(text: &str) -> Result<String, String> {
     if path.is_some_and(|(_, path)| !path.trim_matches('/').is_empty()) {
         return Ok(text);
     }
-    Err("is no URL of a queue: it lacks the queue's name".to_owned())
+    Err("is not a valid queue URL: it lacks the queue's name".to_owned())
 }
 
 /// A short word, since it is used as a dimension of metrics.
@@ -73,12 +73,12 @@ pub(super) fn stage(text: &str) -> Result<String, String> {
     if text.len() <= 32 && text.bytes().all(allowed) {
         return Ok(text.to_owned());
     }
-    Err("is no stage: at most 32 letters, digits and `-`".to_owned())
+    Err("is not a valid stage: use at most 32 letters, digits and `-`".to_owned())
 }
 
 pub(super) fn shards(text: &str) -> Result<u16, String> {
     let shards = text.parse().ok().filter(|shards| (1..=SHARDS_MAX).contains(shards));
-    shards.ok_or_else(|| format!("is no number from 1 to {SHARDS_MAX}"))
+    shards.ok_or_else(|| format!("must be a number from 1 to {SHARDS_MAX}"))
 }
 
 pub(super) fn edge_shards(text: &str) -> Result<u16, String> {
@@ -87,14 +87,14 @@ pub(super) fn edge_shards(text: &str) -> Result<u16, String> {
         return Ok(shards);
     }
     Err(format!(
-        "is more than {EDGE_SHARDS_MAX}: one request at an edge may not make the calls that more shards take"
+        "is more than {EDGE_SHARDS_MAX}: more shards would exceed an edge's limit on calls per request"
     ))
 }
 
 pub(super) fn policy(text: &str) -> Result<FullPolicy, String> {
     let policy = FullPolicy::named(text).map_or_else(|| sn17_wire::policy::full_from_json(text), Ok);
-    let policy = policy.map_err(|error| format!("is no policy: {error}"))?;
-    policy.validate().map_err(|error| format!("is no policy: {error}"))?;
+    let policy = policy.map_err(|error| format!("is not a valid policy: {error}"))?;
+    policy.validate().map_err(|error| format!("is not a valid policy: {error}"))?;
     Ok(policy)
 }
 
@@ -103,20 +103,20 @@ pub(super) fn judge(text: &str) -> Result<JudgeChoice, String> {
         "built-in" => Ok(JudgeChoice::BuiltIn),
         "model" => Ok(JudgeChoice::Model),
         "none" => Ok(JudgeChoice::None),
-        _ => Err("is no judge: `built-in`, `model` or `none`".to_owned()),
+        _ => Err("is not a valid judge: use `built-in`, `model` or `none`".to_owned()),
     }
 }
 
 pub(super) fn count(text: &str) -> Result<u32, String> {
-    text.parse().map_err(|_| "is no whole number from 0 on".to_owned())
+    text.parse().map_err(|_| "must be a whole number, 0 or more".to_owned())
 }
 
 pub(super) fn refused_words(text: &str) -> Result<RefusedWords, String> {
-    RefusedWords::read(text).map_err(|error| format!("is no list of words: {error}"))
+    RefusedWords::read(text).map_err(|error| format!("is not a valid list of words: {error}"))
 }
 
 pub(super) fn validator(text: &str) -> Result<Hotkey, String> {
-    ss58::decode(text).map_err(|error| format!("is no hotkey: {error}"))
+    ss58::decode(text).map_err(|error| format!("is not a valid hotkey: {error}"))
 }
 
 /// A name or an ARN. The error does not repeat the text, since it may be the secret itself, put here by mistake.
@@ -124,5 +124,5 @@ pub(super) fn secret_id(text: &str) -> Result<String, String> {
     if text.len() <= URL_BYTES_MAX && text.bytes().all(|byte| byte.is_ascii_graphic()) {
         return Ok(text.to_owned());
     }
-    Err("is no name of a secret".to_owned())
+    Err("is not a valid secret name".to_owned())
 }

@@ -251,25 +251,25 @@ fn every_fault_is_said_at_once() {
 
 #[test]
 fn faulty_values_are_refused() {
-    check("SN17_TABLE", "a/b", "name of a table");
-    check("SN17_BUCKET", "Upper", "name of a bucket");
-    check("SN17_BUCKET", "-ab", "name of a bucket");
-    check("SN17_SCORING_QUEUE_URL", "sqs.amazonaws.com/1/q", "URL of a host");
+    check("SN17_TABLE", "a/b", "valid table name");
+    check("SN17_BUCKET", "Upper", "valid bucket name");
+    check("SN17_BUCKET", "-ab", "valid bucket name");
+    check("SN17_SCORING_QUEUE_URL", "sqs.amazonaws.com/1/q", "not a valid URL");
     check("SN17_SCORING_QUEUE_URL", "https://sqs.amazonaws.com/", "lacks the queue's name");
-    check("SN17_SCORING_DEAD_LETTERS_URL", "https://user@host/1/q", "URL of a host");
-    check("SN17_EDGE_URL", "https://", "URL of a host");
-    check("SN17_EDGE_URL", "https://a b", "URL of a host");
-    check("SN17_FRONT_SECRET", "too short", "no secret of at least 32");
-    check("SN17_JUDGE_URL", "judge.example.org", "URL of a host");
+    check("SN17_SCORING_DEAD_LETTERS_URL", "https://user@host/1/q", "not a valid URL");
+    check("SN17_EDGE_URL", "https://", "not a valid URL");
+    check("SN17_EDGE_URL", "https://a b", "not a valid URL");
+    check("SN17_FRONT_SECRET", "too short", "a secret of at least 32");
+    check("SN17_JUDGE_URL", "judge.example.org", "not a valid URL");
     check("SN17_SHARDS", "0", "1 to 1024");
     check("SN17_SHARDS", "1025", "1 to 1024");
     check("SN17_SHARDS", "four", "1 to 1024");
-    check("SN17_POLICY", "{", "no policy");
-    check("SN17_POLICY", r#"{"unknown":1}"#, "no policy");
+    check("SN17_POLICY", "{", "not a valid policy");
+    check("SN17_POLICY", r#"{"unknown":1}"#, "not a valid policy");
     check("SN17_POLICY", r#"{"tasks":{"copies":0}}"#, "tasks.copies");
     check("SN17_REFUSED_WORDS", "gun, !!", "line 1: `!!` has no letter or digit");
-    check("SN17_VALIDATOR_HOTKEY", &ALICE[1..], "no hotkey");
-    check("SN17_API_KEY_SECRET_ID", "a b", "name of a secret");
+    check("SN17_VALIDATOR_HOTKEY", &ALICE[1..], "not a valid hotkey");
+    check("SN17_API_KEY_SECRET_ID", "a b", "valid secret name");
 }
 
 #[test]
@@ -300,10 +300,10 @@ fn faulty_values_of_an_edge_are_refused() {
     check_edge("SN17_ADMIN_KEY", &ADMIN_KEY[..31], "at least 32 characters");
     check_edge("SN17_SHARDS", "129", "is more than 128");
     check_edge("SN17_SHARDS", "1025", "1 to 1024");
-    check_edge("AWS_REGION", "eu central", "name of a region");
-    check_edge("AWS_REGION", &"a".repeat(33), "name of a region");
-    check_edge("AWS_ACCESS_KEY_ID", "AK\nID", "AWS credentials");
-    check_edge("AWS_SECRET_ACCESS_KEY", "with a space", "AWS credentials");
-    check_edge("AWS_SESSION_TOKEN", &"t".repeat(8193), "AWS credentials");
-    check_edge("AWS_ENDPOINT_URL", "127.0.0.1:4570", "URL of a host");
+    check_edge("AWS_REGION", "eu central", "valid region name");
+    check_edge("AWS_REGION", &"a".repeat(33), "valid region name");
+    check_edge("AWS_ACCESS_KEY_ID", "AK\nID", "valid AWS credential");
+    check_edge("AWS_SECRET_ACCESS_KEY", "with a space", "valid AWS credential");
+    check_edge("AWS_SESSION_TOKEN", &"t".repeat(8193), "valid AWS credential");
+    check_edge("AWS_ENDPOINT_URL", "127.0.0.1:4570", "not a valid URL");
 }

@@ -34,18 +34,18 @@ pub enum KeyfileError {
     TooLarge { bytes_max: u64 },
     /// Encrypted by a wallet from before the `$NACL` format.
     #[error(
-        "it is encrypted in an old format ({0}); write it anew from its mnemonic, which this asks for: BT_WALLET=WALLET btcli \
-         wallet regen-hotkey --wallet-hotkey HOTKEY --overwrite"
+        "it is encrypted in an old format ({0}); recreate it from its mnemonic with: BT_WALLET=WALLET btcli wallet regen-hotkey \
+         --wallet-hotkey HOTKEY --overwrite"
     )]
     OldFormat(&'static str),
     /// Encrypted, but shorter than any encrypted file.
-    #[error("it is encrypted, but cut off")]
+    #[error("it is encrypted, but truncated")]
     CutOff,
     /// The password is wrong, or the file is damaged.
-    #[error("the password does not open it")]
+    #[error("the password is wrong")]
     WrongPassword,
     /// The same of the password in [`crate::wallet::PASSWORD`].
-    #[error("it is encrypted, and the password in the variable {variable} does not open it", variable = crate::wallet::PASSWORD)]
+    #[error("it is encrypted, and the password in the variable {variable} is wrong", variable = crate::wallet::PASSWORD)]
     WrongVariable,
     /// There is no password, and nobody to ask.
     #[error(
@@ -57,22 +57,24 @@ pub enum KeyfileError {
     #[error("cannot derive the key from the password: {0}")]
     Derivation(argon2::Error),
     /// Neither UTF-8 nor marked as UTF-16.
-    #[error("it is no text")]
+    #[error("it is not a text file")]
     NotText,
     /// Not JSON, or not an object with the expected members.
-    #[error("it is no hotkey file of a bittensor wallet")]
+    #[error("it is not a Bittensor hotkey file")]
     NotJson(#[from] serde_json::Error),
     /// An export of polkadot-js or of a browser wallet.
     #[error(
-        "it is an export of a browser wallet; make a hotkey file of its mnemonic, which this asks for: BT_WALLET=WALLET btcli \
-         wallet regen-hotkey --wallet-hotkey HOTKEY"
+        "it is an export of a browser wallet; create a hotkey file from its mnemonic with: BT_WALLET=WALLET btcli wallet \
+         regen-hotkey --wallet-hotkey HOTKEY"
     )]
     BrowserExport,
     /// It holds an ed25519 key.
-    #[error("its key is not of the kind sr25519, with which miners sign (cryptoType {0})")]
+    #[error("its key is not an sr25519 key, which miners need for signing (cryptoType {0})")]
     ForeignKind(u8),
     /// It holds the public half of a key only.
-    #[error("it holds no secret, only a public key; the hotkey itself is the file without `pub` in its name")]
+    #[error(
+        "it contains no secret, only a public key; the hotkey itself is the file without `pub` in its name"
+    )]
     OnlyPublic,
     /// What speaks against each of its secrets.
     #[error("{0}")]
@@ -199,14 +201,14 @@ fn of_private_key(text: &str) -> Result<Vec<Keypair>, String> {
     let bytes = bytes.ok_or("is not 128 hex digits")?;
     let keys = [Keypair::from_private_key(&bytes), Keypair::from_ed25519_private_key(&bytes)];
     let keys: Vec<Keypair> = keys.into_iter().flatten().collect();
-    if keys.is_empty() { Err("is no sr25519 key".to_owned()) } else { Ok(keys) }
+    if keys.is_empty() { Err("is not an sr25519 key".to_owned()) } else { Ok(keys) }
 }
 
 /// The key of a mnemonic by Substrate's derivation, which stretches the entropy instead of the words.
 fn of_phrase(text: &str) -> Result<Vec<Keypair>, String> {
     let words = text.split_whitespace().map(str::to_lowercase).collect::<Vec<_>>().join(" ");
-    let mnemonic =
-        Mnemonic::<English>::from_phrase(words).map_err(|_| "is no English mnemonic of BIP-39".to_owned())?;
+    let mnemonic = Mnemonic::<English>::from_phrase(words)
+        .map_err(|_| "is not an English BIP-39 mnemonic".to_owned())?;
     let mut stretched = [0; 64];
     pbkdf2::pbkdf2_hmac::<pbkdf2::sha2::Sha512>(
         mnemonic.entropy(),
@@ -299,7 +301,7 @@ mod tests {
     #[test]
     fn what_cannot_sign_says_why_and_what_to_do() {
         let files = [
-            (json!({ "ss58Address": ALICE, "publicKey": null }).to_string(), "holds no secret"),
+            (json!({ "ss58Address": ALICE, "publicKey": null }).to_string(), "contains no secret"),
             (
                 json!({ "secretSeed": PHRASE_SEED, "ss58Address": ALICE }).to_string(),
                 "does not belong to its secretSeed",
@@ -308,20 +310,26 @@ mod tests {
             (json!({ "secretSeed": "0x12" }).to_string(), "secretSeed is not 64 hex digits"),
             (
                 json!({ "privateKey": format!("0x{}", "ff".repeat(64)) }).to_string(),
-                "privateKey is no sr25519 key",
+                "privateKey is not an sr25519 key",
             ),
-            (json!({ "secretPhrase": "bottom drive" }).to_string(), "secretPhrase is no English mnemonic"),
-            (json!({ "secretSeed": PHRASE_SEED, "cryptoType": 0 }).to_string(), "not of the kind sr25519"),
+            (
+                json!({ "secretPhrase": "bottom drive" }).to_string(),
+                "secretPhrase is not an English BIP-39 mnemonic",
+            ),
+            (
+                json!({ "secretSeed": PHRASE_SEED, "cryptoType": 0 }).to_string(),
+                "its key is not an sr25519 key",
+            ),
             (json!({ "encoded": "x", "encoding": {}, "address": ALICE }).to_string(), "its mnemonic"),
             ("$ANSIBLE_VAULT;1.1;AES256\n3030".to_owned(), "old format (Ansible Vault)"),
             ("gAAAAABh".to_owned(), "old format (Fernet)"),
-            ("hello".to_owned(), "no hotkey file of a bittensor wallet"),
+            ("hello".to_owned(), "not a Bittensor hotkey file"),
         ];
         for (file, words) in files {
             let said = read(file.as_bytes()).unwrap_err();
             assert!(said.contains(words), "{file}: {said}");
         }
-        assert_eq!(read(b"\xff\xff\0").unwrap_err(), "it is no text");
+        assert_eq!(read(b"\xff\xff\0").unwrap_err(), "it is not a text file");
     }
 
     #[test]

@@ -10,7 +10,7 @@ pub struct Weights {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the weight of uid {uid} is negative or no number")]
+#[error("the weight of uid {uid} is negative or not a number")]
 pub struct WeightsError {
     /// The uid with the invalid weight.
     pub uid: u16,

@@ -255,7 +255,7 @@ async fn answers_that_are_not_json_rpc_are_refused() {
             .to_string()
             .into_response()
     };
-    check_fault(head, no_id, "refused with code -32700: Parse error").await;
+    check_fault(head, no_id, "rejected with code -32700: Parse error").await;
 }
 
 #[tokio::test]

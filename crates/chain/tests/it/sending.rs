@@ -60,10 +60,10 @@ async fn the_runtimes_verdict_is_told() {
     };
     check(&[1, 0, 3], "invalid: the nonce has been used").await;
     check(&[1, 0, 4], "invalid: the signature is bad").await;
-    check(&[1, 0, 7, 6], "invalid: refused by the runtime's own rules (number 6)").await;
-    check(&[1, 0, 99], "invalid: for a reason unknown here").await;
-    check(&[1, 1, 0], "not to be told: reason 0").await;
-    check(&[1, 1, 2, 8], "not to be told: reason 2 (number 8)").await;
+    check(&[1, 0, 7, 6], "invalid: rejected by the runtime's own rules (number 6)").await;
+    check(&[1, 0, 99], "invalid: for an unknown reason").await;
+    check(&[1, 1, 0], "validity unknown: reason 0").await;
+    check(&[1, 1, 2, 8], "validity unknown: reason 2 (number 8)").await;
     check(&[1, 0, 7], "`error.custom` cannot be read").await;
     check(&[1, 0, 3, 0], "1 bytes too many").await;
     check(&[2], "`result` cannot be read").await;

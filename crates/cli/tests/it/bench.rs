@@ -57,7 +57,7 @@ fn misses(user: &User, folder: &str) -> Vec<u64> {
 #[test]
 fn an_outage_ends_the_run_and_is_not_in_its_report() {
     for (outage, words) in
-        [("echo 'out of memory' >&2; exit 1", "out of memory"), ("exit 0", "the answer is empty")]
+        [("echo 'out of memory' >&2; exit 1", "out of memory"), ("exit 0", "the response is empty")]
     {
         let user = user_with("a once b c d e");
         user.write("outage", outage);
@@ -83,9 +83,9 @@ fn prompts_that_fail_by_themselves_are_in_the_report_without_secrets() {
     user.is_told(
         &format!("{bench} --open"),
         0,
-        &["is not asked again", "accepted", "No browser can be opened"],
+        &["is not called again", "accepted", "Cannot open a browser"],
     );
-    user.is_told(&format!("{bench} --open --json"), 0, &[r#""rows":"#, "No browser can be opened"]);
+    user.is_told(&format!("{bench} --open --json"), 0, &[r#""rows":"#, "Cannot open a browser"]);
     assert_eq!(asked(&user), "");
 }
 

@@ -99,7 +99,7 @@ fn variables_are_taken_as_people_meant_them() {
         String::from_utf8(output.stderr).unwrap()
     };
     let said = refused(&["keys", "list"], "SN17_DATA", "\"nowhere\"\r");
-    assert!(said.starts_with("error: nowhere holds no network"), "{said}");
+    assert!(said.starts_with("error: nowhere contains no network"), "{said}");
     for (name, value) in [
         ("SN17_VALIDATOR_HOTKEY", "5Grw"),
         ("SN17_TRUSTED_PROXIES", "here"),

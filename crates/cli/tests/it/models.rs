@@ -53,8 +53,8 @@ fn a_folder_that_holds_something_else_is_not_changed() {
         ("models get --to project", "`models.json` that is not of this set"),
         ("models synthetic project", "`models.json` that is not of this set"),
         ("models synthetic graphs", "`iqa.onnx` that is not of this set"),
-        ("bench --generator builtin:procedural --out open", "holds other files"),
-        ("bench --generator builtin:procedural --out data/api-key-secret", "holds other files"),
+        ("bench --generator builtin:procedural --out open", "contains other files"),
+        ("bench --generator builtin:procedural --out data/api-key-secret", "contains other files"),
     ] {
         user.is_refused(line, &[words]);
     }
@@ -84,9 +84,9 @@ fn a_file_of_the_right_length_with_other_bytes_is_fetched_again() {
         fs::File::create(user.path(OPEN).join(&*file.name)).unwrap().set_len(file.bytes).unwrap();
     }
     user.is_told("models", 0, &["damaged"]);
-    user.is_told("models check", 1, &["is damaged; `sn17 models get open-1` fetches"]);
+    user.is_told("models check", 1, &["is damaged; `sn17 models get open-1` downloads"]);
     let serve = "serve --listen 127.0.0.1:0 --data data --models open-1";
-    user.is_told(serve, 1, &["it is damaged; `sn17 models get open-1` fetches"]);
+    user.is_told(serve, 1, &["it is damaged; `sn17 models get open-1` downloads"]);
     // The others need not be read to the end.
     for file in &PUBLISHED[1..] {
         fs::remove_file(user.path(OPEN).join(&*file.name)).unwrap();
@@ -197,7 +197,7 @@ fn check_and_verify_take_a_set_or_a_folder() {
         for models in ["synthetic", ".cache/sn17/models/synthetic-2"] {
             user.is_told(&format!("{command} {models}"), 0, &["every model runs"]);
         }
-        user.is_refused(&format!("{command} open"), &["`sn17 models get open` gets it"]);
+        user.is_refused(&format!("{command} open"), &["`sn17 models get open` downloads it"]);
     }
     for line in ["models check mine", "bench --generator builtin:procedural --models mine"] {
         user.is_refused(line, &["there is no such folder; `sn17 models get --to mine`"]);

@@ -78,7 +78,7 @@ fn one_command_is_a_network_that_guests_join_and_that_outlasts_a_kill() {
     new_user().is_told(&join, 1, &["works only once"]);
     let mut link: sn17_wire::members::JoinLink = line.parse().unwrap();
     link.certificate = Some([0; 32]);
-    guest.is_told(&format!("miner --procedural --join {link}"), 1, &["certificate is not the link's"]);
+    guest.is_told(&format!("miner --procedural --join {link}"), 1, &["certificate does not match the link"]);
 
     drop(server);
     let elsewhere = r#"{"url": "https://elsewhere.example", "key": "k"}"#;

@@ -255,7 +255,7 @@ impl AdminClient {
         let query = after.map_or_else(String::new, |uid| format!("&after={uid}"));
         let request = self.client.get(self.url(&format!("standings?synthetic=true{query}")));
         let page = self.send::<Standings>(request).await?.check();
-        page.context("the server answered with something else than standings")
+        page.context("the server's response does not contain standings")
     }
 
     /// Restores a page of standings; returns the outcome for each miner.
@@ -275,17 +275,21 @@ impl AdminClient {
             .send()
             .await
             .map_err(address::shown_by)
-            .context("the network's admin routes do not answer")?;
+            .context("cannot reach the network's admin API")?;
         let status = response.status();
         anyhow::ensure!(
             status != StatusCode::NOT_FOUND,
-            "the running version makes no backups: stop it, and copy its folder"
+            "the running version does not support backups: stop it, and copy its folder"
         );
         anyhow::ensure!(
             status != StatusCode::UNAUTHORIZED,
             "the data folder's admin-key has changed since the network started: put it back, or restart the network"
         );
-        anyhow::ensure!(status.is_success(), "the server answered {status}: {}", response.text().await?);
+        anyhow::ensure!(
+            status.is_success(),
+            "the server responded with {status}: {}",
+            response.text().await?
+        );
         while let Some(piece) = response.chunk().await? {
             file.write_all(&piece)?;
         }
@@ -302,7 +306,7 @@ impl AdminClient {
 
     async fn response_to(&self, request: reqwest::RequestBuilder) -> anyhow::Result<reqwest::Response> {
         let request = request.header("x-admin-key", &self.admin_key);
-        request.send().await.map_err(with_advice).context("the network's admin routes do not answer")
+        request.send().await.map_err(with_advice).context("cannot reach the network's admin API")
     }
 
     async fn read<T: DeserializeOwned>(response: reqwest::Response) -> anyhow::Result<T> {
@@ -311,9 +315,10 @@ impl AdminClient {
         let words = || {
             let json: serde_json::Value = serde_json::from_slice(&body).unwrap_or_default();
             let reason = json["message"].as_str().map_or_else(|| String::from_utf8_lossy(&body), Into::into);
-            format!("the server answered {status}: {reason}")
+            format!("the server responded with {status}: {reason}")
         };
         anyhow::ensure!(status.is_success(), words());
-        serde_json::from_slice(&body).context("the server answered something else")
+        serde_json::from_slice(&body)
+            .context("unexpected response from the server; check that the URL is that of an sn17 network")
     }
 }

@@ -136,7 +136,7 @@ impl Smoke {
     fn new(args: SmokeArgs, data: &Path) -> anyhow::Result<Self> {
         let (url, admin_key) = match args.url {
             Some(url) => {
-                (url, args.admin_key.context("an URL needs --admin-key, or the variable SN17_ADMIN_KEY")?)
+                (url, args.admin_key.context("a URL needs --admin-key, or the variable SN17_ADMIN_KEY")?)
             }
             None => super::running(data)?,
         };
@@ -198,9 +198,9 @@ impl Smoke {
         let preflight = self.client.request(reqwest::Method::OPTIONS, format!("{}/v1/tasks", self.url));
         let answered =
             async { preflight.header("access-control-request-method", "POST").send().await?.bytes().await };
-        answered
-            .await
-            .context("a CORS preflight gets no answer, so pages of other origins cannot call the API")?;
+        answered.await.context(
+            "a CORS preflight gets no response, so web pages of other origins cannot call the API",
+        )?;
         Ok(((), "ready".to_owned()))
     }
 
@@ -226,7 +226,7 @@ impl Smoke {
         self.register_afresh().await?;
         let (ip, port) = self.axon_address.clone();
         let hotkey = ss58::decode(&roster.validator).context("the validator has no address")?;
-        let words = format!("registered {own}, to be thrown away, at {ip}:{port}");
+        let words = format!("registered the temporary miner {own} at {ip}:{port}");
         Ok((Some(Link::new(Axon { ip, port, hotkey }, Arc::clone(&self.keypair))?), words))
     }
 
@@ -255,7 +255,7 @@ impl Smoke {
             let response = request.json(&body).send().await?;
             let (status, answer) = (response.status(), response.bytes().await?);
             if status.is_success() {
-                let added: Added = serde_json::from_slice(&answer).context("it answered something else")?;
+                let added: Added = serde_json::from_slice(&answer).context("unexpected response")?;
                 let words = format!("\"{PROMPT}\" is task {}", added.id);
                 return Ok((added.id, words));
             }
@@ -274,7 +274,7 @@ impl Smoke {
                 Ok(reply) => match reply.task {
                     Some(task) if task.id == id => return Ok((task, "got the task".to_owned())),
                     Some(other) => {
-                        last = format!("task {} came in its place", other.id);
+                        last = format!("task {} was assigned instead", other.id);
                         self.register_afresh().await?;
                     }
                     None => "no task came".clone_into(&mut last),
@@ -308,7 +308,7 @@ impl Smoke {
             let is_busy = matches!(code.as_u16(), 429 | 503);
             anyhow::ensure!(code.is_success() || is_busy, "{code}: {}", String::from_utf8_lossy(&answer));
             if !is_busy {
-                let status: Status = serde_json::from_slice(&answer).context("it answered something else")?;
+                let status: Status = serde_json::from_slice(&answer).context("unexpected response")?;
                 match status.status.as_str() {
                     "Success" => {
                         let (uid, rating) =
@@ -335,7 +335,7 @@ impl Smoke {
         let is_synthetic = response.headers().contains_key("x-sn17-synthetic");
         let mut way = "directly".to_owned();
         if response.status().is_redirection() {
-            let location = response.headers().get(LOCATION).context("a redirect to nowhere")?;
+            let location = response.headers().get(LOCATION).context("a redirect has no valid target")?;
             let link = Url::parse(&self.url)?.join(location.to_str()?)?;
             way = format!("from {}", link.host_str().unwrap_or("the store"));
             // The link itself authorises the download, so the store does not get our API key.
@@ -423,7 +423,7 @@ fn axon_address(url: &str) -> anyhow::Result<(String, u16)> {
     let (parsed, url) = (Url::parse(url), address::shown(url));
     let parsed = parsed.with_context(|| format!("{url} is not a URL"))?;
     let host = parsed.host_str().with_context(|| format!("{url} has no host"))?;
-    anyhow::ensure!(parsed.path() == "/", "miners find their routes at the root of a host, not below {url}");
+    anyhow::ensure!(parsed.path() == "/", "miners need a URL without a path, not {url}");
     Ok((host.to_owned(), parsed.port().unwrap_or(80)))
 }
 

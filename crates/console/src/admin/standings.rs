@@ -90,7 +90,7 @@ pub(super) async fn restore(args: RestoreArgs, data: &Path) -> anyhow::Result<()
     let snapshot = Standings::read(text.as_bytes()).map_err(|error| {
         if let StandingsError::Malformed(json) = &error { text.malformed(json) } else { error.into() }
     });
-    let snapshot = snapshot.with_context(|| format!("{} holds no standings", args.file.display()))?;
+    let snapshot = snapshot.with_context(|| format!("{} does not contain standings", args.file.display()))?;
     let Destination { json, .. } = args.target;
     if !json {
         println!("standings of validator {} at {}", ss58::encode(&snapshot.validator), snapshot.taken.secs());
@@ -109,10 +109,10 @@ pub(super) async fn restore(args: RestoreArgs, data: &Path) -> anyhow::Result<()
 pub(super) async fn import(args: ImportArgs, data: &Path) -> anyhow::Result<()> {
     let state = TextFile::read(&args.state, original::STATE_BYTES_MAX)?;
     let state = parse(&state, original::read_state)
-        .with_context(|| format!("{} is not the original's state", args.state.display()))?;
+        .with_context(|| format!("{} is not a 404-GEN validator's state file", args.state.display()))?;
     let ratings = TextFile::read(&args.ratings, original::RATINGS_BYTES_MAX)?;
     let ratings = parse(&ratings, original::read_ratings)
-        .with_context(|| format!("{} are not the original's ratings", args.ratings.display()))?;
+        .with_context(|| format!("{} are not a 404-GEN validator's ratings", args.ratings.display()))?;
     let (mode, json) = (args.target.mode(), args.target.json);
     let admin = args.target.network.open(data)?;
     let (validator, neurons) = admin.network().await?;
@@ -149,7 +149,7 @@ impl Admin {
             whole.miners.extend(page.miners);
             whole.next = page.next;
         }
-        anyhow::bail!("the server's standings do not end")
+        anyhow::bail!("the server returned too many pages of standings")
     }
 
     async fn standings_after(&self, after: Option<u16>) -> anyhow::Result<Snapshot> {
@@ -165,7 +165,7 @@ impl Admin {
             Self::Store(app) => Ok((app.validator(), app.roster().await?)),
             Self::Server(server) => {
                 let Roster { validator, neurons } = server.roster().await?;
-                let neurons = Metagraph { neurons }.check().context("the server's metagraph is none")?;
+                let neurons = Metagraph { neurons }.check().context("the server's metagraph is invalid")?;
                 Ok((ss58::decode(&validator)?, neurons))
             }
         }

@@ -35,8 +35,8 @@ impl Contents {
         }
         let sentence = match findings.len() {
             0 => whole,
-            1 => format!("{flawed}, with 1 fault"),
-            faults => format!("{flawed}, with {faults} faults"),
+            1 => format!("{flawed}, with 1 error"),
+            faults => format!("{flawed}, with {faults} errors"),
         };
         let items = self.items.map(|items| format!("{items} items, ")).unwrap_or_default();
         print(&format!("{sentence}: {items}{} files, {} MB\n", self.files, self.bytes.div_ceil(1_000_000)))

@@ -101,7 +101,7 @@ pub(super) fn make_folders(folder: &Path) -> anyhow::Result<()> {
         .recursive(true)
         .mode(0o700)
         .create(folder)
-        .with_context(|| format!("cannot make {}", folder.display()))
+        .with_context(|| format!("cannot create {}", folder.display()))
 }
 
 /// A private folder in `parent` that goes when it is dropped.
@@ -122,7 +122,7 @@ pub(super) fn is_free(folder: &Path) -> anyhow::Result<bool> {
             if let Ok(target) = fs::read_link(folder).map(PathBuf::into_os_string)
                 && !folder.exists()
             {
-                anyhow::bail!("{} is a link to {}, which is not there", folder.display(), target.display());
+                anyhow::bail!("{} is a link to {}, which does not exist", folder.display(), target.display());
             }
             Ok(!folder.exists())
         }

@@ -43,24 +43,24 @@ pub struct BackupArgs {
 pub fn back_up(args: &BackupArgs) -> anyhow::Result<()> {
     let folder = DataFolder::open(&args.data)?.making_nothing();
     let (backup, shown) = (real_path(&args.backup), args.backup.display());
-    anyhow::ensure!(files::is_free(&args.backup)?, "{shown} is there already; name a new or an empty folder");
+    anyhow::ensure!(files::is_free(&args.backup)?, "{shown} already exists; choose a new or empty folder");
     if let Some(part) = parts(&args.data).find(|part| backup.starts_with(real_path(part))) {
         anyhow::bail!(
-            "{shown} would be lost with the data folder; name a folder outside of {}",
+            "{shown} would be lost with the data folder; choose a folder outside {}",
             part.display()
         );
     }
-    folder.check_key_secret().context("no backup is made")?;
+    folder.check_key_secret().context("no backup was made")?;
 
     let runtime = runtime()?;
     // A stopped network stays stopped until this is dropped.
     let source = Source { admin: Admin::open(&folder)?, data: &args.data, runtime: &runtime };
     let stop = Stop::listen(&runtime);
-    let (contents, findings) = stop.explain(write(source, &backup, &stop), "no backup is made")?;
+    let (contents, findings) = stop.explain(write(source, &backup, &stop), "no backup was made")?;
     let sentences = [format!("{shown} is written and checked"), format!("{shown} is written")];
     contents.print(args.json, &findings, sentences)?;
     let has_losses = findings.iter().any(|finding| finding.is_loss);
-    anyhow::ensure!(!has_losses, "{shown} does not restore a whole network: keep the earlier backups");
+    anyhow::ensure!(!has_losses, "{shown} is an incomplete backup: keep the earlier backups");
     Ok(())
 }
 
@@ -95,7 +95,7 @@ fn write(source: Source<'_>, backup: &Path, stop: &Stop) -> anyhow::Result<(Cont
     let (sums, findings) = copy(&source, draft.path(), stop)?;
     drop(source);
 
-    let failed = "the backup fails its check, and is not kept";
+    let failed = "the backup failed verification, and was deleted";
     let bytes = sums.check(draft.path(), stop).context(failed)?;
     DataFolder::at(draft.path()).check_key_secret().context(failed)?;
     let trial = tempfile::tempdir_in(draft.path())?;
@@ -108,7 +108,7 @@ fn write(source: Source<'_>, backup: &Path, stop: &Stop) -> anyhow::Result<(Cont
     let placed = if is_new { fs::rename(draft.path(), backup) } else { move_up(draft.path(), backup) };
     placed
         .and_then(|()| File::open(parent)?.sync_all())
-        .with_context(|| format!("cannot make {}", backup.display()))?;
+        .with_context(|| format!("cannot create {}", backup.display()))?;
     Ok((Contents { files: sums.0.len(), bytes, items: Some(items) }, findings))
 }
 

@@ -42,7 +42,7 @@ pub fn restore(args: &RestoreArgs) -> anyhow::Result<()> {
     let (backup, data) = (&args.backup, &args.data);
     anyhow::ensure!(
         args.dry_run || files::is_free(data)?,
-        "{} is not empty: stop the network and move that folder away, or name another --data",
+        "{} is not empty: stop the network and move that folder away, or choose another --data",
         data.display()
     );
     let runtime = runtime()?;
@@ -51,10 +51,10 @@ pub fn restore(args: &RestoreArgs) -> anyhow::Result<()> {
     let (sums, mut contents, findings) = stop.explain(examine(backup, &stop), left)?;
     let (backup_shown, data_shown) = (backup.display(), data.display());
     if args.dry_run {
-        let sentences = [format!("{backup_shown} is whole"), format!("{backup_shown} can be restored")];
+        let sentences = [format!("{backup_shown} is complete"), format!("{backup_shown} can be restored")];
         contents.print(args.json, &findings, sentences)?;
         let has_losses = findings.iter().any(|finding| finding.is_loss);
-        anyhow::ensure!(!has_losses, "a network that is restored from {backup_shown} is not whole");
+        anyhow::ensure!(!has_losses, "a network that is restored from {backup_shown} is incomplete");
         return Ok(());
     }
     contents.items = Some(stop.explain(fill(data, backup, &sums, &stop), left)?);
@@ -165,7 +165,7 @@ fn copy_all(data: &Path, backup: &Path, sums: &Sums, draft: &Path, stop: &Stop) 
         let copied = files::copy(backup, data, path, stop)?;
         anyhow::ensure!(
             copied.as_ref() == Some(sum),
-            "{} has changed while it was read",
+            "{} changed while it was being read",
             backup.join(path).display()
         );
     }

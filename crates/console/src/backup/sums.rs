@@ -31,7 +31,7 @@ impl Sums {
     pub(super) fn read(backup: &Path) -> anyhow::Result<Self> {
         let file = backup.join(FILE);
         let text = fs::read_to_string(&file).with_context(|| {
-            format!("{} is no whole backup: cannot read {}", backup.display(), file.display())
+            format!("{} is not a complete backup: cannot read {}", backup.display(), file.display())
         })?;
         let entry = |(line, number): (&str, usize)| {
             let (sum, path) = line.split_once("  ").unwrap_or_default();
@@ -39,7 +39,7 @@ impl Sums {
             let is_inside = path.components().all(|part| matches!(part, Component::Normal(_)));
             anyhow::ensure!(
                 sum.len() == 64 && sum.bytes().all(|digit| digit.is_ascii_hexdigit()) && is_inside,
-                "line {number} of {} is damaged; take another backup",
+                "line {number} of {} is damaged; use another backup",
                 file.display()
             );
             Ok((path, sum.to_owned()))
@@ -57,11 +57,11 @@ impl Sums {
         let fault = |what: &str| {
             let advice = if path.starts_with(super::BLOBS) {
                 format!(
-                    "take another backup, or do without this file by deleting it and its line in {}",
+                    "use another backup, or do without this file by deleting it and its line in {}",
                     list.display()
                 )
             } else {
-                format!("take another backup, unless it is its line in {} that is wrong", list.display())
+                format!("use another backup, unless the file's line in {} is wrong", list.display())
             };
             format!("{} {what}; {advice}", file.display())
         };

@@ -56,7 +56,7 @@ impl Folder {
     pub(super) fn check(out: &Path) -> anyhow::Result<()> {
         anyhow::ensure!(
             !out.exists() || is_empty(out) || settings_in(out).is_some(),
-            "{} holds other files, or a run of another version; choose another --out",
+            "{} contains other files, or a run of another version; choose another --out",
             out.display()
         );
         Ok(())
@@ -86,12 +86,12 @@ impl Folder {
         Self::check(path)?;
         match settings_in(path) {
             Some(earlier) if earlier != *settings => anyhow::bail!(
-                "{shown} holds a run with {}; choose another --out",
+                "{shown} contains a run with {}; choose another --out",
                 earlier.difference(settings)
             ),
             Some(_) | None => {}
         }
-        fs::create_dir_all(path).with_context(|| format!("cannot make {shown}; choose another --out"))?;
+        fs::create_dir_all(path).with_context(|| format!("cannot create {shown}; choose another --out"))?;
         if is_empty(path) {
             write_whole(&path.join(SETTINGS), &serde_json::to_vec_pretty(settings)?)?;
         }
@@ -99,7 +99,7 @@ impl Folder {
         let lock = lock.with_context(|| format!("cannot write into {shown}; choose another --out"))?;
         anyhow::ensure!(
             !matches!(lock.try_lock(), Err(fs::TryLockError::WouldBlock)),
-            "another sn17 bench works in {shown}; wait for it, or choose another --out"
+            "another sn17 bench is running in {shown}; wait for it, or choose another --out"
         );
         Ok(Self { path: path.to_owned(), _lock: Some(lock) })
     }
@@ -123,11 +123,11 @@ impl Folder {
             if path.is_file() && !path.ends_with(PAGE) { path.to_owned() } else { folder.join(REPORT) };
         anyhow::ensure!(
             file.exists(),
-            "{} holds no report; an interrupted run writes its own when it ends",
+            "{} has no report; resume the interrupted run to get one",
             folder.display()
         );
         let report = Report::read(&TextFile::read(&file, LIST_BYTES_MAX)?)
-            .with_context(|| format!("{} cannot be compared with", file.display()))?;
+            .with_context(|| format!("cannot compare with {}", file.display()))?;
         let folder = Self { path: folder.to_owned(), _lock: None };
         let mut views = report
             .rows
@@ -136,7 +136,7 @@ impl Folder {
             .map(|row| folder.file(row.number, Part::Views));
         if let Some(missing) = views.find(|file| !file.exists()) {
             anyhow::bail!(
-                "{} is missing; a judge needs the pictures of a report, so give its whole folder",
+                "{} is missing; a judge needs the images of a report, so give its whole folder",
                 missing.display()
             );
         }
@@ -242,9 +242,9 @@ mod tests {
         let next = |settings| numbered(runs.path(), settings);
         let first = Folder::begin(&next(&mine), &mine).unwrap();
         assert_eq!([next(&mine), next(&other)], ["1", "2"].map(|name| runs.path().join(name)));
-        assert!(refusal(Folder::begin(&first.path, &mine)).contains("another sn17 bench works in"));
-        assert!(refusal(Folder::begin(&first.path, &other)).contains("holds a run with another seed"));
-        assert!(refusal(Folder::begin(runs.path(), &mine)).contains("holds other files"));
+        assert!(refusal(Folder::begin(&first.path, &mine)).contains("another sn17 bench is running in"));
+        assert!(refusal(Folder::begin(&first.path, &other)).contains("contains a run with another seed"));
+        assert!(refusal(Folder::begin(runs.path(), &mine)).contains("contains other files"));
         first.publish(&Report::new(mine.clone(), Vec::new()), "a page").unwrap();
         assert_eq!(next(&mine), runs.path().join("2"));
     }
@@ -253,7 +253,7 @@ mod tests {
     fn a_report_is_found_by_any_of_its_names_and_needs_its_pictures() {
         let path = tempfile::tempdir().unwrap();
         let folder = Folder::begin(path.path(), &Settings::default()).unwrap();
-        assert!(refusal(Folder::of_report(path.path())).contains("holds no report"));
+        assert!(refusal(Folder::of_report(path.path())).contains("has no report"));
         folder.publish(&Report::new(Settings::default(), vec![scored(1, 0.8)]), "a page").unwrap();
         assert!(refusal(Folder::of_report(path.path())).contains("0001.png is missing"));
         folder.write(1, Part::Views, b"").unwrap();

@@ -192,7 +192,9 @@ async fn bench(args: &BenchArgs) -> anyhow::Result<()> {
         print(&report.table(&page))?;
     }
     if args.open && open::that_detached(&page).is_err() {
-        eprintln!("No browser can be opened here. The page is one file, which opens on any machine.");
+        eprintln!(
+            "Cannot open a browser here. The report is a single file that you can open on any machine."
+        );
     }
     Ok(())
 }
@@ -224,7 +226,7 @@ fn of_rival(args: &BenchArgs, error: &anyhow::Error) -> anyhow::Error {
         Some(name) => {
             let name = address::shown(name);
             anyhow::anyhow!(
-                "--against {name}: there is no such folder, and it is no generator that works: {words}"
+                "--against {name}: there is no such folder, and it is not a working generator: {words}"
             )
         }
         None => anyhow::anyhow!("--against: {words}"),
@@ -249,7 +251,7 @@ fn wishes(
     };
     anyhow::ensure!(
         prompts.iter().any(|prompt| earlier.row_of(&prompt.key).is_some()),
-        "the earlier report has none of these prompts; without --prompts, its own are taken"
+        "the earlier report has none of these prompts; without --prompts, the report's prompts are used"
     );
     Ok((prompts, args.seed.unwrap_or(earlier.settings.seed)))
 }

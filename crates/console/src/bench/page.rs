@@ -70,7 +70,7 @@ fn figures(report: &Report) -> String {
 
 fn reasons(report: &Report) -> String {
     let other =
-        report.against.as_ref().map(|against| ("Not accepted of the second generator", &against.summary));
+        report.against.as_ref().map(|against| ("Rejected results of the second generator", &against.summary));
     let lists = [("Not accepted", &report.summary)].into_iter().chain(other).map(|(title, summary)| {
         let rows = summary.reasons.iter().map(|reason| {
             format!(r#"<tr><th scope="row">{}<td>{}"#, reason.heading(), escaped(&reason.reason))
@@ -135,7 +135,7 @@ fn object(folder: &Folder, row: &Row) -> String {
         row.size.map(|size| format!(", {} splats, {}", size.splats, megabytes(size.file_bytes as f64)));
     format!(
         r#"<figure>{}<figcaption><p><b class="{verdict}">{verdict}</b>{}</p>{faults}<p class="soft">{}{}{}</p></figcaption></figure>"#,
-        views.unwrap_or_else(|| r#"<div class="none">no picture</div>"#.to_owned()),
+        views.unwrap_or_else(|| r#"<div class="none">no image</div>"#.to_owned()),
         score.unwrap_or_default(),
         metrics.unwrap_or_default(),
         row.seconds.map(seconds).unwrap_or_default(),

@@ -49,11 +49,11 @@ impl Progress {
     pub(super) fn announce(&self, folder: &Folder) {
         let Self { kept, all, .. } = *self;
         match kept {
-            0 => eprintln!("asking for {all} objects, into {folder}"),
+            0 => eprintln!("generating {all} objects, into {folder}"),
             _ if kept == all => {
-                eprintln!("{folder} has all {all} answers, so the generator is not asked again");
+                eprintln!("{folder} has all {all} results, so the generator is not called again");
             }
-            _ => eprintln!("going on in {folder}, which has {kept} of {all} answers"),
+            _ => eprintln!("continuing in {folder}, which has {kept} of {all} results"),
         }
     }
 

@@ -45,7 +45,7 @@ pub(super) fn named(source: &Path, count: Option<u16>, rules: &TaskRules) -> any
             .map(|file| read_picture(&file, rules))
             .collect::<anyhow::Result<_>>()?,
         _ if !source.exists() => anyhow::bail!(
-            "--prompts {} is no file, no folder, and none of {NETWORK}, {SIMPLE} and {PICTURES}",
+            "--prompts {} is not a file, a folder, or one of {NETWORK}, {SIMPLE} and {PICTURES}",
             source.display()
         ),
         _ if image::ImageFormat::from_path(source).is_ok() => vec![read_picture(source, rules)?],
@@ -55,7 +55,7 @@ pub(super) fn named(source: &Path, count: Option<u16>, rules: &TaskRules) -> any
     };
     let mut seen = BTreeSet::new();
     prompts.retain(|prompt| seen.insert(prompt.key.clone()));
-    anyhow::ensure!(!prompts.is_empty(), "{} holds no prompt", source.display());
+    anyhow::ensure!(!prompts.is_empty(), "{} contains no prompts", source.display());
     Ok(prompts)
 }
 
@@ -75,7 +75,8 @@ pub(super) fn of_report(folder: &Folder, report: &Report, count: Option<u16>) ->
 
 fn read_picture(file: &Path, rules: &TaskRules) -> anyhow::Result<Prompt> {
     let bytes = read_within(file, PICTURE_BYTES_MAX)?;
-    let bytes = fitted(&bytes, rules).with_context(|| format!("{} cannot be a prompt", file.display()))?;
+    let bytes =
+        fitted(&bytes, rules).with_context(|| format!("{} cannot be used as a prompt", file.display()))?;
     Ok(Prompt::picture(
         file.file_name().unwrap_or_default().to_string_lossy().into_owned(),
         bytes.into_owned(),
@@ -108,14 +109,14 @@ mod tests {
         assert_eq!(labels(NETWORK, Some(COUNT_MAX)).unwrap().len(), 1_000);
         assert_eq!(labels(SIMPLE, None).unwrap().len(), 50);
         assert!(
-            labels("netwrok", None).unwrap_err().to_string().contains("none of network, simple and pictures")
+            labels("netwrok", None).unwrap_err().to_string().contains("one of network, simple and pictures")
         );
     }
 
     #[test]
     fn a_folder_gives_its_pictures_once_each_and_as_miners_get_them() {
         let folder = tempfile::tempdir().unwrap();
-        assert!(labels(folder.path(), None).unwrap_err().to_string().contains("holds no prompt"));
+        assert!(labels(folder.path(), None).unwrap_err().to_string().contains("contains no prompts"));
         for (name, side) in [("a.png", 1500), ("copy of a.png", 1500), ("b.jpg", 64)] {
             image::DynamicImage::new_rgb8(side, 32).save(folder.path().join(name)).unwrap();
         }

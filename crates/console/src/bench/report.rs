@@ -161,7 +161,7 @@ impl Report {
                  earlier generator again",
                 head["version"].as_str().unwrap_or("another version")
             ),
-            None => anyhow::bail!("it is no report of sn17 bench"),
+            None => anyhow::bail!("it is not a report of sn17 bench"),
         }
     }
 
@@ -202,7 +202,7 @@ impl Report {
         for reason in reasons.iter().take(REASONS_SHOWN) {
             lines.push(format!("{:<23}{}", reason.heading(), reason.reason));
         }
-        lines.extend((reasons.len() > REASONS_SHOWN).then(|| "the page has further reasons".to_owned()));
+        lines.extend((reasons.len() > REASONS_SHOWN).then(|| "the HTML report has more reasons".to_owned()));
         lines.push(String::new());
         lines.extend(self.against.iter().flat_map(|against| [against.conclusion(), against.details()]));
         lines.extend(self.is_synthetic().then(|| SYNTHETIC.to_owned()));
@@ -326,7 +326,10 @@ mod tests {
         assert_eq!(read(|json| json["rows"][0]["later"] = 1.into()).unwrap().rows.len(), 50);
         let later = read(|json| (json["format"], json["version"]) = (2.into(), "sn17 9.0".into()));
         assert!(later.unwrap_err().starts_with("sn17 9.0 has written it in format 2"));
-        assert_eq!(read(|json| *json = serde_json::json!([])).unwrap_err(), "it is no report of sn17 bench");
+        assert_eq!(
+            read(|json| *json = serde_json::json!([])).unwrap_err(),
+            "it is not a report of sn17 bench"
+        );
     }
 
     #[test]

@@ -183,9 +183,9 @@ impl Run<'_> {
         if generator.is_built_in() || generator.is_paid() {
             return Ok(());
         }
-        eprintln!("asking for object {number} again, to see whether the generator still works");
+        eprintln!("generating object {number} again, to see whether the generator still works");
         let made = generator.make(&self.prompts[number - 1].task(self.seed)).await;
-        let made = made.and_then(|made| made.context("the answer is empty"));
+        let made = made.and_then(|made| made.context("the response is empty"));
         made.map(drop).context("the generator has stopped working, even for a prompt that had an object")
     }
 
@@ -202,7 +202,7 @@ impl Run<'_> {
         match generator.make(&self.task(number, folder)).await {
             Ok(Some(made)) => self.examine(made, prompt, row, folder).await,
             Ok(None) => {
-                Ok(Row { verdict: Verdict::Passed, reason: Some("the answer is empty".to_owned()), ..row })
+                Ok(Row { verdict: Verdict::Passed, reason: Some("the response is empty".to_owned()), ..row })
             }
             Err(error) if error.is::<OtherKindOnly>() => {
                 anyhow::bail!(
@@ -239,7 +239,7 @@ impl Run<'_> {
         row.reason = match finding {
             Finding::Measured { metrics, likeness, .. } => {
                 let (likeness, previews) =
-                    likeness.zip(previews).context("the scoring process has made no pictures")?;
+                    likeness.zip(previews).context("the scoring process returned no images")?;
                 folder.write(row.number, Part::Views, &previews.grid)?;
                 folder.write(row.number, Part::SmallViews, &small(&previews.grid, SMALL_PX)?)?;
                 let assessment =

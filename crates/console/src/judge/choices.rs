@@ -85,14 +85,14 @@ impl Trial<'_> {
         eprintln!(
             "asking about {count} of {available} pairs (--pairs), which makes {calls} calls to a vision model"
         );
-        eprintln!("in pictures of them the preferred result is on the left");
+        eprintln!("in their images, the preferred result is on the left");
         let mut failures_in_a_row = 0;
         for (number, pair) in (1..=count).zip(all()) {
             let tell = |word: &str| {
                 eprintln!("{number:>4} of {count}  {word:<11}  {}", printable(&pair.to_string()));
             };
             let Some(question) = self.question(&pair).await? else {
-                tell("no pictures");
+                tell("no images");
                 continue;
             };
             let begun = Instant::now();
@@ -112,7 +112,7 @@ impl Trial<'_> {
         }
         anyhow::ensure!(
             !agreement.pairs.is_empty(),
-            "the pictures of all these pairs are missing: export them again"
+            "the images of all these pairs are missing: export them again"
         );
         anyhow::ensure!(failures_in_a_row < agreement.pairs.len(), "the judge has given no verdict");
         Ok(())

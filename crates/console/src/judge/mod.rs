@@ -127,7 +127,7 @@ async fn open(args: &TryArgs) -> anyhow::Result<Candidate> {
 
 async fn ask_all(args: &TryArgs, candidate: &Candidate, report: &mut Report) -> anyhow::Result<()> {
     let judge = &*candidate.judge;
-    eprintln!("asking about {} pairs; in pictures of them the better result is on the left", args.pairs);
+    eprintln!("asking about {} pairs; in their images, the better result is on the left", args.pairs);
     for number in 0..usize::from(args.pairs) {
         let pair = pairs::nth(number)?;
         let mut orders =

@@ -21,7 +21,7 @@ pub(crate) async fn compare(judge: &dyn Judge, question: &Question) -> Result<(O
     let reason = if swapped == worst.outcome() {
         issues
     } else {
-        "the judge's answer depends on the order".to_owned()
+        "the judge's verdict depends on the order".to_owned()
     };
     Ok((agreed(worst.outcome(), swapped), reason))
 }

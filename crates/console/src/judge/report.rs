@@ -124,7 +124,7 @@ impl Report {
             ("contradicts itself", self.contradictions),
             ("prefers the first", self.to_the_first),
             ("out of form", self.malformed),
-            ("no answer", self.unanswered),
+            ("no response", self.unanswered),
         ];
         let mut rows = vec![("judge", judge.to_owned())];
         rows.extend(shares.map(|(name, share)| (name, share.to_string())));

@@ -37,7 +37,10 @@ impl Advice {
                 (format!("{prefix} ({owner})"), self.command(&["replace", prefix]))
             }
         };
-        format!("No key is left to the objects of {}. To reach them again:\n  {command}", printable(&whose))
+        format!(
+            "No key can access the objects of {} any more. To restore access:\n  {command}",
+            printable(&whose)
+        )
     }
 }
 

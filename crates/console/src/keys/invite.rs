@@ -59,19 +59,19 @@ pub(super) async fn run(
         Admin::Server(server) => server.add_login_link(&request).await?,
         Admin::Store(app) if named.is_some() => app.add_login_link(&request).await?,
         Admin::Store(_) => {
-            anyhow::bail!("a link needs the network's address: start `sn17 serve` first, or give --address")
+            anyhow::bail!("a link needs the network's URL: start `sn17 serve` first, or give --address")
         }
     };
     let named = named.or(link.url);
     let is_guessed = named.is_none();
     let Some(address) = named.or_else(|| page_url(link.listen?)) else {
         admin.revoke_keys(&link.id).await?;
-        anyhow::bail!("say with --address where colleagues reach this network");
+        anyhow::bail!("pass --address with the URL at which colleagues reach this network");
     };
 
     println!("{}", printable(&format!("{address}{LOGIN_PATH}{}", link.token)));
     eprintln!(
-        "Send this to {}. It logs one browser in to the team {}, within {} h. To take it back:\n  {}",
+        "Send this to {}. It logs one browser in to the team {}, within {} h. To revoke it:\n  {}",
         printable(&request.owner),
         printable(&link.team),
         args.hours,
@@ -83,7 +83,7 @@ pub(super) async fn run(
     let has_member = keys.iter().any(|key| key.team.as_ref() == Some(&link.team));
     if !has_member && let Some(own_key) = operators_key(&keys) {
         let command = advice.command(&["move", own_key, "--team", &link.team]);
-        eprintln!("The team has no key yet. To bring in your own, with its objects:\n  {command}");
+        eprintln!("The team has no key yet. To add your own key, with its objects:\n  {command}");
     }
     Ok(())
 }
@@ -102,12 +102,10 @@ fn about_address(address: &str, listen: Option<SocketAddr>, is_guessed: bool) ->
             }
             None => "Invite again with --address".to_owned(),
         };
-        return Some(format!(
-            "Colleagues cannot reach this address: it works only on this machine. {remedy}."
-        ));
+        return Some(format!("Colleagues cannot reach this URL: it works only on this machine. {remedy}."));
     }
     if address.starts_with("http:") {
-        return Some("The address has no TLS, so the key can be read on its way.".to_owned());
+        return Some("The URL has no TLS, so the key can be read in transit.".to_owned());
     }
     is_guessed.then(|| {
         "If colleagues know this machine by another name, give --address. Their browsers warn of its certificate \

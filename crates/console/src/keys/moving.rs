@@ -51,7 +51,10 @@ pub(super) async fn run(admin: &Admin, args: MoveArgs, advice: &Advice) -> anyho
     // Nobody has a cache of a store that this process has opened.
     if matches!(admin, Admin::Server(_)) {
         let wait = Duration::from_millis(moved.wait_ms);
-        eprintln!("Waiting {} s for requests under way. If you stop this, run it again.", wait.as_secs());
+        eprintln!(
+            "Waiting {} s for requests in progress. If you interrupt this command, run it again.",
+            wait.as_secs()
+        );
         tokio::time::sleep(wait).await;
     }
     let tasks = move_tasks(admin, request.key)

@@ -63,7 +63,10 @@ pub(super) async fn run(admin: &Admin, args: RemoveArgs, advice: &Advice) -> any
         // No other process has a cache of a store that this process has opened.
         if matches!(admin, Admin::Server(_)) && !removed.keys.is_empty() {
             let wait = Duration::from_millis(removed.wait_ms);
-            eprintln!("Waiting {} s for requests under way. If you stop this, run it again.", wait.as_secs());
+            eprintln!(
+                "Waiting {} s for requests in progress. If you interrupt this command, run it again.",
+                wait.as_secs()
+            );
             tokio::time::sleep(wait).await;
         }
         counts = remove_tasks(admin, &person, false)

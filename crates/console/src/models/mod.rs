@@ -35,7 +35,7 @@ pub struct ModelsArgs {
 struct Named(Choice);
 
 fn set_parser() -> impl TypedValueParser<Value = Named> {
-    let named = |name: String| Choice::named(&name).map(Named).ok_or("it is no set");
+    let named = |name: String| Choice::named(&name).map(Named).ok_or("it is not a set of models");
     PossibleValuesParser::new(Choice::names()).try_map(named)
 }
 
@@ -206,7 +206,7 @@ fn remove(models: &Choice) -> anyhow::Result<()> {
         let removed = match models {
             Choice::Open(edition) => editions::remove(edition, &folder)?,
             Choice::Set(set) => sets::remove(set, &folder)?,
-            Choice::Folder(_) => anyhow::bail!("`{models}` is no set"),
+            Choice::Folder(_) => anyhow::bail!("`{models}` is not a set of models"),
         };
         let shown = folder.display();
         match removed {
@@ -239,7 +239,7 @@ fn folder_of(models: &Choice) -> anyhow::Result<PathBuf> {
     anyhow::ensure!(
         Manifest::read(&folder).is_ok_and(|manifest| manifest.set() == set)
             && editions::in_folder(&folder) == edition,
-        "the set `{models}` is not on this machine; `sn17 models get {models}` gets it"
+        "the set `{models}` is not on this machine; `sn17 models get {models}` downloads it"
     );
     Ok(folder)
 }
@@ -279,7 +279,7 @@ fn checked(folder: &Path, json: bool) -> anyhow::Result<()> {
         Vec::from_iter(damaged).join(", "),
         for_damage(&manifest, folder)
     );
-    anyhow::ensure!(faults == 0, "{faults} of {} are not as they should be", files.len());
+    anyhow::ensure!(faults == 0, "{faults} of {} failed the check", files.len());
     let mut scorer = Scorer::load(folder, &ScorerOptions::default())?;
     scorer.prepare(PromptKind::Text)?;
     scorer.prepare(PromptKind::Image)?;

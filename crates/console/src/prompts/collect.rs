@@ -40,11 +40,11 @@ pub(super) async fn run(args: &CollectArgs) -> anyhow::Result<()> {
     // The collector is not trusted: lines that are not valid prompts are dropped.
     let prompts: Vec<String> =
         prompts.into_iter().filter_map(|text| clean_sentence(&text, &rules.prompts).ok()).collect();
-    anyhow::ensure!(!prompts.is_empty(), "none of the {received} prompts that came can be used");
+    anyhow::ensure!(!prompts.is_empty(), "none of the {received} prompts received can be used");
     eprintln!("{} of {received} prompts can be used", prompts.len());
     if !rules.collector.takes(prompts.len()) {
         eprintln!(
-            "validators keep the batch they have when one has fewer than {}",
+            "validators keep their current batch if a new batch has fewer than {}",
             rules.collector.batch_prompts_min
         );
     }

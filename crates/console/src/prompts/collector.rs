@@ -69,7 +69,7 @@ impl Collector {
                 }
                 Ok(response) if response.status() == StatusCode::FORBIDDEN => {
                     return Err(refusal(response).await).context(
-                        "the collector does not take this key; `sn17 keys add --owner prompts` makes one there",
+                        "the collector rejected this key; `sn17 keys add --owner prompts` creates a key there",
                     );
                 }
                 Ok(response) if is_busy(response.status()) => (pause(&response), refusal(response).await),
@@ -79,7 +79,7 @@ impl Collector {
             if tries == TRIES {
                 return Err(error);
             }
-            tracing::warn!("handing prompts in again after {} s: {error:#}", pause.as_secs());
+            tracing::warn!("submitting the prompts again in {} s: {error:#}", pause.as_secs());
             tokio::time::sleep(pause).await;
         }
     }

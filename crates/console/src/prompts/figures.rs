@@ -12,11 +12,11 @@ pub(super) fn table(statistics: &Statistics, calls: &Calls) -> String {
     row(&mut table, "prompts", statistics.kept, statistics);
     for refused in Refused::ALL {
         let lines = statistics.refused.get(&refused).copied().unwrap_or(0);
-        row(&mut table, &format!("refused: {refused}"), lines, statistics);
+        row(&mut table, &format!("rejected: {refused}"), lines, statistics);
     }
     for unfit in Unfit::ALL {
         let lines = statistics.unfit.get(unfit).copied().unwrap_or(0);
-        row(&mut table, &format!("refused: {unfit}"), lines, statistics);
+        row(&mut table, &format!("rejected: {unfit}"), lines, statistics);
     }
     row(&mut table, "repeated among them", statistics.repeated_in_batch, statistics);
     row(&mut table, "repeated from earlier", statistics.repeated_earlier, statistics);
@@ -36,7 +36,7 @@ pub(super) fn table(statistics: &Statistics, calls: &Calls) -> String {
     if calls.asked > 0 {
         let Calls { asked, answered, invalid, unavailable, refused, throttled, other_initials } = calls;
         let words = format!(
-            "{asked}: {answered} answered, {invalid} malformed, {unavailable} unavailable, {refused} refused, {throttled} throttled"
+            "{asked}: {answered} responded, {invalid} malformed, {unavailable} unavailable, {refused} rejected, {throttled} throttled"
         );
         say(&mut table, "calls", &words);
         let cut_off = asked.saturating_sub(answered + invalid + unavailable + refused + throttled);
@@ -93,15 +93,15 @@ mod tests {
         };
         has("lines ", " 5  100.0 %");
         has("prompts ", " 1   20.0 %");
-        has("refused: too few words ", " 1   20.0 %");
-        has("refused: has a stop word ", " 1   20.0 %");
-        has("refused: too little is left ", " 0    0.0 %");
+        has("rejected: too few words ", " 1   20.0 %");
+        has("rejected: has a stop word ", " 1   20.0 %");
+        has("rejected: too little is left ", " 0    0.0 %");
         has("repeated among them ", " 1   20.0 %");
         has("repeated from earlier ", " 1   20.0 %");
         has("words of a prompt ", "5.0 on average");
         has("commonest first word ", "old (100.0 %)");
         has("categories ", "1, of 1 to 1 prompts");
         has("by ", "m: 1 of 5 lines");
-        has("calls ", "2: 1 answered, 0 malformed, 1 unavailable, 0 refused, 0 throttled");
+        has("calls ", "2: 1 responded, 0 malformed, 1 unavailable, 0 rejected, 0 throttled");
     }
 }

@@ -204,7 +204,7 @@ fn generator(args: &GenerateArgs, seen: Seen) -> anyhow::Result<Generator> {
     if let Some(file) = &args.categories {
         let text = TextFile::read(file, WRITTEN_BYTES_MAX)?;
         let categories = table::entries(text.as_str(), &CATEGORY_COLUMNS)
-            .with_context(|| format!("{} is no list of categories", file.display()))?;
+            .with_context(|| format!("{} is not a valid list of categories", file.display()))?;
         settings.categories = categories.into_iter().map(|(_, category)| category).collect();
     }
     let method = match args.method {

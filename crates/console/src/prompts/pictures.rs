@@ -45,7 +45,7 @@ pub(super) fn run(args: &PicturesArgs) -> anyhow::Result<()> {
         Some(list) => runtime()?.block_on(fetch(list, &args.out))?,
         None => draw(args)?,
     };
-    println!("{made} pictures in {out}; next: sn17 serve --prompt-images {out}", out = args.out.display());
+    println!("{made} images in {out}; next: sn17 serve --prompt-images {out}", out = args.out.display());
     Ok(())
 }
 

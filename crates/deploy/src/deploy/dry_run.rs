@@ -76,7 +76,7 @@ fn resource_changes(
     // A change set for a new stack would create an empty stack.
     let Some(stack) = &plan.present else { return Ok(new_resources(&plan.template, &plan.parameters)) };
     secrets.extend(has_new_keys.then(|| "a version that does not exist yet".to_owned()));
-    let temporary = tempfile::tempdir().context("cannot make a temporary folder")?;
+    let temporary = tempfile::tempdir().context("cannot create a temporary folder")?;
     let (template, parameters) = plan.build(temporary.path(), &secrets)?;
     let bucket = arguments.s3_bucket.as_deref();
     let change = Change { stack: plan.stack, template: &template, parameters: &parameters, bucket };

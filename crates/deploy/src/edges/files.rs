@@ -195,7 +195,8 @@ fn worker_settings(mut settings: Value, source: &Path, environment: &str, variab
 /// Writes a file whole or not at all. Only its owner may read it, as with every temporary file.
 pub(super) fn write_secret(file: &Path, content: &Value) -> anyhow::Result<()> {
     let written = || -> anyhow::Result<()> {
-        let mut temporary = tempfile::NamedTempFile::new_in(file.parent().context("it is in no folder")?)?;
+        let mut temporary =
+            tempfile::NamedTempFile::new_in(file.parent().context("it has no parent folder")?)?;
         writeln!(temporary, "{content:#}")?;
         temporary.persist(file)?;
         Ok(())

@@ -89,7 +89,7 @@ impl<'a> Wrangler<'a> {
     }
 
     fn scratch(&self) -> anyhow::Result<tempfile::TempDir> {
-        tempfile::tempdir_in(self.files.folder).context("cannot make a temporary folder")
+        tempfile::tempdir_in(self.files.folder).context("cannot create a temporary folder")
     }
 
     fn command(&self, scratch: &Path, arguments: &[&str], file: &Path) -> anyhow::Result<Command> {

@@ -27,7 +27,10 @@ pub(super) struct Presets {
 
 impl Presets {
     pub(super) fn new() -> anyhow::Result<Self> {
-        Ok(Self { folder: tempfile::tempdir().context("cannot make a temporary folder")?, added: Vec::new() })
+        Ok(Self {
+            folder: tempfile::tempdir().context("cannot create a temporary folder")?,
+            added: Vec::new(),
+        })
     }
 
     /// Replaces the path in `preset:FILE` with the file's hash. The default name comes from the path, so that a later

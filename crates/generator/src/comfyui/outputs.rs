@@ -73,7 +73,7 @@ impl<'a> Listed<'a> {
         if places.is_empty() {
             let name = path.rsplit('/').next().unwrap_or_default();
             return Err(format!(
-                "lists `{name}` outside of its output folder, from where it hands out no file; save it there"
+                "lists `{name}` outside its output folder, so the file cannot be downloaded; save it in that folder"
             ));
         }
         let to_query = |(folder, within): (&str, &str)| {
@@ -109,7 +109,7 @@ pub(super) fn object_queries(outputs: &Value, workflow: &Workflow) -> Result<Vec
         .iter()
         .find(|ending| files.iter().any(|(_, file)| file.name().to_lowercase().ends_with(**ending)));
     Err(match (unread, &workflow.output) {
-        (Some(ending), _) => format!("gives {}, which is not read; have the workflow export GLB", ending[1..].to_uppercase()),
+        (Some(ending), _) => format!("returned {}, which is not supported; have the workflow export GLB", ending[1..].to_uppercase()),
         (None, Some(named)) => format!("lists no 3D file for node {named}; name the node that saves or previews it"),
         (None, None) => "lists no 3D file among the outputs; end the workflow with a node that saves or previews one, such as \
                          SaveGLB or Preview3D"
@@ -169,8 +169,8 @@ mod tests {
     #[test]
     fn without_a_usable_file_the_cause_is_named() {
         for (path, named, words) in [
-            ("/home/me/a.glb", None, "`a.glb` outside of its output folder"),
-            ("../a.glb", None, "outside of its output folder"),
+            ("/home/me/a.glb", None, "`a.glb` outside its output folder"),
+            ("../a.glb", None, "outside its output folder"),
             ("a.fbx", None, "gives FBX"),
             ("a.png", None, "SaveGLB or Preview3D"),
             ("a.glb", Some("9"), "no 3D file for node 9"),

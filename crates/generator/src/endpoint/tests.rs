@@ -119,7 +119,7 @@ async fn only_a_successful_answer_without_a_body_is_a_pass() {
         (422, b"prompt too long", "prompt too long"),
         (500, b"", "status 500"),
         (503, b"CUDA out\nof memory", "CUDA out of memory"),
-        (200, b"<html>Welcome</html>", "is no splat or mesh; it begins with: <html>Welcome</html>"),
+        (200, b"<html>Welcome</html>", "is not a splat or mesh; it begins with: <html>Welcome</html>"),
     ];
     for (status, body, words) in cases {
         let server = Mock::start(move |_| answer(status, "", body)).await;
@@ -215,11 +215,11 @@ async fn an_answer_may_be_streamed_but_not_for_ever() {
     )
     .unwrap();
     let words = format!("{:#}", endless.make(&text()).await.unwrap_err());
-    assert!(words.contains("has not finished its answer within 1 s") && !words.contains("secret"), "{words}");
+    assert!(words.contains("did not finish its response within 1 s") && !words.contains("secret"), "{words}");
 
     let huge = format!("HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n", ANSWER_BYTES_MAX + 1);
     let huge = Mock::start(move |_| huge.clone().into_bytes()).await;
-    assert!(at(&huge.url()).make(&text()).await.unwrap_err().to_string().contains("answers with over"));
+    assert!(at(&huge.url()).make(&text()).await.unwrap_err().to_string().contains("returned more than"));
 }
 
 #[tokio::test]

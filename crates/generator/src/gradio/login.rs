@@ -9,7 +9,7 @@ use crate::service::{POLL_TIMEOUT, Service};
 /// All later requests to the app have the cookies that this gives.
 pub(super) async fn log_in(service: &Service) -> anyhow::Result<()> {
     let Some(password) = service.base.password() else {
-        return Err(service.failure("wants a login; write its address as http://NAME:PASSWORD@HOST:PORT"));
+        return Err(service.failure("requires a login; write its URL as http://NAME:PASSWORD@HOST:PORT"));
     };
     let [name, password] =
         [service.base.username(), password].map(|part| percent_decode_str(part).decode_utf8_lossy());
@@ -21,12 +21,16 @@ pub(super) async fn log_in(service: &Service) -> anyhow::Result<()> {
     let answer = service.open(request.body(form).timeout(POLL_TIMEOUT)).await?;
 
     let status = answer.status();
-    anyhow::ensure!(!status.is_server_error(), "{} answers its login with status {status}", service.name);
+    anyhow::ensure!(
+        !status.is_server_error(),
+        "{} responded to the login with status {status}",
+        service.name
+    );
     let set = answer.headers().get_all(SET_COOKIE).iter();
     let cookies: Vec<&str> = set.filter_map(|cookie| cookie.to_str().ok()?.split(';').next()).collect();
     if !status.is_success() || cookies.is_empty() {
         return Err(service.failure(&format!(
-            "refuses the name or the password in its address (status {status}); write `@`, `/` and `#` in them as %40, %2F and %23"
+            "rejected the name or the password in its URL (status {status}); write `@`, `/` and `#` in them as %40, %2F and %23"
         )));
     }
     service.keep_cookies(HeaderValue::from_str(&cookies.join("; "))?);

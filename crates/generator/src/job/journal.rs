@@ -80,7 +80,8 @@ impl Journal {
             return Ok(());
         }
         let detail = format!(
-            "{left} of {limit} paid calls are left until midnight UTC, and an object takes {needed}; --calls-per-day raises it"
+            "{left} of {limit} paid calls are left until midnight UTC, and an object takes {needed}; raise the limit with \
+             --calls-per-day"
         );
         Err(not_started(Category::DailyLimit, format!("the daily limit is reached: {detail}")))
     }
@@ -170,7 +171,7 @@ impl Journal {
     pub(super) fn keep_result(&self, job: &Progress, result: &[u8]) {
         match self.folder.storage.write(&self.file(job, RESULT), result) {
             Ok(()) => self.keep(&Progress { state: JobState::Fetched, cancel: None, ..job.clone() }),
-            Err(error) => tracing::warn!("an object would not outlast a restart: {error:#}"),
+            Err(error) => tracing::warn!("an object would not survive a restart: {error:#}"),
         }
     }
 
@@ -317,7 +318,7 @@ impl Journal {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
             bytes => bytes.and_then(|bytes| Ok(Some(serde_json::from_slice(&bytes)?))).with_context(|| {
                 format!(
-                    "cannot read {}, which keeps track of paid calls; delete it to start anew",
+                    "cannot read {}, which keeps track of paid calls; delete it to start again",
                     file.display()
                 )
             }),
@@ -332,7 +333,7 @@ impl Journal {
 
 /// Nothing is paid that cannot be noted first.
 fn unusable(error: impl std::fmt::Display) -> anyhow::Error {
-    not_started(Category::LocalStorage, format!("paid calls cannot be kept track of: {error:#}"))
+    not_started(Category::LocalStorage, format!("paid calls cannot be recorded: {error:#}"))
 }
 
 /// One damaged job must not stop the other tasks, so the miner treats it like a failure on that task.

@@ -97,7 +97,7 @@ impl<'a, 'o> Run<'a, 'o> {
         let found = match self.values.found_in(&reply.json, &step.save) {
             Ok(found) => found,
             Err(at) => {
-                let words = format!("answers without `{at}`: {}", self.service.message(&reply));
+                let words = format!("responded without `{at}`: {}", self.service.message(&reply));
                 return Err(self.classify(step, &reply, self.service.failure(&words)));
             }
         };
@@ -310,7 +310,7 @@ impl<'a, 'o> Run<'a, 'o> {
                 Ok(reply) if is_job_error(step, &reply) && attempt.can_park() => return Ok(reply),
                 Ok(reply) if reply.is_transient() => self.service.check_status(&reply).err(),
                 Ok(reply) if reply.status.is_success() && reply.json.is_null() && !is_file => Some(anyhow!(
-                    "{} answers with no JSON: {}",
+                    "{} did not return JSON: {}",
                     self.service.name,
                     self.service.message(&reply)
                 )),
@@ -391,7 +391,7 @@ pub(super) fn check_reply(service: &Service, step: &Step, reply: &Reply) -> anyh
     service.check_status(reply)?;
     let Some((pointer, found)) = step.expect.unmet(&reply.json) else { return Ok(()) };
     if found.is_null() {
-        return Err(service.failure(&format!("answers without `{pointer}`: {}", service.message(reply))));
+        return Err(service.failure(&format!("responded without `{pointer}`: {}", service.message(reply))));
     }
     let (member, found) = (pointer.rsplit('/').next().unwrap_or_default(), service.quote(plain(found)));
     let cause =

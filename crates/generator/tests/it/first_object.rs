@@ -93,7 +93,7 @@ async fn a_command_that_is_too_slow_is_started_twice_and_then_pauses_its_miner()
     let generator = Generator::named("sh -c 'sleep 9999' {prompt}", &GeneratorArgs::default()).unwrap();
     for is_paused in [false, true] {
         let error = generator.make_for(&task("a"), &on_demand()).await.unwrap_err().to_string();
-        assert!(error.contains("within 1800 s; --timeout allows more"), "{error}");
+        assert!(error.contains("within 1800 s; increase --timeout"), "{error}");
         assert_eq!(generator.shortage(PromptKind::Text).is_some(), is_paused);
     }
     let error = generator.make_for(&task("a"), &on_demand()).await.unwrap_err();

@@ -237,7 +237,7 @@ async fn a_malformed_comfyui_queue_is_not_quoted() {
     service.answers("POST /prompt", reply(200, &json!({ "prompt_id": "1" })));
     service.answers("GET /queue", answer(200, "", br#"{"queue_running": ["FALCON", NaN]}"#));
     let message = attempt(&comfyui(&service)).await.unwrap_err().to_string();
-    assert!(message.contains("no JSON") && !message.contains("FALCON"), "{message}");
+    assert!(message.contains("did not return JSON") && !message.contains("FALCON"), "{message}");
 }
 
 #[tokio::test]

@@ -46,7 +46,7 @@ async fn gradio_works_below_a_path_behind_a_login_and_without_its_heartbeat() {
     as_user("ann:a%40b@").await.unwrap();
     assert!(as_user("").await.unwrap_err().contains("http://NAME:PASSWORD@HOST"));
     let said = as_user("ann:made-up@").await.unwrap_err();
-    assert!(said.contains("refuses the name or the password") && !said.contains("made-up"), "{said}");
+    assert!(said.contains("rejected the name or the password") && !said.contains("made-up"), "{said}");
 }
 
 /// It cannot run node 4, and so leaves out the output `dropped`. Node 3 previews a file in the temporary folder.

@@ -27,7 +27,7 @@ async fn comfyui_is_told_to_stop_a_job_that_takes_too_long() {
         Generator::named(&name, &GeneratorArgs { timeout: Some(3), ..GeneratorArgs::default() }).unwrap();
 
     let said = generator.make(&task("a")).await.unwrap_err().to_string();
-    assert!(said.contains("has not finished within 3 s"), "{said}");
+    assert!(said.contains("did not finish within 3 s"), "{said}");
     let both = async { [posts.recv().await.unwrap(), posts.recv().await.unwrap()] };
     let mut both = tokio::time::timeout(Duration::from_secs(60), both).await.unwrap();
     both.sort();

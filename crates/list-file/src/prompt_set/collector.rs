@@ -59,14 +59,14 @@ pub async fn refusal(response: Response) -> anyhow::Error {
     let status = response.status();
     let body = read(response, MESSAGE_BYTES_MAX).await.unwrap_or_default();
     match serde_json::from_slice::<Explanation>(&body) {
-        Ok(Explanation { message }) => anyhow::anyhow!("the collector answered {status}: {message}"),
-        Err(_) => anyhow::anyhow!("{status} is no answer of a collector; is its URL right?"),
+        Ok(Explanation { message }) => anyhow::anyhow!("the collector responded with {status}: {message}"),
+        Err(_) => anyhow::anyhow!("unexpected status {status} from the collector; check its URL"),
     }
 }
 
 async fn read(mut response: Response, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
     let body = sn17_outbound::read_within(&mut response, bytes_max)
         .await
-        .context("the collector's answer broke off")?;
-    body.with_context(|| format!("the answer has more than {bytes_max} bytes"))
+        .context("the collector's response was interrupted")?;
+    body.with_context(|| format!("the response has more than {bytes_max} bytes"))
 }

@@ -106,7 +106,7 @@ impl<R: AsyncFn(&OwnFile) -> PortResult<Vec<u8>>, L: Fn() -> bool> Import<'_, R,
             let count = match self.sources(&pictures).await? {
                 Ok(sources) => self.pictures(sources, &version).await?,
                 Err(fault) => {
-                    log_fault(&fault, "pictures");
+                    log_fault(&fault, "images");
                     Some(index.pictures.count)
                 }
             };
@@ -206,7 +206,7 @@ impl<R: AsyncFn(&OwnFile) -> PortResult<Vec<u8>>, L: Fn() -> bool> Import<'_, R,
         if progress.pictures.len() < all {
             tracing::info!(
                 left = all - progress.pictures.len(),
-                "more of the operator's pictures are to be read"
+                "more of the operator's images remain to be read"
             );
             return Ok(None);
         }
@@ -215,7 +215,7 @@ impl<R: AsyncFn(&OwnFile) -> PortResult<Vec<u8>>, L: Fn() -> bool> Import<'_, R,
         pictures.sort_by_key(|picture| picture.sha256);
         pictures.dedup();
         let count = self.prompt_set.write_pictures(&pictures).await?;
-        tracing::info!(pictures = pictures.len(), left_out, "the operator's pictures have changed");
+        tracing::info!(pictures = pictures.len(), left_out, "the operator's images have changed");
         Ok(Some(count))
     }
 
@@ -240,7 +240,7 @@ impl<R: AsyncFn(&OwnFile) -> PortResult<Vec<u8>>, L: Fn() -> bool> Import<'_, R,
             }
             Err(fault) => {
                 tracing::error!(
-                    "{} cannot be a prompt: {fault:#}. It is left out: replace or delete it",
+                    "{} cannot be used as a prompt: {fault:#}. It is left out: replace or delete it",
                     source.place()
                 );
                 Ok(None)

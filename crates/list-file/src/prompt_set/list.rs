@@ -39,13 +39,14 @@ impl PromptList {
 
     pub(crate) fn read(text: &TextFile, rules: &TaskRules, words: &RefusedWords) -> anyhow::Result<Self> {
         let file = text.file();
-        let entries = entries(text).with_context(|| format!("{} is no list of prompts", file.display()))?;
+        let entries =
+            entries(text).with_context(|| format!("{} is not a valid list of prompts", file.display()))?;
         let mut list = Self { file: file.to_owned(), prompts: Vec::new(), refused: BTreeMap::new() };
         let mut seen = BTreeSet::new();
         for entry in &entries {
             let reason = match read_prompt(entry, rules.prompt_chars_min, rules.prompt_chars_max) {
                 Err(error) => reason(&error),
-                Ok(prompt) if words.find(&prompt).is_some() => "with a refused word",
+                Ok(prompt) if words.find(&prompt).is_some() => "with a blocked word",
                 Ok(prompt) if seen.contains(&prompt) => "repeated",
                 Ok(prompt) => {
                     seen.insert(prompt.clone());
@@ -70,7 +71,7 @@ const fn reason(error: &ClientError) -> &'static str {
     match error {
         ClientError::PromptTooShort { .. } => "too short",
         ClientError::PromptTooLong { .. } => "too long",
-        _ => "with a character that no prompt may have",
+        _ => "with a forbidden character",
     }
 }
 
@@ -135,7 +136,7 @@ fn collect(value: Value, entries: &mut Vec<String>) -> anyhow::Result<()> {
             collect(prompts, entries)?;
         }
         Value::Bool(_) | Value::Number(_) => {
-            anyhow::bail!("prompt {} is {value}, which is no text", entries.len() + 1)
+            anyhow::bail!("prompt {} is {value}, which is not text", entries.len() + 1)
         }
     }
     Ok(())
@@ -185,8 +186,8 @@ mod tests {
         let list = load("a fox\nan\u{1b} owl\na large green dragon\na fox\n?\nox\n").unwrap();
         assert_eq!(list.prompts, ["a fox"]);
         let said = list.to_string();
-        let reasons = "; left out: 1 repeated, 2 too short, 1 with a character that no prompt may have, 1 with a \
-                       refused word";
+        let reasons =
+            "; left out: 1 repeated, 2 too short, 1 with a forbidden character, 1 with a blocked word";
         assert!(said.starts_with("1 of 6 in ") && said.ends_with(reasons), "{said}");
         let none = load("ox\n?").unwrap_err().to_string();
         assert!(
@@ -210,13 +211,13 @@ mod tests {
                 "[\"a red wooden robot\"\n \"a fox\"]",
                 "line 2, column 2, in `\"a fox\"]`: expected `,` or `]`",
             ),
-            (r#"{"prompts": 7}"#, "prompt 1 is 7, which is no text"),
+            (r#"{"prompts": 7}"#, "prompt 1 is 7, which is not text"),
             (r#"{"words": ["a red wooden robot"]}"#, "an object has `words` instead of `prompts`"),
             ("// mine\n[\"a red wooden robot\"]", "line 1, column 1, in `// mine`: expected value"),
             ("['a red wooden robot']", "line 1, column 2, in `['a red wooden robot']`: expected value"),
         ] {
             let error = format!("{:#}", load(text).unwrap_err());
-            assert!(error.contains("is no list of prompts: ") && error.contains(words), "{error}");
+            assert!(error.contains("is not a valid list of prompts: ") && error.contains(words), "{error}");
         }
     }
 }

@@ -40,11 +40,11 @@ pub async fn load(folder: &Path, rules: &TaskRules, blobs: &dyn Blobs) -> anyhow
     let mut images = Vec::with_capacity(files.len());
     for file in files {
         let bytes = read_within(&file, PICTURE_BYTES_MAX)?;
-        let upright =
-            checked(&bytes, rules).with_context(|| format!("{} cannot be a prompt", file.display()))?;
+        let upright = checked(&bytes, rules)
+            .with_context(|| format!("{} cannot be used as a prompt", file.display()))?;
         images.push(keep(upright, blobs).await?);
     }
-    anyhow::ensure!(!images.is_empty(), "{} holds no picture", folder.display());
+    anyhow::ensure!(!images.is_empty(), "{} contains no images", folder.display());
     Ok(images)
 }
 
@@ -60,10 +60,10 @@ pub fn files_in(folder: &Path) -> anyhow::Result<Vec<PathBuf>> {
         files.into_iter().partition(|file| has_picture_name(file) || begins_as_picture(file));
     match others.as_slice() {
         [] => {}
-        [one] => tracing::warn!("{} is no picture, and is left out", one.display()),
+        [one] => tracing::warn!("{} is not an image, and is left out", one.display()),
         [first, ..] => {
             tracing::warn!(
-                "{} files are no pictures, and are left out, such as {}",
+                "{} files are not images, and are left out, such as {}",
                 others.len(),
                 first.display()
             );
@@ -131,7 +131,7 @@ pub async fn fetch(
                 taken += 1;
             }
             Err(error) => {
-                tracing::warn!(line, "{}: no picture: {error:#}", list.display());
+                tracing::warn!(line, "{}: not an image: {error:#}", list.display());
                 failures.push((line, error));
             }
         }
@@ -139,7 +139,7 @@ pub async fn fetch(
     if taken == 0 {
         let (line, error) = failures.swap_remove(0);
         return Err(error).with_context(|| {
-            format!("no URL in {} leads to a picture; line {line}, for one", list.display())
+            format!("no URL in {} leads to an image; for example, line {line}", list.display())
         });
     }
     Ok(taken)
@@ -148,10 +148,10 @@ pub async fn fetch(
 /// The URLs of a list, each with its line.
 pub(crate) fn urls_in(text: &TextFile) -> anyhow::Result<Vec<table::Entry>> {
     let list = text.file().display();
-    let urls =
-        table::entries(text.as_str(), &URL_COLUMNS).with_context(|| format!("{list} is no list of URLs"))?;
-    anyhow::ensure!(!urls.is_empty(), "{list} names no URL; it takes one a line");
-    anyhow::ensure!(urls.len() <= URLS_MAX, "{list} names more than {URLS_MAX} URLs");
+    let urls = table::entries(text.as_str(), &URL_COLUMNS)
+        .with_context(|| format!("{list} is not a valid list of URLs"))?;
+    anyhow::ensure!(!urls.is_empty(), "{list} contains no URLs; write one URL per line");
+    anyhow::ensure!(urls.len() <= URLS_MAX, "{list} contains more than {URLS_MAX} URLs");
     Ok(urls)
 }
 
@@ -209,7 +209,7 @@ pub(crate) mod tests {
         for name in [".DS_Store", "._red.png", "Thumbs.db", "desktop.ini", "Icon\r"] {
             write(name, b"\0\0\0\x01Bud1");
         }
-        assert!(load().await.unwrap_err().ends_with("holds no picture"));
+        assert!(load().await.unwrap_err().ends_with("contains no images"));
         write("red.png", &picture(64));
         assert_eq!(load().await.unwrap().len(), 1);
         write("red.txt", b"a red one");
@@ -218,7 +218,10 @@ pub(crate) mod tests {
         assert_eq!(load().await.unwrap().len(), 2);
         write("notes.PNG", b"red ones");
         let error = load().await.unwrap_err();
-        assert!(error.contains("notes.PNG cannot be a prompt: it is text and not a picture"), "{error}");
+        assert!(
+            error.contains("notes.PNG cannot be used as a prompt: it is text and not a picture"),
+            "{error}"
+        );
     }
 
     #[test]
@@ -270,11 +273,11 @@ pub(crate) mod tests {
     async fn a_list_of_which_nothing_can_be_had_is_an_error_that_names_a_line() {
         let error = prefetched("# nothing\n{here}/gone.png\n").await.map(|_| ()).unwrap_err();
         let words = format!("{error:#}");
-        assert!(words.contains("line 2, for one: it is answered with status 404"), "{words}");
+        assert!(words.contains("for example, line 2: the server responded with status 404"), "{words}");
         let inside = prefetched("https://inside.example/1.png").await.map(|_| ()).unwrap_err();
         assert!(format!("{inside:#}").contains("which is not on the public internet"), "{inside:#}");
         let empty = prefetched("# none yet\n").await.map(|_| ()).unwrap_err();
-        assert!(empty.to_string().contains("it takes one a line"), "{empty}");
+        assert!(empty.to_string().contains("write one URL per line"), "{empty}");
         let many = "{here}/64.png\n".repeat(URLS_MAX + 1);
         assert!(prefetched(&many).await.map(|_| ()).unwrap_err().to_string().contains("more than 10000"));
     }

@@ -150,13 +150,13 @@ impl Fault {
             Self::StillReasoning { .. } => ChatError::Invalid(STILL_REASONING.to_owned()),
             Self::Unreachable(reason) => ChatError::Away(reason),
             Self::Late(within) => {
-                ChatError::Unavailable(format!("the model did not answer within {within:?}"))
+                ChatError::Unavailable(format!("the model did not respond within {within:?}"))
             }
             Self::Lost(reason) => ChatError::Unavailable(reason),
             Self::Status { status, code, message, retry_after, .. } => {
                 let code = code.map(|code| format!(" ({code})")).unwrap_or_default();
                 let message = message.map(|message| format!(": {message}")).unwrap_or_default();
-                let reason = format!("the endpoint answered {}{code}{message}", status.as_u16());
+                let reason = format!("the endpoint responded with {}{code}{message}", status.as_u16());
                 if status == StatusCode::TOO_MANY_REQUESTS {
                     let retry_after_secs = retry_after.map_or(THROTTLED_SECS, |wait| wait.as_secs().max(1));
                     return ChatError::Throttled { retry_after_secs, reason };
@@ -176,11 +176,12 @@ impl From<Busy> for ChatError {
         match busy {
             Busy::InFlight => Self::Throttled {
                 retry_after_secs: 1,
-                reason: "as many calls as allowed are under way".to_owned(),
+                reason: "the limit on concurrent calls is reached".to_owned(),
             },
             Busy::Paced(wait) => Self::Throttled {
                 retry_after_secs: wait.as_secs() + u64::from(wait.subsec_nanos() > 0),
-                reason: "the calls of the minute are used up, or the endpoint asked for a pause".to_owned(),
+                reason: "the limit on calls per minute is reached, or the endpoint asked for a pause"
+                    .to_owned(),
             },
         }
     }

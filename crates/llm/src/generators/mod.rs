@@ -275,7 +275,12 @@ impl Generator {
             Err(error) => return (0, Some(error)),
         };
         let Some(written) = answers::written(&text) else {
-            return (0, Some(ChatError::Invalid("the answer is no category, object and prompt".to_owned())));
+            return (
+                0,
+                Some(ChatError::Invalid(
+                    "the response does not contain a category, an object and a prompt".to_owned(),
+                )),
+            );
         };
         let chosen = [written.category.chars().next(), written.object.chars().next()];
         self.calls.other_initials += u64::from(chosen != initials.map(Some));

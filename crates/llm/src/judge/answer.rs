@@ -10,9 +10,9 @@ const THOUGHT_END: &str = "</think>";
 /// picture.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum AnswerError {
-    #[error("the answer is not the JSON object that was asked for")]
+    #[error("the response is not the JSON object that was asked for")]
     NotTheForm,
-    #[error("the answer's `worst` is {0} instead of 0, 1 or 2")]
+    #[error("the response's `worst` is {0} instead of 0, 1 or 2")]
     NoSuchSide(u64),
 }
 

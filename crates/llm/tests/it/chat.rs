@@ -60,7 +60,8 @@ async fn what_does_not_pass_is_final() {
     let chat = chat(endpoint(&server));
     for (done, status) in [400, 403, 404, 413, 422, 451].into_iter().enumerate() {
         server.then([Fault::Status(status, None)]);
-        let expected = format!("the endpoint answered {status} (made_up): a fault that the test asked for");
+        let expected =
+            format!("the endpoint responded with {status} (made_up): a fault that the test asked for");
         assert_eq!(ask(&chat).await, Err(ChatError::Refused(expected)));
         assert_eq!(server.attempts().total, done + 1);
     }
@@ -71,7 +72,7 @@ async fn a_call_is_tried_so_often_and_no_more() {
     let server = parrot().await;
     let chat = chat(endpoint(&server));
     server.then([500, 502, 503].map(|status| Fault::Status(status, None)));
-    let expected = "the endpoint answered 503 (made_up): a fault that the test asked for".to_owned();
+    let expected = "the endpoint responded with 503 (made_up): a fault that the test asked for".to_owned();
     assert_eq!(ask(&chat).await, Err(ChatError::Away(expected)));
     assert_eq!(server.attempts().total, 3);
     assert!(ask(&chat).await.is_ok());
@@ -84,7 +85,7 @@ async fn nothing_or_a_drip_ends_with_its_time_and_is_not_asked_again() {
     let chat = chat(hasty(&server));
     for (done, fault) in [Fault::Silence, Fault::Drip].into_iter().enumerate() {
         server.then([fault]);
-        let expected = "the model did not answer within 2s".to_owned();
+        let expected = "the model did not respond within 2s".to_owned();
         assert_eq!(ask(&chat).await, Err(ChatError::Unavailable(expected)));
         assert_eq!(server.attempts().total, done + 1);
     }
@@ -123,7 +124,7 @@ async fn a_redirect_is_not_followed() {
     let (server, elsewhere) = (parrot().await, parrot().await);
     server.then([Fault::Redirect(format!("{}/chat/completions", elsewhere.url()))]);
     let outcome = ask(&chat(endpoint(&server))).await;
-    assert_eq!(outcome, Err(ChatError::Refused("the endpoint answered 307".to_owned())));
+    assert_eq!(outcome, Err(ChatError::Refused("the endpoint responded with 307".to_owned())));
     assert_eq!(elsewhere.attempts().total, 0);
 }
 
@@ -133,7 +134,7 @@ async fn a_wrong_key_is_refused_and_not_repeated() {
     let chat = chat(Endpoint { api_key: Some(ApiKey::new("sk-mistaken")), ..endpoint(&server) });
     let error = ask(&chat).await.unwrap_err();
     let expected =
-        "the endpoint answered 401 (invalid_api_key): Incorrect API key provided: Bearer [redacted]";
+        "the endpoint responded with 401 (invalid_api_key): Incorrect API key provided: Bearer [redacted]";
     assert_eq!(error, ChatError::Refused(expected.to_owned()));
     assert!(!format!("{chat:?}").contains("sk-"));
 }
@@ -163,9 +164,9 @@ async fn servers_that_number_their_errors_are_understood() {
     let body = r#"{"error":{"code":500,"message":"no","type":"server_error"}}"#.to_owned();
     server.then([Fault::Error(404, body.clone()), Fault::Error(404, "nothing".to_owned())]);
     let chat = chat(endpoint(&server));
-    let typed = ChatError::Refused("the endpoint answered 404 (server_error): no".to_owned());
+    let typed = ChatError::Refused("the endpoint responded with 404 (server_error): no".to_owned());
     assert_eq!(chat.complete(&hello()).await, Err(typed));
-    let untyped = ChatError::Refused("the endpoint answered 404".to_owned());
+    let untyped = ChatError::Refused("the endpoint responded with 404".to_owned());
     assert_eq!(chat.complete(&hello()).await, Err(untyped));
 }
 
@@ -224,7 +225,7 @@ async fn an_error_in_a_good_reply_is_one() {
     }
     assert_eq!(server.attempts().total, 6);
     server.then([Fault::Body(r#"{"error": {"code": 402, "message": "no"}}"#.to_owned())]);
-    let refused = ChatError::Refused("the endpoint answered 402: no".to_owned());
+    let refused = ChatError::Refused("the endpoint responded with 402: no".to_owned());
     assert_eq!(ask(&chat).await, Err(refused));
 }
 
@@ -250,7 +251,7 @@ async fn a_streamed_answer_is_joined() {
     assert_eq!(streamed(&[stop, usage, "[DONE]"]).await.unwrap().tokens, 9);
     assert_eq!(chat.cost(), Some(0.25));
     for (end, expected) in [
-        (&[][..], "did not end by itself"),
+        (&[][..], "did not finish normally"),
         (&[&stop.replace("stop", "length"), "[DONE]"], "cut off"),
         (&[r#"{"choi"#], "not a chat completion"),
         (&[r#"{"error": "out of memory"}"#, "[DONE]"], "answered 500: out of memory"),

@@ -168,7 +168,7 @@ async fn an_answer_outside_the_schema_is_no_answer() {
         r#"{"choices": [{"finish_reason": "stop", "message": {"content": null, "refusal": "no"}}]}"#;
     server.then([Fault::Body(refusal.to_owned())]);
     let outcome = judge.ask(&question(hat())).await;
-    assert_eq!(outcome, Err(JudgeError::Invalid("the model refused to answer".to_owned())));
+    assert_eq!(outcome, Err(JudgeError::Invalid("the model declined to respond".to_owned())));
     assert_eq!(server.attempts().total, 10, "none of them is asked again within a question");
 }
 
@@ -210,7 +210,7 @@ async fn a_judge_that_fails_or_refuses_is_unavailable() {
     assert_eq!(
         outcome,
         Err(JudgeError::Unavailable(
-            "the endpoint answered 404 (made_up): a fault that the test asked for".to_owned()
+            "the endpoint responded with 404 (made_up): a fault that the test asked for".to_owned()
         ))
     );
     assert_eq!(server.attempts().total, 7);
@@ -221,7 +221,7 @@ async fn a_judge_that_is_asked_too_often_says_when_to_come_back() {
     let server = serve(greener).await;
     server.then([Fault::Status(429, Some("120"))]);
     let outcome = judge(endpoint(&server)).ask(&question(hat())).await;
-    let reason = "the endpoint answered 429 (made_up): a fault that the test asked for".to_owned();
+    let reason = "the endpoint responded with 429 (made_up): a fault that the test asked for".to_owned();
     assert_eq!(outcome, Err(JudgeError::Throttled { retry_after_secs: 120, reason }));
 
     let poor = Endpoint { tokens_per_day: Some(1_024), ..endpoint(&server) };

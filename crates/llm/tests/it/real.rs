@@ -64,7 +64,7 @@ async fn an_answer_that_is_cut_off_is_none() {
     let endpoint = real();
     let request = Request { max_tokens: Some(3), ..verdict("Which is worse?") };
     let outcome = chat(endpoint).complete(&request).await;
-    let expected = "the answer was cut off at its maximum of tokens".to_owned();
+    let expected = "the response was cut off at its token limit".to_owned();
     assert_eq!(outcome, Err(ChatError::Invalid(expected)));
 }
 
@@ -74,7 +74,7 @@ async fn a_wrong_key_and_a_wrong_path_are_refused() {
     let endpoint = real();
     let stranger = Endpoint { api_key: Some(ApiKey::new("stranger")), ..endpoint.clone() };
     let outcome = chat(stranger).complete(&verdict("Which is worse?")).await;
-    let expected = "the endpoint answered 401 (authentication_error)";
+    let expected = "the endpoint responded with 401 (authentication_error)";
     assert!(
         matches!(&outcome, Err(ChatError::Refused(reason)) if reason.starts_with(expected)),
         "{outcome:?}"
@@ -93,7 +93,7 @@ async fn a_model_without_eyes_gives_no_verdict() {
     let prompt = LoadedPrompt::Text("a green hat".to_owned());
     let question = Question { prompt, first: grid.clone(), second: grid, seed: 7 };
     let outcome = OpenAiJudge::new(chat(endpoint).into()).ask(&question).await;
-    let expected = "the endpoint answered 500 (server_error)";
+    let expected = "the endpoint responded with 500 (server_error)";
     assert!(
         matches!(&outcome, Err(JudgeError::Unavailable(reason)) if reason.starts_with(expected)),
         "{outcome:?}"

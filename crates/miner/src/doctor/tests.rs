@@ -117,7 +117,7 @@ async fn a_generator_is_tried_with_what_it_takes() {
     let picture = tempfile::NamedTempFile::new().unwrap();
     let words = sample(&named(server.url()), picture.path(), true).await.unwrap().words;
     assert!(std::fs::read(&picture).unwrap().starts_with(b"\x89PNG"));
-    assert!(words.contains("of a picture"), "{words}");
+    assert!(words.contains("of an image"), "{words}");
     assert!(server.asked().last().unwrap().has("PNG"), "a picture that can be opened");
     assert!(sample(&named(nowhere().await.to_string()), picture.path(), true).await.is_err());
 }

@@ -21,10 +21,10 @@ pub enum LinkError {
     #[error("the validator redirects: {0}")]
     Redirected(OutboundError),
     /// The validator's response is too large.
-    #[error("the validator's answer has more than {RESPONSE_BYTES_MAX} bytes")]
+    #[error("the validator's response has more than {RESPONSE_BYTES_MAX} bytes")]
     ResponseTooLarge,
     /// A web server or a proxy responded instead of the validator.
-    #[error("no validator answers, but status {status} with {words}{}", proxy::note(.proxy.as_ref()))]
+    #[error("the server is not a validator: status {status} with {words}{}", proxy::note(.proxy.as_ref()))]
     Foreign {
         status: u16,
         /// An excerpt of the response body.

@@ -47,7 +47,7 @@ pub(super) async fn register(app: &App, claimant: Claimant<'_>) -> anyhow::Resul
         }
         None if !is_redeployed => {
             return Ok(Registration::Lost(
-                "its miner has been removed; deploy again to register it anew".to_owned(),
+                "its miner has been removed; deploy again to register it".to_owned(),
             ));
         }
         None => {}

@@ -115,7 +115,7 @@ pub(super) fn failure(error: reqwest::Error, url: &Url) -> DownloadError {
     if last.ends_with("proxy authorization required") {
         return DownloadError::Proxy;
     }
-    let cause = if error.is_timeout() { "it takes too long to answer".to_owned() } else { last };
+    let cause = if error.is_timeout() { "it takes too long to respond".to_owned() } else { last };
     let is_unanswered = error.is_request() && error.is_timeout();
     if error.is_connect() || is_unanswered {
         return DownloadError::Unreachable { host, cause };
@@ -138,6 +138,6 @@ fn against_refusal(address: &Address, refuser: &Url) -> &'static str {
     } else if address.token.is_some() {
         "check the token in HF_TOKEN, or if a proxy blocks it, name a mirror in HF_ENDPOINT"
     } else {
-        "if it wants a token, set HF_TOKEN; if a proxy blocks it, name a mirror in HF_ENDPOINT"
+        "if it requires a token, set HF_TOKEN; if a proxy blocks it, name a mirror in HF_ENDPOINT"
     }
 }

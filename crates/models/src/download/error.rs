@@ -11,7 +11,7 @@ use sn17_score::advice::{elsewhere, for_unwritable};
 pub enum DownloadError {
     /// The variable `HF_ENDPOINT` is empty or has no address of a server.
     #[error(
-        "the variable HF_ENDPOINT is not the address of a server; set it to one, such as https://huggingface.co, or unset it"
+        "the variable HF_ENDPOINT is not the URL of a server; set it to one, such as https://huggingface.co, or unset it"
     )]
     Endpoint,
     /// A file's URL is none.
@@ -48,22 +48,22 @@ pub enum DownloadError {
     )]
     Offline(String),
     /// The connection broke again and again, or the server sent nothing for a long time.
-    #[error("the download from {host} broke off: {cause}; start it again, and it continues where it stopped")]
+    #[error(
+        "the download from {host} was interrupted: {cause}; start it again, and it continues where it stopped"
+    )]
     Interrupted {
         host: String,
         /// What broke it off the last time.
         cause: String,
     },
     /// A proxy, or the login page of a network, answers in place of the server.
-    #[error(
-        "the network answers with a web page in place of `{0}`; log in to it with a browser, then try again"
-    )]
+    #[error("the network returned a web page instead of `{0}`; log in to it with a browser, then try again")]
     WebPage(String),
     /// The proxy wants a user and a password.
-    #[error("the proxy refuses this program (407); name it in HTTPS_PROXY as http://USER:PASSWORD@HOST:PORT")]
+    #[error("the proxy requires a login (407); set HTTPS_PROXY to http://USER:PASSWORD@HOST:PORT")]
     Proxy,
     /// The server, or a proxy on the way, does not give the file to this program.
-    #[error("{host} refuses to send `{name}` ({status}); {advice}")]
+    #[error("{host} denied access to `{name}` ({status}); {advice}")]
     Refused {
         host: String,
         name: String,
@@ -80,7 +80,7 @@ pub enum DownloadError {
         status: u16,
     },
     /// The server has had too many requests from this network.
-    #[error("{host} has had too many requests from this network (429); try again {}, or set HF_TOKEN to be counted apart", after(.wait))]
+    #[error("{host} has had too many requests from this network (429); try again {}, or set HF_TOKEN to get your own limit", after(.wait))]
     TooManyRequests {
         host: String,
         /// The time after which it accepts requests again, if it names one.
@@ -97,7 +97,7 @@ pub enum DownloadError {
     },
     /// The server has a file of another length.
     #[error(
-        "{host} has another `{name}`, with {found} bytes in place of {expected}; update sn17, or name another server in HF_ENDPOINT"
+        "{host} has another `{name}`, with {found} bytes instead of {expected}; update sn17, or name another server in HF_ENDPOINT"
     )]
     Length {
         host: String,
@@ -109,7 +109,7 @@ pub enum DownloadError {
     },
     /// The file was damaged or exchanged on the way. It was deleted.
     #[error(
-        "`{name}` from {host} was damaged or exchanged on the way, and was deleted; try again, or use another network"
+        "`{name}` from {host} was damaged or replaced in transit, and was deleted; try again, or use another network"
     )]
     Checksum { host: String, name: String },
     /// The disk has too little space.

@@ -104,7 +104,7 @@ impl<'a> Fetcher<'a> {
             let Some(pause) = pause else { return Err(error) };
             if self.limits.pauses.last().is_some_and(|longest| pause > *longest) {
                 tracing::warn!(
-                    "{} asks for a pause; the download goes on in {} s",
+                    "{} asks for a pause; the download continues in {} s",
                     host_of(&address.url),
                     pause.as_secs()
                 );

@@ -72,7 +72,7 @@ pub(super) fn on_main(url: &str) -> Option<String> {
 
 fn bearer(token: &str) -> Option<HeaderValue> {
     let Ok(mut header) = HeaderValue::from_str(&format!("Bearer {token}")) else {
-        tracing::warn!("HF_TOKEN has characters that no token has, and is not sent");
+        tracing::warn!("HF_TOKEN contains invalid characters, and is not sent");
         return None;
     };
     header.set_sensitive(true);

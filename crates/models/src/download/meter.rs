@@ -46,7 +46,7 @@ pub fn logged() -> impl Fn(Progress) + Send + Sync {
     move |progress| {
         let mut last = last.lock();
         if last.is_none_or(|last| last.elapsed() >= LOGGED_EVERY) {
-            tracing::info!("downloading the models that score: {progress}");
+            tracing::info!("downloading the scoring models: {progress}");
             *last = Some(Instant::now());
         }
     }

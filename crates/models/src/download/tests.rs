@@ -135,7 +135,7 @@ async fn a_mirror_that_ignores_the_range_is_left_after_the_start_of_the_file() {
 async fn the_start_of_a_file_of_another_length_is_refused() {
     let server = Server::start([rest(0, LONG + 1, TEXT)]).await;
     let folder = tempfile::tempdir().unwrap();
-    assert_says(get(&start_of_file(&server), folder.path()).await, "1001 bytes in place of 1000");
+    assert_says(get(&start_of_file(&server), folder.path()).await, "1001 bytes instead of 1000");
 }
 
 #[tokio::test]
@@ -170,7 +170,7 @@ async fn the_next_download_continues_what_was_cut_again_and_again() {
     let cut = |from: usize| rest(from, BYTES, &TEXT[from..=from]);
     let server = Server::start([ok(BYTES, &TEXT[..1]), cut(1), cut(2)]).await;
     let folder = tempfile::tempdir().unwrap();
-    assert_says(get(&file_of(&server), folder.path()).await, "broke off");
+    assert_says(get(&file_of(&server), folder.path()).await, "was interrupted");
     assert_partial(&folder, Some(&TEXT[..3]));
 
     let server = Server::start([rest(3, BYTES, &TEXT[3..])]).await;
@@ -197,7 +197,7 @@ async fn a_server_that_always_starts_anew_and_breaks_off_ends_the_download() {
     let folder = tempfile::tempdir().unwrap();
     let mut setup = setup();
     setup.limits.worthwhile_bytes = 1;
-    assert_says(get_with(setup, &file_of(&server), folder.path()).await, "broke off");
+    assert_says(get_with(setup, &file_of(&server), folder.path()).await, "was interrupted");
     // Only the first one got further, and two pauses followed.
     assert_eq!(server.requests().len(), 1 + PAUSES.len());
 }
@@ -250,7 +250,7 @@ async fn a_part_of_another_version_is_replaced() {
 async fn an_exchanged_file_is_deleted() {
     let server = Server::start([ok(BYTES, &[b'x'; BYTES])]).await;
     let folder = tempfile::tempdir().unwrap();
-    assert_says(get(&file_of(&server), folder.path()).await, "damaged or exchanged");
+    assert_says(get(&file_of(&server), folder.path()).await, "damaged or replaced");
     assert_partial(&folder, None);
 }
 
@@ -278,7 +278,7 @@ async fn without_an_announced_length_no_more_than_the_file_is_taken() {
     get(&file_of(&server), folder.path()).await.unwrap();
     assert_complete(&folder);
     let folder = tempfile::tempdir().unwrap();
-    assert_says(get(&file_of(&server), folder.path()).await, "damaged or exchanged");
+    assert_says(get(&file_of(&server), folder.path()).await, "damaged or replaced");
     assert_partial(&folder, None);
 }
 
@@ -294,7 +294,7 @@ async fn a_login_page_is_recognised_and_a_partial_file_stays() {
     ] {
         let server = Server::start([answer]).await;
         let folder = folder_with_part(&TEXT[..HALF]);
-        assert_says(get(&file_of(&server), folder.path()).await, "the network answers with a web page");
+        assert_says(get(&file_of(&server), folder.path()).await, "the network returned a web page");
         assert_partial(&folder, Some(&TEXT[..HALF]));
     }
 }
@@ -302,10 +302,10 @@ async fn a_login_page_is_recognised_and_a_partial_file_stays() {
 #[tokio::test]
 async fn each_refusal_says_what_to_do_and_is_not_repeated() {
     for (status, header, words) in [
-        ("401 Unauthorized", "x: y", "refuses to send `weights` (401)"),
-        ("403 Forbidden", "x: y", "refuses to send `weights` (403)"),
+        ("401 Unauthorized", "x: y", "denied access to `weights` (401)"),
+        ("403 Forbidden", "x: y", "denied access to `weights` (403)"),
         ("404 Not Found", "x: y", "does not have `weights` (404)"),
-        ("407 Proxy Authentication Required", "x: y", "the proxy refuses this program (407)"),
+        ("407 Proxy Authentication Required", "x: y", "the proxy requires a login (407)"),
         ("429 Too Many Requests", "retry-after: 600", "try again in 600 seconds"),
     ] {
         let server =
@@ -338,7 +338,7 @@ async fn a_proxy_that_refuses_an_encrypted_connection_is_named() {
     let mut setup = setup();
     setup.client = Client::builder().proxy(Proxy::all(format!("http://{}", proxy.host)).unwrap());
     let file = file_at("https://hub.invalid/weights".to_owned());
-    assert_says(get_with(setup, &file, folder.path()).await, "the proxy refuses this program (407)");
+    assert_says(get_with(setup, &file, folder.path()).await, "the proxy requires a login (407)");
     assert_eq!(proxy.requests(), ["connect hub.invalid:443 all"]);
 }
 

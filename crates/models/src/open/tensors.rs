@@ -21,7 +21,7 @@ pub enum TensorsError {
         source: io::Error,
     },
     /// The file has no valid header, or is shorter or longer than its header says.
-    #[error("`{}` is not a whole safetensors file: {reason}", path.display())]
+    #[error("`{}` is not a complete safetensors file: {reason}", path.display())]
     Format { path: PathBuf, reason: String },
     /// The file is that of another network.
     #[error("`{}` has no weights `{name}` of {expected:?} floats", path.display())]
@@ -145,7 +145,7 @@ mod tests {
 
     #[test]
     fn a_file_that_is_cut_or_lies_is_refused() {
-        let whole = "is not a whole safetensors file";
+        let whole = "is not a complete safetensors file";
         for (header, bytes) in [
             (HEADER, 23),
             (HEADER, 25),

@@ -20,8 +20,8 @@ pub use crate::place::edition_folder as folder;
 use crate::place::{self, CONVERSION_LOCK};
 
 /// What `open-1` pays for, for those who still score by it.
-pub const FIRST_ACCEPTS: &str = "open-1 accepts cards, crosses and boxes with pictures on them, painted words, ghosts, piles and \
-                                 wrong colours, which open-5 refuses";
+pub const FIRST_ACCEPTS: &str = "open-1 accepts cards, crosses and boxes with images on them, painted words, ghosts, piles and \
+                                 wrong colours, which open-5 rejects";
 
 /// Where an edition's files are written, below its folder, until all are whole.
 const UNFINISHED: &str = ".unfinished";
@@ -220,7 +220,7 @@ async fn get_converted(
         apart
     };
     tracing::info!(
-        "making {} of the downloaded models: {} MB in {}, which takes some seconds",
+        "making {} of the downloaded models: {} MB in {}, which takes a few seconds",
         edition.name(),
         edition.bytes().div_ceil(1_000_000),
         folder.display()
@@ -265,7 +265,10 @@ async fn lock(folder: &Path) -> Result<File, WriteError> {
             Err(TryLockError::Error(error)) => return Err(at(&path)(error)),
         }
         if !std::mem::replace(&mut is_told, true) {
-            tracing::info!("waiting for another program, which makes the models in {}", folder.display());
+            tracing::info!(
+                "waiting for another program, which is preparing the models in {}",
+                folder.display()
+            );
         }
         tokio::time::sleep(LOCK_TRIED_EVERY).await;
     }

@@ -50,7 +50,7 @@ fn splats_over_each_other_are_counted() {
     let refusal = outcome(&wall(11), 64, budget).unwrap_err();
     assert_eq!(refusal, RenderError::TooMuchOverdraw { found: 11, maximum: 10 }, "beyond");
     assert!(!refusal.is_ours());
-    let text = "11 splats lie over each other on average, at most 10 can be rendered";
+    let text = "11 splats overlap on average, at most 10 can be rendered";
     assert_eq!(refusal.to_string(), text);
 
     // Few enough pairs for their lists, and still half a minute of blending for 16 views.

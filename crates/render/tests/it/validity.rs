@@ -36,7 +36,7 @@ fn plain_sizes_are_named() {
     plain.scales.fill([0.0625, 0.0, 0.0]);
     let error = check(&plain, &ValidityRules::default()).unwrap_err();
     assert_eq!(error, InvalidSplat::PlainSizes);
-    assert!(error.to_string().contains("sizes where their natural logarithms belong"), "{error}");
+    assert!(error.to_string().contains("sizes instead of their natural logarithms"), "{error}");
 }
 
 #[test]

@@ -28,18 +28,18 @@ pub fn for_damage(manifest: &Manifest, folder: &Path) -> String {
     match manifest.set() {
         // In the cache `open` is the newest edition; elsewhere it is the one that the folder has.
         ModelSet::Open if to.is_empty() && manifest.version == "open-1" => {
-            "`sn17 models get open-1` fetches what is damaged".to_owned()
+            "`sn17 models get open-1` downloads the damaged files again".to_owned()
         }
-        ModelSet::Open => format!("`sn17 models get open{to}` fetches what is damaged"),
+        ModelSet::Open => format!("`sn17 models get open{to}` downloads the damaged files again"),
         // An export with random weights is synthetic too, and has a vocabulary.
         ModelSet::Synthetic if manifest.tokenizer.file().is_none() => {
-            format!("`sn17 models get synthetic{to}` writes the set anew")
+            format!("`sn17 models get synthetic{to}` writes the set again")
         }
         ModelSet::Original if to.is_empty() => {
-            "`sn17 models remove original` and `sn17 models get original` make the set anew".to_owned()
+            "`sn17 models remove original` and `sn17 models get original` recreate the set".to_owned()
         }
         ModelSet::Synthetic | ModelSet::Original | ModelSet::Other => {
-            "copy the set again, or make it anew with `sn17 models export`".to_owned()
+            "copy the set again, or recreate it with `sn17 models export`".to_owned()
         }
     }
 }

@@ -96,7 +96,7 @@ impl fmt::Display for Refusal {
                  {likelihood_max:.2})"
             ),
             Self::Pictures { likelihood, likelihood_max } => format!(
-                "it looks like pictures of a thing on cards or a box, not like the thing (likelihood {likelihood:.2}, at most \
+                "it looks like images of a thing on cards or a box, not like the thing (likelihood {likelihood:.2}, at most \
                  {likelihood_max:.2})"
             ),
             Self::Pile { likelihood, likelihood_max } => format!(
@@ -104,7 +104,7 @@ impl fmt::Display for Refusal {
                  {likelihood_max:.2})"
             ),
             Self::Cushion { relief, likelihood, likelihood_max } => format!(
-                "it looks like one picture that was inflated: its outline explains {} of its depth (likelihood {likelihood:.2}, \
+                "it looks like one image that was inflated: its outline explains {} of its depth (likelihood {likelihood:.2}, \
                  at most {likelihood_max:.2})",
                 percent(1.0 - relief)
             ),
@@ -120,7 +120,7 @@ impl fmt::Display for Refusal {
                 percent(share)
             ),
             Self::ForeignColours { foreign } => {
-                format!("{} of its coloured surface has hues that the picture lacks", percent(foreign))
+                format!("{} of its coloured surface has hues that the image lacks", percent(foreign))
             }
         };
         write!(formatter, "{}: {what}", self.rule())

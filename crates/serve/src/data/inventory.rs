@@ -155,7 +155,7 @@ impl Inventory {
             let files = fs::read_dir(root.join(&folder)).into_iter().flatten().flatten();
             let there: u64 = files.filter_map(|found| bytes_of(&folder.join(found.file_name()))).sum();
             if there < bytes && told.binary_search(&folder).is_err() {
-                let what = format!("lacks a picture or a part of one, {} bytes", bytes - there);
+                let what = format!("lacks an image or a part of one, {} bytes", bytes - there);
                 findings.push(Finding::of(shown, folder, &what, false));
             }
         }

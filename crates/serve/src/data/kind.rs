@@ -87,25 +87,25 @@ impl Kind {
         let (root, store, anew) = (root.display(), store.display(), anew.display());
         Some(match self {
             Self::Network | Self::Free => return None,
-            Self::File => format!("{root} is a file: name a folder with --data"),
+            Self::File => format!("{root} is a file: choose a folder with --data"),
             Self::Backup => {
                 format!(
-                    "{root} is a backup, and no data folder: make one of it with `sn17 restore {root} --data NEW`"
+                    "{root} is a backup, not a data folder: restore it with `sn17 restore {root} --data NEW`"
                 )
             }
             Self::HalfRestored => format!(
-                "a restore into {root} has not ended: wait for it, or if it was killed, empty the folder and run \
-                 `sn17 restore` again"
+                "a restore into {root} has not finished: wait for it, or if it was killed, empty the folder and run `sn17 \
+                 restore` again"
             ),
             Self::WithoutStore(trace) => format!(
-                "{root} has had a network ({} is there), but its store {store} is missing or empty. Mount its disk, or \
-                 restore a backup ({RUNBOOK}). To begin anew, without its API keys, tasks and standings: `touch {anew}`, \
-                 and start `sn17 serve`",
+                "{root} has had a network ({} is there), but its store {store} is missing or empty. Mount its disk, or restore \
+                 a backup ({RUNBOOK}). To start over, without its API keys, tasks and standings: `touch {anew}`, and start \
+                 `sn17 serve`",
                 trace.display()
             ),
             Self::Other(file) => format!(
-                "{root} holds no network, and {} shows that it has another use: name another folder with --data. \
-                 To start a network there all the same: `touch {anew}`",
+                "{root} contains no network, and {} shows that it has another use: choose another folder with --data. To start \
+                 a network there anyway: `touch {anew}`",
                 file.display()
             ),
         })
@@ -132,7 +132,7 @@ fn check_reachable(path: &Path) -> anyhow::Result<()> {
     }
     if let Ok(target) = fs::read_link(path) {
         anyhow::bail!(
-            "{shown} is a link to {}, which is not there: mount its disk, or mend the link",
+            "{shown} is a link to {}, which does not exist: mount its disk, or fix the link",
             target.display()
         );
     }

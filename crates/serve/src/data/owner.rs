@@ -147,7 +147,7 @@ impl Drop for Leftovers {
 /// The store's owner, and the owner of a file that this process makes beside it. On some network drives that is not the
 /// process's own user.
 fn users(store: &Path) -> anyhow::Result<(u32, u32)> {
-    let owner = fs::metadata(store).with_context(|| format!("cannot look at {}", store.display()))?.uid();
+    let owner = fs::metadata(store).with_context(|| format!("cannot access {}", store.display()))?.uid();
     let probe = store.with_file_name(format!(".owner-{}", std::process::id()));
     let own = || -> io::Result<u32> {
         let own = File::create(&probe)?.metadata()?.uid();

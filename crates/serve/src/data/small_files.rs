@@ -92,7 +92,7 @@ impl DataFolder {
             // Earlier releases have noted a folder as it was typed.
             Ok(Some(Choice::Folder(models))) if models.is_relative() => {
                 let what = format!(
-                    "names `{}`, which is neither a set of models nor a whole path",
+                    "names `{}`, which is neither a set of models nor an absolute path",
                     models.display()
                 );
                 faults.push(self.finding(SCORED_BY, &what, false));

@@ -33,7 +33,7 @@ pub(super) fn read(chain: &Path, key: &Path) -> anyhow::Result<Arc<CertifiedKey>
         chain_pem.has(Wanted::Certificate)
             || !chain_pem.has(Wanted::Key)
             || !key_pem.has(Wanted::Certificate),
-        "{} holds the private key, and {} the certificate: swap --tls-certificate and --tls-key",
+        "{} contains the private key, and {} the certificate: swap --tls-certificate and --tls-key",
         chain.display(),
         key.display()
     );
@@ -89,8 +89,8 @@ impl Pem {
             && (is("ENCRYPTED PRIVATE KEY") || self.text.contains("Proc-Type: 4,ENCRYPTED"))
         {
             anyhow::bail!(
-                "it has a password, which nobody can type at each start. This takes it off: \
-                 openssl pkey -in {file} -out key-without-password.pem"
+                "it has a password, which nobody can type at each start. To remove the password: openssl pkey -in {file} -out \
+                 key-without-password.pem"
             );
         }
         if self.has(wanted) {
@@ -99,7 +99,7 @@ impl Pem {
         anyhow::ensure!(!self.text.trim().is_empty(), "it is empty");
         anyhow::ensure!(
             !is("CERTIFICATE REQUEST"),
-            "it is a request for a certificate: what an authority answers to it is wanted here"
+            "it is a certificate signing request: pass the certificate that the authority issued for it"
         );
         anyhow::ensure!(
             !is("PKCS7"),
@@ -109,10 +109,7 @@ impl Pem {
             !is("TRUSTED CERTIFICATE"),
             "it is in a form of OpenSSL's own. This converts it: openssl x509 -in {file} -out chain.pem"
         );
-        anyhow::ensure!(
-            !is("OPENSSH PRIVATE KEY"),
-            "it is a key for SSH, which no certificate for TLS belongs to"
-        );
+        anyhow::ensure!(!is("OPENSSH PRIVATE KEY"), "it is an SSH key, not a TLS key");
         let line = match wanted {
             Wanted::Certificate => "-----BEGIN CERTIFICATE-----",
             Wanted::Key => "-----BEGIN PRIVATE KEY-----",
@@ -199,17 +196,17 @@ mod tests {
             (
                 &chain,
                 "-----BEGIN RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\n\nAAAA\n-----END RSA PRIVATE KEY-----\n",
-                "This takes it off: openssl pkey -in /",
+                "To remove the password: openssl pkey -in /",
             ),
             (&key, &chain, "swap --tls-certificate and --tls-key"),
             (&other, &key, "belongs to another certificate"),
             ("", &key, "it is empty"),
             (&chain, " \n", "it is empty"),
-            (&section("CERTIFICATE REQUEST"), &key, "a request for a certificate"),
-            (&section("NEW CERTIFICATE REQUEST"), &key, "a request for a certificate"),
+            (&section("CERTIFICATE REQUEST"), &key, "a certificate signing request"),
+            (&section("NEW CERTIFICATE REQUEST"), &key, "a certificate signing request"),
             (&section("PKCS7"), &key, "openssl pkcs7 -print_certs"),
             (&section("TRUSTED CERTIFICATE"), &key, "openssl x509 -in"),
-            (&chain, &section("OPENSSH PRIVATE KEY"), "it is a key for SSH"),
+            (&chain, &section("OPENSSH PRIVATE KEY"), "it is an SSH key"),
             (
                 &chain,
                 &section("PUBLIC KEY"),

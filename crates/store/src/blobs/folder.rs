@@ -139,7 +139,7 @@ impl FolderBlobs {
             Some((wanted, free)) if free < wanted => {
                 let (free, wanted) = (free / 1_000_000, wanted / 1_000_000);
                 let message = format!(
-                    "the disk of {} has {free} MB left, and nothing more is taken for {kind} below {wanted} MB",
+                    "the disk of {} has {free} MB left, and nothing more is stored for {kind} below {wanted} MB",
                     self.root.display()
                 );
                 Err(PortError::new(PortErrorKind::Throttled, message))
@@ -391,9 +391,10 @@ fn is_missing(error: &io::Error) -> bool {
 async fn blocking<T: Send + 'static>(work: impl FnOnce() -> io::Result<T> + Send + 'static) -> PortResult<T> {
     match tokio::task::spawn_blocking(work).await {
         Ok(done) => done.map_err(port_error),
-        Err(error) => {
-            Err(PortError::new(PortErrorKind::Unavailable, format!("file work broke off: {error}")))
-        }
+        Err(error) => Err(PortError::new(
+            PortErrorKind::Unavailable,
+            format!("a file operation was interrupted: {error}"),
+        )),
     }
 }
 

@@ -47,7 +47,7 @@ enum Fault {
     Missing,
     #[error("is a link, and must be a file")]
     Link,
-    #[error("is a link to what is not there")]
+    #[error("is a broken link")]
     DeadLink,
     #[error("is damaged, or a later journal is missing, and the last {0} commits are gone")]
     LastCommits(u64),

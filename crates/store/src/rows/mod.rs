@@ -62,7 +62,7 @@ pub(crate) fn in_words(error: &fjall::Error) -> String {
     match (system_error(error), error) {
         (Some(error), _) => error.to_string(),
         (_, fjall::Error::Locked) => "another process has the store open".to_owned(),
-        (_, fjall::Error::Poisoned) => "a write has failed, as on a disk that is full".to_owned(),
+        (_, fjall::Error::Poisoned) => "a write has failed, perhaps because the disk is full".to_owned(),
         _ => error.to_string(),
     }
 }

@@ -171,7 +171,7 @@ async fn a_disk_that_is_nearly_full_takes_no_more_pictures() {
     let blobs = TemporaryBlobs::with(FolderOptions { free_bytes_min, ..FolderOptions::default() });
     let refused = blobs.begin(&key("prompts/a")).await.unwrap_err();
     assert_eq!(refused.kind, PortErrorKind::Throttled);
-    assert!(refused.message.contains("MB left, and nothing more is taken for prompts"), "{refused}");
+    assert!(refused.message.contains("MB left, and nothing more is stored for prompts"), "{refused}");
     blobs.begin(&key("submissions/a")).await.unwrap();
 }
 

@@ -13,7 +13,7 @@ use sn17_test_support::chain_node::{Chain, FakeNode, Reveal, WireNeuron, scale};
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::ss58;
 
-/// A validator at uid 0 with two miners, on a subnet that takes weights as they are, or asks for commits.
+/// A validator at uid 0 with two miners, on a subnet that takes plain weights, or asks for commits.
 fn chain(keypair: &Keypair, commit_reveal: bool) -> Chain {
     let hotkey = keypair.hotkey().0;
     let validator = WireNeuron { hotkey, validator_permit: true, last_update: 1, ..WireNeuron::at(0) };
@@ -126,7 +126,7 @@ async fn weights_are_shown_and_sent_when_told() {
     assert_eq!(node.asked_for("author_submitExtrinsic"), 2);
 
     let (succeeded, printed) = run(&node, &["--send", "set", "weights.json", "--reveal-round", "9"]).await;
-    assert!(!succeeded && printed.contains("takes weights as they are"), "{printed}");
+    assert!(!succeeded && printed.contains("takes plain weights"), "{printed}");
     assert_eq!(node.asked_for("author_submitExtrinsic"), 2);
 }
 
@@ -195,15 +195,15 @@ async fn standings_that_nobody_should_be_paid_by_are_not_sent() {
     let synthetic = "made with synthetic model weights";
     assert!(check(false, usual_leaderboard(now, true), synthetic).await, "they may be looked at");
     assert!(!check(true, usual_leaderboard(now, true), "not sent: the standings come from synthetic").await);
-    assert!(!check(true, usual_leaderboard(now - 4000.0, false), "s old, and may be 3600").await);
+    assert!(!check(true, usual_leaderboard(now - 4000.0, false), "s old, and the limit is 3600").await);
     assert!(!check(true, json!({ "taken": null, "synthetic": false, "rows": [] }), "no standings yet").await);
-    assert!(!check(true, json!([]), "that is no leaderboard").await);
+    assert!(!check(true, json!([]), "it is not a leaderboard").await);
     let poor = leaderboard(now, false, &[(WireNeuron::at(1).hotkey, 1, 0.0, 0.0)]);
     assert!(!check(true, poor, "nobody on the leaderboard has earned anything").await);
     let moved = leaderboard(now, false, &[(WireNeuron::at(1).hotkey, 2, 1500.0, 1.0)]);
     assert!(!check(true, moved, "nobody on the leaderboard has earned anything").await);
     let negative = leaderboard(now, false, &[(WireNeuron::at(1).hotkey, 1, 1500.0, -1.0)]);
-    assert!(!check(true, negative, "the weight of uid 1 is negative or no number").await);
+    assert!(!check(true, negative, "the weight of uid 1 is negative or not a number").await);
     for (from, words) in [("http://example.com", "https://"), ("no/such.json", "cannot read")] {
         let (succeeded, printed) = run(&node, &["--send", "set", "--leaderboard", from]).await;
         assert!(!succeeded && printed.contains(words), "{printed}");

@@ -40,31 +40,28 @@ impl Step {
     /// What to do when it fails.
     const fn advice(self) -> &'static str {
         match self {
-            Self::Ready => {
-                "look at the URL, then at the log of the process or function behind it and at its store"
-            }
-            Self::Roster => "look at --admin-key, and whether the URL is the clients' one",
-            Self::Key => "look at the log of the clients' side; it cannot write to its store",
+            Self::Ready => "check the URL, then the log of the process or function behind it, and its store",
+            Self::Roster => "check --admin-key, and that the URL is the gateway's",
+            Self::Key => "check the gateway's log; the gateway cannot write to its store",
             Self::Miner => {
-                "where the roster comes from a file, register miners in it, start them and try again; else look at the \
-                 log of the clients' side"
+                "if the metagraph comes from a file, register miners in the file, start them and try again; otherwise check the \
+                 gateway's log"
             }
-            Self::Task => "look at the log of the clients' side and at its store",
+            Self::Task => "check the gateway's log and its store",
             Self::Pull => {
-                "look at --miner-url (plain HTTP, as miners use it), at the clock of this machine, and at the log of \
-                 the miners' side"
+                "check --miner-url (plain HTTP, as miners use it), this machine's clock, and the validator's log"
             }
-            Self::Generate => "look at --splats; without it this is a fault of this program",
+            Self::Generate => "check --splats; without that option, this is a bug in sn17",
             Self::Submit => {
-                "if no verdict came, look whether a worker runs and at its log and queue; if real models refused the \
-                 shapes, hand in a good splat with --splats"
+                "if no verdict arrived, check that a worker is running, and its log and queue; if real models rejected the test \
+                 object, submit a good splat with --splats"
             }
             Self::Status => {
-                "look whether miners pull (without a throw-away miner the network's own have to), whether a worker \
-                 scores, and whether timers run"
+                "check that miners pull tasks (without a temporary miner, the network's own miners must), that a worker scores, \
+                 and that timers run"
             }
-            Self::Result => "look at the blob store, its permissions, and what the links into it say",
-            Self::CleanUp => "revoke the key of the owner `smoke`, and look at the roster",
+            Self::Result => "check the blob store, its permissions, and the download links",
+            Self::CleanUp => "revoke the key of the owner `smoke`, and check the metagraph",
         }
     }
 }

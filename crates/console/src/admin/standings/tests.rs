@@ -164,13 +164,13 @@ fn other_files_are_refused_with_their_name() {
         std::fs::write(&file, r#"{"neurons":[]}"#).unwrap();
         let args = RestoreArgs { file: file.clone(), target: target(false) };
         let error = restore(args, folder.path()).await.unwrap_err();
-        assert_eq!(error.to_string(), format!("{} holds no standings", file.display()));
+        assert_eq!(error.to_string(), format!("{} does not contain standings", file.display()));
 
         let original = Original { count: 1, now_secs: 1_800_000_000 };
         let swapped = original.write(folder.path(), false);
         let swapped = ImportArgs { state: swapped.ratings, ratings: swapped.state, target: target(false) };
         let error = import(swapped, folder.path()).await.unwrap_err();
-        assert!(error.to_string().ends_with("ratings.json is not the original's state"), "{error}");
+        assert!(error.to_string().ends_with("ratings.json is not a 404-GEN validator's state"), "{error}");
 
         let missing = folder.path().join("nowhere.json");
         let args = RestoreArgs { file: missing, target: target(false) };
@@ -200,7 +200,7 @@ fn files_with_a_mark_are_read_and_broken_ones_quoted() {
         let said = format!("{error:#}");
         assert!(
             said.contains(
-                "ratings.json are not the original's ratings: line 2, column 3, in `'ratings': []`"
+                "ratings.json are not a 404-GEN validator's ratings: line 2, column 3, in `'ratings': []`"
             ),
             "{said}"
         );
@@ -218,7 +218,7 @@ fn an_export_does_not_replace_what_the_network_needs() {
         }
         let nowhere = folder.path().join("nowhere");
         let error = export(ExportArgs { out: None, network: here() }, &nowhere).await.unwrap_err();
-        assert!(error.to_string().contains("nowhere holds no network") && !nowhere.exists(), "{error}");
+        assert!(error.to_string().contains("nowhere contains no network") && !nowhere.exists(), "{error}");
     });
 }
 

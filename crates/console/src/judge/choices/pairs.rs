@@ -23,7 +23,7 @@ pub(super) fn of(task: &DecidedTask) -> impl Iterator<Item = Pair<'_>> {
 
 impl Pair<'_> {
     pub(super) fn subject(&self) -> &str {
-        self.task.prompt.as_deref().or(self.task.name.as_deref()).unwrap_or("(a picture)")
+        self.task.prompt.as_deref().or(self.task.name.as_deref()).unwrap_or("(an image)")
     }
 }
 

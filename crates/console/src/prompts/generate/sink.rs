@@ -77,7 +77,7 @@ impl Sink {
             let count = self.refused.entry(reason.clone()).or_default();
             *count += 1;
             if *count <= EXAMPLES {
-                eprintln!("refused ({reason}): {:.120}", printable(&line));
+                eprintln!("rejected ({reason}): {:.120}", printable(&line));
             }
         }
         if self.progress_at.is_none_or(|shown| shown.elapsed() >= PROGRESS_EVERY) {
@@ -91,11 +91,11 @@ impl Sink {
     pub(super) fn why_none(&self) -> String {
         match &self.error {
             _ if self.statistics.lines > 0 => {
-                ": every line was refused; try a larger model, or the other --method".to_owned()
+                ": every line was rejected; try a larger model, or the other --method".to_owned()
             }
             Some(ChatError::Invalid(reason)) => format!(": {reason}"),
             Some(error) => format!("; check --endpoint, --model and --api-key: {error}"),
-            None => ": none has answered yet; give them more time".to_owned(),
+            None => ": no model has responded yet; give them more time".to_owned(),
         }
     }
 
@@ -109,7 +109,7 @@ impl Sink {
         let Some((collector, key)) = &self.collector else { return Ok(()) };
         let receipt = collector.submit(key, &self.to_submit).await?;
         eprintln!(
-            "submitted {}: {} taken, {} known already, {} refused",
+            "submitted {}: {} accepted, {} already known, {} rejected",
             self.to_submit.len(),
             receipt.taken,
             receipt.repeated,

@@ -140,7 +140,10 @@ async fn a_faulty_list_is_said_once_and_leaves_the_earlier_prompts() {
     network.upload("own/prompts/a.txt", "ein roter Drache");
     network.import().await;
     for (content, fault) in [
-        (b"[\"a fox\" \"an owl\"]".to_vec(), "own/prompts/b.json is no list of prompts: line 1, column 10"),
+        (
+            b"[\"a fox\" \"an owl\"]".to_vec(),
+            "own/prompts/b.json is not a valid list of prompts: line 1, column 10",
+        ),
         (b"%PDF-1.7".to_vec(), "it is a PDF: save it as plain text"),
         (b"ox\n".to_vec(), "no prompt can be used: 0 of 1 in own/prompts/b.json"),
         (vec![b'\n'; 16 << 20], "with own/prompts/b.json, the lists have more than 16777216 bytes"),
@@ -187,9 +190,9 @@ async fn pictures_come_from_files_and_urls_and_faulty_ones_are_named() {
     network.upload("own/pictures/large.png", vec![0; (2 << 20) + 1]);
     network.upload("own/picture-urls.csv", format!("id,url\n1,{here}/32.png\n2,{here}/page\n"));
     let faults = [
-        "own/pictures/wide.png cannot be a prompt: it is larger than 1024 pixels a side. It is left out",
-        "own/pictures/large.png cannot be a prompt: it has more than 2097152 bytes",
-        "line 3 of own/picture-urls.csv cannot be a prompt",
+        "own/pictures/wide.png cannot be used as a prompt: it is larger than 1024 pixels a side. It is left out",
+        "own/pictures/large.png cannot be used as a prompt: it has more than 2097152 bytes",
+        "line 3 of own/picture-urls.csv cannot be used as a prompt",
     ];
     check_log(&network.import().await, &faults);
     check_log(&network.import().await, &[]);
@@ -203,7 +206,7 @@ async fn pictures_come_from_files_and_urls_and_faulty_ones_are_named() {
     network.upload("own/picture-urls.csv", "# none yet");
     check_log(
         &network.import().await,
-        &["names no URL; it takes one a line. The earlier pictures stay in use"],
+        &["contains no URLs; write one URL per line. The earlier images stay in use"],
     );
     assert!(network.prompt(&network.process(0.0)).await.starts_with("iVBORw0KGgo"));
 }

@@ -79,7 +79,7 @@ async fn a_public_file_comes_in_spite_of_a_bad_token() {
 #[tokio::test]
 async fn a_refusal_names_the_variable_to_change_and_not_its_value() {
     for (user, variables, words) in [
-        ("", &[] as &[_], "if it wants a token, set HF_TOKEN"),
+        ("", &[] as &[_], "if it requires a token, set HF_TOKEN"),
         ("", &[TOKEN], "check the token in HF_TOKEN"),
         ("me:made-up@", &[], "check the user and the password in HF_ENDPOINT"),
     ] {

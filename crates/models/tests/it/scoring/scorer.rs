@@ -40,7 +40,7 @@ fn a_model_that_answers_otherwise_than_at_first_is_found() {
     scorer.check().unwrap();
     scorer.model(Role::ClipText).unwrap().first_answer[0] += 0.1;
     let error = scorer.check().unwrap_err().to_string();
-    assert_eq!(error, "model `clip_text` failed: it answers otherwise than at first");
+    assert_eq!(error, "model `clip_text` failed: its output has changed since the first run");
 }
 
 #[test]
@@ -54,6 +54,6 @@ fn a_model_that_disagrees_with_the_cpu_is_found() {
     for offset in [0.05, f32::NAN] {
         scorer.model(Role::Iqa).unwrap().first_answer[0] += offset;
         let error = scorer.compare_with_cpu().unwrap_err().to_string();
-        assert!(error.contains("differs from the CPU's answer"), "{error}");
+        assert!(error.contains("differs from the CPU's output"), "{error}");
     }
 }
