@@ -194,9 +194,13 @@ async fn serve_says_why_it_cannot_start() {
             |uid| format!(r#"{{ "uid": {uid}, "hotkey": "{}" }}"#, crate::miner::Miner::new(1).address());
         write("twice.json", &format!(r#"{{ "neurons": [{}, {}] }}"#, neuron(1), neuron(2)))
     };
+    let running = format!("sn17 is already running at {} (process ", server.url);
     let cases = [
-        (vec!["--data", &occupied], "another process has the store open"),
-        (vec!["--data", &data, "--listen", &used], "cannot listen on"),
+        (vec!["--data", &occupied], running.as_str()),
+        (
+            vec!["--data", &data, "--listen", &used],
+            "another program is using the port; choose another address or port with --listen",
+        ),
         (
             vec!["--data", &data, "--policy", &throttle],
             "miners.throttle_secs is 301, above miners.cooldown_secs 300",

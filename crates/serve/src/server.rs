@@ -1,10 +1,10 @@
 //! A running network: how it starts from a [`Config`], and how it stops.
 
+use std::io;
 use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use anyhow::Context as _;
 use sn17_app::{App, Exporter, KeySecret, PolicyKind, Ports, PromptBook};
 use sn17_core::policy::FullPolicy;
 use sn17_core::state::ModelSet;
@@ -123,7 +123,12 @@ impl Server {
             judging_max_receives: expected.judge.attempts_max,
             ..Options::default()
         };
-        let store = open_store(&folder, store_clock.clone(), options)?;
+        // Before opening, because a failed attempt may still hold the lock.
+        let is_in_use = sn17_store::is_in_use(&folder.ledger());
+        let store = match open_store(&folder, store_clock.clone(), options) {
+            Err(_) if is_in_use => return Err(already_running(&folder)),
+            opened => opened?,
+        };
         // Before any note is written, which would count as a change.
         let changes = folder.changes();
         let mut policy = policy_choice::settle(config, &folder, &store).await?;
@@ -406,9 +411,28 @@ fn http_options(config: &Config, folder: &DataFolder) -> anyhow::Result<HttpOpti
     })
 }
 
+fn already_running(folder: &DataFolder) -> anyhow::Error {
+    let remedy = "stop it first, or start another network with --data DIR and --listen ADDRESS";
+    match folder.running() {
+        Some(Running { url, pid }) => {
+            anyhow::anyhow!("sn17 is already running at {url} (process {pid}): {remedy}")
+        }
+        None => anyhow::anyhow!("another sn17 process is using this data folder: {remedy}"),
+    }
+}
+
+fn cannot_listen(address: SocketAddr, error: &io::Error) -> anyhow::Error {
+    let cause = if error.kind() == io::ErrorKind::AddrInUse {
+        "another program is using the port".to_owned()
+    } else {
+        error.to_string()
+    };
+    anyhow::anyhow!("cannot listen on {address}: {cause}; choose another address or port with --listen")
+}
+
 /// Listens, and notes the URL in the data folder for the other commands on this machine.
 async fn listen_at(address: SocketAddr, folder: &DataFolder) -> anyhow::Result<(TcpListener, SocketAddr)> {
-    let listener = TcpListener::bind(address).await.with_context(|| format!("cannot listen on {address}"))?;
+    let listener = TcpListener::bind(address).await.map_err(|error| cannot_listen(address, &error))?;
     let address = listener.local_addr()?;
     let url = format!("http://{}", SocketAddr::new(loopback_for(address.ip()), address.port()));
     folder.note_running(&Running { url, pid: std::process::id() })?;
