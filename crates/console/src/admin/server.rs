@@ -306,19 +306,66 @@ impl AdminClient {
 
     async fn response_to(&self, request: reqwest::RequestBuilder) -> anyhow::Result<reqwest::Response> {
         let request = request.header("x-admin-key", &self.admin_key);
-        request.send().await.map_err(with_advice).context("cannot reach the network's admin API")
+        request.send().await.map_err(|error| self.cannot_reach(error))
+    }
+
+    fn cannot_reach(&self, error: reqwest::Error) -> anyhow::Error {
+        let url = address::shown(self.base.trim_end_matches("/admin"));
+        let error = with_advice(address::shown_by(error));
+        match error.downcast_ref::<&str>() {
+            Some(advice) => anyhow::anyhow!("cannot reach {url}: {advice}"),
+            None => anyhow::anyhow!(
+                "cannot reach {url}: {}; check the URL, and that the network is running",
+                error.root_cause()
+            ),
+        }
     }
 
     async fn read<T: DeserializeOwned>(response: reqwest::Response) -> anyhow::Result<T> {
         let status = response.status();
         let body = response.bytes().await?;
-        let words = || {
-            let json: serde_json::Value = serde_json::from_slice(&body).unwrap_or_default();
-            let reason = json["message"].as_str().map_or_else(|| String::from_utf8_lossy(&body), Into::into);
-            format!("the server responded with {status}: {reason}")
-        };
-        anyhow::ensure!(status.is_success(), words());
+        anyhow::ensure!(status.is_success(), describe_failure(status, &body));
         serde_json::from_slice(&body)
             .context("unexpected response from the server; check that the URL is that of an sn17 network")
+    }
+}
+
+fn describe_failure(status: StatusCode, body: &[u8]) -> String {
+    let json: serde_json::Value = serde_json::from_slice(body).unwrap_or_default();
+    match json["message"].as_str() {
+        Some(message) if status == StatusCode::UNAUTHORIZED => format!(
+            "{message} ({status}): the key is in the file `admin-key` in the network's data folder; on AWS, \
+             `sn17-aws env` prints it"
+        ),
+        Some(message) => format!("{message} ({status})"),
+        None if body.trim_ascii_start().starts_with(b"<") => {
+            format!(
+                "the server responded with a web page ({status}); check that the URL is that of an sn17 network"
+            )
+        }
+        None => format!("the server responded with {status}: {}", String::from_utf8_lossy(body)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use sn17_test_support::harness::closed_url;
+
+    use super::*;
+
+    #[test]
+    fn a_failure_leads_with_the_networks_message() {
+        let describe = |body: &str| describe_failure(StatusCode::NOT_FOUND, body.as_bytes());
+        assert_eq!(describe(r#"{"message": "no such key"}"#), "no such key (404 Not Found)");
+        assert_eq!(describe("gone"), "the server responded with 404 Not Found: gone");
+        assert!(describe("\n<html>").ends_with("check that the URL is that of an sn17 network"));
+    }
+
+    #[tokio::test]
+    async fn an_unreachable_network_is_reported_with_one_cause() {
+        let client = AdminClient::local(&closed_url(), "a key".to_owned()).unwrap();
+        let error = client.keys().await.unwrap_err();
+        assert_eq!(error.chain().count(), 1, "{error:#}");
+        assert!(error.to_string().ends_with("check the URL, and that the network is running"), "{error}");
     }
 }

@@ -166,7 +166,8 @@ fn a_wrong_admin_key_changes_nothing() {
         let network = Network::start(0.95, RosterSource::Operator).await;
         let failure =
             run(network.arguments("another admin key"), NO_DATA.as_ref()).await.unwrap_err().to_string();
-        assert!(failure.starts_with("step roster: the server responded with 401"), "{failure}");
+        assert!(failure.starts_with("step roster: "), "{failure}");
+        assert!(failure.contains("(401 Unauthorized): the key is in the file `admin-key`"), "{failure}");
         network.check_clean().await;
     });
 }
