@@ -64,3 +64,12 @@ fn the_operators_objects_join_a_team_and_outlast_all_its_keys_and_a_backup() {
     let key = keys(&operator, &revocation.suggested).printed;
     operator.is_told(&format!("{fetch} --key {key}"), 0, &["procedural"]);
 }
+
+#[test]
+fn a_key_is_moved_by_its_owners_name() {
+    let operator = new_user();
+    let _server = operator.serve(NETWORK);
+    operator.is_told("keys move Operator --no-team", 0, &["is in no team"]);
+    keys(&operator, "keys add --owner operator");
+    operator.is_told("keys move operator --no-team", 1, &["operator has several keys"]);
+}

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::Args;
-use sn17_app::{KeyMove, TaskMove, read_team_name};
+use sn17_app::{KeyMove, ListedKey, TaskMove, read_team_name};
 use sn17_program::terminal::printable;
 
 use super::advice::Advice;
@@ -15,7 +15,7 @@ const PROGRESS_TASKS: usize = 500;
 
 #[derive(Args, Debug)]
 pub(super) struct MoveArgs {
-    /// The API key to move, or its first eight characters.
+    /// The API key to move, its first eight characters, or its owner's name.
     key: String,
     /// The team to move the key to. Tasks that the key created while it had no team also move to this team,
     /// permanently.
@@ -32,7 +32,8 @@ pub(super) struct MoveArgs {
 }
 
 pub(super) async fn run(admin: &Admin, args: MoveArgs, advice: &Advice) -> anyhow::Result<()> {
-    let request = KeyMove { key: args.key, team: args.team, new_team: args.new_team };
+    let key = resolve_owner(args.key, &admin.keys().await?)?;
+    let request = KeyMove { key, team: args.team, new_team: args.new_team };
     let moved = match admin {
         Admin::Server(server) => server.move_key(&request).await?,
         Admin::Store(app) => app.move_key(&request).await?,
@@ -62,6 +63,21 @@ pub(super) async fn run(admin: &Admin, args: MoveArgs, advice: &Advice) -> anyho
         .context("the key is in its team, but some of its tasks are still private: run the command again")?;
     println!("{prefix} is in the team {}; private tasks that moved with it: {tasks}", printable(team));
     Ok(())
+}
+
+/// Replaces an owner's name with the prefix of that owner's only key. Any other text is left for the network to look up.
+fn resolve_owner(given: String, keys: &[ListedKey]) -> anyhow::Result<String> {
+    let name = given.trim().to_lowercase();
+    if keys.iter().any(|key| name.starts_with(&key.prefix)) {
+        return Ok(given);
+    }
+    let owned = keys.iter().filter(|key| key.owner.to_lowercase() == name);
+    let prefixes: Vec<&str> = owned.map(|key| key.prefix.as_str()).collect();
+    match prefixes[..] {
+        [] => Ok(given),
+        [only] => Ok(only.to_owned()),
+        _ => anyhow::bail!("{given} has several keys; pass one of them: {}", printable(&prefixes.join(", "))),
+    }
 }
 
 /// Returns their number.
