@@ -6,6 +6,7 @@ mod limits;
 mod list;
 mod moving;
 mod remove;
+mod similar_team;
 
 use std::io::{self, Write};
 use std::path::PathBuf;
@@ -72,11 +73,26 @@ enum Action {
     },
 }
 
+impl Action {
+    /// The team that the action would create if it does not exist, unless the operator has confirmed that.
+    fn unconfirmed_team(&self) -> Option<&str> {
+        match self {
+            Self::Add { team, .. } => team.as_deref(),
+            Self::Invite(args) => Some(args.team.as_str()),
+            Self::Move(args) => args.team.as_deref().filter(|_| !args.new_team),
+            Self::List(_) | Self::Remove(_) | Self::Replace { .. } | Self::Revoke { .. } => None,
+        }
+    }
+}
+
 pub fn run(args: KeysArgs) -> anyhow::Result<()> {
     let advice = Advice::new(&args.network, &args.data);
     let url = args.network.url.clone();
     runtime()?.block_on(async {
         let admin = args.network.open(&args.data)?;
+        if let Some(team) = args.action.unconfirmed_team() {
+            similar_team::warn(&admin, team).await;
+        }
         match args.action {
             Action::Add { owner, team, limits: LimitArgs { hourly, daily } } => {
                 let limits = KeyLimits { hourly, daily };

@@ -73,3 +73,11 @@ fn a_key_is_moved_by_its_owners_name() {
     keys(&operator, "keys add --owner operator");
     operator.is_told("keys move operator --no-team", 1, &["operator has several keys"]);
 }
+
+#[test]
+fn a_mistyped_team_gets_a_warning() {
+    let operator = new_user();
+    let _server = operator.serve(NETWORK);
+    keys(&operator, "keys add --owner Ann --team props");
+    operator.is_told("keys invite Bo --team prop", 0, &[r#"no team "prop" yet. Did you mean "props"?"#]);
+}

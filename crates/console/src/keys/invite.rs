@@ -22,7 +22,7 @@ pub(super) struct InviteArgs {
     name: String,
     /// The team that the colleague joins. The team is created if it does not exist.
     #[arg(long, value_parser = read_team_name)]
-    team: String,
+    pub(super) team: String,
     /// The number of hours until an unused login link expires.
     #[arg(long, value_name = "N", default_value_t = 48)]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=LINK_SECS_MAX / HOUR_SECS))]

@@ -20,12 +20,12 @@ pub(super) struct MoveArgs {
     /// The team to move the key to. Tasks that the key created while it had no team also move to this team,
     /// permanently.
     #[arg(long, value_parser = read_team_name, required_unless_present = "no_team")]
-    team: Option<String>,
+    pub(super) team: Option<String>,
     /// Confirm that --team is a new team, and not a mistyped name. Tasks that the key created outside a team move with
     /// the key, and cannot be moved back. If the key has no such tasks, or the network has no teams yet, you can omit
     /// this flag.
     #[arg(long)]
-    new_team: bool,
+    pub(super) new_team: bool,
     /// Remove the key from its team. The key's tasks stay with the team.
     #[arg(long, conflicts_with_all = ["team", "new_team"])]
     no_team: bool,
