@@ -1,6 +1,7 @@
 //! `sn17 keys`: the API keys of a network, on this machine or deployed.
 
 mod advice;
+mod default_folder;
 mod invite;
 mod limits;
 mod list;
@@ -31,7 +32,9 @@ const PREFIX_CHARS: usize = 8;
 #[command(mut_arg("admin_key", |key| key.global(true)))]
 #[command(mut_arg("trust_certificate", |file| file.global(true)))]
 pub struct KeysArgs {
-    /// The network's data folder.
+    #[command(flatten)]
+    data_source: default_folder::DataSource,
+    /// The network's data folder. If the default folder does not exist, the local network of `sn17 make` is used.
     #[arg(long, default_value = "data", env = "SN17_DATA", global = true)]
     data: PathBuf,
     #[command(flatten)]
@@ -85,7 +88,10 @@ impl Action {
     }
 }
 
-pub fn run(args: KeysArgs) -> anyhow::Result<()> {
+pub fn run(mut args: KeysArgs) -> anyhow::Result<()> {
+    if args.data_source.is_default && args.network.url.is_none() {
+        args.data = default_folder::or_local_network(args.data);
+    }
     let advice = Advice::new(&args.network, &args.data);
     let url = args.network.url.clone();
     runtime()?.block_on(async {

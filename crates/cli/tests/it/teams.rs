@@ -81,3 +81,13 @@ fn a_mistyped_team_gets_a_warning() {
     keys(&operator, "keys add --owner Ann --team props");
     operator.is_told("keys invite Bo --team prop", 0, &[r#"no team "prop" yet. Did you mean "props"?"#]);
 }
+
+#[test]
+fn keys_finds_the_network_of_make_in_another_folder() {
+    let mut operator = new_user();
+    operator.set_variable("SN17_SIMULATE", "true");
+    operator.stdout("make 'a red robot' --generator builtin:procedural --data studio");
+    operator.is_told("keys list", 0, &["Using your local network in ", "operator"]);
+    operator.is_told("keys list --data data", 1, &["data contains no network"]);
+    operator.is_told("keys --data data list", 1, &["data contains no network"]);
+}
