@@ -89,4 +89,13 @@ mod tests {
     fn the_options_page_describes_everything() {
         sn17_surface::check_page(Cli::command());
     }
+
+    #[test]
+    fn short_help_shows_only_the_main_options() {
+        let mut command = Cli::command();
+        let short = command.render_help().to_string();
+        assert!(short.contains("--judge-url") && !short.contains("--judge-extra-body"), "{short}");
+        let long = command.render_long_help().to_string();
+        assert!(long.contains("Judge:") && long.contains("--judge-extra-body"), "{long}");
+    }
 }

@@ -26,10 +26,12 @@ pub struct ProgramArgs {
     /// Seconds to wait for running scoring or judging jobs after this program receives SIGTERM. Jobs that do not finish
     /// in time return to the SQS queue.
     #[arg(long, default_value_t = DRAIN_SECS_DEFAULT, env = "SN17_DRAIN_SECS", value_name = "SECS")]
+    #[arg(hide_short_help = true, help_heading = "Container")]
     drain_secs: u64,
     /// A file whose modification time this program updates regularly, to show that the program is alive. The `healthy`
     /// command checks this file.
     #[arg(long, env = "SN17_HEARTBEAT", value_name = "FILE")]
+    #[arg(hide_short_help = true, help_heading = "Container")]
     heartbeat: Option<PathBuf>,
 }
 

@@ -44,13 +44,16 @@ pub(crate) struct BackupArgs {
     /// Back up this DynamoDB table instead of the stack's table, for example after a point-in-time recovery. The backup
     /// then includes deleted files, if S3 still has their old versions.
     #[arg(long, value_name = "NAME")]
+    #[arg(hide_short_help = true, help_heading = "Resources")]
     table: Option<String>,
     /// The S3 bucket to back up, if the stack has already been deleted. Use the name that `sn17-aws delete` printed.
     #[arg(long, value_name = "NAME", requires_all = ["table", "secret"])]
+    #[arg(hide_short_help = true, help_heading = "Resources")]
     bucket: Option<String>,
     /// The Secrets Manager secret to back up, if the stack has already been deleted. The network needs this secret to
     /// verify API keys. Use the ARN that `sn17-aws delete` printed.
     #[arg(long, value_name = "ARN", requires = "bucket")]
+    #[arg(hide_short_help = true, help_heading = "Resources")]
     secret: Option<String>,
 }
 

@@ -94,4 +94,13 @@ mod tests {
     fn the_options_page_describes_everything() {
         sn17_surface::check_page(Arguments::command());
     }
+
+    #[test]
+    fn short_help_shows_only_the_main_options() {
+        let mut command = Arguments::command().find_subcommand("deploy").unwrap().clone();
+        let short = command.render_help().to_string();
+        assert!(short.contains("--hotkey") && !short.contains("--s3-bucket"), "{short}");
+        let long = command.render_long_help().to_string();
+        assert!(long.contains("Deployment:") && long.contains("--s3-bucket"), "{long}");
+    }
 }

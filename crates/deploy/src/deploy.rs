@@ -58,9 +58,11 @@ pub struct DeployArgs {
     /// Run an open competition, even if the network was previously an on-demand network. The network then creates
     /// synthetic tasks for idle miners, which costs money with hosted (paid) generators.
     #[arg(long)]
+    #[arg(hide_short_help = true, help_heading = "Network")]
     competition: bool,
     /// A file of prompts for synthetic tasks and duels, in the same format as for `sn17 serve --prompts`.
     #[arg(long, value_name = "FILE")]
+    #[arg(hide_short_help = true, help_heading = "Network")]
     prompts: Option<PathBuf>,
     /// Also create the AWS access key and configuration files needed to serve the network from an edge platform. Use
     /// `worker` for Cloudflare Workers, or `spin` for Spin. May be repeated.
@@ -69,23 +71,29 @@ pub struct DeployArgs {
     /// Also deploy a server with a static IP address that redirects miners to the network. Unmodified 404-GEN miners
     /// need this server, because they can only connect to an IP address.
     #[arg(long)]
+    #[arg(hide_short_help = true, help_heading = "Bittensor")]
     front: bool,
     /// The IDs of two public VPC subnets for the server that --front creates [default: subnets of the default VPC].
     #[arg(long, value_name = "A,B", value_delimiter = ',', requires = "front")]
+    #[arg(hide_short_help = true, help_heading = "Bittensor")]
     subnets: Vec<String>,
     /// Publish the miners' weights (reward shares) on the Bittensor chain every hour. This option uploads the
     /// validator's hotkey to AWS Secrets Manager.
     #[arg(long)]
+    #[arg(hide_short_help = true, help_heading = "Bittensor")]
     weights: bool,
     /// Recalculate the concurrency limits of the stack's Lambda functions to fit your AWS account's quota. Use this
     /// option after a quota increase.
     #[arg(long)]
+    #[arg(hide_short_help = true, help_heading = "Deployment")]
     fit_quota: bool,
     /// The S3 bucket that AWS SAM uploads the Lambda functions' code to [default: a bucket managed by SAM].
     #[arg(long, value_name = "NAME")]
+    #[arg(hide_short_help = true, help_heading = "Deployment")]
     s3_bucket: Option<String>,
     /// Skip the smoke test, which runs one task on the network after deploying.
     #[arg(long)]
+    #[arg(hide_short_help = true, help_heading = "Deployment")]
     pub no_smoke: bool,
     #[command(flatten)]
     generators: GeneratorArgs,

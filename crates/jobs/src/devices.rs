@@ -28,9 +28,11 @@ pub struct DeviceArgs {
     /// the integer graphs, and integer graphs on the CPU. Other model sets have only one kind.
     #[arg(long, value_enum, default_value_t, env = "SN17_GRAPHS")]
     #[expect(clippy::doc_markdown, reason = "this is the text of --help")]
+    #[arg(hide_short_help = true, help_heading = "Scoring")]
     pub graphs: ModelGraphs,
     /// The timeout for rendering one object, in seconds. Increase the value if large objects time out.
     #[arg(long, default_value_t = RENDER_SECS, value_parser = clap::value_parser!(u64).range(1..=RENDER_SECS_MAX), env = "SN17_RENDER_SECS")]
+    #[arg(hide_short_help = true, help_heading = "Scoring")]
     pub render_secs: u64,
 }
 

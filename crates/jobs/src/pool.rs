@@ -35,6 +35,7 @@ pub struct PoolArgs {
     /// The number of submissions that each scoring process handles concurrently. A client's result cannot overtake these
     /// submissions [default: 4 in `scorer`; in `sn17 serve`, 2 with CUDA or at least four cores, or else 1].
     #[arg(long, env = "SN17_IN_FLIGHT", value_parser = clap::value_parser!(u16).range(1..=IN_FLIGHT_MAX))]
+    #[arg(hide_short_help = true, help_heading = "Scoring")]
     pub in_flight: Option<u16>,
 }
 

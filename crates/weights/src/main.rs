@@ -51,11 +51,13 @@ struct Chain {
     endpoint: Endpoint,
     /// The ID of the Bittensor subnet.
     #[arg(long, default_value_t = 17)]
+    #[arg(hide_short_help = true, help_heading = "Chain")]
     netuid: u16,
     /// The versions of the Bittensor chain's software (its runtime) to accept: a range such as 425-499, or `any`. If
     /// the chain runs an older version, sn17 reports an error. If the chain runs a newer version, sn17 warns and
     /// continues.
     #[arg(long, default_value_t = SpecVersions::KNOWN)]
+    #[arg(hide_short_help = true, help_heading = "Chain")]
     spec_versions: SpecVersions,
 }
 
@@ -152,5 +154,14 @@ mod tests {
     #[test]
     fn the_options_page_describes_everything() {
         sn17_surface::check_page(Arguments::command());
+    }
+
+    #[test]
+    fn short_help_shows_only_the_main_options() {
+        let mut command = Arguments::command();
+        let short = command.render_help().to_string();
+        assert!(short.contains("--endpoint") && !short.contains("--spec-versions"), "{short}");
+        let long = command.render_long_help().to_string();
+        assert!(long.contains("Chain:") && long.contains("--spec-versions"), "{long}");
     }
 }

@@ -33,11 +33,13 @@ pub struct SetArgs {
     /// The validator version number to send with the weights (Bittensor's `version_key`). The chain rejects the weights
     /// if this number is below the subnet's minimum.
     #[arg(long, default_value_t = 0)]
+    #[arg(hide_short_help = true, help_heading = "Chain")]
     version_key: u64,
     /// When the chain can decrypt the miners' weights, on subnets that keep new weights secret for a time. Give the
     /// time as a round number of drand quicknet, a public service that releases one decryption key per round. The round
     /// must occur before the chain reads the weights. The default is the last round before that deadline.
     #[arg(long, value_name = "ROUND")]
+    #[arg(hide_short_help = true, help_heading = "Chain")]
     reveal_round: Option<u64>,
 }
 

@@ -16,43 +16,54 @@ pub struct GeneratorArgs {
     /// A name for the miner that runs a --generator. Pass one --name per --generator, in the same order. A named miner
     /// keeps its rating when its --generator value changes.
     #[arg(long, value_name = "NAME", requires = "generator")]
+    #[arg(hide_short_help = true, help_heading = "Generators")]
     name: Vec<String>,
     /// The price of one generator call in US dollars, or `none`. Pass one --price per --generator, in the same order.
     #[arg(long, value_name = "USD", requires = "generator", value_parser = parse_price)]
+    #[arg(hide_short_help = true, help_heading = "Generators")]
     price: Vec<Value>,
     /// The maximum number of paid calls per UTC day. Pass the option once for all --generator options, or once for each
     /// [default: 20].
     #[arg(long, value_name = "N", requires = "generator")]
+    #[arg(hide_short_help = true, help_heading = "Generators")]
     calls_per_day: Vec<u32>,
     /// The maximum number of jobs that a generator runs at once, from 1 to 32. Pass the option once for all --generator
     /// options, or once for each [default: the preset's value, which suits the service's smallest plan].
     #[arg(long, value_name = "N", requires = "generator")]
+    #[arg(hide_short_help = true, help_heading = "Generators")]
     concurrency: Vec<u32>,
     /// The timeout for generating one object, in seconds. Pass the option once for all --generator options, or once for
     /// each [default: 570].
     #[arg(long, value_name = "SECS", requires = "generator")]
+    #[arg(hide_short_help = true, help_heading = "Generators")]
     timeout: Vec<u64>,
     /// The up axis of the generator's output: y, -y, z, -z, x or -x. Pass the option once for all --generator options,
     /// or once for each [default: the preset's axis].
     #[arg(long, value_name = "AXIS", requires = "generator", allow_hyphen_values = true)]
+    #[arg(hide_short_help = true, help_heading = "Generators")]
     up: Vec<String>,
     /// Rotate the generator's output around the up axis: 90, 180 or 270 degrees, anticlockwise as seen from above. Pass
     /// the option once for all --generator options, or once for each [default: the preset's angle].
     #[arg(long, value_name = "DEG", requires = "generator", allow_hyphen_values = true)]
+    #[arg(hide_short_help = true, help_heading = "Generators")]
     turn: Vec<i32>,
     /// The URL of an OpenAI-compatible text-to-image service, which lets image-only generators handle text prompts. If
     /// the service needs an API key, set `SN17_PICTURE_KEY`. For OpenAI, you can set `OPENAI_API_KEY` instead.
     #[arg(long, value_name = "URL", requires = "generator")]
+    #[arg(hide_short_help = true, help_heading = "Generators")]
     image_server: Option<String>,
     /// The text-to-image model to request from --image-server. Required for OpenAI.
     #[arg(long, value_name = "NAME", requires = "generator")]
+    #[arg(hide_short_help = true, help_heading = "Generators")]
     image_model: Option<String>,
     /// The image size to request from --image-server, in pixels [default: 1024x1024].
     #[arg(long, value_name = "WIDTHxHEIGHT", requires = "generator")]
+    #[arg(hide_short_help = true, help_heading = "Generators")]
     image_size: Option<String>,
     /// Remove the hosted generator with this name from the stack. May be repeated. The generator still finishes the jobs
     /// that you have paid for.
     #[arg(long = "remove-generator", value_name = "NAME")]
+    #[arg(hide_short_help = true, help_heading = "Generators")]
     pub(super) removed: Vec<String>,
 }
 

@@ -30,25 +30,31 @@ pub struct JudgeArgs {
     /// How the vision model judges two results. `pair` compares both results in one request. `single` rates each result
     /// separately.
     #[arg(long, env = "SN17_JUDGE_QUESTION", value_name = "FORM", value_enum, default_value_t)]
+    #[arg(hide_short_help = true, help_heading = "Judge")]
     pub judge_question: QuestionForm,
     /// The API key for --judge-url.
     #[arg(long, env = "SN17_JUDGE_API_KEY", value_name = "KEY", hide_env_values = true)]
     pub judge_api_key: Option<String>,
     /// Allow unencrypted HTTP to a --judge-url on another machine, for example in a private network.
     #[arg(long, env = "SN17_JUDGE_PLAIN_HTTP")]
+    #[arg(hide_short_help = true, help_heading = "Judge")]
     pub judge_plain_http: bool,
     /// The timeout for each request to the judge, in seconds. A model that runs on a CPU can take minutes.
     #[arg(long, env = "SN17_JUDGE_TIMEOUT_SECS", value_name = "SECS", default_value_t = Self::TIMEOUT_SECS)]
+    #[arg(hide_short_help = true, help_heading = "Judge")]
     pub judge_timeout_secs: u64,
     /// The maximum number of requests per minute that this process sends to the judge.
     #[arg(long, env = "SN17_JUDGE_CALLS_PER_MINUTE", value_name = "CALLS")]
+    #[arg(hide_short_help = true, help_heading = "Judge")]
     pub judge_calls_per_minute: Option<u32>,
     /// Request parameters to omit because the judge's API does not support them. You need this option only if the API's
     /// error response does not name the unsupported parameter.
     #[arg(long, env = "SN17_JUDGE_OMIT", value_name = "PARAMETER", value_delimiter = ',')]
+    #[arg(hide_short_help = true, help_heading = "Judge")]
     pub judge_omit: Vec<Parameter>,
     /// A JSON object with extra fields for every request to the judge. A `null` value removes a field.
     #[arg(long, env = "SN17_JUDGE_EXTRA_BODY", value_name = "JSON")]
+    #[arg(hide_short_help = true, help_heading = "Judge")]
     pub judge_extra_body: Option<ExtraBody>,
     /// The maximum number of tokens that the judge may use per UTC day, across the whole network. Must be at least
     /// 10,000.
@@ -56,6 +62,7 @@ pub struct JudgeArgs {
     /// The token count is stored in the network's database and survives restarts. The limit is not part of the policy,
     /// so set the same value for every process that calls the judge.
     #[arg(long, env = "SN17_JUDGE_TOKENS_PER_DAY", value_name = "TOKENS")]
+    #[arg(hide_short_help = true, help_heading = "Judge")]
     pub judge_tokens_per_day: Option<u64>,
 }
 
