@@ -47,5 +47,5 @@ test(
 test("--wait-for ends the task at its time", options, async () => {
     const { said, exitCode } = await blockedMake("--wait-for", "10s");
     assert.equal(await exitCode(), 1);
-    assert.match(said(), /the task waits until .*no miner took the task in time/s);
+    assert.match(said(), /the task waits until .*no generator took the task in time/s);
 });

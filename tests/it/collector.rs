@@ -102,7 +102,7 @@ async fn au_2_validators_fetch_prompts_and_each_request_counts_once(host: Host) 
     forged.nonce += 1;
     refused(&fetch(&server, "/get", &forged).await, 403, "Invalid signature provided.");
     let old = GetPrompts::sign(&validator.keypair, server.now_secs() - 3600, [5; 32]);
-    let message = "the nonce is too old: it has to be the time now";
+    let message = "the nonce is too old: sign the current time";
     refused(&fetch(&server, "/get", &old).await, 403, message);
     let message = "the hotkey is not registered with a stake of at least 1";
     refused(&fetch(&server, "/get", &signed(&server, &stranger.keypair, 0)).await, 403, message);

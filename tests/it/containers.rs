@@ -79,7 +79,7 @@ async fn score_and_judge(mut scorer: Container, variables: &[(&str, String)]) ->
 
     let (outcome, why) = judged(deployment, PROMPT, ["a blue bottle", PROMPT].map(grid)).await;
     assert_eq!(outcome, Outcome::Right, "{why}");
-    assert!(why.starts_with("by the networks that score") && !why.contains("synthetic"), "{why}");
+    assert!(why.starts_with("according to the scoring models") && !why.contains("synthetic"), "{why}");
     println!("score {score:.3}; the duel: {why}");
     let log = scorer.log();
     scorer.stop().await;

@@ -139,7 +139,7 @@ async fn the_same_shape_in_another_colour_is_a_copy() {
     let Fought { judge, task, duel, .. } =
         Fought::with([green, red].map(|splats| payload::encoded(&splats))).await;
     assert_eq!(duel["winner"], 0, "{duel}");
-    assert_eq!(duel["explanation"], "both miners made the same thing");
+    assert_eq!(duel["explanation"], "both miners made the same object");
     assert_eq!(asked_about(&judge, &task), 0, "the judge was not needed");
 }
 
@@ -158,5 +158,8 @@ async fn du_1_a_new_network_has_a_judge_of_its_own() {
     let duel = last_duel(&server).await;
     assert_eq!(duel["winner"], if duel["left"]["hotkey"] == miners[0].address() { 1 } else { 2 }, "{duel}");
     let reason = duel["explanation"].as_str().unwrap();
-    assert!(reason.starts_with("by the networks that score") && reason.contains("synthetic"), "{reason}");
+    assert!(
+        reason.starts_with("according to the scoring models") && reason.contains("synthetic"),
+        "{reason}"
+    );
 }

@@ -62,5 +62,5 @@ async fn a_network_waits_for_its_judge_and_tests_it() {
         assert!(metrics.contains(line), "{metrics}");
     }
     let status = stdout(&["status", "--data", server.data().to_str().unwrap()]);
-    assert!(status.contains("the same answer whatever it is shown"), "{status}");
+    assert!(status.contains("the same verdict for every input"), "{status}");
 }

@@ -91,7 +91,7 @@ fn in_1_files_above_their_limit_are_refused_in_little_memory() {
     }
     std::fs::write(&splat, composed("a red wooden robot", Quality::Intact)).unwrap();
     write(large.as_ref(), b"");
-    refuses(&["score", &large, "--prompt", "a robot"], "this is no known kind of splat file");
+    refuses(&["score", &large, "--prompt", "a robot"], "this is not a supported splat file");
     refuses(&["score", &splat, "--image", &large], "large has more than 67108864 bytes");
     let data = path("data");
     for option in ["--policy", "--metagraph", "--prompts"] {

@@ -18,7 +18,7 @@ const PAID_API: &[Route] = &[Route::new("start", Role::Paid, "POST /jobs", run_p
 #[ignore = "needs a new on-demand stack; `cargo xtask ci aws` runs it"]
 fn team_workflow() {
     let team = Team::new();
-    team.user.is_told(MAKE_ROBOT, 1, &["no miner is present"]);
+    team.user.is_told(MAKE_ROBOT, 1, &["no generator is online"]);
     a_guest_submits_a_splat_and_a_mesh(&team);
     a_colleague_uses_the_library(&team);
     the_client_votes(&team);

@@ -85,7 +85,7 @@ async fn addresses_are_checked_when_a_task_is_made(host: Host) {
     let picture = STANDARD.encode(payload::picture());
     for (task, words) in [
         (json!({ "image": format!("{web}/gone.jpg") }), "the server responded with status 404"),
-        (json!({ "image": format!("{web}/page") }), "it is text and not a picture"),
+        (json!({ "image": format!("{web}/page") }), "the content is text, not an image"),
         (json!({ "image": as_user }), "it must not contain a user"),
         (json!({ "image": picture, "webhook": as_user }), "it must not contain a user"),
         (json!({ "image": picture, "deliver": { "splat.glb": as_user } }), "it must not contain a user"),
@@ -106,7 +106,7 @@ async fn a_photo_too_large_for_the_platform_is_refused_with_advice(host: Host) {
         assert_eq!(refused.status, 413, "{}", refused.text());
         let problem: Problem = serde_json::from_value(refused.json()).unwrap();
         assert!(
-            problem.detail.ends_with("scale the picture down, or send its URL to /v1/tasks"),
+            problem.detail.ends_with("scale the image down, or send its URL to /v1/tasks"),
             "{problem:?}"
         );
         assert_eq!(problem.kind, "/problems/too-large");

@@ -207,7 +207,7 @@ async fn serve_says_why_it_cannot_start() {
         ),
         (vec!["--data", &data, "--policy", &misspelt], "unknown field `cooldown`"),
         (vec!["--data", &data, "--policy", "/nowhere.json"], "cannot read /nowhere.json"),
-        (vec!["--data", &data, "--metagraph", &twice], "stands there twice"),
+        (vec!["--data", &data, "--metagraph", &twice], "occurs twice"),
     ];
     for (arguments, words) in cases {
         let mut all = vec!["serve", "--simulate", "--listen", "127.0.0.1:0"];
@@ -273,7 +273,7 @@ fn the_demo_shows_tasks_a_refusal_a_duel_and_rewards() {
     assert!(figures(duel, "careful", "accepted")[0] >= 0.6, "{words}");
     assert!(figures(duel, "careless", "accepted")[0] >= 0.6, "{words}");
     assert!(duel.contains("decides for careful"), "{words}");
-    assert!(duel.contains("careless's object has less quality"), "the judge has compared both: {words}");
+    assert!(duel.contains("careless's object has lower quality"), "the judge has compared both: {words}");
 
     // Glicko-2 for one duel between two newcomers: the rating and its deviation, before and after.
     assert_eq!(figures(duel, "careful", "→"), [1500.0, 350.0, 1662.0, 290.0], "{words}");

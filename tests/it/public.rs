@@ -103,9 +103,9 @@ async fn anybody_may_read_standings_and_duels_and_nobody_may_change_them(host: H
     assert_eq!(is_kept(&server, &history, "public, max-age=20").await, json!({ "duels": [] }));
 
     let not_yet = "no such duel, or no verdict yet";
-    let no_picture = "no picture: no such duel, no verdict yet, no result of this side, or too long ago";
-    let no_number = "a duel's nonce is a whole number";
-    let no_hotkey = "not a hotkey's address: not the base58 text of 35 bytes";
+    let no_picture = "there is no such image: the duel does not exist, has no verdict yet, has no result for this side, or is too old";
+    let no_number = "a duel's nonce must be a whole number";
+    let no_hotkey = "not a valid hotkey: not a base58 encoding of 35 bytes";
     for (path, status, message) in [
         ("/duels/1", 404, not_yet),
         ("/duels/1/left.png", 404, no_picture),

@@ -100,7 +100,7 @@ async fn the_originals_miners_keep_what_they_have_earned() {
     let said = beside(stdout, &import).await;
     assert!(said.ends_with("\nrestored 3, unchanged 0, skipped 1\n"), "{said}");
     let unknown =
-        format!("    4  {}  skipped: nobody is registered at its uid here\n", Miner::new(4).address());
+        format!("    4  {}  skipped: no miner is registered at its uid here\n", Miner::new(4).address());
     assert!(said.contains(&unknown), "{said}");
 
     let miner = exported(&server).await["miners"][1].take();

@@ -205,7 +205,7 @@ describe("a team on any host", { skip }, () => {
         await page
             .locator("#picture")
             .setInputFiles([file("above.jpg", smaller, 4_800_000), file("within.jpg", smaller, 4_603_904)]);
-        await button("Review 2 pictures").click();
+        await button("Review 2 images").click();
         await acceptPlan(page);
         for (const name of ["phone", "above", "within"]) {
             const { image } = await finished(name, 1);

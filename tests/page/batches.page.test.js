@@ -223,7 +223,7 @@ describe("a second day in the browser", { skip }, () => {
         await page.route("**/rows", (route) => route.fetch().then(() => route.abort()), { times: 1 });
         await button(page, "Generate 60 objects").click();
         await button(page, "Generate 35 objects").waitFor();
-        await page.getByRole("alert").getByText("The network does not answer.").waitFor();
+        await page.getByRole("alert").getByText("The network does not respond.").waitFor();
         await page.reload();
         const { batch, plan } = await uploadList(page, crates(60));
         assert.match(plan, /New: 35.*Unchanged: 25/s);

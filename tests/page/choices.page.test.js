@@ -110,7 +110,7 @@ describe("choices", { skip }, () => {
         const page = await open(`/tasks/${id}`);
         await button(page, "Prefer this").nth(1).press("Enter");
         await page.getByText(`You preferred ${name}`).waitFor();
-        assert.equal(await page.locator(":focus").textContent(), `Your choice: ${name}`);
+        assert.equal(await page.locator(":focus").textContent(), `Your vote: ${name}`);
         assert.deepEqual(await page.locator(".marks").allTextContents(), ["Judge's pick", "Preferred"]);
         await button(page, "Other formats").click();
         const file = await saved(page, () => button(page, "small").click());
@@ -157,7 +157,7 @@ describe("choices", { skip }, () => {
         });
         await page.getByText("Too close to call.").waitFor();
         await page.getByText("What the score is made of").click();
-        await page.getByText("by SSIM of small pictures").waitFor();
+        await page.getByText("by SSIM of small images").waitFor();
         await page.locator(".live").nth(5).waitFor();
         await button(page, "clay").and(page.locator(".select")).last().click();
         await page.locator(".exhibit:last-child .live").waitFor();
@@ -180,7 +180,7 @@ describe("choices", { skip }, () => {
         // Falling lots turn the judge's order around.
         await page.evaluate("{ let lot = 1; Math.random = () => (lot /= 2); } 0");
         const ahead = page.waitForRequest(`**${tasks[1].url}/results/*/original.glb*`);
-        await page.getByRole("link", { name: "Choose blind" }).press("Enter");
+        await page.getByRole("link", { name: "Blind vote" }).press("Enter");
         await offered(page, "a ball");
         await ahead;
         assert.doesNotMatch(
@@ -196,7 +196,7 @@ describe("choices", { skip }, () => {
         await offered(page, "a marble");
         await page.getByText("3 of 3").waitFor();
         await page.keyboard.press("n");
-        await page.getByText("Done: 2 choices made.").waitFor();
+        await page.getByText("Done: 2 votes cast.").waitFor();
         assert.deepEqual(await verdicts(), ["prefer", "", "neither"]);
         await page.keyboard.press("u");
         await offered(page, "a marble");
@@ -215,7 +215,7 @@ describe("choices", { skip }, () => {
             ],
         );
         await page.reload();
-        await page.getByText("Nothing to decide.").waitFor();
+        await page.getByText("Nothing to vote on.").waitFor();
         await expectSoundView(page, "the empty state");
     });
 
@@ -250,11 +250,11 @@ describe("choices", { skip }, () => {
         test(`a tag is decided and rated without a barrier on a ${name}`, async () => {
             await studio.call(ben, `${tasks[0].url}/choice`, { verdict: "prefer", miner: "wax" });
             const page = await open("/?tag=globe", device);
-            await page.getByRole("link", { name: "Choose blind" }).click();
+            await page.getByRole("link", { name: "Blind vote" }).click();
             await offered(page, "a globe");
             await expectSoundView(page, "before a choice");
             await button(page, "Equal")[device.hasTouch ? "tap" : "click"]();
-            await page.getByText("Done: 1 choice made.").waitFor();
+            await page.getByText("Done: 1 vote cast.").waitFor();
             await expectSoundView(page, "after a choice");
 
             await until(async () => (await studio.call(ann, "/leaderboard")).people.choices === 2);
@@ -264,7 +264,7 @@ describe("choices", { skip }, () => {
                 .getByRole("row", { name: /^clay \$0.00 \d+ ± \d+ ?level with wax \d+ ± \d+/ })
                 .waitFor();
             await expectSoundView(page, "the leaderboard");
-            const file = await saved(page, () => button(page, "Export choices").click());
+            const file = await saved(page, () => button(page, "Export votes").click());
             assert.deepEqual(
                 JSON.parse(String(file.content)).tasks,
                 (await studio.call(ann, "/v1/tasks?choice=decided")).tasks,
@@ -335,7 +335,7 @@ describe("choices", { skip }, () => {
         await studio.call(ben, `${tasks[0].url}/choice`, { verdict: "prefer", miner: "wax" });
         const page = await open(`/tasks/${tasks[0].id}`);
         await page.getByText("Files of wax").waitFor();
-        await button(page, "Your choice").click();
+        await button(page, "Your vote").click();
         await page.getByText("Files of clay").waitFor();
     });
 
@@ -357,11 +357,11 @@ describe("choices", { skip }, () => {
         const poll = await nextRequest();
 
         await button(page, "Prefer this").nth(1).click();
-        await button(page, "Your choice").waitFor();
+        await button(page, "Your vote").waitFor();
         await poll.fulfill({ json: owing("slower") });
         await nextRequest();
 
-        assert.equal(await button(page, "Your choice").count(), 1);
+        assert.equal(await button(page, "Your vote").count(), 1);
     });
 
     // The last one, since it deletes a task.
@@ -375,14 +375,14 @@ describe("choices", { skip }, () => {
         await studio.call(ben, `${tasks[2].url}/choice`, { verdict: "neither" });
         await page.route("**/choice", (route) => route.abort(), { times: 1 });
         await page.keyboard.press("e");
-        await page.getByText("Your choice is not saved yet.").waitFor();
+        await page.getByText("Your vote is not saved yet.").waitFor();
         await expectSoundView(page, "an error");
         await button(page, "Try again").click();
         await offered(page, "a globe");
         assert.deepEqual(await verdicts(), ["equal", "", "neither"]);
         await remove(ben, tasks[1].url);
         await page.keyboard.press("2");
-        await page.getByText("Done: 1 choice made.").waitFor();
+        await page.getByText("Done: 1 vote cast.").waitFor();
         await page.getByText(/“a globe” was deleted.*“a marble” was decided by <b>Ben/).waitFor();
     });
 });

@@ -61,7 +61,7 @@ test("a wish becomes an object that turns", { skip }, async () => {
     await page.getByRole("button", { name: "Download SPZ" }).click();
     assert.equal((await other).suggestedFilename(), "a-green-lantern-2.spz");
 
-    await page.getByText("It moves no rating or reward.").waitFor();
+    await page.getByText("It does not affect ratings or rewards.").waitFor();
     await page.locator(".candidate:has([aria-pressed=true])").getByText("Prefer this").click();
     await page.getByText(/You preferred Miner \d/).waitFor();
     const preferred = await saved(page, () => page.getByRole("button", { name: "Download SPZ" }).click());

@@ -74,7 +74,7 @@ describe("the page of a running network", { skip }, () => {
                 ["#/miners", "Reward share"],
                 [`#/miners/${miner}`, "Last duels"],
                 ["#/operator", "Admin key"],
-                ["#/api", "Ask for an object"],
+                ["#/api", "Create a task"],
             ])) {
                 const page = await open(view, device);
                 await page.getByText(content).first().waitFor();
@@ -145,10 +145,11 @@ describe("the page of a running network", { skip }, () => {
     test("a picture is a wish, too, which can be cancelled", async () => {
         const page = await open();
         const buffer = await page.screenshot();
-        await page.getByLabel("Pictures").setInputFiles({ name: "boat.png", mimeType: "image/png", buffer });
+        const picker = page.getByLabel("Images", { exact: true });
+        await picker.setInputFiles({ name: "boat.png", mimeType: "image/png", buffer });
         await page.getByText("boat.png,").waitFor();
         await page.getByRole("button", { name: "Make it" }).click();
-        await page.getByRole("heading", { name: "From a picture", level: 1 }).waitFor();
+        await page.getByRole("heading", { name: "From an image", level: 1 }).waitFor();
         await page.getByRole("button", { name: "Cancel" }).click();
         await page.getByText("This was cancelled.").waitFor();
     });
@@ -163,7 +164,7 @@ describe("the page of a running network", { skip }, () => {
         await dialog.getByRole("alert").getByText("key").waitFor();
         await dialog.getByLabel("API key").fill(network.key.replace("-", "\u200b-"));
         await page.keyboard.press("Enter");
-        await dialog.getByRole("alert").getByText("Character 9 is U+200B, which cannot be seen").waitFor();
+        await dialog.getByRole("alert").getByText("Character 9 is U+200B, which is invisible").waitFor();
         await dialog.getByLabel("API key").fill(`\u202a ${network.key}\u200b`);
         await page.keyboard.press("Enter");
         await page.getByText(PROMPT).waitFor();
@@ -211,7 +212,7 @@ describe("the page of a running network", { skip }, () => {
 
     test("the API is described with commands and answers", async () => {
         const page = await open("#/api");
-        await page.getByText("Ask for an object").click();
+        await page.getByText("Create a task", { exact: true }).click();
         await page.getByText(`curl -X POST ${network.page}/v1/tasks`).waitFor();
         await page.getByText("application/json").first().waitFor();
         await expectNoBarriers(page, "an open call");

@@ -104,7 +104,7 @@ describe("the workspace", { skip }, () => {
             await page.goto((await studio.call(ann, `${made.url}/share`, {})).url);
             await check("by generator clay");
             await page.goto(studio.url);
-            await check("This page drew it");
+            await check("This is a built-in example");
         });
     }
 
@@ -171,7 +171,7 @@ describe("the workspace", { skip }, () => {
                 .map((method) => method.toUpperCase() + path),
         );
         const page = await open(ann, "/api");
-        await page.getByText("Ask for an object").waitFor();
+        await page.getByText("Create a task", { exact: true }).waitFor();
         const shown = await page
             .locator(".operation .method")
             .evaluateAll((methods) =>
@@ -209,7 +209,7 @@ describe("the workspace", { skip }, () => {
         // The first task is made, but its answer is lost.
         await page.route("**/v1/tasks", (route) => route.fetch().then(() => route.abort()), { times: 1 });
         await button(page, "Generate 4 objects").click();
-        await page.getByRole("alert").getByText("The network does not answer.").waitFor();
+        await page.getByRole("alert").getByText("The network does not respond.").waitFor();
         await button(page, "Generate 4 objects").click();
         await page.getByText("3 of 4 accepted.").waitFor();
         await button(page, "Generate 1 object").waitFor();
@@ -234,8 +234,8 @@ describe("the workspace", { skip }, () => {
             },
             new Uint8Array(await page.screenshot()),
         );
-        await page.getByText("logo.svg is no PNG").waitFor();
-        await button(page, "Review 2 pictures").click();
+        await page.getByText("logo.svg is not a PNG").waitFor();
+        await button(page, "Review 2 images").click();
         await acceptPlan(page);
         await expectTiles(page, ["cup", "jug"]);
     });
@@ -307,7 +307,7 @@ describe("the workspace", { skip }, () => {
         const stranger = await open(newKey(), link);
         await button(stranger, "Use the link").click();
         await stranger.getByText("This link does not work.").waitFor();
-        await stranger.getByRole("link", { name: "Go on with your present login" }).click();
+        await stranger.getByRole("link", { name: "Continue with your current login" }).click();
         await stranger.getByText("Nothing here yet.").waitFor();
 
         await first.goto(`${address}/#${invite("Di")}`);

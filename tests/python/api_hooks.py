@@ -20,20 +20,19 @@ schemathesis.openapi.format("byte", strategies.just(base64.b64encode(picture()).
 
 # Words of answers that refuse what the description allows, and are right.
 RIGHTLY_REFUSED = [
-    "none that a list has given",  # a cursor
     "is not a cursor from an earlier response",
     "this is not the id of a batch or an asset",  # no batch has the id 0
     "set either the size or the height",
     "has no version",
     "has no prompt and no image",  # a list's file
     "as a list: ",
-    "not a hotkey's address",  # its checksum is wrong
-    "an earlier request with this `Idempotency-Key`",
+    "not a valid hotkey",  # its checksum is wrong
+    "this `Idempotency-Key` was already used",
     "Prompt contains invalid characters",
     "Prompt is too short",  # without the spaces around it
-    "the task was made from a text",  # so it has no picture
-    "this verdict has no picture",
-    "only a network on demand",  # the description is the same for a competition
+    "the task has a text prompt",  # so it has no input image
+    "this verdict has no image",
+    "supported only by on-demand networks",  # the description is the same for a competition
     "has a tag of",  # a comma separates two, so no length of the text says it
     "has more than 32 tags",
     "different words: search for at most",

@@ -157,7 +157,7 @@ impl BlobKey {
         if self.0.len() <= Self::BYTES_MAX && parts.iter().all(is_part) {
             return Ok(parts);
         }
-        Err(PortError::new(PortErrorKind::NotFound, format!("{:?} is no name of a blob", self.0)))
+        Err(PortError::new(PortErrorKind::NotFound, format!("{:?} is not a valid blob name", self.0)))
     }
 }
 

@@ -63,12 +63,12 @@ impl Alert {
                 "The hotkey is not registered, and gets no tasks. `sn17 miner doctor` says how to register it.".into()
             }
             Self::Refusals { reason } => format!(
-                "{IN_A_ROW} results in a row were refused; the last one: {reason}. `sn17 bench` shows what the generator \
-                 makes."
+                "{IN_A_ROW} results in a row were rejected; the last reason: {reason}. `sn17 bench` shows what \
+                 the generator makes."
             ),
             Self::Cooldowns { secs, usual_secs } => format!(
-                "Cooldowns have grown from {usual_secs} s to {secs} s. Refused results, many empty ones and early pulls \
-                 make them longer. So does a network whose scoring is behind."
+                "Cooldowns have grown from {usual_secs} s to {secs} s. Rejected results, many empty submissions \
+                 and early pulls make them longer, as does a scoring backlog."
             ),
             Self::GeneratorAway { reason } => format!("The generator makes nothing: {reason}."),
             Self::NewRules { change } => format!("New rules are in force: {change}."),

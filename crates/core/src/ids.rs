@@ -79,7 +79,7 @@ impl<'de> Deserialize<'de> for TaskId {
 
 /// The text is not a hyphenated UUID of 36 characters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("not a hyphenated UUID")]
+#[error("expected a UUID, such as 0197c0de-5000-70af-9ce6-0302e76e41a8")]
 pub struct ParseTaskIdError;
 
 impl TaskId {

@@ -22,9 +22,7 @@ pub enum NotKept {
     #[error("only a task that has ended with a result can be kept")]
     NoResult,
     /// Its key keeps too much.
-    #[error(
-        "the task needs at least {needed} bytes, and the key has {free} left: delete tasks that it keeps"
-    )]
+    #[error("the task needs at least {needed} bytes, and the key has {free} left: delete some kept tasks")]
     Full {
         /// Bytes of the task.
         needed: u64,

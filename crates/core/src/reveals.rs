@@ -172,7 +172,7 @@ impl Commit {
                  at least every 30 minutes, or from an archive node"
             );
         }
-        let effect = if traces.row.is_empty() { "has none to pay by" } else { "pays by older ones" };
+        let effect = if traces.row.is_empty() { "has no weights to pay by" } else { "pays by older weights" };
         format!("the chain has dropped {weights}, and {effect}: {}", reading.likely_cause)
     }
 }

@@ -20,7 +20,7 @@ pub struct MicroUsd(u64);
 
 /// A number that is no price.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("a price is the US dollars for one call, from 0 to {PRICE_USD_MAX}, such as 0.25")]
+#[error("a price must be in US dollars per call, from 0 to {PRICE_USD_MAX}, such as 0.25")]
 pub struct BadPrice;
 
 impl MicroUsd {

@@ -82,13 +82,13 @@ pub enum RestoreRefusal {
     #[error("it has won and drawn more duels than it fought")]
     Duels,
     /// An accepted result, a duel or the time of an empty result lies in the future.
-    #[error("it holds an instant that lies ahead of the clock here")]
+    #[error("it has a timestamp in the future")]
     Ahead,
     /// The cooldown is longer than any rule allows.
     #[error("its cooldown ends more than a year from now")]
     Cooldown,
     /// The history lists a duel twice, or holds a value that is out of range or not finite.
-    #[error("its rating history does not make sense")]
+    #[error("its rating history is inconsistent")]
     History,
 }
 

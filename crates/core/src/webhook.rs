@@ -49,7 +49,7 @@ pub enum NotResent {
     #[error("the task has no webhook, and no file that is still to be delivered")]
     Nothing,
     /// The limit is reached.
-    #[error("a task's webhook and files are sent again {RESENDS_MAX} times at most")]
+    #[error("a task's webhook and files can be resent at most {RESENDS_MAX} times")]
     TooOften,
 }
 

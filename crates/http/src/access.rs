@@ -128,7 +128,7 @@ impl Server {
             return Ok(caller);
         }
         Err(match self.wrong_key(parts) {
-            Some(secs) => Refusal::too_many("address_rate", "too many wrong keys", secs),
+            Some(secs) => Refusal::too_many("address_rate", "too many requests with an invalid key", secs),
             None => Refusal::new(StatusCode::FORBIDDEN, "api_key", "Invalid API Key").upholding("AU-1"),
         })
     }
@@ -161,7 +161,7 @@ impl Server {
     pub(crate) fn check_miner_rate(&self, caller: &VerifiedDendrite) -> Result<(), Refusal> {
         let (limit, sender) = (self.options.limits.synapses, Some(caller.hotkey()));
         match self.miners.wait(Rule::Synapses, limit, sender, self.app.now()) {
-            Some(secs) => Err(Refusal::too_many("miner_rate", "too many requests of this hotkey", secs)),
+            Some(secs) => Err(Refusal::too_many("miner_rate", "too many requests from this hotkey", secs)),
             None => Ok(()),
         }
     }
@@ -209,7 +209,7 @@ impl Server {
     pub(crate) fn wrong_signature(&self, parts: &Parts) -> Option<Refusal> {
         let (limit, sender) = (self.options.limits.wrong_signatures, remote_network(&parts.extensions));
         let secs = self.addresses.count(Rule::WrongSignatures, limit, sender, self.app.now())?;
-        Some(Refusal::too_many("address_rate", "too many requests with a wrong signature", secs))
+        Some(Refusal::too_many("address_rate", "too many requests with an invalid signature", secs))
     }
 
     /// Counts a public request. Refuses it if its address has sent too many.
@@ -224,8 +224,8 @@ impl Server {
     /// Refuses a request without the right admin key, and one whose key others could have read on the way.
     fn check_admin(&self, parts: &Parts) -> Result<(), Refusal> {
         if parts.extensions.get::<InClear>().is_some() {
-            let message = "admin routes are served over https, or on the machine itself: an admin key sent over http could be \
-                           read on the way, so change it if it was a real one";
+            let message = "admin routes require https, except from the server's own machine: an admin key sent over http can be \
+             intercepted, so replace the key if it was valid";
             return Err(Refusal::new(StatusCode::FORBIDDEN, "in_clear", message).upholding("AU-1"));
         }
         let offered = parts.headers.get(ADMIN_KEY).map(HeaderValue::as_bytes);
@@ -239,7 +239,9 @@ impl Server {
             return Ok(());
         }
         match self.wrong_key(parts) {
-            Some(secs) => Err(Refusal::too_many("address_rate", "too many wrong keys", secs)),
+            Some(secs) => {
+                Err(Refusal::too_many("address_rate", "too many requests with an invalid key", secs))
+            }
             None => {
                 let refusal =
                     Refusal::new(StatusCode::UNAUTHORIZED, "admin_key", "wrong or missing admin key");

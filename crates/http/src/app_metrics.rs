@@ -20,21 +20,21 @@ impl Collector for AppMetrics {
         let figures = self.0.judge_figures();
         let counter = MetricType::Counter;
 
-        let help = "Submissions settled, by their verdicts; those that validators return too";
+        let help = "Settled submissions by verdict, including those that validators return";
         count(&mut encoder, "verdicts", help, "verdict", self.0.settled_submissions())?;
 
-        let help = "Tasks of other networks' gateways, by what became of them";
+        let help = "Tasks from other networks' gateways, by outcome";
         count(&mut encoder, "borrowed_tasks", help, "event", self.0.borrowed_tasks())?;
 
-        let help = "Other gateways of the cluster that answer";
+        let help = "Other gateways of the cluster that respond";
         let peers = u64::try_from(self.0.peers()).unwrap_or(u64::MAX);
         encoder.encode_descriptor("peers", help, None, MetricType::Gauge)?.encode_gauge(&peers)?;
 
-        let help = "Questions to the judge, by what became of them";
+        let help = "Requests to the judge, by outcome";
         let questions = figures.questions.iter().map(|(reply, count)| (reply.label(), *count));
         count(&mut encoder, "judge_questions", help, "result", questions)?;
 
-        let help = "Time from a question to its answer, all tries included";
+        let help = "Time until the judge responds, including all attempts";
         let unit = Some(&Unit::Seconds);
         encoder
             .encode_descriptor("judge_question_duration", help, unit, MetricType::Histogram)?
@@ -45,23 +45,23 @@ impl Collector for AppMetrics {
                 None,
             )?;
 
-        let help = "Comparisons, by their outcome and what it rests on";
+        let help = "Comparisons, by outcome and basis";
         let mut verdicts = encoder.encode_descriptor("judge_verdicts", help, None, counter)?;
         for ((ground, outcome), count) in &figures.verdicts {
             let labels = [("outcome", name(*outcome)), ("reason", ground.label())];
             verdicts.encode_family(&labels)?.encode_counter::<NoLabelSet, _, u64>(count, None)?;
         }
 
-        let help = "Questions with known answers, by whether they were answered right";
+        let help = "Canaries, by whether the judge decided them correctly";
         let canaries = [("right", figures.canaries_right), ("wrong", figures.canaries_wrong)];
         count(&mut encoder, "judge_canaries", help, "result", canaries)?;
 
-        let help = "Share of right answers to them, the latest counting most";
+        let help = "Share of canaries decided correctly, weighted towards recent canaries";
         encoder
             .encode_descriptor("judge_canary_accuracy", help, None, MetricType::Gauge)?
             .encode_gauge(&figures.canary_accuracy)?;
 
-        let help = "1 for what is wrong with the judge";
+        let help = "1 for each current problem with the judge";
         let found = self.0.judge_trouble().map(|trouble| trouble.kind);
         let mut troubles = encoder.encode_descriptor("judge_trouble", help, None, MetricType::Gauge)?;
         for kind in Trouble::ALL.map(Trouble::name) {
@@ -70,7 +70,7 @@ impl Collector for AppMetrics {
                 .encode_gauge(&u64::from(found.as_deref() == Some(kind)))?;
         }
 
-        let help = "Tokens that the judge has cost";
+        let help = "Tokens that the judge has used";
         encoder
             .encode_descriptor("judge_tokens", help, None, counter)?
             .encode_counter::<NoLabelSet, _, u64>(&figures.tokens, None)

@@ -79,7 +79,8 @@ impl Server {
         let rest = stream::try_unfold(unpacking, async |mut unpacking| {
             Ok(unpacking.next().await?.map(|piece| (piece, unpacking)))
         });
-        let rest = rest.inspect_err(|error| tracing::error!(%error, "an unpacked splat broke off"));
+        let rest = rest
+            .inspect_err(|error| tracing::error!(%error, "the stream of an unpacked splat was interrupted"));
         Ok(Content::Blob(BlobRead { bytes, stream: stream::iter([Ok(first)]).chain(rest).boxed() }))
     }
 
@@ -87,7 +88,7 @@ impl Server {
         if splat.bytes <= self.app.policy().submissions.splat_bytes_max {
             return Ok(());
         }
-        tracing::error!(bytes = splat.bytes, "an accepted splat is larger than any may be");
+        tracing::error!(bytes = splat.bytes, "an accepted splat exceeds the size limit");
         Err(Refusal::internal("conversion"))
     }
 
@@ -190,7 +191,8 @@ fn too_little(shortage: Shortage) -> Refusal {
 }
 
 fn too_large() -> Refusal {
-    let message = "the result is too large to be turned into another format on this host: ask for it as SPZ (format=spz, or splat.spz), and convert it with `sn17 spz convert`";
+    let message = "the result is too large to convert on this host: download it as SPZ (format=spz, or splat.spz), and convert \
+     it with `sn17 spz convert`";
     Refusal::bad_request("conversion_size", message).upholding("IN-1")
 }
 

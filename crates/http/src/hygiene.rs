@@ -164,8 +164,8 @@ fn answer_at_once(server: &Server, route: &Endpoint, parts: &Parts) -> Option<Re
 fn above_platform(limit: &PlatformLimit) -> Refusal {
     let bytes_max = limit.bytes_max;
     let way_out = match &limit.edge {
-        Some(edge) => format!("send larger ones to {edge}"),
-        None => "this network has no other host for larger ones".to_owned(),
+        Some(edge) => format!("send larger requests to {edge}"),
+        None => "this network has no other host for larger requests".to_owned(),
     };
     let message =
         format!("AWS Lambda takes at most 6 MiB a request, and a body of {bytes_max} bytes; {way_out}");

@@ -111,12 +111,12 @@ impl Metrics {
     /// Exports this process's own metrics, too.
     fn with_process(mut self, app: Arc<App>) -> Self {
         let registry = &mut self.registry;
-        registry.register("http_requests", "Requests answered", self.requests.clone());
-        let help = "Time from a request's headers to its answer's";
+        registry.register("http_requests", "Requests served", self.requests.clone());
+        let help = "Time from a request's headers to its response's headers";
         registry.register_with_unit("http_request_duration", help, Unit::Seconds, self.durations.clone());
-        let help = "Requests refused, with the invariant upheld";
+        let help = "Requests rejected, by the invariant that was enforced";
         registry.register("http_refusals", help, self.refusals.clone());
-        let help = "Submissions answered, by what was said of them";
+        let help = "Submissions, by response";
         registry.register("submissions", help, self.submissions.clone());
         let help = "Working memory of submissions being received";
         registry.register_with_unit("submission_memory", help, Unit::Bytes, self.upload_bytes.clone());

@@ -34,7 +34,7 @@ pub(crate) fn api_key(text: &str) -> Result<&str, Refusal> {
     let Some((character, place)) = characters.find(|(character, _)| !character.is_ascii_graphic()) else {
         return Ok(read_api_key(Some(text.as_bytes()))?);
     };
-    let what = if is_invisible(character) { "cannot be seen" } else { "no key has" };
+    let what = if is_invisible(character) { "is invisible" } else { "is not valid in a key" };
     let (error, code) = (ClientError::MalformedApiKey, u32::from(character));
     let message =
         format!("{}: character {place} is U+{code:04X}, which {what}; copy the key again", error.detail());

@@ -94,7 +94,8 @@ impl Refusal {
     pub(crate) fn unknown_task() -> Self {
         Self::not_found(
             "unknown_task",
-            "there is no such task: it has expired or been deleted, or belongs to another key or team",
+            "there is no such task: it has expired or been deleted, or belongs to another key or team; `sn17 \
+             objects list` or `GET /v1/tasks` lists your tasks",
         )
     }
 
@@ -144,7 +145,7 @@ impl Refusal {
         match shortage {
             Shortage::Whole => Self::busy(reason, message, retry_after_secs),
             Shortage::Own => {
-                let message = "too many of your requests are being served: wait until some have ended";
+                let message = "too many of your requests are in progress: retry when some have finished";
                 Self::too_many("own_share", message, retry_after_secs)
             }
         }
@@ -159,7 +160,11 @@ impl Refusal {
 
     /// An internal error. Its cause is only in the log.
     pub(crate) fn internal(reason: &'static str) -> Self {
-        Self::new(StatusCode::INTERNAL_SERVER_ERROR, reason, "the request failed on our side")
+        Self::new(
+            StatusCode::INTERNAL_SERVER_ERROR,
+            reason,
+            "internal server error: retry, or ask the operator to check the log",
+        )
     }
 
     pub(crate) fn retry_after(mut self, secs: u64) -> Self {

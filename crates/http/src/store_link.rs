@@ -131,7 +131,7 @@ impl Server {
 /// A link as a header's value.
 pub(crate) fn header(link: String) -> Result<HeaderValue, Refusal> {
     HeaderValue::try_from(link).map_err(|_| {
-        tracing::error!("the store's link is no header value");
+        tracing::error!("the store's link is not a valid header value");
         Refusal::internal("link")
     })
 }

@@ -35,7 +35,7 @@ impl Server {
         }
         let is_alone = self.options.routes == Routes::Edge && self.options.upstream.is_none();
         if moderated && is_alone && matches!(access, Access::ClientWithTask) {
-            let message = "this edge cannot moderate prompts: send tasks to the network's main address";
+            let message = "this edge cannot moderate prompts: send tasks to the network's main URL";
             return Err(Refusal::new(StatusCode::FORBIDDEN, "unmoderated", message));
         }
         Ok(())

@@ -45,7 +45,7 @@ function pasted(text) {
     const found = /[^ -~]/u.exec(key);
     if (found) {
         const code = found[0].codePointAt(0)?.toString(16).toUpperCase().padStart(4, "0");
-        const what = /[\s\p{Cc}\p{Cf}]/u.test(found[0]) ? "cannot be seen" : "no key has";
+        const what = /[\s\p{Cc}\p{Cf}]/u.test(found[0]) ? "is invisible" : "is not valid in a key";
         throw new Problem(0, `Character ${found.index + 1} is U+${code}, which ${what}. Copy the key again.`);
     }
     return key;
@@ -62,7 +62,9 @@ export function keyForm(accepted) {
     const command = element("code", {}, "sn17 keys add --owner NAME");
     const whom = contact();
     const source =
-        whom.length > 0 ? ["Need one? ", ...whom] : ["The network's operator makes keys with ", command, "."];
+        whom.length > 0
+            ? ["Need one? ", ...whom]
+            : ["The network's operator creates keys with ", command, "."];
     const form = secretForm("API key", tryOut, "If you have a login link, open that instead. ", ...source);
     form.querySelector(".row")?.after(field(STAY, stay));
     return form;
@@ -144,7 +146,7 @@ async function showUsage() {
 
 /** @param {import("./account.js").Limit} limit */
 function limitRow({ name, limit, used, resets_in_secs }) {
-    const again = `starts again in ${duration(resets_in_secs)}`;
+    const again = `resets in ${duration(resets_in_secs)}`;
     const words = limit === null ? "without a limit" : `of ${count(limit)}, ${again}`;
     const share = limit !== null && bar(used / limit);
     return element("div", {}, paragraph(`Tasks this ${name}: ${count(used)} ${words}.`), share);

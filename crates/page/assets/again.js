@@ -62,7 +62,7 @@ function editPrompt(task, asset) {
         "form",
         { class: "stack edit-prompt", onsubmit },
         block("", element("label", { for: prompt.id }, "Prompt"), prompt),
-        aside("The present object is kept."),
+        aside("The current object is kept."),
         priceOf(task),
         error,
         block("row end", element("button", { class: "main" }, "Generate")),

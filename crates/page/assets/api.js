@@ -100,7 +100,7 @@ export async function call(path, { body, ...options } = {}) {
     const response = await fetch(path, { ...options, headers, body: sent }).catch((error) => {
         throw options.signal?.aborted
             ? error
-            : new Problem(0, "The network does not answer. Try again in a moment.");
+            : new Problem(0, "The network does not respond. Try again in a moment.");
     });
     if (!response.ok) {
         throw problemOf(response, await response.text().catch(() => ""));
@@ -301,7 +301,7 @@ function problemOf(response, text) {
         field = body.errors?.[0]?.pointer?.match(/\w+/)?.[0] ?? "";
         // Such a detail goes on from its field's name.
         if (field && /^(has|must|is|needs) /.test(words)) {
-            words = `${field === "miners" ? "the choice of generators" : `the field “${field}”`} ${words}`;
+            words = `${field === "miners" ? "the selection of generators" : `the field “${field}”`} ${words}`;
         }
     } catch {
         // Older routes answer with plain text, and proxies with pages of their own.
@@ -310,7 +310,7 @@ function problemOf(response, text) {
     words ||=
         response.status === 404
             ? "This does not exist here"
-            : `The network answers with status ${response.status}`;
+            : `The network responded with status ${response.status}`;
     const retrySecs = retryAfterSecs(response.headers);
     const advice = retrySecs > 0 ? ` Try again in ${duration(retrySecs)}.` : "";
     const problem = new Problem(response.status, sentence(reworded(words)) + advice, response);

@@ -94,7 +94,7 @@ fill(
 );
 fill(
     footer,
-    paragraph(`This network runs on sn17: people ask for objects, ${MAKER}s build them in 3D.`),
+    paragraph(`This network runs on sn17: you describe objects, and ${MAKER}s build them in 3D.`),
     link("#/operator", "For operators"),
 );
 addEventListener("hashchange", () => {

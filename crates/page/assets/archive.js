@@ -105,10 +105,7 @@ async function findAll(filter, signal) {
     while (listing.cursor !== null) {
         await listing.more(100);
         if (listing.tasks.length > OBJECTS_MAX) {
-            throw new Problem(
-                0,
-                `These are more than ${count(OBJECTS_MAX)} objects. Choose a tag or some days.`,
-            );
+            throw new Problem(0, `There are more than ${count(OBJECTS_MAX)} objects. Filter by tag or date.`);
         }
     }
     return listing.tasks;
@@ -179,7 +176,7 @@ class Archive {
             this.#signal.throwIfAborted();
             this.omissions.push([
                 entry.title,
-                error instanceof Problem ? wordsOf(error) : "Its download broke off.",
+                error instanceof Problem ? wordsOf(error) : "The download was interrupted.",
             ]);
         }
     }

@@ -22,7 +22,7 @@ import { ViewChoice } from "./view-choice.js";
 /** @typedef {import("./send.js").Input} Input */
 /** @typedef {import("./send.js").Settings} Settings */
 
-const HINT = "Describe an object, paste a list, or drop a spreadsheet or pictures";
+const HINT = "Describe an object, paste a list, or drop a spreadsheet or images";
 const EXAMPLE = { prompt: "a red wooden robot" };
 
 /** A reload must not return to a more expensive setting. */
@@ -194,7 +194,7 @@ export class AskForm {
         this.#files.node.hidden = this.#hasViews;
         this.#perLineField.hidden = hasFiles || lines === 1;
         this.#labels.name.hidden = list !== undefined;
-        const many = list?.content ? "Review the list" : `Review ${count(list?.images.length ?? 0)} pictures`;
+        const many = list?.content ? "Review the list" : `Review ${count(list?.images.length ?? 0)} images`;
         this.#send.textContent = list ? many : "Make it";
         this.#offerResults();
         const settings = this.#settings();
@@ -232,7 +232,7 @@ export class AskForm {
         const [list, input] = [this.#listSource(), this.#input()];
         this.#status.textContent = "";
         if (!list && !input) {
-            throw new Problem(0, "Describe the object first, or choose a picture.");
+            throw new Problem(0, "Describe the object first, or choose an image.");
         }
         if (!list && input?.prompt && isImageName(input.prompt) && !(await confirmImageName(input.prompt))) {
             return;
@@ -305,10 +305,8 @@ export class AskForm {
 function confirmImageName(text) {
     return confirm(
         { title: "Generate from this text?", yes: "Use the text", no: "Back", kind: "main" },
-        paragraph(
-            `“${text}” looks like the name of a picture. Only this text would be sent, not the picture.`,
-        ),
-        paragraph("To use the picture, go back and choose its file, or drop the file on this page."),
+        paragraph(`“${text}” looks like the name of an image. Only this text would be sent, not the image.`),
+        paragraph("To use the image, go back and choose its file, or drop the file on this page."),
     );
 }
 

@@ -68,7 +68,9 @@ export class Round {
             showPicture: (/** @type {HTMLImageElement} */ image) => image.setAttribute("src", picture),
             splats: async () => (await load(splats)).arrayBuffer(),
             original: own && { ...own, load },
-            onlyPicture: turns ? "" : "These are too many to turn, so each is seen from four sides.",
+            onlyPicture: turns
+                ? ""
+                : "There are too many results for the 3D viewer, so each is shown from four sides.",
         };
         return { result, picture, exhibit };
     }

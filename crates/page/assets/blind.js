@@ -34,8 +34,8 @@ export function show(place, signal) {
     if (!key.get()) {
         return fill(
             place,
-            heading("Choose blind"),
-            paragraph("Log in to choose among your team's results."),
+            heading("Blind vote"),
+            paragraph("Log in to vote on your team's results."),
             keyForm(),
         );
     }
@@ -84,7 +84,7 @@ class BlindView {
         const title = block(
             "row",
             link(libraryAddress, "← Library"),
-            heading("Choose blind"),
+            heading("Blind vote"),
             tag && span("label tag", tag),
         );
         const actions = block("blind-actions", this.#undo, this.#equal, this.#neither, this.#skip);
@@ -142,7 +142,7 @@ class BlindView {
         if (statusOf(error) === 401) {
             key.forget();
         }
-        const why = error instanceof Problem ? error.message : "The connection broke off.";
+        const why = error instanceof Problem ? error.message : "The connection was interrupted.";
         fill(this.#trouble, paragraph(what, " ", why), button("Try again", retry));
         this.#trouble.scrollIntoView({ block: "nearest" });
     }
@@ -154,10 +154,10 @@ class BlindView {
         fill(this.#progress, length > 0 && [bar(steps.length / length), span("soft", position)]);
         // Not the task's name, which people may have given after a generator.
         const words =
-            task && element("h2", { dir: "auto" }, task.prompt ?? "Which is the best for this picture?");
+            task && element("h2", { dir: "auto" }, task.prompt ?? "Which is the best for this image?");
         fill(
             this.#wish,
-            wish && element("img", { class: "wish", src: wish, alt: "The picture that was asked for" }),
+            wish && element("img", { class: "wish", src: wish, alt: "The prompt image" }),
             words,
         );
         this.#stage.node.hidden = !task;
@@ -167,12 +167,10 @@ class BlindView {
         );
         this.#neither.lastChild?.replaceWith(candidates.length > 2 ? "None" : "Neither");
         const arrows =
-            candidates.length > 2
-                ? "← and → go to a candidate, and Enter prefers it."
-                : "← and → choose too.";
+            candidates.length > 2 ? "← and → go to a candidate, and Enter prefers it." : "← and → also vote.";
         fill(this.#keys, task && `${arrows} Arrows with Shift turn; + and − zoom.`);
         if (task && !this.#reveal.firstChild) {
-            fill(this.#reveal, aside("Names and scores appear here after you have chosen. ", EFFECT));
+            fill(this.#reveal, aside("Names and scores appear here after you have voted. ", EFFECT));
         }
         this.#ending.querySelector("h2")?.focus();
     }
@@ -223,7 +221,7 @@ class BlindView {
             void this.step(async () => {
                 const task = await this.#run.decide(answer);
                 return task && revealed({ ...content, task });
-            }, "Your choice is not saved yet.");
+            }, "Your vote is not saved yet.");
         }
     }
 
@@ -272,10 +270,10 @@ class BlindView {
         const ratings = IS_ON_DEMAND && link("#/generators", "See the ratings");
         if (steps.length === 0) {
             const voter = this.#skipsDecided ? "nobody has" : "you have not";
-            const words = `Tasks appear here if they have two or more results, and ${voter} chosen among them.`;
+            const words = `Tasks appear here if they have two or more results, and ${voter} voted on them.`;
             return block(
                 "note",
-                title("Nothing to decide."),
+                title("Nothing to vote on."),
                 aside(words),
                 block("row", this.#tag && link("#/blind", "Look in all tags"), ratings),
             );
@@ -287,7 +285,7 @@ class BlindView {
         const again = () => this.step(() => this.#run.restart());
         return block(
             "note",
-            title(`Done: ${counted(made, "choice")} made.`),
+            title(`Done: ${counted(made, "vote")} cast.`),
             preferences.length > 0 &&
                 aside(
                     `The judge agrees with ${agreed} of your ${counted(preferences.length, "preference")}.`,

@@ -10,8 +10,8 @@ import { makerName } from "./parts.js";
 /** @typedef {{ verdict: import("./api.js").Choice["verdict"], miner?: string, blind?: boolean, seen?: number }} Answer */
 
 export const EFFECT = IS_ON_DEMAND
-    ? "Your choice decides what is downloaded, and rates the generators."
-    : "Your choice decides what is downloaded. It moves no rating or reward.";
+    ? "Your vote decides what is downloaded, and rates the generators."
+    : "Your vote decides what is downloaded. It does not affect ratings or rewards.";
 
 /** @param {Task} task */
 export const canChoose = (task) =>

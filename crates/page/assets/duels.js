@@ -117,7 +117,7 @@ function drawing({ slots, timestamp_nonce, prompt }) {
 }
 
 /** @type {(duel: Duel) => string} */
-const promptOf = (duel) => (duel.task_type === "image" ? "From a picture" : duel.prompt);
+const promptOf = (duel) => (duel.task_type === "image" ? "From an image" : duel.prompt);
 
 /**
  * The picture of what a side made.

@@ -26,7 +26,7 @@ export function gallery(signal, askFor) {
     const large = element("section", { class: "showcase", "aria-label": "An object" }, stage.node, caption);
     const list = element("ul", { class: "gallery" });
     const words =
-        "Two miners get the same prompt, and a judge picks the better object. Choose one to turn it.";
+        "Two miners get the same prompt, and a judge picks the better object. Select an object to view it in 3D.";
     const winners = section("Winners of duels", aside(words), list);
     winners.hidden = true;
 
@@ -75,8 +75,8 @@ export function gallery(signal, askFor) {
         }
         const { example, EXAMPLE_PROMPT } = await import("./example.js");
         const why = IS_ON_DEMAND
-            ? " This page drew it, not a generator."
-            : " This page drew it, not a miner. Winners of duels will appear here.";
+            ? " This is a built-in example, not a generator's result."
+            : " This is a built-in example, not a miner's result. Winners of duels will appear here.";
         describe(EXAMPLE_PROMPT, span("label", "Example"), why);
         stage.show([{ name: EXAMPLE_PROMPT, words: EXAMPLE_PROMPT, splats: async () => example() }]);
     };

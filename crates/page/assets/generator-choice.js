@@ -34,7 +34,7 @@ export class GeneratorChoice {
             const about = generator && span("soft", describe(generator));
             return element("label", {}, box, span("", name, " ", span(`label ${state}`, state), about));
         });
-        const hint = span("soft", " Choose none, and the best ones answer.");
+        const hint = span("soft", " If you select none, the highest-rated generators are used.");
         fill(this.node, element("legend", {}, "Generators", hint), labels);
         if (focused instanceof HTMLElement) {
             focused.focus({ preventScroll: true });
@@ -134,8 +134,8 @@ function describe(generator) {
     const parts = [
         describePrice(generator),
         median_secs && `about ${duration(Math.ceil(median_secs))}`,
-        text_calls === null && "no texts",
-        image_calls === null && "no pictures",
+        text_calls === null && "no text prompts",
+        image_calls === null && "no images",
         views?.length && counted(views.length, "view"),
         cause && reworded(cause),
     ];

@@ -15,7 +15,7 @@ import { attempts, modelsLabel, table, verdictCell, verdictTable } from "./parts
 
 /** @type {Record<string, string>} What stands for a prompt that is not shown. */
 const UNSAID = { client: "A client's task", open_duel: "A duel that has not ended" };
-const COLUMNS = ["Verdict", "Picture", "Prompt", "Score", ...(IS_ON_DEMAND ? [] : ["Cooldown"]), "When"];
+const COLUMNS = ["Verdict", "Image", "Prompt", "Score", ...(IS_ON_DEMAND ? [] : ["Cooldown"]), "When"];
 
 /**
  * @param {string} path the miner's in the API
@@ -49,7 +49,7 @@ export function resultsOf(path, { verdicts, next }, signal) {
             show();
         }
     };
-    const older = button("Show older ones", attempt(more));
+    const older = button("Show older results", attempt(more));
     const show = () =>
         fill(place, table("Verdicts", COLUMNS, verdicts.map(row)), next !== null && older, error, all);
     show();
@@ -63,7 +63,7 @@ function row(past) {
     return [
         verdictCell(past),
         picture ? element("img", settings) : "–",
-        prompt === null ? span("soft", UNSAID[past.task] ?? "A picture") : span("reason", prompt),
+        prompt === null ? span("soft", UNSAID[past.task] ?? "An image") : span("reason", prompt),
         typeof score === "number" ? [score.toFixed(2), " ", modelsLabel(past.models)] : "–",
         ...(IS_ON_DEMAND ? [] : [`${count(past.cooldown_secs)} s`]),
         ago(past.time),

@@ -8,7 +8,7 @@ import { relabelTask } from "./task-changes.js";
 /** @typedef {import("./api.js").Task} Task */
 
 /** @param {Task} task */
-export const titleOf = (task) => task.name ?? task.prompt ?? "From a picture";
+export const titleOf = (task) => task.name ?? task.prompt ?? "From an image";
 
 /** Each leads to the objects that have it. @param {Task} task */
 export function tagLinks({ tags = [] }) {

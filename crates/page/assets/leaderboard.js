@@ -38,13 +38,13 @@ export async function leaderboard(title, { taken, synthetic, rows, people = NO_C
         block(
             "row",
             button(
-                "Export choices",
+                "Export votes",
                 attempt(() => exportChoices(signal)),
             ),
-            element("a", { class: "button main", href: "#/blind" }, "Choose blind"),
+            element("a", { class: "button main", href: "#/blind" }, "Blind vote"),
         );
     const legend =
-        "± is a rating's margin of error, by default at 95 %. Generators that are “level” cannot yet be told apart. People rate only what was delivered; the judge also counts refused and empty answers.";
+        "± is a rating's margin of error, by default at 95 %. Generators that are “level” cannot yet be told apart. Votes rate only delivered results; the judge also counts rejected and empty submissions.";
     return [
         block("section-head", title, actions),
         error,
@@ -87,12 +87,12 @@ function summary({ choices, preferences, agreed, decides }) {
             ? [percent(agreed / preferences), `in ${count(agreed)} of ${counted(preferences, "preference")}`]
             : ["–", "nobody has preferred a result yet"];
     const decider = decides
-        ? ["People's rating", "unless a generator's failures outweigh it"]
+        ? ["Vote rating", "unless a generator's failures outweigh it"]
         : ["The judge's rating", "until people clearly prefer a generator that delivers"];
     return facts("figures", [
-        ["People's choices", count(choices), "of all teams on this network"],
+        ["Votes", count(choices), "of all teams on this network"],
         ["The judge agrees", ...agreement],
-        ["Tasks are given out by", ...decider],
+        ["Tasks are assigned by", ...decider],
     ]);
 }
 
@@ -101,7 +101,7 @@ function standings(rows, prices) {
     const columns = [
         "Generator",
         ...(prices ? ["Price per object"] : []),
-        "People's rating",
+        "Vote rating",
         "Judge's rating",
         "Accepted",
         "Median time",
@@ -110,9 +110,9 @@ function standings(rows, prices) {
         const { median_secs: secs } = row;
         const price = prices?.get(row.name);
         return [
-            [miner(row.hotkey, row.uid), row.present === false && span("soft", " away")],
+            [miner(row.hotkey, row.uid), row.present === false && span("soft", " offline")],
             ...(prices ? [price === undefined ? "–" : dollars(price)] : []),
-            row.people ? ratingCell(row.people) : span("soft", "no choices yet"),
+            row.people ? ratingCell(row.people) : span("soft", "no votes yet"),
             ratingCell(row),
             acceptedCell(row),
             typeof secs === "number" ? `${secs.toFixed(1)} s` : "–",
@@ -168,7 +168,7 @@ function charts(rows, prices, signal) {
                 points.length > 0 ? fitted((width) => scatter(points, write, width), signal) : aside(none);
             return block(
                 "note stack",
-                element("h3", {}, `${byPeople ? "People's" : "Judge's"} rating by ${title}`),
+                element("h3", {}, `${byPeople ? "Vote" : "Judge's"} rating by ${title}`),
                 chart,
             );
         });
@@ -211,9 +211,9 @@ function headToHead(rows, { pairs }) {
     if (pairs.length === 0) {
         return [
             note(
-                "Nobody has chosen yet.",
+                "Nobody has voted yet.",
                 "Prefer a result on its task's page, or ",
-                link("#/blind", "choose blind"),
+                link("#/blind", "vote blind"),
                 ".",
             ),
         ];

@@ -39,7 +39,7 @@ export class Library {
     #nothing = block("stack nothing");
     #more = button("Show more", () => this.#showMore());
     #zip = button("Download ZIP", () => offerLibraryArchive(this.#filters.query));
-    #blind = element("a", { class: "button" }, "Choose blind");
+    #blind = element("a", { class: "button" }, "Blind vote");
     #trash = element("a", { class: "small trash-link", href: "#/trash", hidden: true }, "Trash");
     #selection = new Selection(this.#list);
     #pauseMs = PAUSE_MS.first;

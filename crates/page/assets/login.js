@@ -25,7 +25,7 @@ export async function show(place, signal, token) {
         } catch (error) {
             const status = statusOf(error);
             const mayPass = status === 0 || status === 429 || status >= 500;
-            const onward = link("#/", key.get() ? "Go on with your present login" : "Log in with a key");
+            const onward = link("#/", key.get() ? "Continue with your current login" : "Log in with a key");
             const why = mayPass ? failure(error, logIn) : note("This link does not work.", wordsOf(error));
             fill(place, title, why, paragraph(onward));
         }

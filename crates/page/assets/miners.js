@@ -149,7 +149,7 @@ function figures(row, { rows, synthetic }) {
     const won = row.win_rate === null ? "–" : percent(row.win_rate);
     const made = facts("figures", [
         IS_ON_DEMAND
-            ? ["People's rating", ...(row.people ? withMargin(row.people) : ["–", "no choices yet"])]
+            ? ["Vote rating", ...(row.people ? withMargin(row.people) : ["–", "no votes yet"])]
             : ["Place", row.rank, `of ${rows.length}`],
         IS_ON_DEMAND
             ? ["Judge's rating", ...withMargin(row)]

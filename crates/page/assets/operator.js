@@ -39,7 +39,7 @@ export async function show(place, signal) {
             void show(place, signal, "");
         };
         const hint =
-            "It is the file admin-key in the network's data folder. This page keeps it in memory only: when you load the page again, it is gone.";
+            "The admin key is in the file admin-key in the network's data folder. The web UI keeps the key only until you reload the page.";
         return fill(place, title, secretForm("Admin key", tryOut, hint));
     }
     const forget = () => {
@@ -67,7 +67,7 @@ export async function show(place, signal) {
             if (error instanceof Problem && error.status === 401) {
                 forget();
             } else {
-                state.textContent = `${wordsOf(error)} What you see may be old.`;
+                state.textContent = `${wordsOf(error)} What you see may be out of date.`;
             }
         }
         return content.isConnected;
@@ -85,7 +85,7 @@ function notices({ mode, weights }) {
     const expired = now > weights.expire_at ? " and have expired" : "";
     const applied = weights.applied_at
         ? `The chain last applied weights ${duration(Math.max(0, now - weights.applied_at))} ago`
-        : "The chain was not yet seen to apply any";
+        : "No weights have been applied on the chain yet";
     const problem = weights.problem ? `; ${weights.problem}` : "";
     return `${stopped} The committed weights are ${age} old${expired}. ${applied}${problem}.`;
 }
@@ -96,7 +96,7 @@ function trouble({ judge_trouble }) {
         return null;
     }
     const { message } = judge_trouble;
-    const made = note("Trouble with the judge", `${message.charAt(0).toUpperCase()}${message.slice(1)}.`);
+    const made = note("Problems with the judge", `${message.charAt(0).toUpperCase()}${message.slice(1)}.`);
     made.classList.add("failure");
     return made;
 }
@@ -109,13 +109,17 @@ function figures({ open_tasks, scoring, judging, miners, active_miners, dead_let
         scoring_ms === undefined ? "" : `; the worker takes ${(scoring_ms / 1000).toFixed(1)} s for one`;
     return facts("figures", [
         ["Open tasks", count(open_tasks), `that ${MAKER}s can still take`],
-        scoring !== undefined && ["In scoring", count(scoring), `results, those that wait included${pace}`],
-        judging !== undefined && ["With the judge", count(judging), "comparisons, those that wait included"],
+        scoring !== undefined && ["In scoring", count(scoring), `results, including queued results${pace}`],
+        judging !== undefined && [
+            "With the judge",
+            count(judging),
+            "comparisons, including queued comparisons",
+        ],
         [`${MAKER_TITLE}s`, count(miners), active],
         dead_letters !== undefined && [
             "Dead letters",
             count(dead_letters),
-            "results whose scoring was given up",
+            "results that could not be scored",
         ],
     ]);
 }
@@ -142,15 +146,17 @@ function refused({ errors }) {
         ago(error.last),
     ]);
     const columns = ["Route", "Reason", "Status", "Times", "Last"];
-    const content = rows?.length ? table("Refused requests", columns, rows) : note("No request was refused.");
-    return rows ? section("Refused in the last hour", content) : null;
+    const content = rows?.length
+        ? table("Rejected requests", columns, rows)
+        : note("No request was rejected.");
+    return rows ? section("Rejected in the last hour", content) : null;
 }
 
 /** @param {{ task: string, hotkey: string }[]} letters */
 function deadLetters(letters) {
     const rows = letters.map((letter) => [miner(letter.hotkey), element("code", {}, letter.task)]);
     const hint = aside(
-        "When the cause is gone, ",
+        "After you fix the cause, ",
         element("code", {}, "sn17 admin redrive"),
         " sends them to scoring again.",
     );

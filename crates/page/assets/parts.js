@@ -17,12 +17,12 @@ import { IS_ON_DEMAND, MAKER, MAKER_TITLE, reworded } from "./network.js";
 /** @type {Record<string, string>} How each kind of models computes what the API calls `lpips`. */
 const LPIPS = {
     original: "by LPIPS",
-    open: "by LPIPS, or by SSIM of small pictures with model sets before open-5",
+    open: "by LPIPS, or by SSIM of small images with model sets before open-5",
     synthetic: "by random filters in place of LPIPS",
 };
 
 /** @type {Record<string, string>} */
-const VERDICTS = { accepted: "Accepted", rejected: "Refused", empty: "Skipped", failed: "Not scored" };
+const VERDICTS = { accepted: "Accepted", rejected: "Rejected", empty: "Skipped", failed: "Not scored" };
 
 /** @type {Record<string, { label: string, words: string }>} */
 const MODELS = {
@@ -32,7 +32,7 @@ const MODELS = {
     },
     open: {
         label: "open models",
-        words: "Made by openly licensed models: scores of the original network's models are not comparable.",
+        words: "Made by openly licensed models: scores of upstream's models are not comparable.",
     },
     other: {
         label: "own models",
@@ -89,7 +89,7 @@ export function wordsOf(error) {
         return error.message;
     }
     console.error(error);
-    return "This page has a fault. Load it again; if that does not help, tell the network's operator.";
+    return "The web UI ran into an error. Reload the page; if that does not help, tell the network's operator.";
 }
 
 /** Stands where content will be. */
@@ -167,7 +167,7 @@ export function metricBars({ alignment, iqa, lpips, ssim }, models) {
     /** @type {(label: string, value: number, words: string) => [string, ...Part[]]} */
     const row = (label, value, words) => [label, bar(value), value.toFixed(2), words];
     return facts("metrics", [
-        row("Match", alignment, "A model's estimate of how well it fits the words or the picture."),
+        row("Match", alignment, "A model's estimate of how well the result matches the prompt."),
         row("Quality", iqa, "A model's estimate of how clean its views look. This counts most."),
         row(
             "Even look",
@@ -217,7 +217,7 @@ export function verdictCell({ verdict, reason }) {
  */
 export function verdictTable(verdicts) {
     if (verdicts.length === 0) {
-        return note("No results yet.", "Each one appears here, with the reason if it is refused.");
+        return note("No results yet.", "Each result appears here, with the reason if it is rejected.");
     }
     const hasMiners = verdicts.some((verdict) => verdict.miner);
     const rows = verdicts.map(({ time, miner: hotkey, score, models, ...verdict }) => [

@@ -12,10 +12,10 @@ const BYTES_MAX = 64 * 2 ** 20;
 /** Why a file cannot be an image prompt. Empty if it can. @param {File} file */
 export function objectionTo(file) {
     if (!IMAGE_TYPES.includes(file.type)) {
-        return `${file.name} is no PNG, JPEG or WebP picture.`;
+        return `${file.name} is not a PNG, JPEG or WebP image.`;
     }
     return file.size > BYTES_MAX
-        ? `${file.name} has ${size(file.size)}. A picture may have ${size(BYTES_MAX)}.`
+        ? `${file.name} is ${size(file.size)}, and the limit for an image is ${size(BYTES_MAX)}. Scale the image down.`
         : "";
 }
 
@@ -27,7 +27,7 @@ export class PictureChoice {
     node = element("ul", { class: "chosen" });
     pickers = [
         this.#imageInput,
-        element("label", { for: "picture", class: "button" }, "Pictures"),
+        element("label", { for: "picture", class: "button" }, "Images"),
         this.#fileInput("list", [...LIST_EXTENSIONS, ...IMAGE_TYPES]),
         element("label", { for: "list", class: "button" }, "List file"),
     ];

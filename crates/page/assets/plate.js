@@ -148,7 +148,7 @@ export class Plate {
     /** @type {(shows: Plate["shows"], signal: AbortSignal, action: (viewer: Viewer) => unknown) => Promise<void>} */
     #present(shows, signal, action) {
         const onLost = () =>
-            this.close("The browser has stopped drawing. Load the page again to turn the object.");
+            this.close("The browser has stopped drawing. Reload the page to turn the object.");
         const done = this.#queue.then(async () => {
             signal.throwIfAborted();
             this.viewer ??= this.#open(this.node, onLost);

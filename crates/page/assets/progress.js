@@ -21,7 +21,9 @@ export function stateOf(task, isBetter) {
     const count = made === 1 ? "The first result is here." : `${made} results are here.`;
     const news = isBetter ? "A better result is here." : count;
     if (isBlocked(task)) {
-        return made === 0 ? `No ${MAKER} can make it right now.` : `${news} No ${MAKER} can go on right now.`;
+        return made === 0
+            ? `No ${MAKER} can make it right now.`
+            : `${news} No ${MAKER} can continue right now.`;
     }
     switch (status) {
         case "queued":

@@ -41,7 +41,7 @@ export function refusedResults(task, pictures, update) {
         return element(
             "li",
             {},
-            result.pictures && block("plate", image, span("label", "Refused")),
+            result.pictures && block("plate", image, span("label", "Rejected")),
             element("h3", {}, miner(result.hotkey, null)),
             aside(reworded(result.reason), " ", result.synthetic && syntheticLabel()),
             canOverrule && result.pictures && button("Use this result", prefer),
@@ -55,6 +55,6 @@ export function refusedResults(task, pictures, update) {
             error,
         );
     });
-    const head = block("section-head", element("h2", {}, "Refused results"));
+    const head = block("section-head", element("h2", {}, "Rejected results"));
     return cards.length === 0 ? [] : [head, element("ul", { class: "results" }, cards)];
 }

@@ -133,7 +133,7 @@ export class Candidates {
             const isMine = myChoice(task)?.hotkey === result.hotkey;
             const isPreferred = task.preferred !== undefined && result.best;
             const send = this.#sender(() => chooseIn(task, { verdict: "prefer", miner: result.hotkey }));
-            const prefer = option(isMine ? "Your choice" : "Prefer this", isMine, send, "verdict");
+            const prefer = option(isMine ? "Your vote" : "Prefer this", isMine, send, "verdict");
             prefer.append(span("only-read", `: ${name}`));
             return [
                 option(name, isSelected, select, "select"),
@@ -191,7 +191,7 @@ export class Candidates {
 
 /** @param {Task} task */
 function historyOf(task) {
-    const which = task.results.length > 2 ? "the best ones" : "them";
+    const which = task.results.length > 2 ? "the best results" : "them";
     const choices = (task.choices ?? []).map((choice) =>
         paragraph(
             choiceInWords(task, choice),

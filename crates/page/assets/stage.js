@@ -82,7 +82,7 @@ export class Stage {
             const { plate, node } = this.#places[index] ?? this.#addPlace();
             const onlyPicture = CAN_DRAW
                 ? exhibit.onlyPicture
-                : "This browser has no WebGL 2, so it shows pictures only.";
+                : "This browser has no WebGL 2, so it shows images only.";
             plate.show({ ...exhibit, onlyPicture }, this.#form);
             arrange(node, exhibit.caption ? [plate.node, exhibit.caption] : [plate.node]);
             return node;

@@ -35,7 +35,7 @@ export function factsOf(task, result, asset, pictures) {
         ? task.generated_images?.[result.hotkey]
         : Object.values(task.generated_images ?? {})[0];
     const options = Object.entries(task.options ?? {}).map(([name, value]) => block("", `${name}: ${value}`));
-    const picture = task.image && image(task.image, "The picture that it was made from", pictures);
+    const picture = task.image && image(task.image, "The image that it was made from", pictures);
     const rows = Object.entries({
         // Without a name, the words are the heading.
         Prompt: !task.views && (picture ?? (task.name && task.prompt)),

@@ -76,7 +76,7 @@ export class Sorter {
     async #ask(request) {
         if (this.#worker === null) {
             const module = await import(SORT.href).catch(() => {
-                throw new Error("A part of the viewer did not load. Load the page again.");
+                throw new Error("A part of the viewer did not load. Reload the page.");
             });
             return module.answer(request);
         }

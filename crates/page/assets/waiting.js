@@ -18,7 +18,7 @@ export function whyItWaits({ waiting }) {
         return aside(span("cause", reworded(waiting.reason)));
     }
     const end = waiting.fails_at && [" If none has made it, it fails ", ago(waiting.fails_at), "."];
-    const next = aside("It goes on by itself once a generator can work.", end);
+    const next = aside("The task continues automatically when a generator is available.", end);
     return block("note stack", span("cause", reworded(waiting.reason)), next);
 }
 

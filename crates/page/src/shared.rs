@@ -10,12 +10,12 @@ pub const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'
      connect-src 'self'; worker-src 'self'; base-uri 'none'; form-action 'none'";
 /// What is said of an address without a result.
 pub const GONE: &str =
-    "Nothing is shared at this address. Its owner may have taken it back, or it has expired.";
+    "Nothing is shared at this URL. The owner may have stopped sharing, or the link has expired.";
 
 /// Width and height of the frame that shows a public result in another page, in pixels.
 pub const FRAME_PX: u32 = 480;
 
-const UNTITLED: &str = "An object made from a picture";
+const UNTITLED: &str = "An object made from an image";
 /// A heading, and the files under it: each with its path, its name and its use.
 type Downloads = (&'static str, &'static [[&'static str; 3]]);
 

@@ -154,7 +154,7 @@ const FIELDS: [Name; 4] = [
 fn unknown_field(name: &str) -> ClientError {
     let way_out = match meant(name, &FIELDS) {
         Some(right) => format!("did you mean `{right}`?"),
-        None => "there are `prompt`, `image`, `model` and `seed`".to_owned(),
+        None => "the fields are `prompt`, `image`, `model` and `seed`".to_owned(),
     };
     ClientError::Field(format!("unknown field `{}`: {way_out}", repeated(name)))
 }
@@ -281,10 +281,10 @@ fn explained(text: &str, error: &serde_json::Error) -> String {
     let inside = text.trim_start_matches(['\'', '{', ' ', '\r', '\n', '\t']);
     if text.starts_with('@') {
         format!(
-            "{error}: the body is the name of a file, not what is in it: send it with `--data-binary @FILE`"
+            "{error}: the body is a file name, not the file's content: send it with `--data-binary @FILE`"
         )
     } else if inside.starts_with(['“', '”', '„', '‘', '’']) {
-        format!("{error}: the quotes are typographic; JSON has plain ones, \"")
+        format!("{error}: the quotes are typographic; JSON needs plain quotes, \"")
     } else if text.starts_with('\'') || text.starts_with('{') && inside.starts_with(char::is_alphabetic) {
         format!("{error}: the shell has probably taken or changed the quotes; {IN_A_FILE}")
     } else if text.starts_with("{\\\"") {

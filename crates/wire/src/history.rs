@@ -13,17 +13,17 @@ use crate::v1::Measured;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct MinerReply {
-    /// No older verdicts are kept, in Unix seconds.
+    /// The time from which verdicts are kept, in Unix seconds.
     pub since: u64,
     /// The latest first.
     pub verdicts: Vec<MinerVerdict>,
     /// The `before` of the next page, if there is one.
     pub next: Option<u64>,
-    /// The latest first; only on the first page.
+    /// The alerts, latest first. Only on the first page.
     pub alerts: Vec<MinerAlert>,
 }
 
-/// What became of a submission, as everybody may know it.
+/// The public outcome of a submission.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct MinerVerdict {
@@ -43,9 +43,9 @@ pub struct MinerVerdict {
     pub models: Option<String>,
     /// Why it was not accepted.
     pub reason: Option<String>,
-    /// The words of a `synthetic` task or a `duel`.
+    /// The prompt of a `synthetic` task or a `duel`.
     pub prompt: Option<String>,
-    /// The address of a small picture, while that is kept.
+    /// The URL of a thumbnail, while the thumbnail is stored.
     pub picture: Option<String>,
     /// The cooldown that followed.
     pub cooldown_secs: u64,
@@ -57,7 +57,7 @@ pub struct MinerVerdict {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct MinerAlert {
-    /// It never changes.
+    /// A stable identifier.
     pub id: String,
     /// The time of the last verdict up to it, in Unix seconds.
     pub time: u64,

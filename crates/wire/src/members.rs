@@ -39,7 +39,7 @@ pub fn read_name(text: &str) -> Result<String, String> {
         return Ok(name);
     }
     Err(format!(
-        "a miner's name has 1 to {NAME_CHARS_MAX} letters or digits, and between them spaces or any of - _ . '"
+        "a miner's name must have 1 to {NAME_CHARS_MAX} letters or digits, and between them spaces or any of - _ . '"
     ))
 }
 
@@ -120,12 +120,12 @@ impl FromStr for JoinLink {
     /// Also takes a link that a mail program has wrapped, or that was copied with its command or a full stop.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let text: String = bare(text.trim()).split_whitespace().collect();
-        let (_, rest) = text
-            .split_once(SCHEME)
-            .ok_or("this is no invitation: `sn17 miners invite` prints a link that begins with sn17://")?;
+        let (_, rest) = text.split_once(SCHEME).ok_or(
+            "this is not a valid invitation: `sn17 miners invite` prints a link that begins with sn17://",
+        )?;
         let link = rest.trim_end_matches(['.', '>', '\'']).split_once('/');
         let link = link.and_then(|(authority, code)| Self::from_code(authority, code));
-        link.ok_or("the link is cut off or changed: copy all of it again")
+        link.ok_or("the link is incomplete or was changed: copy the whole link again")
     }
 }
 

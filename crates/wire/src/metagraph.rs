@@ -57,7 +57,7 @@ pub enum MetagraphError {
         error: Ss58Error,
     },
     /// A slot or a hotkey occurs twice.
-    #[error("uid {uid} or its hotkey stands there twice")]
+    #[error("uid {uid} or its hotkey occurs twice")]
     Twice {
         /// The uid of the second entry.
         uid: u16,
@@ -180,9 +180,9 @@ mod tests {
         assert_eq!(Metagraph::read(many(NEURONS_MAX).as_bytes()).unwrap().len(), NEURONS_MAX);
         for (text, words) in [
             (many(NEURONS_MAX + 1), "more than 256 neurons"),
-            (of(&[neuron(1, ALICE), neuron(2, ALICE)]), "uid 2 or its hotkey stands there twice"),
-            (of(&[neuron(1, ALICE), neuron(1, BOB)]), "uid 1 or its hotkey stands there twice"),
-            (of(&[neuron(1, "5Grw")]), "uid 1: not the base58 text of 35 bytes"),
+            (of(&[neuron(1, ALICE), neuron(2, ALICE)]), "uid 2 or its hotkey occurs twice"),
+            (of(&[neuron(1, ALICE), neuron(1, BOB)]), "uid 1 or its hotkey occurs twice"),
+            (of(&[neuron(1, "5Grw")]), "uid 1: not a base58 encoding of 35 bytes"),
             (r#"{"miners":[]}"#.to_owned(), "malformed JSON: missing field `neurons`"),
             (
                 format!(r#"{{"neurons":[{{"uid":1,"hotkey":"{ALICE}","incentives":1}}]}}"#),

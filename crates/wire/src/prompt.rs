@@ -86,10 +86,10 @@ const fn is_filler(character: char) -> bool {
 
 fn what_is_wrong(character: char) -> Option<&'static str> {
     match character {
-        '\u{fffd}' => Some("which stands for one that was lost: send the text as UTF-8"),
+        '\u{fffd}' => Some("which replaces a character that was lost: send the text as UTF-8"),
         '\u{e000}'..='\u{f8ff}' | '\u{f0000}'.. => Some("which only some fonts have"),
-        '\u{fdd0}'..='\u{fdef}' => Some("which is no character"),
-        _ if u32::from(character) & 0xfffe == 0xfffe => Some("which is no character"),
+        '\u{fdd0}'..='\u{fdef}' => Some("which is not a valid character"),
+        _ if u32::from(character) & 0xfffe == 0xfffe => Some("which is not a valid character"),
         _ if character.is_control() => Some("a control character"),
         _ => None,
     }
@@ -137,10 +137,10 @@ mod tests {
             ("ü\r\n\u{1b}[1m", "character 4 is U+001B, a control character"),
             (
                 "gr\u{fffd}n",
-                "character 3 is U+FFFD, which stands for one that was lost: send the text as UTF-8",
+                "character 3 is U+FFFD, which replaces a character that was lost: send the text as UTF-8",
             ),
             ("\u{f8ff}", "character 1 is U+F8FF, which only some fonts have"),
-            ("\u{1fffe}", "character 1 is U+1FFFE, which is no character"),
+            ("\u{1fffe}", "character 1 is U+1FFFE, which is not a valid character"),
         ] {
             assert_eq!(normalise(text).unwrap_err().to_string(), message);
         }

@@ -68,10 +68,10 @@ pub enum GetPromptsError {
     #[error("Invalid signature provided.")]
     Signature,
     /// The nonce is older than the window.
-    #[error("the nonce is too old: it has to be the time now")]
+    #[error("the nonce is too old: sign the current time")]
     TooOld,
     /// The nonce is too far in the future.
-    #[error("the nonce is too far ahead: it has to be the time now")]
+    #[error("the nonce is too far ahead: sign the current time")]
     TooFarAhead,
 }
 

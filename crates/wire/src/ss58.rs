@@ -21,7 +21,7 @@ const TEXT_BYTES_MAX: usize = 48;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Ss58Error {
     /// The text is not base58, or does not decode to 35 bytes.
-    #[error("not the base58 text of 35 bytes")]
+    #[error("not a base58 encoding of 35 bytes")]
     Malformed,
     /// The address belongs to another network.
     #[error("network prefix is {0}, not 42")]

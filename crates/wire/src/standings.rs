@@ -104,7 +104,7 @@ pub enum StandingsError {
     #[error("malformed JSON: {0}")]
     Malformed(serde_json::Error),
     /// The document has another version than [`VERSION`].
-    #[error("version {0} of the standings, only version {VERSION} is known")]
+    #[error("version {0} of the standings is not supported; expected version {VERSION}")]
     Version(u32),
     /// More miners than a subnet has slots.
     #[error("more than {NEURONS_MAX} miners")]
@@ -121,7 +121,7 @@ pub enum StandingsError {
         error: Ss58Error,
     },
     /// A uid or a hotkey occurs twice.
-    #[error("uid {uid} or its hotkey stands there twice")]
+    #[error("uid {uid} or its hotkey occurs twice")]
     Twice {
         /// The uid of the second entry.
         uid: u16,
@@ -377,7 +377,7 @@ mod tests {
 
     #[test]
     fn what_is_none_is_refused_with_its_reason() {
-        check_refused("version 2 of the standings, only version 1 is known", |all| {
+        check_refused("version 2 of the standings is not supported; expected version 1", |all| {
             *all = json!({ "version": 2, "whatever": [] });
         });
         check_refused("malformed JSON: missing field `version`", |all| *all = json!({ "miners": [] }));
@@ -395,15 +395,15 @@ mod tests {
         check_refused("malformed JSON: invalid type: null, expected f64", |all| {
             all["miners"][0]["rating"]["rating"] = Value::Null;
         });
-        check_refused("validator: not the base58", |all| all["validator"] = json!("5Grw"));
-        check_refused("uid 3: not the base58", |all| all["miners"][0]["hotkey"] = json!("5Grw"));
-        check_refused("uid 3: not the base58", |all| {
+        check_refused("validator: not a base58", |all| all["validator"] = json!("5Grw"));
+        check_refused("uid 3: not a base58", |all| all["miners"][0]["hotkey"] = json!("5Grw"));
+        check_refused("uid 3: not a base58", |all| {
             all["miners"][0]["history"][0]["opponent"] = json!("");
         });
-        check_refused("uid 9 or its hotkey stands there twice", |all| {
+        check_refused("uid 9 or its hotkey occurs twice", |all| {
             all["miners"][0]["hotkey"] = json!(BOB);
         });
-        check_refused("uid 3 or its hotkey stands there twice", |all| all["miners"][1]["uid"] = json!(3));
+        check_refused("uid 3 or its hotkey occurs twice", |all| all["miners"][1]["uid"] = json!(3));
     }
 
     #[test]

@@ -41,15 +41,15 @@ pub use task::{
 pub use waiting::{MinerState, Waiting};
 pub use warning::Warning;
 
-/// What an API key may do, and what it has done.
+/// An API key's limits and usage.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Usage {
     /// The API key.
     pub key: UsedKey,
-    /// How many tasks it may ask for.
+    /// The limits on the number of tasks.
     pub limits: Vec<Limit>,
-    /// How many bytes of results it may keep.
+    /// The limit on the size of kept results.
     #[serde(default)]
     pub storage: Option<Storage>,
     /// The secret that signs the webhooks of its tasks (Standard Webhooks).
@@ -88,14 +88,14 @@ impl UsageReply {
     }
 }
 
-/// What a client's server is told when a task has ended.
+/// The body of the webhook that is sent when a task has ended.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct WebhookBody {
     /// `task.succeeded`, `task.failed` or `task.cancelled`.
     #[serde(rename = "type")]
     pub event: String,
-    /// When it ended.
+    /// When the task ended.
     pub timestamp: String,
     /// The task.
     pub data: TaskBody,
@@ -132,9 +132,9 @@ pub struct UsedKey {
 pub struct Limit {
     /// The period: `hour` or `day`, by the clock in UTC.
     pub name: String,
-    /// The largest number of tasks in it; none for no limit.
+    /// The maximum number of tasks in the period. Null if there is no limit.
     pub limit: Option<u32>,
-    /// The tasks so far; none if there is no limit, since they are not counted then.
+    /// The number of tasks so far. Null if there is no limit, because tasks are not counted then.
     pub used: Option<u32>,
     /// Seconds until the next period.
     pub resets_in_secs: u64,

@@ -130,7 +130,7 @@ pub enum TasksReplyError {
     #[error(transparent)]
     Text(#[from] text::NotText),
     /// It is no JSON with the members `tasks` and `gateways`.
-    #[error("no answer of a gateway: {0}")]
+    #[error("not a valid gateway response: {0}")]
     Json(#[from] serde_json::Error),
 }
 

@@ -31,7 +31,7 @@ pub enum AgainSeed {
 pub enum AgainError {
     #[error("there is no such task")]
     NoTask,
-    #[error("the task's picture has expired: send it again in a new task")]
+    #[error("the task's image has expired: create a new task with the image")]
     NoPicture,
     #[error(
         "the generator of the task's best result did not use a known seed: repeat the task with a new seed"

@@ -108,10 +108,10 @@ pub enum AddTaskError {
     #[error(transparent)]
     Prompt(#[from] PromptRefusal),
     /// The request sets a queue timeout, but this network's tasks have fixed deadlines.
-    #[error("only a network on demand lets a task wait for a miner; leave it out")]
+    #[error("is supported only by on-demand networks, where a task can wait for a miner; omit it")]
     HasClock,
     /// The request sets this field, which a competition does not support.
-    #[error("only a network on demand takes this; leave it out")]
+    #[error("is supported only by on-demand networks; omit it")]
     OnlyOnDemand(&'static str),
     /// The request's allowed miners are invalid. No quota was charged.
     #[error("{0}")]
@@ -123,12 +123,12 @@ pub enum AddTaskError {
     #[error("{0}")]
     LibraryFull(String),
     /// An earlier request with the same idempotency key had different parameters.
-    #[error("an earlier request with this key asked for something else")]
+    #[error("this idempotency key was already used for a different request")]
     OtherRequest,
     /// An earlier request with the same idempotency key created a task that the caller can no longer see.
     #[error(
-        "the task of this `Idempotency-Key` has stayed in the API key's former team: ask that team for it, or use a new \
-         `Idempotency-Key` to have it made again"
+        "the task of this `Idempotency-Key` belongs to the API key's former team: ask that team for the task, or \
+         use a new `Idempotency-Key` to generate it again"
     )]
     InFormerTeam,
     #[error(transparent)]
@@ -327,7 +327,7 @@ pub(crate) async fn discard(app: &App, request: &AcceptedRequest) {
     let blobs: Vec<BlobKey> = views.map(|view| view_key(blob, view)).collect();
     if let Err(error) = delete_blobs(app, &blobs).await {
         // The sweep of old blobs removes what is left behind.
-        tracing::warn!(blob, %error, "cannot remove a picture that was not taken");
+        tracing::warn!(blob, %error, "cannot remove the image of a rejected task");
     }
 }
 
@@ -349,7 +349,8 @@ async fn resolve_allowed_miners(
         return Ok(Vec::new());
     }
     if app.policy.tasks.organic_route.has_validators() {
-        let lends = "this network lends its tasks to validators, who choose their own miners; leave it out";
+        let lends =
+            "this network lends its tasks to validators, which select their own miners; omit this field";
         return Err(AddTaskError::WrongMiners(lends.to_owned()));
     }
     let (miners, statuses) = try_join(named_miners(app), miner_statuses(app)).await?;

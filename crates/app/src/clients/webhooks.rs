@@ -142,7 +142,7 @@ impl App {
 /// Sends the next file of an ended task, or else its webhook, and queues what follows.
 pub(crate) async fn notify(app: &App, id: TaskId, attempt: u8) -> PortResult<()> {
     let Some(sender) = &app.outbox.sender else {
-        tracing::warn!(task.id = %id, "this process sends no webhooks, and so loses one");
+        tracing::warn!(task.id = %id, "a webhook was dropped, because this process does not send webhooks");
         return Ok(());
     };
     let now = app.now();
@@ -170,7 +170,7 @@ pub(crate) async fn notify(app: &App, id: TaskId, attempt: u8) -> PortResult<()>
     };
     let WebhookOutcome { answer, retry_after_secs } = outcome;
     if !matches!(answer, Ok(200..300)) {
-        tracing::info!(task.id = %id, attempt, delivery, ?answer, "a webhook or file is not taken");
+        tracing::info!(task.id = %id, attempt, delivery, ?answer, "a webhook or file could not be delivered");
     }
     let sent = Sent { delivery, attempt, tried: Try { at: app.now(), answer }, retry_after_secs };
     transact(app, move |tx| notification::record_attempt(tx, id, &sent)).await

@@ -49,7 +49,7 @@ pub(crate) async fn whole(
         return Err(PortError::new(PortErrorKind::Corrupt, format!("blob {name} has {} bytes", read.bytes)));
     }
     if !has_room(read.bytes) {
-        return Err(PortError::new(PortErrorKind::Throttled, "there is no memory for a picture"));
+        return Err(PortError::new(PortErrorKind::Throttled, "not enough memory for an image"));
     }
     let mut whole = Vec::with_capacity(usize::try_from(read.bytes).unwrap_or(0));
     while let Some(chunk) = read.stream.next().await {

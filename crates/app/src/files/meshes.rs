@@ -55,17 +55,21 @@ impl NoMesh {
     /// What a client is told.
     pub const fn words(self) -> &'static str {
         match self {
-            Self::NotEnded => "meshes can be fetched once the task has ended, so that nobody submits a copy",
+            Self::NotEnded => {
+                "meshes can be downloaded only after the task has ended, so that no miner can submit a copy"
+            }
             Self::NotMadeHere => {
-                "this host makes no meshes: ask the network's main address, or fetch splat.spz and run `sn17 spz mesh`"
+                "this host does not build meshes: use the network's main URL, or download splat.spz and run `sn17 \
+                 spz mesh`"
             }
             Self::Deleted => "the task has been deleted",
             Self::TooManyVariants => {
-                "too many variants of this mesh have been made: leave out the options, or download original.glb or splat.spz and run `sn17 spz mesh`"
+                "too many variants of this mesh have been made: omit the options, or download original.glb or splat.spz and run `sn17 spz mesh`"
             }
             Self::Busy => "too many meshes are being made",
             Self::NoSurface => {
-                "this result has no mesh, since its splats form no surface within so many triangles: fetch it as splat.glb"
+                "this result has no mesh, because its splats form no surface within the triangle budget: download \
+                 splat.glb instead"
             }
         }
     }

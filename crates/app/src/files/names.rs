@@ -60,7 +60,7 @@ impl FileKind {
     pub fn named(name: &str) -> Result<Self, String> {
         let found = Self::ALL.into_iter().find_map(|(known, kind)| (known == name).then_some(kind));
         found.ok_or_else(|| {
-            format!("a result has no such file; there are {}", Self::ALL.map(|(name, _)| name).join(", "))
+            format!("a result has no such file; the files are {}", Self::ALL.map(|(name, _)| name).join(", "))
         })
     }
 }

@@ -70,7 +70,7 @@ impl SplatUpload {
     fn note(&self, removed: PortResult<()>) {
         if let Err(error) = removed {
             // The sweep of old blobs and uploads removes what is left behind.
-            tracing::warn!(blob = self.key.0, %error, "cannot remove a payload that was not taken");
+            tracing::warn!(blob = self.key.0, %error, "cannot remove the payload of a rejected submission");
         }
     }
 }

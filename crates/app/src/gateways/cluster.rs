@@ -137,7 +137,7 @@ async fn enter_once(app: &App, own: &Gateway) {
     let decide = move |view: &_| cluster::enter(view, &own, now, &rules);
     if let Err(error) = apply_rule(app, now, cluster::load(), decide).await {
         // The next minute brings another chance, and other gateways are found without it.
-        tracing::warn!(%error, "this gateway is not entered in the cluster's list");
+        tracing::warn!(%error, "this gateway could not be added to the cluster's list");
     }
 }
 

@@ -41,13 +41,13 @@ impl Cursors {
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum ReturnError {
     /// The validator has already returned the task.
-    #[error("this task was returned before")]
+    #[error("this task was already returned")]
     Repeated,
     /// The task has ended.
     #[error("the task ended before its result came")]
     Ended,
     /// The validator never had the task, or it no longer exists.
-    #[error("no such task was given to this hotkey")]
+    #[error("no such task was assigned to this hotkey")]
     Unknown,
     /// The splat has more bytes than the policy allows.
     #[error("the asset has more than {bytes_max} bytes")]

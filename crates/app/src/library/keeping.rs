@@ -49,7 +49,7 @@ pub(crate) async fn keep_late_source_meshes(app: &App, owner: KeyHash, id: TaskI
     if !source_mesh_blobs(app, id).await?.is_empty()
         && let Err(reason) = keep_files(app, owner, id).await?
     {
-        tracing::warn!(task.id = %id, %reason, "a generator's mesh is not kept with its task");
+        tracing::warn!(task.id = %id, %reason, "a source mesh could not be kept with its task");
     }
     Ok(())
 }
@@ -62,7 +62,7 @@ pub(crate) async fn keep_late_results(app: &App, id: TaskId, task: &Task) -> Por
     let may_have_late_results =
         app.regime.presence_rules().is_some() && Retention::of(task) != Retention::Expires;
     if may_have_late_results && let Err(reason) = keep_files(app, task.owner, id).await? {
-        tracing::warn!(task.id = %id, %reason, "a late result is not kept with its task");
+        tracing::warn!(task.id = %id, %reason, "a late result could not be kept with its task");
     }
     Ok(())
 }

@@ -30,7 +30,7 @@ pub enum RefreshError<E> {
     /// The source has no trustworthy roster.
     #[error(transparent)]
     Source(E),
-    #[error("nobody is registered")]
+    #[error("no miner is registered")]
     Empty,
     /// The ledger failed. Changes that were already applied remain.
     #[error(transparent)]
@@ -81,7 +81,7 @@ impl App {
 async fn apply_until_done(app: &App, new: Roster) -> PortResult<Refreshed> {
     // One writer wins each conflict, so the attempts suffice even if all miners of a network join at once.
     let pause = |conflicts| app.ports.ledger.pause_before_retry(conflicts);
-    retry::until_done("the roster", NEURONS_MAX, pause, || try_to_apply(app, new.clone())).await
+    retry::until_done("the registered miners", NEURONS_MAX, pause, || try_to_apply(app, new.clone())).await
 }
 
 async fn try_to_apply(app: &App, mut new: Roster) -> PortResult<Attempt<Refreshed>> {

@@ -31,10 +31,10 @@ pub enum SourceMeshError {
     Ticket,
     #[error("the task has been deleted or has expired")]
     TaskGone,
-    #[error("the mesh is refused: {0}")]
+    #[error("the mesh is rejected: {0}")]
     Refused(String),
     #[error(
-        "no upload is expected: the mesh has been sent, or its splat is not accepted; POST to this address for its state"
+        "no upload is expected: the mesh has been sent, or its splat is not accepted; POST to this URL for its state"
     )]
     NotExpected,
     #[error("the upload does not have the {0} bytes that were announced; send the whole file again")]
@@ -117,7 +117,7 @@ impl App {
             return Err(SourceMeshError::NotExpected);
         }
         let _memory = reserve(hotkey)
-            .ok_or_else(|| PortError::new(PortErrorKind::Throttled, "there is no memory for an upload"))?;
+            .ok_or_else(|| PortError::new(PortErrorKind::Throttled, "not enough memory for an upload"))?;
         let upload = OpenUpload(blobs, blobs.begin(&key).await?);
         let mut left = bytes;
         while let Some(Ok(chunk)) = body.next().await {

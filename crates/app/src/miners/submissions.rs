@@ -179,7 +179,7 @@ impl TakenSubmission<'_> {
         match announced {
             Ok(is_expected) => is_expected.then_some(source_mesh.ticket),
             Err(error) => {
-                tracing::warn!(%error, "cannot note a generator's mesh");
+                tracing::warn!(%error, "cannot record a source mesh");
                 // On demand it was noted in the submission's commit.
                 self.app.regime.presence_rules().map(|_| source_mesh.ticket)
             }
@@ -238,7 +238,7 @@ impl TakenSubmission<'_> {
         let ahead = match backlog.await {
             Ok(ahead) => ahead,
             Err(error) => {
-                tracing::warn!(%error, "nobody knows how many submissions are ahead");
+                tracing::warn!(%error, "cannot count the submissions that are ahead in the queue");
                 0
             }
         };
@@ -258,7 +258,7 @@ impl TakenSubmission<'_> {
                 Ok(None) if allowed_until < until => continue,
                 Ok(None) => break,
                 Err(error) => {
-                    tracing::warn!(%error, "a verdict cannot be waited for");
+                    tracing::warn!(%error, "cannot wait for a verdict");
                     break;
                 }
             };
@@ -277,7 +277,7 @@ impl TakenSubmission<'_> {
         let hotkey = self.hotkey;
         match self.app.figures(hotkey).await {
             Err(error) => {
-                tracing::warn!(%error, "figures could not be read, trying again");
+                tracing::warn!(%error, "cannot read the statistics; retrying");
                 self.app.figures(hotkey).await
             }
             figures => figures,

@@ -54,7 +54,7 @@ impl FromStr for PublicUrl {
         let Some(url) = Self::of_url(text) else {
             let advice = if text.is_ascii() { "" } else { "; write a name with other letters as xn--…" };
             return Err(format!(
-                "is no address like https://network.example or http://studio.local:8080{advice}"
+                "is not a valid URL, such as https://network.example or http://studio.local:8080{advice}"
             ));
         };
         let is_root = text

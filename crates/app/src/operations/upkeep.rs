@@ -88,7 +88,7 @@ impl App {
             }
         }
         if let Err(error) = Box::pin(sweep_queue(self, items_max)).await {
-            tracing::error!(%error, "the waiting tasks could not be looked after");
+            tracing::error!(%error, "the waiting tasks could not be checked");
         }
         if let Err(error) = Box::pin(purge_due_tasks(self)).await {
             tracing::error!(%error, "the trash could not be read; the next sweep retries");
@@ -123,7 +123,7 @@ async fn look_after(app: &App, due: Due) -> PortResult<Upkeep> {
         Key::Duel(nonce) => {
             let looked_after = look_after_duel(app, nonce).await;
             looked_after.map(|()| Upkeep { duels: 1, ..Upkeep::default() }).inspect_err(|error| {
-                tracing::error!(duel = %nonce, %error, "an overdue duel could not be looked after");
+                tracing::error!(duel = %nonce, %error, "an overdue duel could not be processed");
             })
         }
         Key::Session(_)

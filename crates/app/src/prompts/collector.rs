@@ -39,7 +39,7 @@ const PARALLEL: usize = 8;
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum SubmitPromptsError {
     /// The maximum number of submissions waits to be merged.
-    #[error("the collector has no room for more submissions")]
+    #[error("the collector cannot accept more submissions")]
     Full {
         /// Seconds after which to try again.
         retry_after_secs: u64,

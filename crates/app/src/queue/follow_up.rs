@@ -36,7 +36,7 @@ pub(crate) async fn follow_up(app: &App, events: Vec<Event>) {
             }
             Event::ForfeitsPending(hotkey) => {
                 if let Err(error) = rate_forfeits(app, hotkey).await {
-                    tracing::warn!(%error, "a failed answer could not be rated; the miner's next pull does it");
+                    tracing::warn!(%error, "a failed submission could not be rated; the miner's next pull retries");
                 }
             }
             Event::TaskNeedsReview(id) => review_after_commit(app, id).await,

@@ -69,7 +69,7 @@ impl Canaries {
         let percent = accuracy * 100.0;
         Err(JudgeError::Throttled {
             retry_after_secs: DISBELIEF_SECS,
-            reason: format!("it answers only {percent:.0} % of the questions right whose answer is known"),
+            reason: format!("it decides only {percent:.0} % of the canaries correctly"),
         })
     }
 
@@ -89,11 +89,7 @@ impl Canaries {
     fn note(&self, is_right: bool, alpha: f64) -> f64 {
         let mut state = self.state.lock();
         state.accuracy = state.accuracy * (1.0 - alpha) + if is_right { alpha } else { 0.0 };
-        tracing::info!(
-            judge.is_right = is_right,
-            judge.accuracy = state.accuracy,
-            "a question with a known answer"
-        );
+        tracing::info!(judge.is_right = is_right, judge.accuracy = state.accuracy, "a canary");
         state.accuracy
     }
 }

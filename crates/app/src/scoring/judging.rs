@@ -207,7 +207,7 @@ async fn compare_sides(
         Entry::Awaited | Entry::Missing { .. } => 0.0,
     });
     let Some(entrants) = load_entrants(app, duel.task, pair, scores).await? else {
-        return Ok(Ok(Weighing::draw(Ground::Same, "both miners made the same thing")));
+        return Ok(Ok(Weighing::draw(Ground::Same, "both miners made the same object")));
     };
     let rounds = judge.map(|judge| Rounds { app, judge, seed: nonce.0, waiting_task: None });
     compare(app, duel.task, &duel.prompt, entrants, &Rankings::default(), rounds).await
@@ -326,7 +326,7 @@ async fn compare(
 
 fn compare_metrics(app: &App, left: Entrant, right: Entrant, rankings: [Option<&Ranking>; 2]) -> Weighing {
     let Some((first, second)) = left.verdict.zip(right.verdict) else {
-        return Weighing::draw(Ground::Judge, "another validator has measured one of them");
+        return Weighing::draw(Ground::Judge, "another validator scored one of the results");
     };
     let rules = &app.policy.judge;
     let Answer { worst, issues } = ranking::judge([&first, &second], rankings, &app.policy);
@@ -361,7 +361,7 @@ async fn ask_about(rounds: Rounds<'_>, prompt: &LoadedPrompt, first: &Exhibit, s
     if stands == decided {
         Ok(plain)
     } else {
-        Ok(Weighing::draw(Ground::Neutral, "pictures in which nothing can be read do not bear it out"))
+        Ok(Weighing::draw(Ground::Neutral, "the neutral images do not confirm the verdict"))
     }
 }
 
@@ -371,7 +371,7 @@ async fn ask_both_ways(rounds: Rounds<'_>, prompt: &LoadedPrompt, pictures: [&By
     if swapped.is_none_or(|swapped| agreed(outcome, swapped.worst.outcome_swapped()) == outcome) {
         Ok(Weighing { outcome, ground: Ground::Judge, explanation: forward.issues })
     } else {
-        Ok(Weighing::draw(Ground::Orders, "asked in both orders, the judge contradicts itself"))
+        Ok(Weighing::draw(Ground::Orders, "the judge contradicts itself when the order is swapped"))
     }
 }
 
@@ -379,7 +379,7 @@ async fn load_exhibit(app: &App, task: TaskId, entrant: Entrant) -> PortResult<E
     let read = |picture| whole_picture(app, task, entrant.hotkey, picture);
     let grid = read(Picture::Grid).await?.ok_or_else(|| {
         let miner = sn17_wire::ss58::encode(&entrant.hotkey);
-        PortError::new(PortErrorKind::NotFound, format!("no pictures of {miner} for task {task}"))
+        PortError::new(PortErrorKind::NotFound, format!("no images of {miner} for task {task}"))
     })?;
     let neutral = if app.policy.judge.neutral { read(Picture::Neutral).await? } else { None };
     Ok(Exhibit { entrant, grid, neutral: neutral.filter(|picture| !picture.is_empty()) })
@@ -391,7 +391,7 @@ impl Weighing {
     }
 
     fn flat() -> Self {
-        Self::draw(Ground::Sides, "the better picture is of a flat thing")
+        Self::draw(Ground::Sides, "the better image shows a flat object")
     }
 }
 

@@ -89,7 +89,7 @@ impl App {
         if let Some(previews) = with_measurement.as_ref().or(previews.as_ref())
             && let Err(error) = keep_previews(self, *task, *hotkey, previews).await
         {
-            tracing::warn!(task.id = %task, %error, "the pictures of a submission are lost");
+            tracing::warn!(task.id = %task, %error, "the images of a submission are lost");
         }
         let mut remarks = remarks.clone();
         if let Some(received) = received.as_ref().filter(|_| self.regime.searches_for_repeats()) {

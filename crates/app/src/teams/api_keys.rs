@@ -78,8 +78,7 @@ impl std::fmt::Debug for NewKey {
 pub enum AddKeyError {
     /// The owner's name has a character that could forge a line in a list or alter a terminal's output.
     #[error(
-        "owner has U+{:04X} as its character {place}: leave out line breaks, control characters and marks that turn the \
-         text's direction",
+        "owner has U+{:04X} as its character {place}: remove line breaks, control characters and text direction marks",
         u32::from(*character)
     )]
     Owner {

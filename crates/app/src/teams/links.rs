@@ -76,7 +76,9 @@ impl App {
         }
         check_owner(owner)?;
         if !(1..=LINK_SECS_MAX).contains(&request.valid_secs) {
-            return Err(KeyError::Invalid("a login link is valid for a second to 30 days".to_owned()));
+            return Err(KeyError::Invalid(
+                "a login link's lifetime must be from 1 second to 30 days".to_owned(),
+            ));
         }
         let token = format!("{:032x}", self.random());
         let link = LoginLink {

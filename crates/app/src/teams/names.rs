@@ -16,7 +16,7 @@ use crate::{App, KeyLimits, NewKey, records};
 pub fn read_team_name(text: &str) -> Result<String, String> {
     read_name(text).map_err(|_| {
         format!(
-            "a team's name has 1 to {NAME_CHARS_MAX} letters or digits, and between them spaces or any of - _ . '"
+            "a team's name must have 1 to {NAME_CHARS_MAX} letters or digits, and between them spaces or any of - _ . '"
         )
     })
 }

@@ -100,9 +100,9 @@ fn log_stage(id: TaskId, kind: TaskKind, stage: &Stage, now: UnixMs, address: &m
             let open_secs = duration_ms / 1000;
             line!(duration_ms, task.id = %id, outcome, reason, miners, results, open_secs, "{message}");
         }
-        Stage::Delivered { file: None, duration_ms } => line!(duration_ms, "a webhook was taken"),
+        Stage::Delivered { file: None, duration_ms } => line!(duration_ms, "a webhook was delivered"),
         Stage::Delivered { file: Some(file), duration_ms } => {
-            line!(duration_ms, file, "a file was taken");
+            line!(duration_ms, file, "a file was delivered");
         }
     }
 }

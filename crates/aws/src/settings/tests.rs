@@ -121,7 +121,7 @@ fn links_begin_with_the_public_url_or_with_an_edges_own() {
     }
     assert_eq!(url(Role::Gateway, ""), None, "a function's clients are not sent to the edge");
     assert_eq!(url(Role::Edge, "").as_deref(), Some("https://edge.example.org:4443"));
-    check("SN17_PUBLIC_URL", "network.example", "like https://network.example");
+    check("SN17_PUBLIC_URL", "network.example", "such as https://network.example");
     check("SN17_PUBLIC_URL", "https://network.example/sn17", "has a path");
 }
 

@@ -64,7 +64,7 @@ async fn a_first_reveal_that_is_dropped_raises_the_alarm_at_once() {
     let mut observer = Observer::new().await;
     assert_eq!(observer.after(|chain| chain.commit(0)).await, all_well(None));
     let seen = observer.after(|chain| chain.next_epoch(0, Reveal::Dropped)).await;
-    let words = "the chain has dropped the weights committed at block 4000124, and has none to pay by: it could not decrypt";
+    let words = "the chain has dropped the weights committed at block 4000124, and has no weights to pay by: it could not decrypt";
     assert!(seen.alarm && seen.problem.starts_with(words), "{seen:?}");
     assert_eq!(observer.after(|chain| chain.commit(0)).await, seen, "a new commit mends nothing");
     assert_eq!(observer.epoch(Reveal::Applied(ROW)).await, all_well(Some(EPOCH + 360)));
@@ -75,7 +75,7 @@ async fn fresh_commits_do_not_hold_off_the_alarm() {
     let mut observer = Observer::with_weights().await;
     for _ in 0..6 {
         let seen = observer.epoch(Reveal::Dropped).await;
-        assert!(!seen.alarm && seen.problem.contains("pays by older ones"), "{seen:?}");
+        assert!(!seen.alarm && seen.problem.contains("pays by older weights"), "{seen:?}");
     }
     assert!(!observer.after(|chain| chain.number = EPOCH + 2499).await.alarm);
     let seen = observer.after(|chain| chain.commit(0)).await;

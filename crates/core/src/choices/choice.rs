@@ -54,16 +54,16 @@ pub struct Choices {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NotChosen {
     /// More results may come.
-    #[error("the task is still open: choose when it has ended")]
+    #[error("the task is still open: vote after it has ended")]
     Open,
     /// It has failed or was cancelled.
-    #[error("the task has not succeeded, so there is nothing to choose from: ask for it again")]
+    #[error("the task has not succeeded, so there is nothing to vote on: generate it again")]
     NotSucceeded,
     /// There is nothing to compare.
-    #[error("the task has only one accepted result: ask for two or more to choose from")]
+    #[error("the task has only one accepted result: request two or more results to vote on")]
     OneResult,
     /// The miner has had the task, but has no accepted result.
-    #[error("that generator's answer was refused or is missing: only an accepted result can be preferred")]
+    #[error("that generator's result was rejected or is missing: only an accepted result can be preferred")]
     NotAccepted,
     /// The miner has never had the task.
     #[error(
@@ -72,7 +72,7 @@ pub enum NotChosen {
     UnknownMiner,
     /// See [`CHOOSERS_MAX`].
     #[error(
-        "{CHOOSERS_MAX} keys have chosen in this task, which is the limit: one must withdraw its choice first"
+        "{CHOOSERS_MAX} keys have voted on this task, which is the limit: one of them must withdraw its vote first"
     )]
     TooManyChoosers,
 }

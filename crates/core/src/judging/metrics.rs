@@ -11,7 +11,7 @@ use crate::state::Verdict;
 /// pictures does. Where both are close, neither is worse.
 pub fn by_metrics(first: &Verdict, second: &Verdict, rules: &JudgeRules) -> Answer {
     if first.models != second.models {
-        let issues = "different models have measured the two results, so they cannot be compared".to_string();
+        let issues = "different models scored the two results, so they cannot be compared".to_string();
         return Answer { worst: Worst::Neither, issues };
     }
     // Some models give a text more than 1, which is no better agreement.
@@ -20,17 +20,17 @@ pub fn by_metrics(first: &Verdict, second: &Verdict, rules: &JudgeRules) -> Answ
     let (worst, issues) =
         match (worst(agreement, rules.agreement_lead_min), worst(quality, rules.quality_lead_min)) {
             (Worst::Neither, Worst::Neither) => (Worst::Neither, "both are equally good".to_string()),
-            (Worst::Neither, worst) => (worst, says("has less quality", worst, quality)),
-            (worst, _) => (worst, says("agrees less with the prompt", worst, agreement)),
+            (Worst::Neither, worst) => (worst, says("has lower quality", worst, quality)),
+            (worst, _) => (worst, says("matches the prompt less well", worst, agreement)),
         };
     let warning = if first.synthetic { ". The models are synthetic, so this means nothing" } else { "" };
-    Answer { worst, issues: format!("by the networks that score, {issues}{warning}") }
+    Answer { worst, issues: format!("according to the scoring models, {issues}{warning}") }
 }
 
 /// Which of two results is the worse one, by how likely a vision model calls each of them good.
 pub fn by_yes(yes: [f64; 2], rules: &JudgeRules) -> Answer {
     let issues = format!(
-        "seen one at a time, the model calls them good with a probability of {:.3} and {:.3}",
+        "judged separately, the results are good with probabilities of {:.3} and {:.3}",
         yes[0], yes[1]
     );
     // Small models deny nearly everything, so 0.02 against 0.001 is a clear answer: what counts is that only one is called good.
@@ -49,7 +49,7 @@ fn worst([first, second]: [f64; 2], lead_min: f64) -> Worst {
     }
 }
 
-/// `the second one has less quality, 0.41 against 0.86`.
+/// `the second one has lower quality, 0.41 against 0.86`.
 fn says(what: &str, worst: Worst, [first, second]: [f64; 2]) -> String {
     let (which, own, other) = match worst {
         Worst::First => ("first", first, second),
@@ -77,9 +77,9 @@ mod tests {
                 (0.9, 0.9),
                 (0.2, 0.95),
                 Worst::Second,
-                "the second one agrees less with the prompt, 0.20 against 0.90",
+                "the second one matches the prompt less well, 0.20 against 0.90",
             ),
-            ((0.7, 0.40), (0.9, 0.86), Worst::First, "the first one has less quality, 0.40 against 0.86"),
+            ((0.7, 0.40), (0.9, 0.86), Worst::First, "the first one has lower quality, 0.40 against 0.86"),
             ((0.7, 0.85), (0.9, 0.86), Worst::Neither, "both are equally good"),
             // More than a full agreement is no advantage.
             ((1.0, 0.85), (1.6, 0.86), Worst::Neither, "both are equally good"),
@@ -88,7 +88,10 @@ mod tests {
         for (first, second, worst, issues) in table {
             let [first, second] = [first, second].map(|(alignment, iqa)| verdict(alignment, iqa));
             let answer = by_metrics(&first, &second, &rules);
-            assert_eq!(answer, Answer { worst, issues: format!("by the networks that score, {issues}") });
+            assert_eq!(
+                answer,
+                Answer { worst, issues: format!("according to the scoring models, {issues}") }
+            );
             let swapped = by_metrics(&second, &first, &rules).worst;
             assert_eq!(swapped.outcome_swapped(), worst.outcome(), "the order does not matter");
         }

@@ -167,7 +167,7 @@ impl Attendance {
             (None, Activity::Working { .. }) => Availability::Working,
             (None, Activity::BackingOff { until_secs }) if now.secs() < until_secs => {
                 Availability::Paused(Pause {
-                    cause: "its last results were refused or empty".into(),
+                    cause: "its last results were rejected or empty".into(),
                     until: Some(UnixMs::from_secs(until_secs)),
                     ..Pause::default()
                 })

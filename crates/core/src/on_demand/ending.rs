@@ -112,10 +112,10 @@ impl Crowd {
             let outcomes: Vec<String> = task.holders.iter().map(outcome).collect();
             let last_error = errors.latest_first().find(|(hotkey, _)| !task.has_holder(hotkey));
             *reason = match &outcomes[..] {
-                [] if last_error.is_some() => "no miner made an object in time".to_string(),
+                [] if last_error.is_some() => "no generator made an object in time".to_string(),
                 [] => self.why_untaken(id, task),
-                [only] => format!("its only miner {only}"),
-                all => format!("none of its {} miners succeeded: one {}", all.len(), all.join("; one ")),
+                [only] => format!("its only generator {only}"),
+                all => format!("none of its {} generators succeeded: one {}", all.len(), all.join("; one ")),
             };
             if let Some((_, error)) = last_error {
                 *reason = format!("{reason}; a generator's last error for this task: {error}");
@@ -164,28 +164,28 @@ impl Crowd {
     fn why_untaken(&self, id: TaskId, task: &Task) -> String {
         let mut present_takers = self.takers(id, task).filter(|miner| self.now < miner.until);
         if let Some(cause) = present_takers.find_map(|miner| self.pause_cause(miner.hotkey, id)) {
-            return format!("no miner took the task in time; one is paused: {cause}");
+            return format!("no generator took the task in time; one is paused: {cause}");
         }
         let mut takers = self.takers(id, task).peekable();
         let has_takers = takers.peek().is_some();
         let chosen = self.chosen.of(id);
         if !chosen.is_empty() {
-            let outcome = if has_takers { "took it in time" } else { "is left to take it" };
-            return format!("no miner that the task names ({}) {outcome}", names_of(chosen));
+            let outcome = if has_takers { "took it in time" } else { "is still available" };
+            return format!("none of the selected generators ({}) {outcome}", names_of(chosen));
         }
         let reason = match task.prompt {
             _ if has_takers && takers.all(|miner| self.now >= miner.until) => {
-                "no miner took the task in time: all that take its kind are away"
+                "no generator took the task in time: every generator for this kind of prompt is offline"
             }
-            _ if has_takers || self.now > task.assignable_until => "no miner took the task in time",
+            _ if has_takers || self.now > task.assignable_until => "no generator took the task in time",
             _ if self.registered().next().is_none() => {
-                "no miner is present: ask the operator to start one, or to look at its generator"
+                "no generator is online: ask the operator to start or check the generators"
             }
             Prompt::Text(_) => {
-                "no present miner takes texts: send an image, or ask the operator for a generator that accepts text \
-                 (such as fal or meshy) or for --image-server"
+                "no online generator accepts text prompts: send an image, or ask the operator for a generator \
+                 that accepts text (such as fal or meshy) or for --image-server"
             }
-            Prompt::Image { .. } => "no present miner takes pictures: send a text",
+            Prompt::Image { .. } => "no online generator accepts images: send a text prompt",
         };
         reason.to_string()
     }
@@ -196,12 +196,12 @@ impl Crowd {
         let is_parked = matches!(progress, Progress::Parked | Progress::ParkedTooLong);
         match (state, errors.of(holder.hotkey).filter(|_| !is_parked)) {
             (Some(SubmissionState::Rejected { reason, .. }), _) => {
-                format!("had its result refused ({})", verdicts::short(reason))
+                format!("had its result rejected ({})", verdicts::short(reason))
             }
             (Some(SubmissionState::Empty) | None, Some(error)) => {
-                format!("got nothing from its generator: {error}")
+                format!("failed: {error}")
             }
-            (Some(SubmissionState::Empty), None) => "got nothing from its generator".to_string(),
+            (Some(SubmissionState::Empty), None) => "made nothing".to_string(),
             (Some(_), _) => "made a result that could not be scored".to_string(),
             (None, None) => match progress {
                 Progress::Parked | Progress::ParkedTooLong => {
@@ -213,13 +213,13 @@ impl Crowd {
                 }
                 Progress::Overdue => format!("has not finished within {} s", self.work_secs),
                 Progress::Paused => match self.pause_cause(holder.hotkey, id) {
-                    Some(cause) => format!("was paused until the task's time was up: {cause}"),
-                    None => "was paused until the task's time was up".to_string(),
+                    Some(cause) => format!("was paused until the task timed out: {cause}"),
+                    None => "was paused until the task timed out".to_string(),
                 },
                 Progress::HandedIn | Progress::OnTime | Progress::Paying | Progress::Late => {
-                    "has handed in nothing".to_string()
+                    "submitted nothing".to_string()
                 }
-                Progress::Absent => "has gone".to_string(),
+                Progress::Absent => "went offline".to_string(),
             },
         }
     }

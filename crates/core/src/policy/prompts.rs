@@ -33,7 +33,7 @@ pub(super) fn check(policy: &Policy) -> Result<(), PolicyError> {
     batch_min.not_above(setting!(policy, collector.batch_prompts_max))?;
     batch_min.check(
         policy.collector.batch_prompts_min <= grammar::COUNT,
-        "more than the grammar has to fill a batch up with,",
+        "more than the built-in grammar can supply for a batch,",
         Limit::Number(grammar::COUNT.into()),
     )?;
     setting!(policy, collector.submission_prompts_max).at_least(1_usize)

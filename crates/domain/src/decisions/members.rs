@@ -19,15 +19,19 @@ pub enum MemberRejection {
     BadName(String),
     #[error("this network's miners come from the chain: register there instead")]
     Chain,
-    #[error("this network has {NEURONS_MAX} miners, and takes no more: `sn17 miners remove NAME` makes room")]
+    #[error(
+        "this network has reached its limit of {NEURONS_MAX} miners: remove a miner with `sn17 miners remove NAME`"
+    )]
     Full,
     #[error(
         "a miner is called {0} already: choose another name, or add `--again` to give that miner a new key, with its ratings and price"
     )]
     NameTaken(String),
-    #[error("this hotkey is the miner {0} already: use another one")]
+    #[error("this hotkey already belongs to the miner {0}: use another hotkey")]
     HotkeyTaken(String),
-    #[error("the link is of another network than the one at its address: ask the operator for a new one")]
+    #[error(
+        "the link belongs to a different network than the network at its URL: ask the operator for a new link"
+    )]
     OtherNetwork,
     #[error("the link has expired, or the operator has replaced it or removed its miner: ask for a new one")]
     NotInvited,

@@ -95,7 +95,8 @@ pub fn announce(
         MeshStage::Announced
     } else {
         MeshStage::Refused(format!(
-            "it has {bytes} bytes, and 1 to {BYTES_MAX} are taken; let the generator make smaller textures or fewer triangles"
+            "it has {bytes} bytes, but must have 1 to {BYTES_MAX}; configure the generator for smaller textures \
+             or fewer triangles"
         ))
     };
     let within_secs = if tx.regime.waits_for_originals() {

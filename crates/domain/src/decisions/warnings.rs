@@ -136,7 +136,7 @@ fn mesh_warning(task: &Task, hotkey: Hotkey, gap: &MeshGap, now: UnixMs) -> Opti
     let (code, message) = match gap {
         MeshGap::Refused(reason) => (
             SOURCE_MESH_MISSING,
-            format!("the network refused the source mesh ({reason}); ask the miner's operator for the file"),
+            format!("the network rejected the source mesh ({reason}); ask the miner's operator for the file"),
         ),
         MeshGap::Pending(since) if is_mesh_late(task, *since, MESH_DELAYED_SECS, now) => (
             SOURCE_MESH_DELAYED,
@@ -158,8 +158,8 @@ fn shortfall_warnings(
     let cause = match failures {
         0 if is_open_ended(requested, metadata, policy) => return Vec::new(),
         0 => "no other generator delivered before the task ended".to_owned(),
-        1 => "1 generator failed or had its result refused".to_owned(),
-        _ => format!("{failures} generators failed or had their results refused"),
+        1 => "1 generator failed or had its result rejected".to_owned(),
+        _ => format!("{failures} generators failed or had their results rejected"),
     };
     let message = format!("the task has {} of {requested} requested results: {cause}", task.results.len());
     let mut warnings = vec![TaskWarning { code: FEWER_RESULTS.to_owned(), message, hotkey: None }];

@@ -21,11 +21,15 @@ impl From<PortError> for Refusal {
     fn from(error: PortError) -> Self {
         match error.kind {
             PortErrorKind::Conflict | PortErrorKind::Throttled | PortErrorKind::Unavailable => {
-                tracing::warn!(%error, "a port is not available");
-                Self::busy("port", "try again shortly", PORT_RETRY_SECS)
+                tracing::warn!(%error, "a backend service is unavailable");
+                Self::busy(
+                    "port",
+                    "the network is temporarily unavailable: try again shortly",
+                    PORT_RETRY_SECS,
+                )
             }
             PortErrorKind::NotFound | PortErrorKind::Corrupt => {
-                tracing::error!(%error, "a port failed");
+                tracing::error!(%error, "a backend service failed");
                 Self::internal("port")
             }
         }
@@ -160,7 +164,7 @@ impl From<AddTaskError> for Refusal {
                 ..Self::new(
                     StatusCode::UNPROCESSABLE_ENTITY,
                     "idempotency_key",
-                    "an earlier request with this `Idempotency-Key` asked for something else: use a new key for each new task",
+                    "this `Idempotency-Key` was already used for a different request: use a new key for each new task",
                 )
             },
             AddTaskError::InFormerTeam => Self {

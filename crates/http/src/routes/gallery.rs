@@ -100,7 +100,7 @@ async fn file(
     let mut response = if let Some((picture, media_type)) = picture {
         let read = server.app.winner_picture(&winner, picture).await?;
         let read =
-            read.ok_or_else(|| Refusal::not_found("no_picture", "no picture was made of this result"))?;
+            read.ok_or_else(|| Refusal::not_found("no_picture", "this result has no preview image"))?;
         let about = About { media_type, tag: entity_tag(name.as_bytes()), filename: None };
         server.send_file(&parts, Content::Blob(read), about, holder(&parts.extensions))?
     } else {
@@ -130,6 +130,6 @@ async fn unpacked(server: &Server, parts: &Parts, splat: BlobRead, name: &str) -
 fn not_shown() -> Refusal {
     Refusal::not_found(
         "unknown_duel",
-        "the winner of this duel is not in the gallery: /duels/gallery lists those that are",
+        "the winner of this duel is not in the gallery: /duels/gallery lists the available winners",
     )
 }

@@ -26,7 +26,7 @@ const DISK_RETRY_SECS: u64 = 60;
 const NAME: &str = "sn17: text and images to 3D\n";
 const FOR_PEOPLE: &str = "sn17: text and images to 3D
 
-Open this address in a browser to ask for an object and to see the miners. From a shell, with an API key of the operator:
+Open this URL in a browser to generate objects and see the miners. From a shell, with an API key from the operator:
 
     curl -H \"Authorization: Bearer $KEY\" -H \"Content-Type: application/json\" \\
          -d '{\"prompt\": \"a red wooden robot\"}' HOST/v1/tasks
@@ -74,11 +74,11 @@ async fn readyz(State(server): State<Arc<Server>>) -> Result<Response, Refusal> 
     let load = LoadSpec::keys([Key::Task(TaskId(0))]);
     server.app.ports().ledger.read(server.app.now(), load).await?;
     let Err(error) = server.app.ports().blobs.check_room().await else { return Ok(text("ready\n")) };
-    tracing::error!(%error, "no results are taken");
+    tracing::error!(%error, "submissions are not accepted");
     let words = if error.kind == PortErrorKind::Throttled {
-        "the disk is full, so no results are taken"
+        "the disk is full, so submissions are not accepted"
     } else {
-        "pictures and results cannot be stored, and the log says why"
+        "images and results cannot be stored; see the log"
     };
     Err(Refusal::busy("disk", words, DISK_RETRY_SECS))
 }

@@ -66,7 +66,10 @@ pub(super) fn guest_routes() -> Vec<Route> {
 async fn invite(State(server): State<Arc<Server>>, request: Request) -> Result<Response, Refusal> {
     let InviteRequest { name, valid_secs, again } = server.read_admission(request).await?;
     if !(1..=VALID_SECS_MAX).contains(&valid_secs) {
-        return Err(Refusal::bad_request("malformed_body", "an invitation is valid for a second to 30 days"));
+        return Err(Refusal::bad_request(
+            "malformed_body",
+            "an invitation's lifetime must be from 1 second to 30 days",
+        ));
     }
     let url = server.options.public_url.as_ref().map(|url| url.as_str().to_owned());
     let (listen, certificate_sha256) = server.options.listener.get().cloned().unzip();
@@ -90,7 +93,7 @@ async fn join(State(server): State<Arc<Server>>, request: Request) -> Result<Res
 async fn add(State(server): State<Arc<Server>>, request: Request) -> Result<Response, Refusal> {
     let AddRequest { name, hotkey, again } = server.read_admission(request).await?;
     let hotkey = ss58::decode(&hotkey)
-        .map_err(|error| Refusal::bad_request("hotkey", format!("not a hotkey's address: {error}")))?;
+        .map_err(|error| Refusal::bad_request("hotkey", format!("not a valid hotkey: {error}")))?;
     if again {
         let paid_jobs = server.app.replace_member_key(&name, hotkey).await?;
         return Ok(json(&serde_json::json!({ "name": name, "paid_jobs": paid_jobs })));

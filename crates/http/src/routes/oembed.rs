@@ -26,7 +26,7 @@ pub(super) fn routes() -> Vec<Route> {
 async fn oembed(State(server): State<Arc<Server>>, request: Request) -> Result<Response, Refusal> {
     let (parts, _) = request.into_parts();
     let asked = parameter(&parts, "url")
-        .ok_or_else(|| Refusal::bad_request("query", "url must be the address of a shared page"))?;
+        .ok_or_else(|| Refusal::bad_request("query", "`url` must be the URL of a shared page"))?;
     let is_xml = match parameter(&parts, "format").as_deref() {
         None | Some("json") => false,
         Some("xml") => true,

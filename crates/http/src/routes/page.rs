@@ -94,7 +94,7 @@ fn image_limits(server: &Server) -> ImageLimits {
 /// `GET /assets/{hash}/{name}`: a file of the page.
 async fn asset(Path((hash, name)): Path<(String, String)>, request: Request) -> Result<Response, Refusal> {
     let asset = sn17_page::asset(&hash, &name)
-        .ok_or_else(|| Refusal::not_found("unknown_path", "the page has been updated: load it again"))?;
+        .ok_or_else(|| Refusal::not_found("unknown_path", "the web UI has been updated: reload the page"))?;
     let mut response = gzip::text_response(request.headers(), asset.media_type(), asset.content);
     let headers = response.headers_mut();
     headers.insert(CACHE_CONTROL, FOR_EVER);

@@ -60,7 +60,7 @@ async fn history(
 ) -> Result<Response, Refusal> {
     let (parts, _) = request.into_parts();
     let hotkey = ss58::decode(&hotkey)
-        .map_err(|error| Refusal::bad_request("hotkey", format!("not a hotkey's address: {error}")))?;
+        .map_err(|error| Refusal::bad_request("hotkey", format!("not a valid hotkey: {error}")))?;
     let reply = HistoryReply::of(&server.app.history(hotkey).await?);
     Ok(answer(&parts, &reply, FRESH))
 }
@@ -107,7 +107,8 @@ async fn duel_picture(
         _ => return Err(Refusal::not_found("unknown_path", "Not found")),
     };
     let picture = server.app.duel_picture(nonce, side).await?.ok_or_else(|| {
-        let message = "no picture: no such duel, no verdict yet, no result of this side, or too long ago";
+        let message = "there is no such image: the duel does not exist, has no verdict yet, has no result for this side, or is \
+         too old";
         Refusal::not_found("unknown_duel", message)
     })?;
     // A link is signed for GET; a HEAD of it would be refused by the store.
@@ -128,7 +129,7 @@ async fn duel_picture(
 
 pub(super) fn read_nonce(text: &str) -> Result<DuelNonce, Refusal> {
     let nonce =
-        text.parse().map_err(|_| Refusal::bad_request("query", "a duel's nonce is a whole number"))?;
+        text.parse().map_err(|_| Refusal::bad_request("query", "a duel's nonce must be a whole number"))?;
     Ok(DuelNonce(nonce))
 }
 

@@ -169,10 +169,10 @@ impl Server {
         width: u32,
         height: u32,
     ) -> Result<Response, Refusal> {
-        let none = || Refusal::not_found("no_picture", "no picture was made of this result");
+        let none = || Refusal::not_found("no_picture", "this result has no preview image");
         let memory = self.conversions.take(of.holder, CARD_MEMORY_BYTES);
         let memory = memory.map_err(|shortage| {
-            Refusal::short_of(shortage, "conversion_memory", "too many pictures are being made", 1)
+            Refusal::short_of(shortage, "conversion_memory", "too many images are being made", 1)
         })?;
         let front = self.app.result_picture(of.id, of.result, Picture::Front).await?.ok_or_else(none)?;
         let front = front.stream.try_collect::<Vec<_>>().await?.concat();

@@ -204,7 +204,7 @@ impl Server {
         }
         let named = || GatewayName::of_url(self.options.public_url.as_ref()?.as_str());
         let name = crate::address::authority(parts).as_deref().and_then(GatewayName::parse).or_else(named);
-        name.ok_or_else(|| Refusal::bad_request("host", "this host is not told its name"))
+        name.ok_or_else(|| Refusal::bad_request("host", "this host does not know its public URL"))
     }
 }
 

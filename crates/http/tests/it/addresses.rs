@@ -133,11 +133,11 @@ async fn a_request_without_a_host_gets_relative_links_or_advice() {
 #[test]
 fn an_operator_is_told_what_is_wrong_with_an_address() {
     for (text, words) in [
-        ("net.example", "like https://network.example"),
-        ("ftp://net.example", "is no address"),
-        ("https://", "is no address"),
-        ("https://me@net.example", "is no address"),
-        ("https://net.example:65536", "is no address"),
+        ("net.example", "such as https://network.example"),
+        ("ftp://net.example", "is not a valid URL"),
+        ("https://", "is not a valid URL"),
+        ("https://me@net.example", "is not a valid URL"),
+        ("https://net.example:65536", "is not a valid URL"),
         ("https://bücher.example", "xn--"),
         ("https://net.example/v1", "write https://net.example"),
         ("https://net.example?a", "has a path"),

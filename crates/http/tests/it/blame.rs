@@ -8,7 +8,7 @@ use crate::on_demand::{PROMPT, ask, deliver, present, pull, task};
 use crate::teams::{add_key, text};
 use crate::world::World;
 
-const FAILURE: &str = "its only miner got nothing from its generator: CUDA out of memory";
+const FAILURE: &str = "its only generator failed: CUDA out of memory";
 
 /// The generator of `m1` fails on its next task, which is returned.
 async fn fail(world: &World, is_rejection: bool) -> String {
@@ -145,6 +145,6 @@ async fn a_task_shows_its_last_error_while_it_waits_and_when_its_wait_ends() {
     assert_eq!(task(&world, &id).await["waiting"]["reason"], reason);
     world.run_for(60, 60).await;
     let failure =
-        "no miner made an object in time; a generator's last error for this task: CUDA out of memory";
+        "no generator made an object in time; a generator's last error for this task: CUDA out of memory";
     assert_eq!(task(&world, &id).await["failure"], failure);
 }

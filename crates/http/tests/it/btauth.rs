@@ -160,9 +160,9 @@ async fn forgeries_count_against_their_address_and_not_against_the_miner() {
     let world = world_with(Policy::default(), HttpOptions { limits, ..options() }).await;
     let forged = || from_sdk("submit").map(|_| Body::from("{}"));
     check(&world.send(forged()).await, 401, MISMATCH);
-    check(&world.send(forged()).await, 429, "wrong signature");
+    check(&world.send(forged()).await, 429, "invalid signature");
     check(&world.send(from_sdk("pull")).await, 200, "a synthetic prompt");
-    check(&world.send(from_sdk("version_with_query")).await, 429, "of this hotkey");
+    check(&world.send(from_sdk("version_with_query")).await, 429, "from this hotkey");
 }
 
 #[tokio::test]

@@ -83,14 +83,14 @@ async fn a_wrong_choice_is_refused_with_the_right_names_and_costs_no_quota() {
     world.key = world.app.add_key("one", KeyLimits { hourly: Some(1), daily: Some(1) }).await.unwrap().text;
     pull_saying(&world, 3, "image", &json!({})).await;
     for (miners, fault) in [
-        (json!(["m1", "meshy"]), "no miner is called"),
-        (json!([address(9)]), "no miner is called"),
-        (json!(["m3"]), "m3 cannot take texts"),
+        (json!(["m1", "meshy"]), "there is no generator"),
+        (json!([address(9)]), "there is no generator"),
+        (json!(["m3"]), "m3 cannot take text prompts"),
     ] {
         let answer = world.create(&json!({ "prompt": PROMPT, "miners": miners }), &[]).await;
         let text = answer.text();
         assert_eq!(answer.status, 422, "{text}");
-        assert!(text.contains(fault) && text.contains("for texts, choose from m1, m2\""), "{text}");
+        assert!(text.contains(fault) && text.contains("for text prompts, choose from m1, m2\""), "{text}");
     }
     ask_of(&world, &["m3", "m1"], 1).await;
 }
@@ -138,9 +138,9 @@ async fn a_task_goes_to_nobody_else_when_its_miner_is_away_or_removed() {
     world.advance(50);
     assert_blocked("m2 is away").await;
     world.app.remove_member("m2").await.unwrap();
-    assert_blocked("no miner that it names is left").await;
+    assert_blocked("none of the selected generators is available").await;
     world.advance(50);
-    assert_eq!(task(&world, id).await["failure"], "no miner that the task names (m2) is left to take it");
+    assert_eq!(task(&world, id).await["failure"], "none of the selected generators (m2) is still available");
 }
 
 #[tokio::test]
@@ -179,7 +179,7 @@ async fn the_best_miner_makes_a_whole_batch_while_the_fastest_idles_at_its_usual
             assert_eq!(reply["cooldown_until"], world.app.now().secs() + 4, "{reply}");
         }
         if made == 0 {
-            let reason = "it waits for m2, which is rated higher than those that are free";
+            let reason = "it waits for m2, which is rated higher than the free generators";
             assert_eq!(task(&world, &ids[39]).await["waiting"]["reason"], reason);
             assert_eq!(cursor_of(&world, 1).await.as_ref(), ids.last());
         }

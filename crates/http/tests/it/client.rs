@@ -35,7 +35,7 @@ async fn every_key_error_has_its_text() {
         (
             Some(""),
             400,
-            "Bad request: Invalid API key format: the key is empty; is the variable set that should hold it?",
+            "Bad request: Invalid API key format: the key is empty; is your environment variable set?",
         ),
         (Some("123e4567e89b12d3a456426614174001"), 400, "Bad request: Invalid API key format"),
         (Some(UNKNOWN_ID), 401, "Unauthorized request: Invalid API key"),
@@ -161,7 +161,7 @@ async fn every_body_error_of_add_task_has_its_text() {
     assert!(answer.text().starts_with("Bad request: Invalid JSON: "), "{}", answer.text());
     let answer = world.add("application/json", vec![b' '; (2 << 20) + 1]).await;
     let text =
-        "Bad request: Payload too large: maximum is 2097152 bytes of JSON; a picture is sent in a form: ";
+        "Bad request: Payload too large: maximum is 2097152 bytes of JSON; an image is sent in a form: ";
     assert!(answer.status == 413 && answer.text().starts_with(text), "{}", answer.text());
     let answer =
         world.add(FORM, "--b\r\ncontent-disposition: form-data; name=\"prompt\"\r\n\r\na robo").await;

@@ -135,7 +135,7 @@ async fn au_1_only_a_generators_key_hands_in_prompts() {
         refused(&submit(&world, key, &[LIGHTHOUSE]).await, 403, "Invalid API Key");
     }
     let flooded = submit(&world, unknown, &[LIGHTHOUSE]).await;
-    refused(&flooded, 429, "too many wrong keys");
+    refused(&flooded, 429, "too many requests with an invalid key");
     assert_eq!(flooded.header("retry-after"), "60");
     assert_eq!(submit(&world, &good, &[LIGHTHOUSE]).await.status, 200, "a good key is not held up");
     let plain = world.app.add_key("prompts", KeyLimits::default()).await.unwrap().text;
@@ -180,7 +180,7 @@ async fn in_1_a_full_shelf_asks_generators_to_come_back_and_is_emptied_early() {
         assert_eq!(submit(&world, &key, &[&prompt]).await.status, 200, "{number}");
     }
     let full = submit(&world, &key, &["dented copper pot without a handle"]).await;
-    refused(&full, 503, "the collector has no room for more submissions");
+    refused(&full, 503, "the collector cannot accept more submissions");
     assert_eq!(full.header("retry-after"), "60");
     world.advance(60);
     assert_eq!(refresh(&world).await.prompts, 1 + 256);
@@ -216,7 +216,7 @@ async fn au_1_prompts_are_for_validators_of_this_subnet() {
         refused(&ask(&bad).await, 403, "Invalid signature provided.");
     }
     let flooded = ask(&GetPrompts { nonce: 7, ..good.clone() }).await;
-    refused(&flooded, 429, "too many requests with a wrong signature");
+    refused(&flooded, 429, "too many requests with an invalid signature");
     assert_eq!(ask(&good).await.status, 200, "a good signature is not held up");
     for body in ["", "{}", "{\"hotkey\":1}", "{\"hotkey\":\"5\",\"nonce\":-1,\"signature\":\"\"}"] {
         let answer = world.send(Request::post("/get").body(Body::from(body)).unwrap()).await;
@@ -238,15 +238,15 @@ async fn au_2_a_signed_request_for_prompts_counts_once_and_for_minutes() {
     assert_ne!(resigned.signature, request.signature);
     refused(&fetch(&world, "GET", "/get", &resigned).await, 403, "the nonce was used before");
     for (secs_off, message) in [
-        (-305, "the nonce is too old: it has to be the time now"),
-        (61, "the nonce is too far ahead: it has to be the time now"),
+        (-305, "the nonce is too old: sign the current time"),
+        (61, "the nonce is too far ahead: sign the current time"),
     ] {
         refused(&fetch(&world, "GET", "/get", &signed(&world, &owner(), secs_off)).await, 403, message);
     }
     world.advance(304);
     refused(&fetch(&world, "GET", "/get", &request).await, 403, "the nonce was used before");
     world.advance(1);
-    let too_old = "the nonce is too old: it has to be the time now";
+    let too_old = "the nonce is too old: sign the current time";
     refused(&fetch(&world, "GET", "/get", &request).await, 403, too_old);
     let metrics = world.get("/metrics").await;
     let line = "sn17_http_refusals_total{route=\"/get\",reason=\"replay\",invariant=\"AU-2\"} 4";

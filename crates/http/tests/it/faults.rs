@@ -103,7 +103,10 @@ impl Ledger for Broken {
 
 #[tokio::test]
 async fn each_kind_has_its_status_and_no_details() {
-    let (passing, ours) = ("try again shortly", "the request failed on our side");
+    let (passing, ours) = (
+        "the network is temporarily unavailable: try again shortly",
+        "internal server error: retry, or ask the operator to check the log",
+    );
     let cases = [
         (PortErrorKind::Unavailable, 503, "Service unavailable", passing),
         (PortErrorKind::Throttled, 503, "Service unavailable", passing),
@@ -144,10 +147,10 @@ async fn each_kind_has_its_status_and_no_details() {
 #[tokio::test]
 async fn a_host_that_can_store_nothing_is_not_ready() {
     let good = world().await;
-    let unwritable = "Service unavailable: pictures and results cannot be stored, and the log says why";
+    let unwritable = "Service unavailable: images and results cannot be stored; see the log";
     for (free_bytes_min, has_uploads, status, text) in [
         (1, true, 200, "ready\n"),
-        (u64::MAX, true, 503, "Service unavailable: the disk is full, so no results are taken"),
+        (u64::MAX, true, 503, "Service unavailable: the disk is full, so submissions are not accepted"),
         (1, false, 503, unwritable),
     ] {
         let folder = tempfile::tempdir().unwrap();

@@ -79,7 +79,7 @@ async fn in_1_a_key_that_sends_slowly_leaves_memory_to_others() {
     // Each may become 2 MiB; eight of them would be all that there is.
     let mut slow = world.park((0..4).map(|_| add(&world.key)).collect()).await;
     let refused = world.send(add(&world.key)).await;
-    let text = "Too many requests: too many of your requests are being served: wait until some have ended";
+    let text = "Too many requests: too many of your requests are in progress: retry when some have finished";
     assert_eq!((refused.status, refused.text(), refused.header("retry-after")), (429, text, "5"));
     assert_eq!(world.send(add(&neighbour)).await.status, 200);
     slow.pop();
@@ -114,7 +114,7 @@ async fn a_hotkey_is_limited_before_anything_is_stored() {
         request.path = path;
         let refused = world.send_synapse(request).await;
         assert_eq!((refused.status, refused.header("retry-after")), (429, "5"), "{path}");
-        assert_eq!(refused.json(), json!({ "message": "too many requests of this hotkey" }));
+        assert_eq!(refused.json(), json!({ "message": "too many requests from this hotkey" }));
         assert_eq!(refused.header("bt_header_axon_status_code"), "429");
     }
     assert_eq!(world.send_synapse(world.pull_request(&miner(2))).await.status, 200, "others are not held up");
@@ -139,7 +139,7 @@ async fn wrong_signatures_are_limited_by_address() {
     assert_eq!(world.send(forged()).await.status, 401);
     let refused = world.send(forged()).await;
     assert_eq!((refused.status, refused.header("retry-after")), (429, "5"));
-    assert_eq!(refused.json(), json!({ "message": "too many requests with a wrong signature" }));
+    assert_eq!(refused.json(), json!({ "message": "too many requests with an invalid signature" }));
     let good = post(world.pull_request(&miner(1)));
     assert_eq!(world.send(good).await.status, 200, "a good signature is not held up");
     let mut elsewhere = forged();

@@ -71,7 +71,7 @@ async fn a_host_has_its_own_routes_and_knows_no_others() {
 #[tokio::test]
 async fn an_edge_says_who_has_the_dead_letters() {
     let world = world_of_host(HttpOptions { routes: Routes::Edge, ..options() }).await;
-    let words = json!({ "message": "this host reaches no queue: the gateway function has the dead letters" });
+    let words = json!({ "message": "this host has no access to the queue: request the dead letters from the gateway function" });
     for request in [Request::get("/admin/dead-letters"), Request::post("/admin/dead-letters/redrive")] {
         let request = request.header("x-admin-key", ADMIN_KEY).body(Body::empty());
         let answer = world.send(request.unwrap()).await;
@@ -84,7 +84,7 @@ async fn in_1_the_platforms_limit_is_told_before_anything_else_is_looked_at() {
     let edge = "http://edge.example:4443";
     let limit = |edge: Option<&str>| PlatformLimit { bytes_max: 6 << 20, edge: edge.map(str::to_owned) };
     let world = world_of_host(HttpOptions { body_limit: Some(limit(Some(edge))), ..options() }).await;
-    let words = "AWS Lambda takes at most 6 MiB a request, and a body of 6291456 bytes; send larger ones to http://edge.example:4443";
+    let words = "AWS Lambda takes at most 6 MiB a request, and a body of 6291456 bytes; send larger requests to http://edge.example:4443";
     // Neither key nor signature nor body is there: the announced length alone decides.
     let announce = |path: &str, bytes: u64| {
         let request =
@@ -109,7 +109,7 @@ async fn in_1_the_platforms_limit_is_told_before_anything_else_is_looked_at() {
 
     let alone = world_of_host(HttpOptions { body_limit: Some(limit(None)), ..options() }).await;
     let answer = alone.send(announce("/add_task", above)).await;
-    assert!(answer.text().ends_with("bytes; this network has no other host for larger ones"));
+    assert!(answer.text().ends_with("bytes; this network has no other host for larger requests"));
 }
 
 #[tokio::test]

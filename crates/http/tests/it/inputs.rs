@@ -114,7 +114,7 @@ async fn every_route_reads_json_in_the_same_way() {
         }
         for (body, explained) in [
             ("'{prompt: a red robot}'", "the shell has probably taken or changed the quotes"),
-            ("@task.json", "the body is the name of a file"),
+            ("@task.json", "the body is a file name"),
             ("{“prompt”: “a red robot”}", "the quotes are typographic"),
         ] {
             let answer = ask(body.into()).await;

@@ -37,7 +37,7 @@ async fn au_3_a_link_admits_one_hotkey_until_that_is_removed() {
     foreign.validator = miner(9).hotkey();
     world.advance(59);
     check_join(&world, &replaced, 7, 403, "replaced").await;
-    check_join(&world, &foreign, 7, 403, "another network").await;
+    check_join(&world, &foreign, 7, 403, "a different network").await;
     check_join(&world, &link, 7, 200, "ann").await;
     world.advance(3600);
     check_join(&world, &link, 8, 403, "only once").await;

@@ -109,7 +109,7 @@ async fn od_1_an_idle_hour_brings_no_task_duel_or_violation() {
 #[tokio::test]
 async fn od_3_a_task_that_nobody_can_answer_ends_at_once() {
     let world = world_on_demand(0, identity).await;
-    for reason in ["no miner is present", "no present miner takes texts"] {
+    for reason in ["no generator is online", "no online generator accepts text prompts"] {
         let answer = world.get(&format!("/v1/tasks/{}", ask(&world, 1).await)).await;
         assert!(answer.json()["failure"].as_str().unwrap().starts_with(reason), "{}", answer.text());
         world.app.add_member("m1", miner(1).hotkey()).await.unwrap();

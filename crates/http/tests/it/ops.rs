@@ -78,7 +78,10 @@ async fn keys_are_made_listed_and_revoked() {
     let unreachable = json!([{ "of": "key", "prefix": key[..8], "owner": "ada" }]);
     assert_eq!((revoked.status, revoked.json()), (200, json!({ "revoked": 1, "unreachable": unreachable })));
     let again = admin(&world, "DELETE", &path, ADMIN_KEY, "").await;
-    assert_eq!((again.status, again.json()), (404, json!({ "message": "no key begins so" })));
+    assert_eq!(
+        (again.status, again.json()),
+        (404, json!({ "message": "no key starts with this prefix: `sn17 keys list` shows the prefixes" }))
+    );
     let refused = world.add("application/json", "{\"prompt\":\"a fox\"}").await;
     assert_eq!(refused.text(), "Unauthorized request: Invalid API key");
 }
@@ -105,7 +108,7 @@ async fn the_roster_is_shown_and_replaced() {
 
     for (body, words) in [
         ("{\"miners\":[]}".to_owned(), "malformed JSON: missing field `neurons`"),
-        (body.replace(&address(9), &address(2)), "uid 7 or its hotkey stands there twice"),
+        (body.replace(&address(9), &address(2)), "uid 7 or its hotkey occurs twice"),
         (" ".repeat((256 << 10) + 1), "body is larger than 262144 bytes"),
     ] {
         let refused = admin(&world, "PUT", "/admin/metagraph", ADMIN_KEY, &body).await;
@@ -160,7 +163,7 @@ async fn au_1_an_admin_key_that_others_could_read_is_refused() {
     let refused = world.send(ask(true)).await;
     assert_eq!(refused.status, 403);
     let message = refused.json()["message"].as_str().unwrap().to_owned();
-    assert!(message.starts_with("admin routes are served over https"), "{message}");
+    assert!(message.starts_with("admin routes require https"), "{message}");
     assert_eq!(world.send(ask(false)).await.status, 200);
 }
 

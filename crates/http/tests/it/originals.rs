@@ -165,7 +165,7 @@ async fn what_is_refused_or_never_sent_is_not_offered() {
     for (sent, words) in [
         (other, "it is no robot"),
         (abandoned, "has expired"),
-        (Announced::of((256 << 20) + 1, 0.9).await, "268435456 are taken"),
+        (Announced::of((256 << 20) + 1, 0.9).await, "must have 1 to 268435456;"),
         (Announced::of(5, 0.1).await, "not among the task's results"),
     ] {
         assert!(sent.send(Method::POST, "").await.text().contains(words), "{words}");

@@ -134,7 +134,7 @@ async fn outside_the_library_a_rejection_stands() {
     world.set_library(&json!({ "keeps": false })).await;
     let id = archived(&world, &[ACCEPTED, REJECTED]).await;
     let response = world.act(Method::POST, &id, "/choice", r#"{"verdict": "prefer", "miner": "m2"}"#).await;
-    assert!(response.status == 409 && response.text().contains("was refused"), "{}", response.text());
+    assert!(response.status == 409 && response.text().contains("was rejected"), "{}", response.text());
 }
 
 #[tokio::test]

@@ -39,9 +39,9 @@ async fn au_1_a_strange_character_within_a_key_is_named() {
     let world = world().await;
     let (start, end) = world.key.split_at(8);
     for (mark, words) in [
-        ('\u{200b}', "U+200B, which cannot be seen"),
-        (' ', "U+0020, which cannot be seen"),
-        ('\u{2011}', "U+2011, which no key has"),
+        ('\u{200b}', "U+200B, which is invisible"),
+        (' ', "U+0020, which is invisible"),
+        ('\u{2011}', "U+2011, which is not valid in a key"),
     ] {
         let detail = format!("Invalid API key format: character 9 is {words}; copy the key again");
         for (name, before) in [("x-api-key", "\u{feff}"), ("authorization", "Bearer ")] {

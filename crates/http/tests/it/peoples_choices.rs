@@ -194,7 +194,7 @@ async fn a_choice_that_cannot_count_is_refused_with_its_reason() {
         (&with_refused, prefer("m9"), 422, "no result of this task"),
         (&with_refused, prefer(&hotkey(9)), 422, "no result of this task"),
         (&with_refused, json!({ "verdict": "prefer" }), 422, "is missing"),
-        (&with_refused, json!({ "verdict": "equal", "miner": "m1" }), 422, "leave it out"),
+        (&with_refused, json!({ "verdict": "equal", "miner": "m1" }), 422, "omit it"),
         (&with_refused, json!({ "verdict": "equal", "seen": 2.5 }), 400, "`seen` must be a whole number"),
         (&with_refused, json!({ "verdict": "equal", "seen": -1 }), 400, "`seen` must be a whole number"),
         (&single, json!({ "verdict": "equal" }), 409, "only one accepted result"),

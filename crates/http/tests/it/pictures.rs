@@ -76,7 +76,7 @@ async fn in_1_pictures_are_decoded_within_their_memory() {
         tokio::task::yield_now().await;
     }
     let refused = world.add(FORM, picture.clone()).await;
-    assert_eq!(refused.text(), "Service unavailable: too many pictures are being read");
+    assert_eq!(refused.text(), "Service unavailable: too many images are being read");
     assert_eq!((refused.status, refused.header("retry-after")), (503, "2"));
     world.task("words need no decoding").await;
     let jobs = std::mem::take(&mut *work.lock().unwrap());
@@ -114,7 +114,7 @@ async fn in_1_pictures_on_their_way_to_miners_are_bounded() {
     assert_eq!(unread.status(), 200);
 
     let refused = world.send_synapse(world.pull_request(&miner(2))).await;
-    let words = "too many pictures are being handed out";
+    let words = "too many images are being sent";
     assert_eq!((refused.status, refused.json()["message"].as_str()), (503, Some(words)));
     assert_eq!(refused.header("retry-after"), "5");
     assert_eq!(refused.header("bt_header_axon_status_code"), "503");
@@ -139,7 +139,7 @@ async fn work_that_the_host_loses_is_a_failure_of_ours() {
     let options = HttpOptions { blocking: Blocking::new(drop), ..options() };
     let world = world_with(Policy::default(), options).await;
     let answer = world.add(FORM, form(&[("image", &encoded(&noise(4), ImageFormat::Png))])).await;
-    let text = "Internal Server Error: the request failed on our side";
+    let text = "Internal Server Error: internal server error: retry, or ask the operator to check the log";
     assert_eq!((answer.status, answer.text()), (500, text));
 }
 
@@ -155,7 +155,7 @@ async fn a_picture_that_is_gone_ends_nobodys_submission_with_an_error() {
     world.app.ports().blobs.delete(&blob).await.unwrap();
     let answer = world.send_synapse(world.submit_request(&miner(1), &task, &prompt, b"a splat")).await;
     assert_eq!(answer.status, 200, "{}", answer.text());
-    let message = "Unchanged: the task's picture has expired";
+    let message = "Unchanged: the task's image has expired";
     assert_eq!(answer.header("bt_header_axon_status_message"), message);
     assert_eq!(answer.json()["cooldown_until"], 0, "nothing has changed");
     let (next, _) = world.pull(&miner(1)).await;

@@ -19,7 +19,7 @@ use crate::results::Addressed;
 use crate::world::{Answer, World, measured, miner, options, world, world_over, world_with};
 
 const NOT_YET: &str = "no such duel, or no verdict yet";
-const NO_PICTURE: &str = "no picture: no such duel, no verdict yet, no result of this side, or too long ago";
+const NO_PICTURE: &str = "there is no such image: the duel does not exist, has no verdict yet, has no result for this side, or is too old";
 
 /// A request of somebody without any key.
 async fn look(world: &World, path: &str) -> Answer {
@@ -154,7 +154,7 @@ async fn a_miners_history_is_told_and_a_strangers_is_empty() {
     assert_eq!((&rows[1]["nonce"], &rows[1]["owner"]), (&json!(11), &Value::Null));
     let stranger = look(&world, &path(&Hotkey([0x44; 32]))).await;
     assert_eq!((stranger.status, stranger.json()), (200, json!({ "duels": [] })));
-    let message = "not a hotkey's address: not the base58 text of 35 bytes";
+    let message = "not a valid hotkey: not a base58 encoding of 35 bytes";
     refused(&look(&world, "/leaderboard/nobody/history").await, 400, message);
 }
 
@@ -186,7 +186,7 @@ async fn duels_are_listed_page_by_page_the_latest_first() {
     }
     for before in ["-1", "x", "18446744073709551616"] {
         let answer = look(&world, &format!("/duels?before={before}")).await;
-        refused(&answer, 400, "a duel's nonce is a whole number");
+        refused(&answer, 400, "a duel's nonce must be a whole number");
     }
 }
 
@@ -218,7 +218,7 @@ async fn du_1_a_duels_record_and_picture_are_there_once_it_has_a_verdict() {
         refused(&look(&world, path).await, 404, "Not found");
     }
     for path in ["/duels/x", "/duels/-8/left.png"] {
-        refused(&look(&world, path).await, 400, "a duel's nonce is a whole number");
+        refused(&look(&world, path).await, 400, "a duel's nonce must be a whole number");
     }
     let blob = format!("previews/{}/{}.grid.png", duel.task, ss58::encode(&duel.left.hotkey));
     world.app.ports().blobs.delete(&BlobKey(blob)).await.unwrap();

@@ -18,7 +18,7 @@ use tower::ServiceExt as _;
 
 use crate::world::{World, measured, miner, options, world_over, world_with};
 
-pub(crate) const TOO_LARGE: &str = "the result is too large to be turned into another format on this host: ask for it as SPZ \
+pub(crate) const TOO_LARGE: &str = "the result is too large to convert on this host: download it as SPZ \
                          (format=spz, or splat.spz), and convert it with `sn17 spz convert`";
 
 /// A splat that can be told from others by its place.
@@ -235,7 +235,7 @@ async fn a_lost_result_is_a_fault_of_ours_without_details() {
     let answer = world.get(&format!("/get_result?id={id}")).await;
     assert_eq!(
         (answer.status, answer.text()),
-        (500, "Internal Server Error: the request failed on our side")
+        (500, "Internal Server Error: internal server error: retry, or ask the operator to check the log")
     );
 }
 

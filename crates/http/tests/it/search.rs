@@ -155,7 +155,7 @@ async fn a_wrong_filter_is_refused_with_the_right_one() {
 async fn a_competition_takes_no_labels_and_answers_what_it_always_has() {
     let world = world().await;
     let refused = world.create(&json!({ "prompt": PROMPT, "tags": ["hall"] }), &[]).await;
-    assert!(refused.status == 422 && refused.text().contains("on demand"), "{}", refused.text());
+    assert!(refused.status == 422 && refused.text().contains("on-demand"), "{}", refused.text());
     assert_eq!(world.get("/v1/tasks?shininess=3").await.status, 200);
     assert_eq!(world.get("/v1/tasks?shininess=3&q=chair").await.status, 200);
 }

@@ -120,12 +120,12 @@ async fn malformed_standings_are_refused_and_change_nothing() {
     let miners: Vec<Value> = miners.collect();
     for (path, body, status, words) in [
         (PATH, String::new(), 400, "malformed JSON: EOF"),
-        (PATH, with(&|all| all["version"] = json!(2)), 400, "version 2 of the standings, only version 1"),
+        (PATH, with(&|all| all["version"] = json!(2)), 400, "version 2 of the standings is not supported"),
         (PATH, with(&|all| all["miners"][0]["wins"] = json!(-1)), 400, "malformed JSON: invalid value"),
-        (PATH, with(&|all| all["miners"][1] = all["miners"][0].clone()), 400, "uid 1 or its hotkey stands"),
+        (PATH, with(&|all| all["miners"][1] = all["miners"][0].clone()), 400, "uid 1 or its hotkey occurs"),
         (PATH, with(&|all| all["miners"] = json!(miners)), 400, "more than 32 miners in one request"),
         (PATH, " ".repeat((4 << 20) + 1), 413, "body is larger than 4194304 bytes"),
-        ("/admin/standings?dry_run=yes", document.to_string(), 400, "dry_run is neither true nor false"),
+        ("/admin/standings?dry_run=yes", document.to_string(), 400, "`dry_run` must be true or false"),
     ] {
         let refused = world.standings("PUT", path, &body).await;
         let message = refused.json()["message"].as_str().unwrap().to_owned();
@@ -133,7 +133,7 @@ async fn malformed_standings_are_refused_and_change_nothing() {
     }
     for after in ["", "x", "-1", "65536"] {
         let refused = world.standings("GET", &format!("{PATH}?after={after}"), "").await;
-        assert_eq!((refused.status, refused.json()), (400, json!({ "message": "after is not a uid" })));
+        assert_eq!((refused.status, refused.json()), (400, json!({ "message": "`after` must be a uid" })));
     }
     assert_eq!(world.exported().await, document);
 }

@@ -378,8 +378,8 @@ async fn a_doubtful_move_changes_nothing() {
         (json!({ "key": key, "team": "<b>" }), 400, "a team's name"),
         (json!({ "key": key, "team": "𐐀".repeat(41) }), 400, "1 to 40"),
         (json!({ "key": key, "team": "porps" }), 404, "--new-team"),
-        (json!({ "key": key[..7], "team": "props" }), 404, "no key begins so"),
-        (json!({ "key": key[..20], "team": "props" }), 404, "no key begins so"),
+        (json!({ "key": key[..7], "team": "props" }), 404, "no key starts with this prefix"),
+        (json!({ "key": key[..20], "team": "props" }), 404, "no key starts with this prefix"),
         (json!({ "key": revoked, "team": "sets" }), 409, "sn17 keys replace"),
     ] {
         let answer = operate(&world, Method::POST, "keys/move", &request).await;

@@ -101,18 +101,18 @@ async fn a_validator_takes_tasks_and_its_result_reaches_the_client() {
     assert_eq!(tasks(&world, &miner(3), 50).await, [json!({ "id": id, "prompt": "a robot" })]);
     assert_eq!(tasks(&world, &miner(3), 50).await, [] as [Value; 0], "each validator gets a task once");
 
-    refused(&hand_back(&world, &miner(4), &id, b"a splat").await, 404, "no such task was given");
+    refused(&hand_back(&world, &miner(4), &id, b"a splat").await, 404, "no such task was assigned");
     let answer = hand_back(&world, &miner(3), &id, b"a splat").await;
     assert_eq!((answer.status, answer.text()), (200, "Ok"), "exactly this text");
     assert_eq!(hand_back(&world, &miner(3), &id, b"a splat").await.text(), "Ok", "sent again");
-    refused(&hand_back(&world, &miner(3), &id, b"another").await, 409, "returned before");
+    refused(&hand_back(&world, &miner(3), &id, b"another").await, 409, "already returned");
 
     world.settle_next(measured(0.9, false).0).await;
     let status = world.get(&format!("/get_status?id={id}")).await.json();
     assert_eq!((&status["status"], &status["miner_uid"]), (&json!("Success"), &json!(1)));
     assert_eq!(status["miner_hotkey"], ss58::encode(&miner(1).hotkey()));
     assert_eq!(world.get(&format!("/get_result?id={id}")).await.body, b"a splat");
-    refused(&hand_back(&world, &miner(3), &id, b"another").await, 409, "returned before");
+    refused(&hand_back(&world, &miner(3), &id, b"another").await, 409, "already returned");
 }
 
 #[tokio::test]
@@ -179,7 +179,7 @@ async fn a_host_that_is_not_told_its_name_gives_tasks_and_lists_nobody() {
     let answer = world.send(request).await;
     assert_eq!(answer.json(), json!({ "tasks": [{ "id": id, "prompt": "a robot" }], "gateways": [] }));
     let request = Request::get("/id").body(Body::empty()).unwrap();
-    refused(&world.send(request).await, 400, "not told its name");
+    refused(&world.send(request).await, 400, "does not know its public URL");
 }
 
 #[tokio::test]
@@ -258,7 +258,7 @@ async fn in_1_a_form_is_refused_with_what_is_wrong_and_costs_the_task_nothing() 
 
     let failure = [&good[..4], &[("status", &b"failure"[..]), ("reason", b"no miner\nwas good")]].concat();
     assert_eq!(post_form(&world, form(&failure)).await.text(), "Ok");
-    refused(&post_form(&world, form(&good)).await, 409, "returned before");
+    refused(&post_form(&world, form(&good)).await, 409, "already returned");
     world.advance(600);
     let status = world.get(&format!("/get_status?id={id}")).await.json();
     assert_eq!(status["reason"], "no validator returned a good result");

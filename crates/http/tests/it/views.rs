@@ -125,13 +125,13 @@ async fn a_wrong_request_names_its_field_and_creates_nothing() {
     let with_options = |options: Value| json!({ "prompt": "a red robot", "options": options });
     let image = encoded(8);
     for (request, pointer, words) in [
-        (json!({ "views": { "back": image } }), "#/views", "need a front view"),
-        (json!({ "prompt": "a red robot", "views": { "back": image } }), "#/views", "need a front view"),
+        (json!({ "views": { "back": image } }), "#/views", "add a front view"),
+        (json!({ "prompt": "a red robot", "views": { "back": image } }), "#/views", "add a front view"),
         (json!({ "image": image, "views": { "front": image } }), "#/views/front", "only one of the two"),
         (json!({ "image": image, "views": { "rear": image } }), "#/views/rear", "did you mean `back`?"),
         (json!({ "image": image, "views": [image] }), "#/views", "must name each image"),
         (json!({ "image": image, "views": { "left": "aGk=" } }), "#/views/left", ""),
-        (json!({ "image": image, "views": { "left": "left.png" } }), "#/views/left", "name of a file"),
+        (json!({ "image": image, "views": { "left": "left.png" } }), "#/views/left", "is a file name"),
         (json!({ "image": image, "views": { "right": image } }), "#/views", "takes the view `right`"),
         (
             with_options(json!({ "polycont": 5 })),
@@ -159,7 +159,7 @@ async fn a_wrong_request_names_its_field_and_creates_nothing() {
 async fn a_competition_takes_only_the_front() {
     let world = world().await;
     let refused = world.create(&two_views(), &[]).await;
-    assert!(refused.status == 422 && refused.text().contains("on demand"), "{}", refused.text());
+    assert!(refused.status == 422 && refused.text().contains("on-demand"), "{}", refused.text());
     id_of(&world.create(&json!({ "views": { "front": encoded(8) }, "options": {} }), &[]).await);
 }
 

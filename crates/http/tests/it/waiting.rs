@@ -68,7 +68,7 @@ async fn od_5_a_task_waits_a_week_for_a_miner_that_is_away() {
     world.run_for(60, 60).await;
     assert_eq!(
         task(&world, &forgotten).await["failure"],
-        "no miner took the task in time: all that take its kind are away"
+        "no generator took the task in time: every generator for this kind of prompt is offline"
     );
 }
 
@@ -102,7 +102,7 @@ async fn a_task_whose_time_ends_during_a_pause_fails_with_its_cause() {
     for (asked, cause) in [(own, "the account has no credit"), (other, "out of credit")] {
         assert_eq!(
             task(&world, asked["id"].as_str().unwrap()).await["failure"],
-            format!("no miner took the task in time; one is paused: {cause}")
+            format!("no generator took the task in time; one is paused: {cause}")
         );
     }
 }
@@ -125,7 +125,7 @@ async fn a_wait_has_limits_and_needs_a_network_on_demand() {
     }
     let refused = world().await.create(&json!({ "prompt": PROMPT, "queue_secs": 60 }), &[]).await;
     assert!(
-        refused.status == 422 && refused.text().contains("only a network on demand"),
+        refused.status == 422 && refused.text().contains("only by on-demand networks"),
         "{}",
         refused.text()
     );
@@ -192,7 +192,7 @@ async fn the_error_of_an_empty_result_reaches_its_client() {
     let mut request = world.submit_request(&miner(1), &id, PROMPT, &[]);
     request.headers.push((REPORT_HEADER, json!({ "error": "status 400:\nno such style" }).to_string()));
     world.send_synapse(request).await;
-    let failure = "its only miner got nothing from its generator: status 400: no such style";
+    let failure = "its only generator failed: status 400: no such style";
     assert_eq!(task(&world, &id).await["failure"], failure);
 }
 
@@ -319,7 +319,7 @@ async fn a_thousand_tasks_outlast_the_removal_of_their_only_miner() {
     world.app.remove_member("m1").await.unwrap();
     world.run_for(3600, 180).await;
     for id in [&held, &ids[999]] {
-        let reason = "no miner of this network can take it until the operator adds one";
+        let reason = "no generator of this network supports the task: ask the operator to add one";
         assert_eq!(task(&world, id).await["waiting"]["reason"], reason);
     }
 

@@ -161,7 +161,7 @@ async fn a_failed_generator_is_quoted_if_a_requested_result_is_missing() {
     let expected = json!([
         {
             "code": "fewer_results",
-            "message": "the task has 1 of 2 requested results: 1 generator failed or had its result refused",
+            "message": "the task has 1 of 2 requested results: 1 generator failed or had its result rejected",
         },
         { "code": "generator_failed", "message": "the generator failed: no object", "hotkey": address(1) },
     ]);

@@ -44,7 +44,7 @@ async fn what_is_in_the_way_of_a_pull_is_said_with_a_remedy() {
         (60, 403, "no task", "behind the validator's; set it"),
         (0, 403, "Unrecognized hotkey", "btcli subnets register --netuid 17"),
         (0, 401, "Signature mismatch", "the HOTKEY of --validator"),
-        (0, 500, "Internal Server Error", "refused with status 500"),
+        (0, 500, "Internal Server Error", "rejected with status 500"),
     ] {
         let said = said(ahead, status, message).await;
         assert!(said.contains(words), "{said}");

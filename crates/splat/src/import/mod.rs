@@ -113,13 +113,13 @@ pub enum ImportError {
         advice: &'static str,
     },
     /// The file holds a text, as when an error message was saved in place of a result.
-    #[error("this is a text, not a splat; it begins with `{start}`")]
+    #[error("this is a text file, not a splat; it begins with `{start}`")]
     Text {
         /// How it begins.
         start: String,
     },
     /// No known kind of file begins like this.
-    #[error("this is no known kind of splat file: give a .ply, .spz, .splat or .ksplat file")]
+    #[error("this is not a supported splat file: give a .ply, .spz, .splat or .ksplat file")]
     Unknown,
     /// Too many splats lie where no SPZ can hold them.
     #[error(
@@ -211,13 +211,13 @@ fn foreign(start: &[u8]) -> Option<ImportError> {
         (b"PK\x03\x04", "a zip archive", "unpack it, and give the file in it"),
         (b"7z\xbc\xaf", "a 7-Zip archive", "unpack it, and give the file in it"),
         (b"Rar!", "a RAR archive", "unpack it, and give the file in it"),
-        (b"\x89PNG", "a picture", "give the splat that was made from it"),
-        (b"\xff\xd8\xff", "a picture", "give the splat that was made from it"),
-        (b"RIFF", "a picture or a film", "give the splat that was made from it"),
+        (b"\x89PNG", "an image", "give the splat that was made from it"),
+        (b"\xff\xd8\xff", "an image", "give the splat that was made from it"),
+        (b"RIFF", "an image or a video", "give the splat that was made from it"),
         (b"glTF", "a mesh in glTF", "export it as PLY of a Gaussian splat"),
-        (b"\x93NUMPY", "an array of NumPy", "export it as PLY of a Gaussian splat"),
-        (b"\xff\xfep\0l\0y\0", "a text in UTF-16", "save it as UTF-8, or export it as binary PLY"),
-        (b"\xfe\xff\0p\0l\0y", "a text in UTF-16", "save it as UTF-8, or export it as binary PLY"),
+        (b"\x93NUMPY", "a NumPy array", "export it as PLY of a Gaussian splat"),
+        (b"\xff\xfep\0l\0y\0", "a UTF-16 text file", "save it as UTF-8, or export it as binary PLY"),
+        (b"\xfe\xff\0p\0l\0y", "a UTF-16 text file", "save it as UTF-8, or export it as binary PLY"),
         (b"%PDF", "a PDF document", "give a .ply, .spz, .splat or .ksplat file"),
     ];
     if start.is_empty() {

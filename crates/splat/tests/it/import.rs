@@ -501,16 +501,16 @@ fn other_files_are_named() {
     for (bytes, expected) in [
         (&b""[..], "the file is empty"),
         (b"PK\x03\x04 and so on", "a zip archive, not a splat: unpack it"),
-        (b"\x89PNG\r\n\x1a\n", "a picture"),
+        (b"\x89PNG\r\n\x1a\n", "an image"),
         (b"glTF\x02\0\0\0", "a mesh"),
-        (b"\xff\xfep\0l\0y\0\n\0", "a text in UTF-16, not a splat: save it as UTF-8"),
+        (b"\xff\xfep\0l\0y\0\n\0", "a UTF-16 text file, not a splat: save it as UTF-8"),
         (
             b"No results found for task ID 0\n",
-            "a text, not a splat; it begins with `No results found for task ID 0`",
+            "a text file, not a splat; it begins with `No results found for task ID 0`",
         ),
         ("{\"é\": 1}".as_bytes(), "a text"),
-        (&[0; 64], "no known kind"),
-        (&[0xff; 5000], "no known kind"),
+        (&[0; 64], "not a supported splat file"),
+        (&[0xff; 5000], "not a supported splat file"),
     ] {
         let message = refused(bytes).to_string();
         assert!(message.contains(expected), "{message}");

@@ -166,8 +166,7 @@ impl ClientError {
             }
             Self::MalformedApiKey => "Invalid API key format".to_owned(),
             Self::EmptyApiKey => {
-                "Invalid API key format: the key is empty; is the variable set that should hold it?"
-                    .to_owned()
+                "Invalid API key format: the key is empty; is your environment variable set?".to_owned()
             }
             Self::UnknownApiKey => "Invalid API key".to_owned(),
             Self::MissingContentType => "Missing content-type".to_owned(),
@@ -175,7 +174,7 @@ impl ClientError {
             Self::InvalidJson(what) => format!("Invalid JSON: {what}"),
             Self::Field(what) => format!("Field error: {what}"),
             Self::PictureInJson(what) => format!(
-                "Field error: unknown field `{what}`: pictures are sent in a form, not in JSON: {PICTURE_FORM}"
+                "Field error: unknown field `{what}`: images are sent in a form, not in JSON: {PICTURE_FORM}"
             ),
             Self::PromptAndImage => "Cannot provide both prompt and image. Choose one.".to_owned(),
             Self::NoPrompt => "Must provide either prompt or image".to_owned(),
@@ -220,7 +219,7 @@ impl ClientError {
             }
             Self::BodyTooLarge { bytes_max } => format!("Payload too large: maximum is {bytes_max} bytes"),
             Self::JsonTooLarge { bytes_max } => format!(
-                "Payload too large: maximum is {bytes_max} bytes of JSON; a picture is sent in a form: {PICTURE_FORM}"
+                "Payload too large: maximum is {bytes_max} bytes of JSON; an image is sent in a form: {PICTURE_FORM}"
             ),
             Self::TaskNotFound(what) => format!("Task ID {what} not found"),
             Self::NoResults(what) => format!("No results found for task ID {what}"),

@@ -57,8 +57,8 @@ pub enum HeaderError {
     },
     /// The nonce counts from the start of the miner's machine, not from the Unix epoch.
     #[error(
-        "Not Verified with error: Nonce is no time of this era, as of bittensor before 7.2: install a version from 7.2 to \
-         10"
+        "Not Verified with error: Nonce is not a timestamp, as with bittensor before 7.2: install a version from \
+         7.2 to 10"
     )]
     OutdatedClient,
     /// The nonce is too far in the future.

@@ -79,13 +79,13 @@ pub struct SkippedSlot {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SkipReason {
     /// In the current metagraph the slot is empty.
-    #[error("nobody is registered at its uid here")]
+    #[error("no miner is registered at its uid here")]
     NotRegistered,
     /// In the current metagraph another hotkey holds the slot.
     #[error("another hotkey is registered at its uid here")]
     OtherHotkey,
     /// The slot was empty when the original saved its files.
-    #[error("the original did not know it yet")]
+    #[error("the upstream validator had no record of it yet")]
     Newcomer,
     /// `ratings.json` has no entry for the slot.
     #[error("it has no entry among the ratings")]

@@ -14,7 +14,7 @@ pub(super) const STATUS_MESSAGE: &str = "bt_header_axon_status_message";
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AnswerError {
     /// The validator refused the request.
-    #[error("refused with status {status}: {message}")]
+    #[error("rejected with status {status}: {message}")]
     Refused {
         /// The status code from the header or the body of the answer, or else the HTTP status.
         status: u16,
@@ -22,7 +22,7 @@ pub enum AnswerError {
         message: String,
     },
     /// The answer does not follow the protocol.
-    #[error("cannot parse the answer: {0}")]
+    #[error("cannot parse the response: {0}")]
     Malformed(String),
 }
 
@@ -125,7 +125,7 @@ impl<Fields: for<'de> Deserialize<'de>> Answer<Fields> {
         match code {
             Some(200) => Ok(Self { fields: body.fields, message }),
             Some(status) => Err(AnswerError::Refused { status, message }),
-            None => Err(AnswerError::Malformed("the answer has no status code".to_owned())),
+            None => Err(AnswerError::Malformed("the response has no status code".to_owned())),
         }
     }
 }

@@ -20,13 +20,13 @@ pub enum ChoiceVerdict {
     Neither,
 }
 
-/// A choice among a task's results. It replaces the key's earlier one.
+/// A vote on a task's results. It replaces the key's earlier vote.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct ChoiceRequest {
-    /// What is chosen.
+    /// The voter's verdict.
     pub verdict: ChoiceVerdict,
     /// With `prefer`: the result's `hotkey`, or its generator's name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -34,7 +34,8 @@ pub struct ChoiceRequest {
     /// Whether names and scores were hidden from the person.
     #[serde(default)]
     pub blind: bool,
-    /// The number of results that the person has seen, so that a later one does not lose. Without it, all that the task has.
+    /// The number of results that the voter has seen, so that a later result does not count as a loser. Defaults to all
+    /// results.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "results_seen")]
     pub seen: Option<usize>,
 }
@@ -54,22 +55,22 @@ fn results_seen<'de, D: Deserializer<'de>>(json: D) -> Result<Option<usize>, D::
     Ok(Some(number as usize))
 }
 
-/// A choice that somebody has made.
+/// A vote on a task's results.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct ChoiceBody {
-    /// The owner of its key.
+    /// The owner of the API key that voted.
     pub by: String,
-    /// Whether it is that of the key that asks.
+    /// Whether the requesting key cast this vote.
     pub mine: bool,
-    /// What was chosen.
+    /// The voter's verdict.
     pub verdict: ChoiceVerdict,
-    /// That of the preferred result.
+    /// The hotkey of the preferred result.
     pub hotkey: Option<String>,
     /// Whether names and scores were hidden from the person.
     pub blind: bool,
-    /// When it was made.
+    /// When the vote was cast.
     pub at: String,
     /// The hotkeys of the results that came too late to be compared.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -82,7 +82,9 @@ impl CreateTask {
     /// [`FieldError::Field`] for the first field that is wrong.
     pub fn of(value: Value) -> Result<Self, FieldError> {
         let Value::Object(fields) = value else {
-            return Err(FieldError::Body(ClientError::InvalidJson("it is no object".to_owned())));
+            return Err(FieldError::Body(ClientError::InvalidJson(
+                "the body must be a JSON object".to_owned(),
+            )));
         };
         let mut task = Self::default();
         for (name, value) in fields {
@@ -97,12 +99,15 @@ impl CreateTask {
                 ("model", Value::String(model)) => check_model(&model).map_err(FieldError::Body)?,
                 ("seed", value) => task.extras.seed = chosen_seed_of(&value).map_err(FieldError::Body)?,
                 ("deliver", value) => task.extras.deliveries = read_deliveries(&value)?,
-                ("prompt" | "image" | "webhook" | "model", _) => return Err(wrong(&name, "must be a text")),
+                ("prompt" | "image" | "webhook" | "model", _) => {
+                    return Err(wrong(&name, "must be a string"));
+                }
                 (other, _) => {
                     let detail = match meant(other, &FIELDS) {
                         Some(right) => format!("there is no such field: did you mean `{right}`?"),
                         None => {
-                            "there is no such field; there are `prompt`, `image`, `results`, `seed`, `name`, `tags`, `miners`, `views`, `options`, `queue_secs`, `deliver` and `webhook`"
+                            "there is no such field; the fields are `prompt`, `image`, `results`, `seed`, `name`, \
+                             `tags`, `miners`, `views`, `options`, `queue_secs`, `deliver` and `webhook`"
                                 .to_owned()
                         }
                     };
@@ -127,8 +132,7 @@ pub fn chosen_seed(seed: i32) -> Option<u32> {
 pub fn read_deliveries(value: &Value) -> Result<Vec<Delivery>, FieldError> {
     let read = |(file, url): (&String, &Value)| Some(Delivery::new(file.clone(), url.as_str()?.to_owned()));
     let deliveries = value.as_object().and_then(|files| files.iter().map(read).collect());
-    deliveries
-        .ok_or_else(|| wrong("deliver", r#"must name an address for each file: {"splat.glb": "https://…"}"#))
+    deliveries.ok_or_else(|| wrong("deliver", r#"must name a URL for each file: {"splat.glb": "https://…"}"#))
 }
 
 /// Reads the number of results that a client wants. Numbers above 255 count as 255, which is more than any policy allows.
@@ -161,7 +165,7 @@ fn read_image(text: &str) -> Result<ImageSource, FieldError> {
         Some(address) => address.split_once(";base64,").map(|(_, encoded)| encoded),
         None => Some(text),
     };
-    let encoded = encoded.ok_or_else(|| wrong("image", "a `data:` address must have `;base64,` in it"))?;
+    let encoded = encoded.ok_or_else(|| wrong("image", "a `data:` URL must contain `;base64,`"))?;
     let encoded = without_bytes_quotes(encoded);
     // Some programs break base64 into lines, and some write the alphabet that is safe in URLs.
     let standard = |byte| match byte {
@@ -176,10 +180,11 @@ fn read_image(text: &str) -> Result<ImageSource, FieldError> {
     let decoded = BASE64.decode(bytes);
     decoded.map(ImageSource::Bytes).map_err(|error| {
         if is_file_name(encoded) {
-            let detail = "is the name of a file, not what is in it: send the file in a form (`-F image=@photo.jpg`), or its content in base64";
+            let detail = "is a file name, not the file's content: send the file in a form (`-F image=@photo.jpg`), or its \
+             content in base64";
             return wrong("image", detail);
         }
-        wrong("image", format!("is no base64: {error}"))
+        wrong("image", format!("is not valid base64: {error}"))
     })
 }
 
@@ -238,9 +243,9 @@ mod tests {
     #[test]
     fn errors_name_the_field_and_the_way_out() {
         for (body, expected) in [
-            ("[]", "no object"),
+            ("[]", "must be a JSON object"),
             ("{", "Invalid JSON"),
-            ("{\"prompt\":7}", "#/prompt must be a text"),
+            ("{\"prompt\":7}", "#/prompt must be a string"),
             ("{\"results\":0}", "#/results must be a whole number"),
             ("{\"results\":\"four\"}", "#/results must be"),
             ("{\"results\":-1}", "#/results must be"),
@@ -248,13 +253,13 @@ mod tests {
             ("{\"results\":\"4\"}", "#/results must be"),
             ("'{prompt: a robot}'", "the shell has probably"),
             ("{\"text\":\"a robot\"}", "did you mean `prompt`?"),
-            ("{\"a/b~\":1}", "#/a~1b~0 there is no such field; there are"),
+            ("{\"a/b~\":1}", "#/a~1b~0 there is no such field; the fields are"),
             ("{\"image\":\"data:image/png,x\"}", ";base64,"),
-            ("{\"image\":\"?\"}", "is no base64"),
-            ("{\"image\":\"b'aGk=\"}", "is no base64"),
-            ("{\"image\":\"photos/mug.jpg\"}", "is the name of a file"),
-            ("{\"image\":\"C:\\\\Users\\\\me\\\\my photo.webp\"}", "is the name of a file"),
-            ("{\"image\":\"@mug.png\"}", "is the name of a file"),
+            ("{\"image\":\"?\"}", "is not valid base64"),
+            ("{\"image\":\"b'aGk=\"}", "is not valid base64"),
+            ("{\"image\":\"photos/mug.jpg\"}", "is a file name"),
+            ("{\"image\":\"C:\\\\Users\\\\me\\\\my photo.webp\"}", "is a file name"),
+            ("{\"image\":\"@mug.png\"}", "is a file name"),
         ] {
             let error = parse(body).unwrap_err();
             assert!(error.contains(expected), "{body}: {error}");

@@ -27,20 +27,20 @@ pub struct BatchBody {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct WordsBody {
-    /// What to make, in words.
+    /// A text description of the object.
     #[schema(min_length = 3, max_length = 384)]
     pub prompt: String,
-    /// How many miners shall make it; the network has a largest number.
+    /// The number of miners that generate a result. The network sets a maximum.
     #[schema(format = "double-int", minimum = 1)]
     pub results: Option<u8>,
-    /// For the miners' generators, which get it modulo 2^32; -1 for any.
+    /// The seed for the generators, which receive it modulo 2^32. Use -1 for any seed.
     #[schema(minimum = -9_223_372_036_854_775_808_i64, maximum = 18_446_744_073_709_551_615_u64)]
     pub seed: Option<i64>,
-    /// The `https` address of a server that is told when the task has ended, after the Standard Webhooks specification. The
-    /// body is a `WebhookBody`, the secret is in `GET /v1/usage`.
+    /// The `https` URL that is notified when the task has ended, as in the Standard Webhooks specification. The body is a
+    /// `WebhookBody`, and the signing secret is in `GET /v1/usage`.
     #[schema(format = "uri", max_length = 2000)]
     pub webhook: Option<String>,
-    /// Files of the best result by their names, such as `splat.glb`, each with a presigned `https` address that takes a `PUT`.
+    /// Maps file names of the best result, such as `splat.glb`, to presigned `https` URLs that accept a `PUT`.
     pub deliver: Option<BTreeMap<String, String>>,
 }
 
@@ -48,19 +48,19 @@ pub struct WordsBody {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PictureBody {
-    /// PNG, JPEG or WebP in base64, or the picture's `https` address.
+    /// A PNG, JPEG or WebP image in base64, or the image's `https` URL.
     #[schema(format = Byte)]
     pub image: String,
-    /// How many miners shall make it; the network has a largest number.
+    /// The number of miners that generate a result. The network sets a maximum.
     #[schema(format = "double-int", minimum = 1)]
     pub results: Option<u8>,
-    /// For the miners' generators, which get it modulo 2^32; -1 for any.
+    /// The seed for the generators, which receive it modulo 2^32. Use -1 for any seed.
     #[schema(minimum = -9_223_372_036_854_775_808_i64, maximum = 18_446_744_073_709_551_615_u64)]
     pub seed: Option<i64>,
     /// As for a wish in words.
     #[schema(format = "uri", max_length = 2000)]
     pub webhook: Option<String>,
-    /// Files of the best result by their names, such as `splat.glb`, each with a presigned `https` address that takes a `PUT`.
+    /// Maps file names of the best result, such as `splat.glb`, to presigned `https` URLs that accept a `PUT`.
     pub deliver: Option<BTreeMap<String, String>>,
 }
 
@@ -78,13 +78,13 @@ pub enum CreateTaskForm {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct WordsForm {
-    /// What to make, in words.
+    /// A text description of the object.
     #[schema(min_length = 3, max_length = 384)]
     pub prompt: String,
-    /// How many miners shall make it.
+    /// The number of miners that generate a result.
     #[schema(format = "double-int", minimum = 1, nullable = false)]
     pub results: Option<u8>,
-    /// For the miners' generators, which get it modulo 2^32; -1 for any.
+    /// The seed for the generators, which receive it modulo 2^32. Use -1 for any seed.
     #[schema(minimum = -9_223_372_036_854_775_808_i64, maximum = 18_446_744_073_709_551_615_u64, nullable = false)]
     pub seed: Option<i64>,
 }
@@ -96,10 +96,10 @@ pub struct PictureForm {
     /// A file: PNG, JPEG or WebP.
     #[schema(format = Binary)]
     pub image: String,
-    /// How many miners shall make it.
+    /// The number of miners that generate a result.
     #[schema(format = "double-int", minimum = 1, nullable = false)]
     pub results: Option<u8>,
-    /// For the miners' generators, which get it modulo 2^32; -1 for any.
+    /// The seed for the generators, which receive it modulo 2^32. Use -1 for any seed.
     #[schema(minimum = -9_223_372_036_854_775_808_i64, maximum = 18_446_744_073_709_551_615_u64, nullable = false)]
     pub seed: Option<i64>,
 }

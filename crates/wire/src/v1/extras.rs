@@ -9,9 +9,9 @@ use super::timestamp;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct WebhookState {
-    /// Where it goes.
+    /// The webhook's URL.
     pub url: String,
-    /// Its tries, the oldest first.
+    /// The delivery attempts, oldest first.
     pub tries: Vec<TryBody>,
 }
 
@@ -19,11 +19,11 @@ pub struct WebhookState {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct TryBody {
-    /// When it ended.
+    /// When the task ended.
     pub at: String,
-    /// The HTTP status of the answer.
+    /// The HTTP status of the response.
     pub status: Option<u16>,
-    /// Why there was no answer.
+    /// Why there was no response.
     pub error: Option<String>,
 }
 
@@ -31,13 +31,13 @@ pub struct TryBody {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct DeliveryBody {
-    /// Which file of the best result.
+    /// The name of a file of the best result.
     pub file: String,
-    /// Where it goes, without the signature.
+    /// The destination URL, without its signature.
     pub url: String,
     /// `pending`, `delivered` or `failed`.
     pub status: String,
-    /// The last try.
+    /// The latest attempt.
     pub last_try: Option<TryBody>,
 }
 
@@ -46,7 +46,7 @@ pub struct DeliveryBody {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ShareRequest {
-    /// The number in the addresses of its files; the best result if none is given.
+    /// The result's number, as in the URLs of its files. Defaults to the best result.
     #[cfg_attr(feature = "openapi", schema(minimum = 1, maximum = 255))]
     #[serde(default, deserialize_with = "whole_number")]
     pub result: Option<u8>,
@@ -62,25 +62,25 @@ fn whole_number<'de, D: Deserializer<'de>>(json: D) -> Result<Option<u8>, D::Err
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SharedResult {
-    /// The address of its page.
+    /// The URL of the result's public page.
     pub url: String,
-    /// The number in the addresses of its files.
+    /// The result's number, as in the URLs of its files.
     pub result: u16,
 }
 
-/// The links of a public result. These addresses are whole URLs, and need no key.
+/// The links of a public result. The URLs are absolute, and need no API key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ShareBody {
-    /// Its page.
+    /// The URL of the result's page.
     pub url: String,
-    /// HTML that shows it in another page.
+    /// HTML that embeds the result in another page.
     pub embed: String,
-    /// Its picture.
+    /// The URL of the result's image.
     pub picture: String,
-    /// One HTML file that shows it without a network.
+    /// A single HTML file that shows the result offline.
     pub download: String,
-    /// When all of them end, unless the task is kept.
+    /// When the links expire, unless the task is kept.
     pub expires_at: Option<String>,
 }
 
@@ -90,7 +90,7 @@ pub struct ShareBody {
 pub struct Storage {
     /// The bytes of its kept tasks.
     pub used_bytes: u64,
-    /// The most that they may be.
+    /// The storage limit in bytes.
     pub limit_bytes: u64,
 }
 

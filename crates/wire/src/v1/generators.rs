@@ -4,37 +4,37 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-/// The miners of a network on demand, the best first. A competition lists none.
+/// The generators of an on-demand network, best first. A competition lists none.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct GeneratorList {
     /// One for each miner.
     pub generators: Vec<Generator>,
-    /// The number of miners that make a task which names no number of results. It is also the largest.
+    /// The default and maximum number of results per task.
     pub results_max: u8,
 }
 
-/// A miner, as a client chooses it.
+/// A generator that a client can select.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct Generator {
-    /// What a task's `miners` calls it.
+    /// The name to use in a task's `miners`.
     pub name: String,
-    /// Its address.
+    /// The generator's hotkey.
     pub hotkey: String,
     /// `ready`, `working`, `paused` or `away`.
     pub state: String,
-    /// Why it is paused.
+    /// Why the generator is paused.
     pub cause: Option<String>,
-    /// Its rating.
+    /// The generator's rating.
     pub rating: f64,
-    /// Its median time for an object; none before its first.
+    /// The median time per object in seconds. Null before the first object.
     pub median_secs: Option<f64>,
-    /// The paid calls that it makes for a text: 0 if it is free, none if it takes no texts.
+    /// The number of paid calls for a text task: 0 if the generator is free, null if it accepts no text prompts.
     pub text_calls: Option<u32>,
-    /// The same for a picture.
+    /// The number of paid calls for an image task: 0 if the generator is free, null if it accepts no images.
     pub image_calls: Option<u32>,
     /// The price of a call in US dollars, if the operator has given one.
     pub usd_per_call: Option<f64>,
@@ -42,7 +42,7 @@ pub struct Generator {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(nullable = false))]
     pub text_cost: Option<Cost>,
-    /// The same for an image task.
+    /// The cost of one image task. Absent if the generator has no list prices.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(nullable = false))]
     pub image_cost: Option<Cost>,
@@ -97,7 +97,7 @@ pub struct GeneratorOption {
 pub struct Cost {
     /// The number of paid calls.
     pub calls: u64,
-    /// What those with a price have cost, in US dollars; none if none had one.
+    /// The cost of the calls with a known price, in US dollars. Null if no call has a price.
     pub usd: Option<f64>,
     /// The calls that `usd` leaves out, because they have no price. Absent if `usd` covers all calls, or is null.
     #[serde(default, skip_serializing_if = "is_zero")]

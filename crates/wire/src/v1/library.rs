@@ -5,18 +5,18 @@ use sn17_core::UnixMs;
 use sn17_core::library::{Fullness, Library};
 use time::{Date, Month};
 
-/// Whether a network on demand keeps its objects, and how much room is left for those of all its teams.
+/// Whether an on-demand network keeps its objects, and how much of the storage quota its teams have used.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct LibraryState {
     /// Whether new tasks stay until they are deleted.
     pub keeps: bool,
-    /// The size of its files.
+    /// The total size of the library's files in bytes.
     pub used_bytes: u64,
-    /// From this size on, new tasks are refused.
+    /// The storage quota in bytes. New tasks are rejected once the quota is reached.
     pub room_bytes: u64,
-    /// For people, once it is nearly full.
+    /// A message for users if the library is nearly full.
     pub warning: Option<String>,
 }
 
@@ -30,7 +30,7 @@ impl LibraryState {
         let trouble = match library.fullness() {
             Fullness::Roomy => return state,
             Fullness::NearlyFull => "is nearly full",
-            Fullness::Full => "is full and takes no new task",
+            Fullness::Full => "is full and accepts no new tasks",
         };
         state.warning = Some(format!(
             "the library {trouble} ({}): delete objects, or have the operator run `sn17 storage --quota SIZE`",

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The addresses of a result's closed mesh, of at most 50,000 triangles. The first request for each takes a few seconds.
+/// The URLs of a result's closed mesh, which has at most 50,000 triangles. The first request for each takes a few seconds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
@@ -23,16 +23,16 @@ pub struct Meshes {
     pub zip: String,
 }
 
-/// The mesh that a result's generator has made itself, with its materials.
+/// The source mesh that a result's generator returned, with its materials.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct Original {
-    /// Its address.
+    /// The URL of the GLB file.
     pub glb: String,
-    /// Its size.
+    /// The file's size in bytes.
     pub bytes: u64,
-    /// False while it is being sent and checked. It may still be refused then.
+    /// False while the mesh is being uploaded and checked. The mesh may still be rejected then.
     pub ready: bool,
 }
 

@@ -38,12 +38,12 @@ impl TaskOptions {
                 ("name", Some(value)) => {
                     options.add(
                         field,
-                        value.as_str().ok_or_else(|| WrongField::new(field, "must be a text"))?,
+                        value.as_str().ok_or_else(|| WrongField::new(field, "must be a string"))?,
                     )?;
                 }
                 (_, Some(value)) => {
                     let no_list =
-                        || WrongField::new(field, r#"must be a list of texts, such as ["one", "two"]"#);
+                        || WrongField::new(field, r#"must be an array of strings, such as ["one", "two"]"#);
                     for item in value.as_array().ok_or_else(no_list)? {
                         options.add(field, item.as_str().ok_or_else(no_list)?)?;
                     }

@@ -2,14 +2,14 @@
 
 use serde::{Deserialize, Serialize};
 
-/// An error: the body of an answer with the media type `application/problem+json`.
+/// An error: the body of a response with the media type `application/problem+json`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Problem {
-    /// The kind of the problem, for programs to compare. Its address explains it.
+    /// The problem's type, for programs to compare. The URL leads to an explanation.
     #[serde(rename = "type")]
     pub kind: String,
-    /// The kind in words.
+    /// A short description of the problem's type.
     pub title: String,
     /// The HTTP status.
     pub status: u16,
@@ -24,7 +24,7 @@ pub struct Problem {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct WrongField {
-    /// Where it is in the body: a JSON pointer (RFC 6901) as a fragment.
+    /// The field's location in the body: a JSON pointer (RFC 6901) as a URI fragment.
     pub pointer: String,
     /// What is wrong with it.
     pub detail: String,
@@ -103,8 +103,8 @@ impl ProblemKind {
         match self {
             Self::InvalidRequest => (
                 "invalid-request",
-                "The request cannot be read",
-                "Correct it as `detail` says; it fails again as it is.",
+                "The request is malformed",
+                "Correct the request as `detail` says. Retrying it unchanged fails again.",
             ),
             Self::InvalidField => (
                 "invalid-field",
@@ -114,34 +114,36 @@ impl ProblemKind {
             Self::PromptRefused => (
                 "prompt-refused",
                 "The prompt is not accepted here",
-                "The operator of this network has rules for prompts; ask for something else.",
+                "The prompt breaks a rule of this network's operator. Use a different prompt.",
             ),
             Self::Unauthorized => (
                 "unauthorized",
-                "The API key is missing or wrong",
-                "Send `Authorization: Bearer KEY`. The operator of the network makes keys.",
+                "The API key is missing or invalid",
+                "Send `Authorization: Bearer KEY`. The operator of the network issues API keys.",
             ),
             Self::Forbidden => ("forbidden", "This is not allowed", "`detail` says why."),
             Self::NotFound => (
                 "not-found",
-                "There is no such thing",
+                "The resource does not exist",
                 "It has never existed, has been deleted or has expired, or belongs to another API key.",
             ),
-            Self::MethodNotAllowed => {
-                ("method-not-allowed", "The path has no such method", "`/openapi.json` has all methods.")
-            }
+            Self::MethodNotAllowed => (
+                "method-not-allowed",
+                "The method is not allowed",
+                "`/openapi.json` lists the methods of each path.",
+            ),
             Self::NotReady => {
-                ("not-ready", "It is not there yet", "Follow the task until it has ended, then ask again.")
+                ("not-ready", "The resource is not ready", "Wait until the task has ended, then retry.")
             }
             Self::KeyReused => (
                 "idempotency-key-reused",
                 "The Idempotency-Key belongs to another request",
                 "Use a new key for each new task, and the same one only to repeat a request.",
             ),
-            Self::TooLarge => ("too-large", "The request is too large", "`detail` says the limit."),
+            Self::TooLarge => ("too-large", "The request is too large", "`detail` states the limit."),
             Self::UnsupportedMediaType => (
                 "unsupported-media-type",
-                "The format of the body is not known",
+                "The media type is not supported",
                 "Send JSON with `Content-Type: application/json`, or a form.",
             ),
             Self::RangeNotSatisfiable => (
@@ -152,22 +154,22 @@ impl ProblemKind {
             Self::QuotaExceeded => (
                 "quota-exceeded",
                 "The quota of the API key is used up",
-                "Ask again after the seconds in `Retry-After`. `GET /v1/usage` shows all quotas.",
+                "Retry after the seconds in `Retry-After`. `GET /v1/usage` shows all quotas.",
             ),
             Self::TooManyRequests => (
                 "too-many-requests",
                 "There are too many requests",
-                "Ask again after the seconds in `Retry-After`.",
+                "Retry after the seconds in `Retry-After`.",
             ),
             Self::Internal => (
                 "internal",
-                "The request has failed on our side",
-                "Ask again later. The operator finds the cause by the answer's `x-request-id`.",
+                "Internal server error",
+                "Retry later. The operator can find the cause in the log by the response's `x-request-id`.",
             ),
             Self::Unavailable => (
                 "unavailable",
                 "The network cannot serve the request now",
-                "Ask again after the seconds in `Retry-After`.",
+                "Retry after the seconds in `Retry-After`.",
             ),
         }
     }

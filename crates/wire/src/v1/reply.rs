@@ -111,26 +111,26 @@ pub struct TaskReply {
     pub generated_images: BTreeMap<String, String>,
 }
 
-/// A result that the network has refused, and that its client may fetch all the same.
+/// A result that the network has rejected. The client can still download it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct RefusedResult {
-    /// Its miner's address.
+    /// The miner's hotkey.
     pub hotkey: String,
-    /// Why it was refused.
+    /// Why the result was rejected.
     pub reason: String,
-    /// None if it could not be rendered.
+    /// Null if the result could not be rendered.
     pub score: Option<f64>,
     /// Whether synthetic models made the score, which then means nothing.
     pub synthetic: bool,
-    /// The address of the file as its miner sent it.
+    /// The URL of the file as the miner submitted it.
     pub file: String,
-    /// None if it could not be rendered.
+    /// Null if the result could not be rendered.
     pub pictures: Option<Pictures>,
-    /// None if it could not be rendered.
+    /// Null if the result could not be rendered.
     pub splats: Option<Splats>,
-    /// The generator's own mesh, if it has made one.
+    /// The source mesh, if the generator returned one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub original: Option<Original>,
 }

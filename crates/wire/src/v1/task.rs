@@ -12,7 +12,7 @@ use crate::ss58;
 /// The pictures of a result, by the names of their files.
 pub const RESULT_PICTURES: [&str; 3] = ["front.png", "grid.png", "turntable.webp"];
 
-/// How far a task is.
+/// The status of a task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
@@ -39,76 +39,77 @@ pub fn read_status(name: &str) -> Option<Status> {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct TaskBody {
-    /// Its id.
+    /// The task's id.
     pub id: String,
-    /// Its address.
+    /// The generator's hotkey.
     pub url: String,
-    /// How far it is. `succeeded`, `failed` and `cancelled` never change.
+    /// The task's status. `succeeded`, `failed` and `cancelled` are final.
     pub status: Status,
-    /// The text that it was made from; none for a picture.
+    /// The text prompt. Null for an image prompt.
     pub prompt: Option<String>,
-    /// The address of the picture that it was made from; none for a text.
+    /// The URL of the prompt image. Null for a text prompt.
     pub image: Option<String>,
-    /// When it was accepted.
+    /// When the task was created.
     pub created_at: String,
-    /// When it ended.
+    /// When the task ended.
     pub ended_at: Option<String>,
-    /// When it is deleted with all its files; none while it is open, and in the library.
+    /// When the task and its files are deleted. Null while the task is open, and in the library.
     pub expires_at: Option<String>,
-    /// Its place in line, 1 for the next; none once a miner has it, and on hosts that do not count.
+    /// The task's position in the queue, starting at 1. Null once a miner has the task, and on hosts that do not track
+    /// positions.
     pub position: Option<u64>,
-    /// The number of miners that may make it.
+    /// The number of miners that may generate a result.
     pub wanted_results: u8,
-    /// The number of miners that work on it now.
+    /// The number of miners that are working on the task.
     pub miners_at_work: usize,
-    /// Why it failed.
+    /// Why the task failed.
     pub failure: Option<String>,
-    /// What miners have made so far, the best first.
+    /// The results so far, best first.
     #[serde(serialize_with = "with_meshes")]
     pub results: Vec<TaskResult>,
     /// The seed that the miners get, if the request had one.
     #[cfg_attr(feature = "openapi", schema(format = Int64))]
     pub seed: Option<u32>,
-    /// Whether it is kept beyond the usual time.
+    /// Whether the task is kept beyond the usual lifetime.
     #[serde(default)]
     pub kept: bool,
-    /// Its public result.
+    /// The task's shared result.
     pub share: Option<SharedResult>,
     /// The files that go to the client's own storage.
     #[serde(default)]
     pub deliveries: Vec<DeliveryBody>,
-    /// Its webhook with the tries so far; none in the webhook's own message.
+    /// The webhook and its delivery attempts. Null in the webhook's own body.
     pub webhook: Option<WebhookState>,
 }
 
-/// What one miner has made.
+/// One miner's result for a task.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct TaskResult {
     /// The miner's uid in the subnet; null if it is not registered there, as the miners of other validators may be.
     pub uid: Option<u16>,
-    /// The miner's address.
+    /// The miner's hotkey.
     pub hotkey: String,
     /// The miner's rating at that time; null if it is not registered.
     pub rating: Option<f64>,
-    /// Whether it is the best result so far, or the one that a person has preferred.
+    /// Whether this is the best result so far, or the result that a vote has preferred.
     pub best: bool,
-    /// Its score, at most 1.
+    /// The score, at most 1.
     pub score: f64,
     /// Whether the score was made with synthetic model weights, and so says nothing about quality.
     pub synthetic: bool,
     /// The models that made the score: `original`, `open`, `synthetic` or `other`. Scores of different models cannot be compared.
     #[serde(default)]
     pub models: String,
-    /// What the score was computed from; none in lists, and if another validator has scored it.
+    /// The components of the score. Null in lists, and if another validator scored the result.
     pub metrics: Option<Measured>,
-    /// How the judge compared it with the other results; none if it did not.
+    /// How the judge compared this result with the other results. Null without a comparison.
     pub comparison: Option<Comparison>,
     /// The size of the SPZ file in bytes.
     pub splat_bytes: u64,
-    /// The addresses of its pictures.
+    /// The URLs of the result's images.
     pub pictures: Pictures,
-    /// The addresses of its splat; none while the task is open, so that nobody submits a copy.
+    /// The URLs of the result's splat. Null while the task is open, so that no miner can submit a copy.
     pub splats: Option<Splats>,
 }
 
@@ -138,7 +139,7 @@ fn with_meshes<S: Serializer>(results: &[TaskResult], serializer: S) -> Result<S
 pub struct Measured {
     /// Agreement with the prompt.
     pub alignment: f64,
-    /// Quality of the pictures.
+    /// Quality of the rendered views.
     pub iqa: f64,
     /// Perceptual similarity of neighbouring views. Model sets before `open-5` compute it by SSIM instead of LPIPS.
     pub lpips: f64,
@@ -146,7 +147,7 @@ pub struct Measured {
     pub ssim: f64,
 }
 
-/// The judge's opinion of a result beside the others.
+/// The outcome of the judge's comparison of a result with the other results.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
@@ -161,7 +162,7 @@ pub enum Comparison {
     Copy,
 }
 
-/// The addresses of a result's pictures.
+/// The URLs of a result's images.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Pictures {
@@ -173,7 +174,7 @@ pub struct Pictures {
     pub turntable: String,
 }
 
-/// The addresses of a result's splat. +Y is up, but down in `sog` and `splat`, as their viewers expect.
+/// The URLs of a result's splat. +Y is up, except in `sog` and `splat`, whose viewers expect +Y to be down.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Splats {
@@ -195,26 +196,26 @@ pub struct Splats {
     pub ply: String,
     /// `.splat`, as many viewers read it.
     pub splat: String,
-    /// The content of the SPZ file without its compression, for viewers in browsers. The answer may be encoded with zstd,
-    /// which browsers undo by themselves.
+    /// The uncompressed content of the SPZ file, for viewers in browsers. The response may be encoded with zstd, which browsers
+    /// decode automatically.
     pub unpacked: String,
 }
 
-/// What became of the tasks of one request.
+/// The outcome of each task in one request.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct BatchReply {
-    /// One for each task, in the same order.
+    /// One item for each task, in the same order.
     pub items: Vec<BatchItem>,
 }
 
-/// A task that was accepted, or why it was not.
+/// An accepted task, or the reason for its rejection.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct BatchItem {
     /// The task.
     pub task: Option<TaskBody>,
-    /// Why there is none.
+    /// Why the task was rejected.
     pub problem: Option<Problem>,
 }
 
@@ -224,7 +225,7 @@ pub struct BatchItem {
 pub struct TaskPage {
     /// The tasks, the latest first.
     pub tasks: Vec<TaskBody>,
-    /// The `cursor` of the next page; none at the end.
+    /// The `cursor` of the next page. Null on the last page.
     pub next_cursor: Option<String>,
 }
 

@@ -15,13 +15,13 @@ const MINERS_MAX: usize = 8;
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct Waiting {
-    /// In words.
+    /// A description for users.
     pub reason: String,
     /// Whether nothing happens until a miner comes back or its pause ends.
     pub blocked: bool,
-    /// When it fails if no miner has made it by then. The time of a stop is added later.
+    /// When the task fails if no miner has delivered by then. Downtime of the network is added later.
     pub fails_at: Option<String>,
-    /// Up to eight of the miners that have it or could take it.
+    /// Up to eight miners that have the task or could take it.
     pub miners: Vec<MinerState>,
 }
 
@@ -30,15 +30,15 @@ pub struct Waiting {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct MinerState {
-    /// Its name, or else its address.
+    /// The miner's name, or its hotkey if it has no name.
     pub name: String,
     /// `ready`, `working`, `paused` or `away`.
     pub state: String,
     /// Why it is paused, or takes only one kind of task at the moment.
     pub cause: Option<String>,
-    /// When that ends, if it is known.
+    /// When the pause or restriction ends, if known.
     pub until: Option<String>,
-    /// When a miner that is away was last seen; none if it never was.
+    /// When an offline miner was last seen. Null if the miner has never been seen.
     pub since: Option<String>,
 }
 
@@ -92,13 +92,13 @@ impl Waiting {
         let reason = if wait.is_being_scored && wait.holders.is_empty() {
             "its objects are being scored and compared".to_owned()
         } else if miners.is_empty() && wait.has_choice {
-            "no miner that it names is left to take it: cancel it, and ask again with another".to_owned()
+            "none of the selected generators is available any more: cancel the task, and select another generator".to_owned()
         } else if miners.is_empty() {
-            "no miner of this network can take it until the operator adds one".to_owned()
+            "no generator of this network supports the task: ask the operator to add one".to_owned()
         } else if blocked || wait.candidates.is_empty() {
             miners.iter().map(MinerState::words).collect::<Vec<_>>().join("; ")
         } else if let Some(awaited) = &wait.awaited {
-            format!("it waits for {}, which is rated higher than those that are free", name_of(awaited))
+            format!("it waits for {}, which is rated higher than the free generators", name_of(awaited))
         } else {
             "it waits for its turn".to_owned()
         };

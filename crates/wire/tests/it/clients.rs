@@ -64,7 +64,7 @@ fn json_requests_have_three_fields_and_others_are_ignored() {
     assert_eq!(parse("{}"), Ok(AddTaskJson::default()));
     let unused = r#"{"prompt": "robot", "image": null, "images": [], "steps": 30, "Seed": "x"}"#;
     assert_eq!(parse(unused).unwrap().prompt.as_deref(), Some("robot"));
-    let form = "pictures are sent in a form, not in JSON: curl -F image=@photo.jpg -H \"x-api-key: $KEY\" https://HOST/add_task";
+    let form = "images are sent in a form, not in JSON: curl -F image=@photo.jpg -H \"x-api-key: $KEY\" https://HOST/add_task";
     for (name, body) in [
         ("image", r#"{"image": "iVBORw0KGgo="}"#),
         ("image_url", r#"{"prompt": "x", "image_url": "https://example.org/1.png"}"#),
@@ -125,7 +125,7 @@ fn json_is_read_in_every_encoding_and_explained_if_it_is_none() {
         (b"{prompt:a red robot}", by_shell, "{prompt:a red robot}"),
         (b"{'prompt': 'a red robot'}", by_shell, "{'prompt': 'a red robot'}"),
         (br#"{\"prompt\": \"x\"}"#, "left the backslashes in", r#"{\"prompt\": \"x\"}"#),
-        (b"@task.json", "the name of a file", "@task.json"),
+        (b"@task.json", "a file name", "@task.json"),
         ("{“prompt”: “x”}".as_bytes(), "the quotes are typographic", "{“prompt”: “x”}"),
         (
             b"{\"prompt\": \"gr\xfcn\"}",
@@ -216,8 +216,7 @@ fn forms_have_four_fields() {
         let text = format!("Bad request: Field error: unknown field `{name}`: did you mean `{right}`?");
         check(FormField::of(Some(name)), 400, &text);
     }
-    let text =
-        "Bad request: Field error: unknown field `steps`: there are `prompt`, `image`, `model` and `seed`";
+    let text = "Bad request: Field error: unknown field `steps`: the fields are `prompt`, `image`, `model` and `seed`";
     check(FormField::of(Some("steps")), 400, text);
     check(FormField::of(None), 400, "Bad request: Field error: a part has no name");
     let (_, text) = answer(FormField::of(Some(&"a\r\n".repeat(1000))));
@@ -289,7 +288,7 @@ fn every_other_error_has_its_status_and_text() {
         (
             ClientError::JsonTooLarge { bytes_max: 9 },
             413,
-            "Bad request: Payload too large: maximum is 9 bytes of JSON; a picture is sent in a form: curl -F image=@photo.jpg -H \"x-api-key: $KEY\" https://HOST/add_task",
+            "Bad request: Payload too large: maximum is 9 bytes of JSON; an image is sent in a form: curl -F image=@photo.jpg -H \"x-api-key: $KEY\" https://HOST/add_task",
         ),
         (ClientError::TaskNotFound(ID), 404, "Task ID 123e4567-e89b-12d3-a456-426614174001 not found"),
         (

@@ -153,7 +153,7 @@ const HAND_MADE: [(&str, i64, Expected); 38] = [
     // The original lets it pass, as its signer wrote Python's `None` for the uuid as the server does.
     ("raw_uuid_missing_signed_None", 10, Refused(401, "Missing UUID")),
     ("raw_hotkey_missing", 10, Refused(401, "No SS58 formatted address or public key provided.")),
-    ("raw_hotkey_garbage", 10, Refused(401, "Invalid SS58 address: not the base58 text of 35 bytes")),
+    ("raw_hotkey_garbage", 10, Refused(401, "Invalid SS58 address: not a base58 encoding of 35 bytes")),
     ("raw_get_root", 0, Refused(401, "No SS58 formatted address or public key provided.")),
     ("raw_hyphen_headers", 10, Refused(401, "No SS58 formatted address or public key provided.")),
     ("raw_body_hash_header_wrong_but_signed", 10, Refused(401, "Body hash mismatch")),

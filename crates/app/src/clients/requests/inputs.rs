@@ -25,7 +25,8 @@ pub(super) async fn lack_of_support(
 ) -> PortResult<Option<WrongField>> {
     let Some(field) = inputs.field() else { return Ok(None) };
     if app.policy.tasks.organic_route.has_validators() {
-        let detail = "this network lends its tasks to validators, who take only a prompt; leave it out";
+        let detail =
+            "this network lends its tasks to validators, which accept only a prompt; omit this field";
         return Ok(Some(WrongField::new(field, detail)));
     }
     let list = app.generators().await?;

@@ -95,7 +95,7 @@ pub(super) async fn deliver(
     if !memory.grow(format.and_then(|format| format.memory_bytes(&file).ok()).unwrap_or(0)) {
         let is_too_large = memory.own > MEMORY_BYTES;
         return if is_too_large {
-            failed("the result is too large to be converted: ask for splat.spz")
+            failed("the result is too large to be converted: request splat.spz")
         } else {
             Ok(None)
         };

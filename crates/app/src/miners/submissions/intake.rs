@@ -122,7 +122,7 @@ impl<'a> Intake<'a> {
                 Ok(checked) => checked,
                 // The picture has expired. The miner's next pull assigns another task.
                 Err(error) if error.kind == PortErrorKind::NotFound => {
-                    let reply = SubmitReply::Ignored { reason: "the task's picture has expired" };
+                    let reply = SubmitReply::Ignored { reason: "the task's image has expired" };
                     self.discard_unless_kept(&reply).await;
                     return Ok(Received { fields, reply, upload_url: None });
                 }

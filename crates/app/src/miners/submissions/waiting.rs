@@ -22,7 +22,7 @@ pub(super) async fn may_wait(app: &App, until: UnixMs) -> Option<UnixMs> {
         Ok(true) => Some(end.min(until)),
         Ok(false) => None,
         Err(error) => {
-            tracing::warn!(%error, "nobody knows how many miners wait");
+            tracing::warn!(%error, "cannot count the waiting miners");
             None
         }
     }

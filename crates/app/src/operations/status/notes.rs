@@ -82,7 +82,7 @@ impl App {
         let at = self.now();
         let replace = move |_| Some(WorkerNote { at, value: note.clone() });
         if let Err(error) = self.update_record(name, replace).await {
-            tracing::warn!(%error, "cannot leave a note for the status");
+            tracing::warn!(%error, "cannot record a status note");
         }
     }
 }

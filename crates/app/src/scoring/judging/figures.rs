@@ -221,7 +221,7 @@ impl Judge for Counted<'_> {
             Err(JudgeError::Throttled { .. }) => {}
             Err(error) => condition.failure = Some(error.clone()),
         });
-        tracing::debug!(judge.reply = reply.label(), duration_ms, "the judge was asked");
+        tracing::debug!(judge.reply = reply.label(), duration_ms, "the judge was called");
         answer
     }
 

@@ -62,13 +62,13 @@ pub trait Judge: Send + Sync {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum JudgeError {
     /// Its answer is not of the requested form.
-    #[error("the judge's answer cannot be used: {0}")]
+    #[error("the judge's response cannot be used: {0}")]
     Invalid(String),
     /// Its server is not there, as during a restart.
-    #[error("the judge is away: {0}")]
+    #[error("the judge is offline: {0}")]
     Away(String),
     /// It fails, or does not answer in time.
-    #[error("the judge does not answer: {0}")]
+    #[error("the judge does not respond: {0}")]
     Unavailable(String),
     /// The comparison takes longer than a function may run. A retry would be paid for and cut off again.
     #[error("the judge is too slow for one invocation of the function; use a faster model, or containers")]

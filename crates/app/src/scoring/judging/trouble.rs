@@ -45,11 +45,11 @@ pub const fn advice(trouble: Trouble) -> &'static str {
              answers yes or no"
         }
         Trouble::Constant => {
-            "the judge gives the same answer whatever it is shown. Small models need --judge-question single, and a server \
-             that tells probabilities; or use --judge built-in"
+            "the judge gives the same verdict for every input. Small models need --judge-question single, and a \
+             server that returns probabilities; or use --judge built-in"
         }
         Trouble::Wrong => {
-            "the judge fails questions whose answers are known. Use another model, or --judge built-in"
+            "the judge fails canaries, whose outcome is known. Use another model, or --judge built-in"
         }
     }
 }

@@ -7,12 +7,12 @@ async fn what_a_draw_rests_on_is_counted_and_said() {
     type Prefers = fn(&str, &str) -> Worst;
     let biased: Prefers = |_, _| Worst::Second;
     for (judge, neutral, ground, explanation) in [
-        (biased, [None, None], Ground::Orders, "asked in both orders, the judge contradicts itself"),
+        (biased, [None, None], Ground::Orders, "the judge contradicts itself when the order is swapped"),
         (
             obedient as Prefers,
             [Some("good grey"), Some("grey")],
             Ground::Neutral,
-            "pictures in which nothing can be read do not bear it out",
+            "the neutral images do not confirm the verdict",
         ),
     ] {
         let world = World::new(|_| {}).await;

@@ -47,11 +47,11 @@ async fn outcome(measured: [Measured; 2], models: [ModelSet; 2]) -> (Outcome, St
 async fn du_1_without_a_judge_the_better_metrics_win() {
     let open = [ModelSet::Open; 2];
     for (left, right, expected, why) in [
-        ((0.9, 0.9, 0.8), (0.1, 0.9, 0.8), Outcome::Left, "agrees less with the prompt"),
-        ((0.9, 0.5, 0.8), (0.8, 0.9, 0.8), Outcome::Right, "has less quality"),
+        ((0.9, 0.9, 0.8), (0.1, 0.9, 0.8), Outcome::Left, "matches the prompt less well"),
+        ((0.9, 0.5, 0.8), (0.8, 0.9, 0.8), Outcome::Right, "has lower quality"),
         ((0.9, 0.9, 0.8), (0.8, 0.9, 0.8), Outcome::Draw, "equally good"),
-        ((0.9, 0.9, 0.05), (0.8, 0.5, 0.8), Outcome::Draw, "a flat thing"),
-        ((0.9, 0.9, 0.08), (0.8, 0.5, 0.9), Outcome::Left, "has less quality"),
+        ((0.9, 0.9, 0.05), (0.8, 0.5, 0.8), Outcome::Draw, "a flat object"),
+        ((0.9, 0.9, 0.08), (0.8, 0.5, 0.9), Outcome::Left, "has lower quality"),
     ] {
         let (found, explanation) = outcome([left, right], open).await;
         assert_eq!(found, expected, "{explanation}");

@@ -47,7 +47,10 @@ pub enum Applied {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RowRejection {
-    #[error("there is no such batch: it has been deleted, or belongs to another key or team")]
+    #[error(
+        "there is no such batch: it has been deleted, or belongs to another key or team; `sn17 batches` or `GET \
+     /v1/batches` lists your batches and their ids"
+    )]
     UnknownBatch,
     #[error("the batch was cancelled after this list was planned: send the list again to continue")]
     Cancelled,

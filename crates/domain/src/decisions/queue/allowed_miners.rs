@@ -64,11 +64,11 @@ pub fn resolve(
 ) -> Result<Vec<Maker>, String> {
     let takers: Vec<Maker> =
         miners.iter().filter(|miner| takes(statuses, miner.hotkey, kind)).cloned().collect();
-    let prompts = if kind == PromptKind::Text { "texts" } else { "pictures" };
+    let prompts = if kind == PromptKind::Text { "text prompts" } else { "images" };
     let mut allowed = Vec::new();
     for name in names {
         let Some(miner) = find_miner(miners, name) else {
-            return Err(format!("no miner is called {name:?}; {}", advice(&takers, prompts)));
+            return Err(format!("there is no generator {name:?}; {}", advice(&takers, prompts)));
         };
         if !allowed.contains(miner) {
             allowed.push(miner.clone());
@@ -95,10 +95,10 @@ fn takes(statuses: &[MinerStatus], hotkey: Hotkey, kind: PromptKind) -> bool {
 
 fn advice(takers: &[Maker], prompts: &str) -> String {
     match takers.len() {
-        0 => format!("no miner of this network takes {prompts}"),
+        0 => format!("no generator of this network takes {prompts}"),
         1..=LISTED_MAX => format!("for {prompts}, choose from {}", names_of(takers)),
         _ => format!(
-            "for {prompts}, choose from {} and the others of `GET /v1/generators`",
+            "for {prompts}, choose from {} and the others that `sn17 generators` or `GET /v1/generators` lists",
             names_of(&takers[..LISTED_MAX])
         ),
     }

@@ -214,7 +214,7 @@ pub fn chosen<'a>(list: &'a GeneratorList, names: &[String]) -> Result<Vec<&'a G
     let is_known = |name: &&String| list.generators.iter().any(|generator| is_called(generator, name));
     if let Some(name) = names.iter().find(|name| !is_known(name)) {
         let known: Vec<&str> = list.generators.iter().map(|generator| generator.name.as_str()).collect();
-        return Err(format!("there is no generator `{name}`; there are: {}", known.join(", ")));
+        return Err(format!("there is no generator `{name}`; the generators are: {}", known.join(", ")));
     }
     let is_chosen =
         |generator: &&Generator| names.is_empty() || names.iter().any(|name| is_called(generator, name));

@@ -127,7 +127,8 @@ fn explain(generators: &[&Generator], inputs: &TaskInputs) -> WrongField {
     let is_taken = |view: &&View| generators.iter().any(|generator| has_view(&generator.views, **view));
     if let Some(view) = inputs.views.keys().find(|view| !is_taken(view)) {
         let detail = format!(
-            "{} the view `{view}`; send only the front, or use a generator for which `GET /v1/generators` lists the view",
+            "{} the view `{view}`; send only the front view, or select a generator that accepts this view (see \
+             `sn17 generators` or `GET /v1/generators`)",
             nobody_takes(generators)
         );
         return WrongField::new("views", detail);
@@ -140,7 +141,8 @@ fn explain(generators: &[&Generator], inputs: &TaskInputs) -> WrongField {
     let views = inputs.views.keys().map(|view| format!("`{view}`"));
     let names: Vec<String> = views.chain(inputs.options.keys().map(|name| format!("`{name}`"))).collect();
     let detail = format!(
-        "no generator supports {} together; `GET /v1/generators` lists the views and options of each",
+        "no generator supports {} together; `sn17 generators` or `GET /v1/generators` lists the views and options \
+         of each",
         names.join(", ")
     );
     WrongField::new(if inputs.options.is_empty() { "views" } else { "options" }, detail)
@@ -174,7 +176,7 @@ fn unknown_option(generators: &[&Generator], name: &str) -> String {
         generators.iter().flat_map(|generator| generator.options.keys()).map(String::as_str).collect();
     let start = format!("{} the option `{}`", nobody_takes(generators), name.escape_debug());
     if known.is_empty() {
-        return format!("{start} or any other option; leave it out");
+        return format!("{start} or any other option; omit it");
     }
     let similar = || known.iter().copied().find(|known| is_similar(name, known));
     let suggestion = meant(name, &COMMON_NAMES).filter(|common| known.contains(common)).or_else(similar);

@@ -18,7 +18,8 @@ pub(in crate::routes) fn routes() -> Vec<Route> {
 /// `GET /admin/dump`: all rows of the store as of one commit.
 async fn dump(State(server): State<Arc<Server>>, request: Request) -> Result<Response, Refusal> {
     let stream = server.app.ports().ledger.dump();
-    let stream = stream
-        .ok_or_else(|| Refusal::not_found("unknown_path", "this host's table has backups of its own"))?;
+    let stream = stream.ok_or_else(|| {
+        Refusal::not_found("unknown_path", "this host does not export its data: use the table's own backups")
+    })?;
     Ok(Response::new(server.send(BlobRead { bytes: 0, stream }, holder(request.extensions()))?))
 }

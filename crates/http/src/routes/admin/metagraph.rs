@@ -57,7 +57,7 @@ async fn replace(State(server): State<Arc<Server>>, request: Request) -> Result<
             return Err(Refusal::new(StatusCode::CONFLICT, "roster_source", message));
         }
         RosterSource::Chain => {
-            let message = "this network follows the chain: who registers there is registered here";
+            let message = "this network follows the chain: register miners on the chain instead";
             return Err(Refusal::new(StatusCode::CONFLICT, "roster_source", message));
         }
     }

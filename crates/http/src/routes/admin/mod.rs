@@ -100,7 +100,10 @@ async fn list(State(server): State<Arc<Server>>) -> Result<Response, Refusal> {
 async fn revoke(State(server): State<Arc<Server>>, Path(prefix): Path<String>) -> Result<Response, Refusal> {
     let answer = server.app.revoke_keys(&prefix).await?;
     if answer.revoked == 0 {
-        return Err(Refusal::not_found("unknown_key", "no key begins so"));
+        return Err(Refusal::not_found(
+            "unknown_key",
+            "no key starts with this prefix: `sn17 keys list` shows the prefixes",
+        ));
     }
     Ok(json(&answer))
 }

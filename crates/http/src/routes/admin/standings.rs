@@ -29,7 +29,7 @@ async fn export(State(server): State<Arc<Server>>, request: Request) -> Result<R
     let after = match parameter(&parts, "after").map(|text| text.parse()) {
         None => None,
         Some(Ok(uid)) => Some(uid),
-        Some(Err(_)) => return Err(Refusal::bad_request("query", "after is not a uid")),
+        Some(Err(_)) => return Err(Refusal::bad_request("query", "`after` must be a uid")),
     };
     let mut standings = Standings::of(&server.app.export_standings(after).await?);
     if parameter(&parts, "synthetic").as_deref() != Some("true") {
@@ -65,6 +65,6 @@ fn mode(parts: &Parts) -> Result<RestoreMode, Refusal> {
     match parameter(parts, "dry_run").as_deref() {
         None | Some("false") => Ok(RestoreMode::Apply),
         Some("true") => Ok(RestoreMode::DryRun),
-        Some(_) => Err(Refusal::bad_request("query", "dry_run is neither true nor false")),
+        Some(_) => Err(Refusal::bad_request("query", "`dry_run` must be true or false")),
     }
 }

@@ -62,7 +62,7 @@ impl ExtraFields {
         }
         task.image = task.image.take().or(front);
         if task.image.is_none() && !self.views.is_empty() {
-            return Err(wrong("views", "need a front view: add `front`, or send it as `image`"));
+            return Err(wrong("views", "add a front view, which the other views require"));
         }
         Ok(is_named)
     }

@@ -50,7 +50,7 @@ impl Server {
             Pictures::Small { memory_bytes_max } => needed.max(DECODE_ALLOC_BYTES_MIN).min(memory_bytes_max),
         };
         let share = self.conversions.take(sender, alloc_bytes_max).map_err(|shortage| {
-            let message = "too many pictures are being read";
+            let message = "too many images are being read";
             Refusal::short_of(shortage, "conversion_memory", message, DECODE_RETRY_SECS)
         })?;
         let frame = Frame { side_max: rules.image_pixels_max, bytes_max: rules.image_bytes_max };
@@ -100,7 +100,8 @@ fn unreadable(error: PictureError) -> ClientError {
     match error {
         PictureError::Format(name) => ClientError::ImageFormat(name.to_owned()),
         PictureError::Text => {
-            let message = "it is text and not a picture's file; curl sends a file with `-F image=@photo.jpg`";
+            let message =
+                "the content is text, not an image file; curl sends a file with `-F image=@photo.jpg`";
             ClientError::ImageUnreadable(message.to_owned())
         }
         PictureError::Unreadable(error) => ClientError::ImageUnreadable(error.to_string()),

@@ -299,7 +299,8 @@ impl Server {
     async fn fetch_picture(&self, url: String, bytes_max: usize) -> Result<Bytes, Refusal> {
         let wrong = |detail| Refusal::field(WrongField::new("image", detail));
         let Some(fetch) = &self.options.fetch else {
-            let detail = "this host fetches no pictures: send the picture itself, in base64 or in a form with `-F image=@photo.jpg`";
+            let detail = "this host does not fetch image URLs: send the image itself, in base64 or in a form with `-F \
+             image=@photo.jpg`";
             return Err(wrong(detail.to_owned()));
         };
         fetch.get(url, bytes_max).await.map_err(wrong)

@@ -77,7 +77,7 @@ async fn pull_task(
         None => Ok(server.app.turn_away()),
     };
     let share = room.transpose().map_err(|shortage| {
-        let message = "too many pictures are being handed out";
+        let message = "too many images are being sent";
         Refusal::short_of(shortage, "prompt_memory", message, PICTURE_RETRY_SECS)
     })?;
     let answer = answer?;

@@ -26,7 +26,7 @@ pub(super) const BODY_BYTES_MAX: u64 = 64 << 10;
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 struct AgainRequest {
-    /// Whether the miners get the seed of the task's best result. Otherwise they get new ones.
+    /// Whether the miners get the seed of the task's best result. Otherwise they get new seeds.
     #[serde(default)]
     same_seed: bool,
     /// A corrected text prompt, which replaces the task's prompt or images.
@@ -36,14 +36,14 @@ struct AgainRequest {
     asset: Option<AssetId>,
 }
 
-/// Ask again
+/// Repeat a task
 ///
-/// A new task with the prompt or images, options, number of results, name, tags and miners of this one, but without its webhook and
-/// deliveries. In a library, the new task becomes the next version of this task's asset.
+/// Creates a task with the same prompt or images, options, number of results, name, tags and miners, but without the webhook
+/// and deliveries. In a library, the new task becomes the next version of this task's asset.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = super::paths::AGAIN, tag = "tasks", operation_id = "again",
-    params(("idempotency-key" = Option<String>, Header, description = "Names the request, as for a new task", min_length = 1, max_length = 255)),
-    request_body(description = "Which seed, and optionally a corrected prompt", content = Option<AgainRequest>, example = json!({"same_seed": false})),
+    params(("idempotency-key" = Option<String>, Header, description = "Makes the request safe to repeat, as when creating a task", min_length = 1, max_length = 255)),
+    request_body(description = "The seed to use, and optionally a corrected prompt", content = Option<AgainRequest>, example = json!({"same_seed": false})),
     responses((status = 202, description = "The new task", body = TaskBody))
 ))]
 pub(super) async fn again(

@@ -71,6 +71,7 @@ fn read_asset_id(text: &str) -> Result<AssetId, Refusal> {
 fn unknown_asset() -> Refusal {
     Refusal::not_found(
         "unknown_asset",
-        "there is no such asset: it has been deleted, or belongs to another key or team",
+        "there is no such asset: it has been deleted, or belongs to another key or team; `sn17 batches` or `GET \
+         /v1/batches` lists the batches that contain your assets",
     )
 }

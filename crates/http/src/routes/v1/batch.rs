@@ -22,14 +22,14 @@ use crate::{Holder, Server, body};
 /// Maximum number of tasks in one request.
 const TASKS_MAX: usize = 100;
 
-/// Ask for several objects
+/// Create several tasks
 ///
-/// Accepts each task by itself: the answer has a task or a problem for each, in the same order. With `Idempotency-Key` the
-/// whole request can be repeated.
+/// Each task is accepted or rejected separately. The response has a task or a problem for each, in the same order. With
+/// `Idempotency-Key`, the whole request is safe to repeat.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = super::paths::BATCH, tag = "tasks", operation_id = "batch",
     params(
-        ("idempotency-key" = Option<String>, Header, description = "Names the request, as for a single task", min_length = 1, max_length = 255),
+        ("idempotency-key" = Option<String>, Header, description = "Makes the request safe to repeat, as for a single task", min_length = 1, max_length = 255),
     ),
     request_body(content = BatchBody, example = json!({"tasks": [{"prompt": "a red wooden robot"}, {"prompt": "a blue teapot", "results": 1}]})),
     responses((status = 200, description = "A task or a problem for each", body = BatchReply))

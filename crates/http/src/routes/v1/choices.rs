@@ -19,11 +19,11 @@ use crate::refusal::Refusal;
 use crate::reply::json;
 use crate::{Holder, Server, body};
 
-/// Choose among the results
+/// Vote on a task's results
 ///
-/// A key has one choice in each ended task. The latest preference of the team makes its result the best one. In the library, a
-/// preference for a refused result moves that result into `results`, even if the task had failed. On demand, choices also rate the
-/// generators.
+/// Each key has one vote per finished task. The result that the team preferred most recently becomes the best result. In the
+/// library, a vote for a rejected result moves that result into `results`, even if the task had failed. In an on-demand
+/// network, votes also rate the generators.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = super::paths::CHOICE, tag = "results", operation_id = "choose",
     request_body(content = ChoiceRequest, example = json!({"verdict": "prefer", "miner": "meshy"})),
@@ -45,9 +45,9 @@ pub(super) async fn choose(
     Ok(json(&task(&server, &caller, id).await?))
 }
 
-/// Withdraw a choice
+/// Withdraw a vote
 ///
-/// The task and the ratings are then as if this key had never chosen.
+/// Removes this key's vote from the task and from the ratings.
 #[cfg_attr(feature = "openapi", utoipa::path(
     delete, path = super::paths::CHOICE, tag = "results", operation_id = "withdraw",
     responses((status = 200, description = "The task", body = TaskBody))
@@ -75,7 +75,7 @@ fn read_opinion(request: &ChoiceRequest, details: &TaskDetails) -> Result<Opinio
         (_, None) => {
             Err(wrong_miner("is missing: give the preferred result's `hotkey`, or its generator's name"))
         }
-        (_, Some(_)) => Err(wrong_miner("goes only with the verdict `prefer`: leave it out")),
+        (_, Some(_)) => Err(wrong_miner("is allowed only with the verdict `prefer`: omit it")),
     }
 }
 

@@ -29,22 +29,23 @@ const WEBHOOK_BYTES_MAX: usize = 2000;
 /// The same for a presigned URL, which may have a session token of some kilobytes.
 const PRESIGNED_BYTES_MAX: usize = 6000;
 
-/// Ask for an object
+/// Create a task
 ///
-/// Accepts a task, and answers with it. With `Prefer: wait=N` it first waits for its end.
+/// Creates a task and returns it. With `Prefer: wait=N`, the request first waits up to N seconds for the task to end.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = super::paths::TASKS, tag = "tasks", operation_id = "create",
     params(
-        ("idempotency-key" = Option<String>, Header, description = "Names the request: if it is repeated with the same key, the answer is the same task. Keys live as long as their tasks", min_length = 1, max_length = 255),
-        ("prefer" = Option<String>, Header, description = "`wait=N`: first wait up to N seconds for the end of the task", example = "wait=1"),
+        ("idempotency-key" = Option<String>, Header, description = "Makes the request safe to repeat: a request with the same key returns the same task. A key expires with \
+         its task", min_length = 1, max_length = 255),
+        ("prefer" = Option<String>, Header, description = "`wait=N` waits up to N seconds for the task to end", example = "wait=1"),
     ),
-    request_body(description = "Words or a picture", content(
+    request_body(description = "A text or image prompt", content(
         (CreateTaskBody = "application/json", example = json!({"prompt": "a red wooden robot", "results": 4})),
         (CreateTaskForm = "multipart/form-data"),
     )),
     responses(
-        (status = 202, description = "The task, which is stored", body = TaskBody,
-            headers(("location" = String, description = "Its address"), ("ratelimit" = String, description = "What is left of the key's limits")),
+        (status = 202, description = "The new task", body = TaskBody,
+            headers(("location" = String, description = "The task's URL"), ("ratelimit" = String, description = "The API key's remaining quota")),
             links(("task" = (operation_id = "task", parameters(("id" = "$response.body#/id")))),
                   ("cancel" = (operation_id = "cancel", parameters(("id" = "$response.body#/id")))))),
     )

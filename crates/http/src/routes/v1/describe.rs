@@ -16,11 +16,11 @@ const PARTS: [[&str; 3]; 4] = [
     ["batch", "The batch's id", "5f1d0c6e92b7a413"],
     ["asset", "The asset's id", "5f1d0c6e92b7a413-0b8e47d21c9f6a35"],
     ["id", "The task's id", "0197c0de-5000-70af-9ce6-0302e76e41a8"],
-    ["hotkey", "The miner's address", "5CcyqxXnJucaCnQQvvUg5EPzj1uoNAxACZvzArHw5aVDvgNH"],
+    ["hotkey", "The miner's hotkey", "5CcyqxXnJucaCnQQvvUg5EPzj1uoNAxACZvzArHw5aVDvgNH"],
 ];
 
 /// What the joined bodies of a new task cannot say by their schemas.
-const EITHER: &str = "What to make. It has either a `prompt`, or an `image` or a front view.";
+const EITHER: &str = "A new task. Send either a `prompt`, or an `image` or a front view.";
 
 /// The description as the code has it.
 pub(crate) fn describe() -> utoipa::openapi::OpenApi {
@@ -29,8 +29,8 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
         info(
             title = "sn17",
             version = "1",
-            description = "Asks a network for 3D objects: miners make a Gaussian splat from words or a picture, \
-                           the network scores what they submit, and the client gets every result, the best first."
+            description = "Generates 3D objects. Miners create an object from a text or image prompt, the network scores each \
+             submission, and the client receives the results, best first."
         ),
         paths(
             super::create::create,
@@ -79,12 +79,12 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
         components(schemas(sn17_wire::v1::LibraryState, sn17_wire::v1::Meshes, sn17_wire::v1::Problem, sn17_wire::v1::TaskReply, sn17_wire::v1::WebhookBody)),
         security(("key" = [])),
         tags(
-            (name = "tasks", description = "Ask for objects, and follow them"),
+            (name = "tasks", description = "Create tasks and follow their progress"),
             (name = "batches", description = "Generate a list of named objects, and manage their versions"),
-            (name = "files", description = "Pictures, splats and meshes"),
-            (name = "results", description = "Choose among them, share them, keep them, and have them sent"),
+            (name = "files", description = "Images, splats and meshes"),
+            (name = "results", description = "Vote on, share, keep and deliver results"),
             (name = "account", description = "The API key"),
-            (name = "miners", description = "What everybody may know of miners")
+            (name = "miners", description = "Public information about miners")
         )
     )]
     struct Api;
@@ -108,9 +108,9 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
             link.extensions = Some([("operationId", id)].into_iter().collect());
         }
     }
-    let scheme = HttpBuilder::new().scheme(HttpAuthScheme::Bearer).description(Some(
-        "An API key, which the operator of the network makes. `x-api-key: KEY` works too.",
-    ));
+    let scheme = HttpBuilder::new()
+        .scheme(HttpAuthScheme::Bearer)
+        .description(Some("An API key from the network's operator. `x-api-key: KEY` also works."));
     let components = api.components.get_or_insert_default();
     for_generators::join(&mut components.schemas, "CreateTaskBody", EITHER);
     for_generators::join(&mut components.schemas, "CreateTaskForm", EITHER);
@@ -118,7 +118,7 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
         let Some(RefOr::T(Schema::Object(request))) = components.schemas.get_mut(name) else { continue };
         let secs = ObjectBuilder::new().schema_type(Type::Integer).minimum(Some(1));
         let secs = secs.maximum(Some(OnDemandRules::QUEUE_SECS_MAX)).description(Some(
-            "How long the task may wait for a miner, a week by default. Only a network on demand takes it.",
+            "How long the task may wait for a miner. Defaults to one week. On-demand networks only.",
         ));
         request.properties.insert("queue_secs".to_owned(), secs.into());
     }
@@ -126,7 +126,7 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
     if let Some(RefOr::T(Schema::Object(result))) = components.schemas.get_mut("TaskResult") {
         let meshes = OneOfBuilder::new().item(ObjectBuilder::new().schema_type(Type::Null));
         let meshes = meshes.item(Ref::from_schema_name("Meshes"));
-        let meshes = meshes.description(Some("The addresses of its mesh; none while the task is open."));
+        let meshes = meshes.description(Some("The URLs of the result's mesh. Null while the task is open."));
         result.properties.insert("meshes".to_owned(), Schema::OneOf(meshes.build()).into());
     }
     if let Some(RefOr::T(Schema::Object(row))) = components.schemas.get_mut("ListRow") {
@@ -168,12 +168,12 @@ fn complete(path: &str, operation: &mut Operation) {
     let adds_a_task = has_body && [paths::TASKS, paths::AGAIN].contains(&path);
     let problems = [
         ("403", adds_a_task, "The library is full"),
-        ("400", has_body || has_part, "The request cannot be read"),
-        ("401", operation.security.is_none(), "The API key is missing or wrong"),
-        ("403", [paths::KEEP, paths::WEBHOOK].contains(&path), "The key may not do this"),
+        ("400", has_body || has_part, "The request is malformed"),
+        ("401", operation.security.is_none(), "The API key is missing or invalid"),
+        ("403", [paths::KEEP, paths::WEBHOOK].contains(&path), "The API key is not allowed to do this"),
         ("403", path == paths::LOGIN, "The link is used, expired or revoked"),
-        ("404", has_part, "There is no such thing"),
-        ("409", waits_for_the_end, "The task's state does not allow it"),
+        ("404", has_part, "The resource does not exist"),
+        ("409", waits_for_the_end, "The task's state does not allow the request"),
         ("409", path == paths::TRASH, "The task is not in the library"),
         ("409", path == paths::RESTORE, "The task's deletion has begun"),
         ("409", path == paths::PURGE, "The task is not in the trash"),
@@ -181,11 +181,11 @@ fn complete(path: &str, operation: &mut Operation) {
         ("409", has_body && path == paths::BATCHES, "The network has no library"),
         ("409", [paths::BATCH_ROWS, paths::BATCH_RETRY].contains(&path), "The batch was cancelled meanwhile"),
         ("413", has_body, "The request is too large"),
-        ("415", has_body, "The format of the body is not known"),
+        ("415", has_body, "The media type is not supported"),
         ("416", operation.responses.responses.contains_key("206"), "The range lies outside of the file"),
         ("422", has_body || has(ParameterIn::Query), "A field or a parameter is not valid"),
         ("429", true, "Too many requests, or the quota is used up"),
-        ("503", true, "Not now: ask again later"),
+        ("503", true, "The network is temporarily unavailable"),
     ];
     for (status, _, meaning) in problems.into_iter().filter(|(_, can_be, _)| *can_be) {
         let problem = Content::new(Some(Ref::from_schema_name("Problem")));

@@ -22,11 +22,11 @@ use crate::{Holder, Server, body};
 
 /// Share a result
 ///
-/// Anybody who has the address can then see the result and the task's words, and download it. A task has one address, which
-/// shows the result that was named last.
+/// Anybody with the URL can see the result and the task's prompt, and download the result. A task has one public URL, which
+/// shows the most recently shared result.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = super::paths::SHARE, tag = "results", operation_id = "share",
-    request_body(description = "Which result", content = Option<ShareRequest>, example = json!({"result": 1})),
+    request_body(description = "The result to share", content = Option<ShareRequest>, example = json!({"result": 1})),
     responses((status = 200, description = "The public links", body = ShareBody))
 ))]
 pub(super) async fn share(
@@ -38,7 +38,7 @@ pub(super) async fn share(
     let id = owned(&server, &caller, &id).await?;
     let (parts, body) = request.into_parts();
     let origin = server.public_url(&parts).ok_or_else(|| {
-        let message = "this host is not told its name: send the header `host`, or have the operator set SN17_PUBLIC_URL";
+        let message = "this host does not know its public URL: send the `host` header, or ask the operator to set SN17_PUBLIC_URL";
         Refusal::bad_request("host", message)
     })?;
     let body = body::read(&parts, body, &server.prompts, Holder::Key(caller.hash)).await?.bytes;
@@ -50,7 +50,7 @@ pub(super) async fn share(
     let is_shared = server.app.share(id, index).await?;
     let task = task(&server, &caller, id).await?;
     let Some(shared) = task.share.clone().filter(|_| is_shared) else {
-        return Err(conflict(&"only a result that an ended task has can be shared"));
+        return Err(conflict(&"only a result of a finished task can be shared"));
     };
     let url = format!("{origin}{}", shared.url);
     Ok(json(&ShareBody {
@@ -64,10 +64,10 @@ pub(super) async fn share(
 
 /// Stop sharing
 ///
-/// The address leads nowhere from now on, and in caches within a minute.
+/// The public URL stops working immediately. Caches may serve it for up to a minute.
 #[cfg_attr(feature = "openapi", utoipa::path(
     delete, path = super::paths::SHARE, tag = "results", operation_id = "unshare",
-    responses((status = 204, description = "Nothing of the task is public"))
+    responses((status = 204, description = "The task is no longer shared"))
 ))]
 pub(super) async fn unshare(
     State(server): State<Arc<Server>>,
@@ -81,7 +81,8 @@ pub(super) async fn unshare(
 
 /// Keep a task
 ///
-/// Keeps it with all its files, by default for a year from today, if the key's storage has room. Deleting it frees the room.
+/// Keeps the task and all its files, by default for one year from today, if the key's storage quota allows. Deleting the task
+/// frees the storage.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = super::paths::KEEP, tag = "results", operation_id = "keep",
     responses((status = 200, description = "The task", body = TaskBody))
@@ -99,9 +100,9 @@ pub(super) async fn keep(
     Ok(json(&task(&server, &caller, id).await?))
 }
 
-/// Send the webhook again
+/// Resend a task's webhook
 ///
-/// One more try of the files that have not arrived, and then of the webhook. The task shows what comes of it.
+/// Retries the files that were not delivered, and then the webhook. The task shows the outcome.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = super::paths::WEBHOOK, tag = "results", operation_id = "resend",
     responses((status = 202, description = "The task", body = TaskBody))

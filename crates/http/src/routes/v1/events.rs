@@ -29,10 +29,11 @@ const LINE_SECS: u64 = 2;
 /// The first line: how long clients wait before they connect again, in milliseconds.
 const RETRY: &str = "retry: 1000\n\n";
 
-/// Follow a task
+/// Stream a task's events
 ///
-/// The task as it is, then at each change. The stream ends with the task, or after the host's longest time; clients then
-/// connect again with `Last-Event-ID`, and miss nothing. The answer is 204 if the last event was of the ended task.
+/// Sends the task's current state, and then every change. The stream closes when the task ends or the host's time limit is
+/// reached. Reconnect with `Last-Event-ID` to miss no change. The response is 204 if the task has ended and the client has its
+/// last event.
 #[cfg_attr(feature = "openapi", utoipa::path(
     get, path = super::paths::EVENTS, tag = "tasks", operation_id = "events",
     params(
@@ -40,7 +41,7 @@ const RETRY: &str = "retry: 1000\n\n";
     ),
     responses(
         (status = 200, description = "Events `task`, each with an `id`, and the whole task as JSON in `data`", body = TaskEvent, content_type = "text/event-stream"),
-        (status = 204, description = "The last event was that of the ended task: do not connect again"),
+        (status = 204, description = "The task has ended and the client has its last event: do not reconnect"),
     )
 ))]
 pub(super) async fn events(

@@ -25,14 +25,14 @@ const FOLLOW_RETRY_SECS: u64 = 5;
 /// The most seconds that a client may ask for; a host may wait for less.
 const WAIT_SECS_MAX: u64 = 3600;
 
-/// Look at a task
+/// Get a task
 ///
-/// The task. With `?wait=N` or `Prefer: wait=N` it first waits for its end.
+/// With `?wait=N` or `Prefer: wait=N`, the request first waits up to N seconds for the task to end.
 #[cfg_attr(feature = "openapi", utoipa::path(
     get, path = super::paths::TASK, tag = "tasks", operation_id = "task",
     params(
-        ("wait" = Option<u64>, Query, description = "First wait up to so many seconds for the end of the task; a host may wait for less", minimum = 0, maximum = 3600, example = 1),
-        ("prefer" = Option<String>, Header, description = "`wait=N`: first wait up to N seconds for the end of the task", example = "wait=1"),
+        ("wait" = Option<u64>, Query, description = "Waits up to this many seconds for the task to end. A host may have a lower limit", minimum = 0, maximum = 3600, example = 1),
+        ("prefer" = Option<String>, Header, description = "`wait=N` waits up to N seconds for the task to end", example = "wait=1"),
     ),
     responses((status = 200, description = "The task", body = TaskBody))
 ))]
@@ -105,7 +105,7 @@ impl Server {
     /// Reserves a place among the requests that follow a task.
     pub(super) fn follow(&self, caller: &Caller) -> Result<Reserved, Refusal> {
         self.followers.take(Holder::Key(caller.hash), 1).map_err(|shortage| {
-            let message = "too many requests wait for tasks: ask without waiting";
+            let message = "too many requests are waiting for tasks: poll without `wait`";
             Refusal::short_of(shortage, "followers", message, FOLLOW_RETRY_SECS)
         })
     }

@@ -13,10 +13,10 @@ use crate::endpoint::SECRET;
 use crate::refusal::Refusal;
 use crate::reply::json;
 
-/// List the generators to choose from
+/// List generators
 #[cfg_attr(feature = "openapi", utoipa::path(
     get, path = super::paths::GENERATORS, tag = "tasks", operation_id = "generators",
-    responses((status = 200, description = "Their states, ratings and prices", body = sn17_wire::v1::GeneratorList))
+    responses((status = 200, description = "The generators with their states, ratings and prices", body = sn17_wire::v1::GeneratorList))
 ))]
 pub(super) async fn generators(
     State(server): State<Arc<Server>>,

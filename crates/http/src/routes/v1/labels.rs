@@ -26,10 +26,10 @@ pub(super) const BODY_BYTES_MAX: u64 = 64 << 10;
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 struct LabelRequest {
-    /// An empty one removes the name.
+    /// An empty string removes the name.
     #[cfg_attr(feature = "openapi", schema(max_length = 200))]
     name: Option<String>,
-    /// They replace all its tags.
+    /// Replaces all of the task's tags.
     #[cfg_attr(feature = "openapi", schema(max_items = 32))]
     tags: Option<Vec<String>>,
     /// The tags to add, instead of `tags`. The task's other tags stay, even if a colleague has just added them.
@@ -42,7 +42,7 @@ struct LabelRequest {
 
 /// Name and tag a task
 ///
-/// Only a network on demand has names and tags.
+/// Only on-demand networks support names and tags.
 #[cfg_attr(feature = "openapi", utoipa::path(
     patch, path = super::paths::TASK, tag = "tasks", operation_id = "label",
     request_body(content = LabelRequest, example = json!({"name": "green chair", "tags": ["kitchen"]})),

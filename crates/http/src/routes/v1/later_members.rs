@@ -59,7 +59,7 @@ struct OfPage {
 struct OfUsage {
     /// The key's team, if it is in one.
     team: String,
-    /// Only from a network on demand.
+    /// On-demand networks only.
     library: LibraryState,
     /// What the key's tasks have cost so far, if one has had a paid call.
     cost: Cost,

@@ -57,21 +57,23 @@ struct Page {
 
 /// List and search tasks
 ///
-/// The tasks of the key or its team, the latest first. With a filter a page may have fewer than `limit`, or none; `next_cursor`
-/// leads on.
+/// Lists the tasks of the key or its team, latest first. With a filter, a page may have fewer than `limit` tasks, or none:
+/// continue with `next_cursor`.
 #[cfg_attr(feature = "openapi", utoipa::path(
     get, path = paths::TASKS, tag = "tasks", operation_id = "list",
     params(
         ("limit" = Option<u64>, Query, description = "The number of tasks on a page", minimum = 1, maximum = 100, example = 20),
-        ("cursor" = Option<String>, Query, description = "`next_cursor` of the page before"),
+        ("cursor" = Option<String>, Query, description = "`next_cursor` of the previous page"),
         ("status" = Option<Status>, Query, description = "Only tasks of this status", example = "succeeded"),
-        ("q" = Option<String>, Query, description = "Words, or parts of words, that are all in its prompt, name, tags or asker"),
-        ("tag" = Option<String>, Query, description = "Tags that it all has, separated by commas"),
-        ("miner" = Option<String>, Query, description = "The name or the address of a miner that has had it"),
-        ("choice" = Option<String>, Query, description = "`decided` for tasks with a choice, `undecided` for those that have results to choose from and no choice, `undecided-by-me` for those without a choice of this key, `rejected` for those whose latest choice is `neither`"),
+        ("q" = Option<String>, Query, description = "Words or parts of words that must all occur in the task's prompt, name, tags or requester"),
+        ("tag" = Option<String>, Query, description = "Comma-separated tags that the task must all have"),
+        ("miner" = Option<String>, Query, description = "The name or hotkey of a miner that was assigned the task"),
+        ("choice" = Option<String>, Query, description = "`decided` for tasks with a vote, `undecided` for tasks with several results and no vote, \
+         `undecided-by-me` for tasks without a vote by this key, `rejected` for tasks whose latest vote is \
+         `neither`"),
         ("trash" = Option<String>, Query, pattern = "^only$", description = "`only` lists the tasks in the trash, which are otherwise left out"),
-        ("since" = Option<String>, Query, format = Date, description = "The first day on which it may have been asked for, in UTC"),
-        ("until" = Option<String>, Query, format = Date, description = "The last such day"),
+        ("since" = Option<String>, Query, format = Date, description = "The earliest day of creation, in UTC"),
+        ("until" = Option<String>, Query, format = Date, description = "The latest day of creation, in UTC"),
     ),
     responses(
         (status = 200, description = "A page of tasks", body = TaskPage,
@@ -155,9 +157,7 @@ fn read_is_trash(parts: &Parts) -> Result<bool, Refusal> {
     match parameter(parts, "trash").as_deref() {
         None => Ok(false),
         Some("only") => Ok(true),
-        Some(_) => {
-            Err(wrong("trash", "must be `only`; leave it out to list the tasks that are not in the trash"))
-        }
+        Some(_) => Err(wrong("trash", "must be `only`; omit it to list the tasks that are not in the trash")),
     }
 }
 
@@ -206,7 +206,7 @@ fn read_cursor(text: &str) -> Result<OpenPosition, Refusal> {
         let (created, task) = text.split_once('.')?;
         Some(OpenPosition { created: UnixMs(created.parse().ok()?), task: task.parse().ok()? })
     };
-    read().ok_or_else(|| wrong("cursor", "is none that a list has given"))
+    read().ok_or_else(|| wrong("cursor", "is not a cursor from an earlier response"))
 }
 
 fn wrong(parameter: &str, detail: impl Into<String>) -> Refusal {

@@ -38,7 +38,7 @@ struct LoginReply {
 
 /// Use a login link
 ///
-/// Makes the API key that the operator has invited somebody to. A link works once.
+/// Creates the API key for a login link that the operator has issued. A link works once.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = super::paths::LOGIN, tag = "account", operation_id = "login", security(()),
     request_body(content = LoginRequest, example = json!({"token": "5f1c0e7a9b3d4c68a2e0f7d1b6c49a83"})),
@@ -60,7 +60,9 @@ pub(super) async fn login(State(server): State<Arc<Server>>, request: Request) -
 /// A wrong token counts against its address like a wrong key.
 fn refusal(server: &Server, parts: &Parts, error: LoginError) -> Refusal {
     match server.wrong_key(parts) {
-        Some(secs) => Refusal::too_many("address_rate", "too many wrong keys and login links", secs),
+        Some(secs) => {
+            Refusal::too_many("address_rate", "too many requests with an invalid key or login link", secs)
+        }
         None => Refusal::new(StatusCode::FORBIDDEN, "login_link", error.to_string()).upholding("AU-1"),
     }
 }

@@ -23,7 +23,7 @@ use crate::reply::json;
 
 /// Cancel a task
 ///
-/// Ends it without a result. A task that has ended stays as it is.
+/// Ends the task without a result. A task that has already ended is not changed.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = super::paths::CANCEL, tag = "tasks", operation_id = "cancel",
     responses((status = 200, description = "The task", body = TaskBody))
@@ -41,10 +41,10 @@ pub(super) async fn cancel(
 
 /// Delete a task
 ///
-/// Removes it with its prompt, its pictures and its splats. An open one is cancelled first.
+/// Deletes the task with its prompt, images and splats. An open task is cancelled first.
 #[cfg_attr(feature = "openapi", utoipa::path(
     delete, path = super::paths::TASK, tag = "tasks", operation_id = "delete",
-    responses((status = 204, description = "It is gone"))
+    responses((status = 204, description = "The task is deleted"))
 ))]
 pub(super) async fn delete(
     State(server): State<Arc<Server>>,
@@ -59,7 +59,7 @@ pub(super) async fn delete(
     Ok(response)
 }
 
-/// Look at the limits of the key
+/// Get the API key's usage and limits
 #[cfg_attr(feature = "openapi", utoipa::path(
     get, path = super::paths::USAGE, tag = "account", operation_id = "usage",
     responses((status = 200, description = "The key's limits, and how much of them is used", body = Usage))

@@ -29,14 +29,14 @@ const CSV_PART: u64 = 784;
 /// The highest whole number that every reader of JSON takes as it is.
 const NUMBER_MAX: u64 = (1 << 53) - 1;
 
-/// Look at a miner's verdicts
+/// List a miner's verdicts
 #[cfg_attr(feature = "openapi", utoipa::path(
     get, path = super::paths::MINER, tag = "miners", operation_id = "miner", security(()),
     params(
-        ("before" = Option<u64>, Query, description = "The `next` of the page before", minimum = 1, maximum = 9_007_199_254_740_991_u64),
-        ("limit" = Option<u64>, Query, description = "How many; 20 unless given", minimum = 1, maximum = 200),
+        ("before" = Option<u64>, Query, description = "`next` of the previous page", minimum = 1, maximum = 9_007_199_254_740_991_u64),
+        ("limit" = Option<u64>, Query, description = "The number of verdicts on a page. Defaults to 20", minimum = 1, maximum = 200),
     ),
-    responses((status = 200, description = "Those of the last weeks, the latest first", body = MinerReply))
+    responses((status = 200, description = "The miner's recent verdicts, latest first", body = MinerReply))
 ))]
 pub(super) async fn miner(
     State(server): State<Arc<Server>>,
@@ -56,7 +56,7 @@ pub(super) async fn miner(
 /// Get all of a miner's verdicts as CSV
 #[cfg_attr(feature = "openapi", utoipa::path(
     get, path = super::paths::VERDICTS, tag = "miners", operation_id = "verdicts", security(()),
-    responses((status = 200, description = "The latest first", body = String, content_type = "text/csv"))
+    responses((status = 200, description = "The verdicts, latest first", body = String, content_type = "text/csv"))
 ))]
 pub(super) async fn table(
     State(server): State<Arc<Server>>,
@@ -77,13 +77,13 @@ pub(super) async fn table(
     Ok(file(body, "text/csv; charset=utf-8"))
 }
 
-/// Get the picture of a verdict
+/// Download a verdict's image
 #[cfg_attr(feature = "openapi", utoipa::path(
     get, path = super::paths::THUMBNAIL, tag = "miners", operation_id = "thumbnail", security(()),
     params(
         ("number" = u64, Path, description = "The verdict's number"),
     ),
-    responses((status = 200, description = "The result from the front", content(("image/webp"))))
+    responses((status = 200, description = "The front view of the result", content(("image/webp"))))
 ))]
 pub(super) async fn picture(
     State(server): State<Arc<Server>>,
@@ -95,11 +95,12 @@ pub(super) async fn picture(
         Ok(number) => server.app.thumbnail(hotkey, number).await?,
         Err(_) => None,
     };
-    let message = "this verdict has no picture: the miner's list of verdicts names those that are kept";
+    let message =
+        "this verdict has no image: the miner's list of verdicts shows which images are still stored";
     Ok(file(found.ok_or_else(|| Refusal::not_found("no_picture", message))?.into(), "image/webp"))
 }
 
-/// Follow a miner's alerts
+/// Get a miner's alert feed
 #[cfg_attr(feature = "openapi", utoipa::path(
     get, path = super::paths::FEED, tag = "miners", operation_id = "feed", security(()),
     responses((status = 200, description = "An Atom feed", content(("application/atom+xml"))))
@@ -128,7 +129,7 @@ async fn page(
 
 fn read_hotkey(address: &str) -> Result<Hotkey, Refusal> {
     ss58::decode(address)
-        .map_err(|error| Refusal::bad_request("hotkey", format!("not a hotkey's address: {error}")))
+        .map_err(|error| Refusal::bad_request("hotkey", format!("not a valid hotkey: {error}")))
 }
 
 fn file(body: Body, media_type: &'static str) -> Response {

@@ -26,15 +26,15 @@ use crate::{Holder, Server};
 
 const SPLAT: &str = "application/octet-stream";
 
-/// Fetch the picture of a task
+/// Download a task's input image
 ///
-/// The picture that the task was made from, as miners get it.
+/// The task's prompt image, as miners receive it.
 #[cfg_attr(feature = "openapi", utoipa::path(
     get, path = super::paths::IMAGE, tag = "files", operation_id = "image",
     responses(
         (status = 200, description = "PNG, JPEG or WebP", content(("image/png"), ("image/jpeg"), ("image/webp"))),
-        (status = 206, description = "The part of it that was asked for", content(("image/png"), ("image/jpeg"), ("image/webp"))),
-        (status = 304, description = "The client has it already"),
+        (status = 206, description = "The requested part", content(("image/png"), ("image/jpeg"), ("image/webp"))),
+        (status = 304, description = "The client already has the file"),
     )
 ))]
 pub(super) async fn image(
@@ -50,7 +50,7 @@ pub(super) async fn image(
         return Ok(answer);
     }
     let Some(picture) = server.app.prompt_picture(&task).await? else {
-        return Err(Refusal::not_found("no_image", "the task was made from a text"));
+        return Err(Refusal::not_found("no_image", "the task has a text prompt, so it has no input image"));
     };
     send_image(&server, &parts, &caller, picture, tag).await
 }
@@ -72,10 +72,12 @@ pub(super) async fn send_image(
     server.send_file(parts, Content::Blob(image), about, Holder::Key(caller.hash))
 }
 
-/// Fetch a picture, a splat or a mesh of a result
+/// Download an image, a splat or a mesh of a result
 ///
-/// The addresses are in the task. Results are numbered as they came. Splats and meshes can be fetched once the task has ended, or at once from a network on demand;
-/// the first request for a mesh takes a few seconds. `original.*` is exported from the source mesh, and `mesh.*` is rebuilt from the splats. An export that had to be rebuilt, or lacks something, has the header `x-sn17-warning`. With `direct=1` the file comes from here also where the network would send the client on to its file store.
+/// The URLs are in the task. Results are numbered in order of arrival. Splats and meshes are available once the task has ended,
+/// or immediately in an on-demand network. The first request for a mesh takes a few seconds. `original.*` is exported from the
+/// source mesh, and `mesh.*` is rebuilt from the splats. An export that had to be rebuilt, or is incomplete, has the header
+/// `x-sn17-warning`. With `direct=1`, the server sends the file itself instead of redirecting to its file store.
 #[cfg_attr(feature = "openapi", utoipa::path(
     get, path = super::paths::FILE, tag = "files", operation_id = "file",
     params(
@@ -94,10 +96,10 @@ pub(super) async fn send_image(
     ),
     responses(
         (status = 200, description = "The file", content(("application/octet-stream"), ("model/gltf-binary"), ("model/obj"), ("model/stl"), ("model/3mf"), ("model/vnd.usdz+zip"), ("application/zip"), ("image/png"), ("image/webp"))),
-        (status = 206, description = "The part of it that was asked for", content(("application/octet-stream"), ("model/gltf-binary"), ("model/obj"), ("model/stl"), ("model/3mf"), ("model/vnd.usdz+zip"), ("application/zip"), ("image/png"), ("image/webp"))),
-        (status = 302, description = "It is at this address in the file store, for five minutes"),
-        (status = 304, description = "The client has it already"),
-        (status = 307, description = "An edge does not have this mesh yet: send the same request, with the key, to this address"),
+        (status = 206, description = "The requested part", content(("application/octet-stream"), ("model/gltf-binary"), ("model/obj"), ("model/stl"), ("model/3mf"), ("model/vnd.usdz+zip"), ("application/zip"), ("image/png"), ("image/webp"))),
+        (status = 302, description = "A redirect to the file store, valid for five minutes"),
+        (status = 304, description = "The client already has the file"),
+        (status = 307, description = "An edge does not have this mesh yet: send the same request, with the key, to this URL"),
     )
 ))]
 pub(super) async fn file(
@@ -117,9 +119,9 @@ pub(super) async fn file(
     server.result_file(&parts, of, &file).await
 }
 
-/// Fetch a file of a refused result
+/// Download a file of a rejected result
 ///
-/// Only a network on demand has these. The addresses are in the task's `refused`, and the answer has `x-sn17-refused: true`.
+/// On-demand networks only. The URLs are in the task's `refused`, and the response has the header `x-sn17-refused: true`.
 #[cfg_attr(feature = "openapi", utoipa::path(
     get, path = super::paths::REFUSED, tag = "files", operation_id = "refused_file",
     params(
@@ -130,9 +132,9 @@ pub(super) async fn file(
     ),
     responses(
         (status = 200, description = "The file", content(("application/octet-stream"), ("model/gltf-binary"), ("model/obj"), ("model/stl"), ("model/3mf"), ("model/vnd.usdz+zip"), ("application/zip"), ("image/png"), ("image/webp"))),
-        (status = 302, description = "It is at this address in the file store, for five minutes"),
-        (status = 304, description = "The client has it already"),
-        (status = 307, description = "An edge does not have this mesh yet: send the same request, with the key, to this address"),
+        (status = 302, description = "A redirect to the file store, valid for five minutes"),
+        (status = 304, description = "The client already has the file"),
+        (status = 307, description = "An edge does not have this mesh yet: send the same request, with the key, to this URL"),
     )
 ))]
 pub(super) async fn refused(
@@ -147,14 +149,14 @@ pub(super) async fn refused(
     let all = server.app.rejected_results(id, &task).await?;
     let refused = all.iter().find(|refused| number.parse() == Ok(refused.number));
     let refused =
-        refused.ok_or_else(|| Refusal::not_found("no_result", "the task has no such refused result"))?;
+        refused.ok_or_else(|| Refusal::not_found("no_result", "the task has no such rejected result"))?;
     // Only the scoring process opens a file that has not passed its checks.
     let is_sent_as_it_is = FileKind::named(&file)
         .is_ok_and(|kind| kind == FileKind::Splat(Export::Network) || is_stored_source_mesh(kind, &parts));
     if refused.verdict.is_none() && !is_sent_as_it_is {
         return Err(Refusal::not_found(
             "no_result",
-            "this result could not be rendered: there is only splat.spz",
+            "this result could not be rendered: only splat.spz is available",
         ));
     }
     let name = format!("{}-refused-{}", id.to_string().split_off(24), refused.number);
@@ -245,7 +247,7 @@ impl Server {
     ) -> Result<Response, Refusal> {
         let read = self.app.result_picture(id, result, picture).await?;
         let read =
-            read.ok_or_else(|| Refusal::not_found("no_picture", "no picture was made of this result"))?;
+            read.ok_or_else(|| Refusal::not_found("no_picture", "this result has no preview image"))?;
         let media_type = if picture == Picture::Turntable { "image/webp" } else { "image/png" };
         self.send_file(parts, Content::Blob(read), About { media_type, tag, filename: None }, holder)
     }
@@ -295,7 +297,8 @@ impl Server {
 
     async fn open_splat(&self, of: FileOf<'_>) -> Result<BlobRead, Refusal> {
         self.app.result_splat(of.task, of.result).await?.ok_or_else(|| {
-            let message = "splats can be fetched once the task has ended, so that nobody submits a copy";
+            let message =
+                "splats can be downloaded only after the task has ended, so that no miner can submit a copy";
             Refusal::new(StatusCode::CONFLICT, "not_ended", message)
         })
     }

@@ -14,11 +14,11 @@ use crate::reply::json;
 
 const MODELS_VERSION: HeaderName = HeaderName::from_static("x-sn17-models-version");
 
-/// Look at the rules for miners
+/// Get the rules for miners
 #[cfg_attr(feature = "openapi", utoipa::path(
     get, path = super::paths::RULES, tag = "miners", operation_id = "rules", security(()),
-    responses((status = 200, description = "The rules in force", body = RulesReply,
-        headers(("x-sn17-models-version" = String, description = "The version of the models that score, such as `open-2`, if this host knows it"))))
+    responses((status = 200, description = "The current rules", body = RulesReply,
+        headers(("x-sn17-models-version" = String, description = "The version of the scoring models, such as `open-2`, if this host knows it"))))
 ))]
 pub(super) async fn rules(State(server): State<Arc<Server>>) -> Response {
     let mut rules = RulesReply::of(server.app.policy());
