@@ -1,5 +1,7 @@
 //! Reads request bodies and sends response bodies within memory limits (IN-1).
 
+mod shape;
+
 use std::convert::Infallible;
 use std::sync::Arc;
 
@@ -15,7 +17,7 @@ use sn17_wire::text;
 
 use crate::endpoint::Endpoint;
 use crate::fair_use::{FairUse, Holder, Reserved, Shortage};
-use crate::refusal::Refusal;
+use crate::refusal::{Refusal, Words};
 
 /// Seconds after which to retry a request whose body found no memory.
 pub(crate) const MEMORY_RETRY_SECS: u64 = 5;
@@ -35,7 +37,7 @@ impl From<BodyError> for Refusal {
     fn from(error: BodyError) -> Self {
         match error {
             BodyError::TooLarge { bytes_max } => {
-                Self::too_large(format!("body is larger than {bytes_max} bytes"))
+                Self { words: Words::BodyLimit(bytes_max), ..Self::too_large("") }
             }
             BodyError::NoMemory(shortage) => {
                 let message = "too many requests are being received";
@@ -139,7 +141,7 @@ pub(crate) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Refusal> {
     let malformed =
         |cause: String| Refusal::bad_request("malformed_body", format!("malformed JSON: {cause}"));
     let text = text::decode(body).map_err(|error| malformed(error.to_string()))?;
-    serde_json::from_str(&text).map_err(|error| malformed(error.to_string()))
+    serde_json::from_str(&text).map_err(|error| malformed(shape::describe(&error, &text)))
 }
 
 /// Like [`parse`], but also takes `5000.0` for an integer. JSON has one kind of number, and data frames export integers that way.

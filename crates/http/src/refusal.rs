@@ -51,6 +51,8 @@ pub(crate) enum Words {
     Field(Box<WrongField>),
     /// The size in bytes of the file that has no such part as was asked for.
     FileBytes(u64),
+    /// The size limit in bytes that the body exceeds.
+    BodyLimit(u64),
 }
 
 impl Refusal {
@@ -232,10 +234,12 @@ impl Refusal {
                 kind.problem(status, detail, vec![WrongField::clone(field)])
             }
             Words::Client(error) => {
-                let (detail, field) = (error.detail(), own_kind(error).and_then(|(_, field)| field));
+                let detail = v1_detail(error);
+                let field = own_kind(error).and_then(|(_, field)| field);
                 let errors = field.map(|field| WrongField::new(field, detail.clone()));
                 kind.problem(status, detail, errors.into_iter().collect())
             }
+            Words::BodyLimit(bytes_max) => kind.problem(status, body_too_large(*bytes_max), Vec::new()),
             Words::Plain(_) | Words::FileBytes(_) => {
                 kind.problem(status, self.plain_text().into_owned(), Vec::new())
             }
@@ -277,7 +281,45 @@ impl Refusal {
             Words::Client(error) => error.to_string().into(),
             Words::Field(field) => Cow::Borrowed(&field.detail),
             Words::FileBytes(bytes) => format!("the file has {bytes} bytes").into(),
+            Words::BodyLimit(bytes_max) => format!("body is larger than {bytes_max} bytes").into(),
         }
+    }
+}
+
+/// An error's message on `/v1`, which adds a remedy where upstream's text has none.
+#[expect(clippy::wildcard_enum_match_arm, reason = "the other texts suit both APIs")]
+fn v1_detail(error: &ClientError) -> String {
+    const SEND_KEY: &str = "send the header `Authorization: Bearer KEY` or `x-api-key: KEY`";
+    match error {
+        ClientError::MissingApiKey => format!("Missing API key: {SEND_KEY}"),
+        ClientError::MisplacedApiKey(name) => {
+            format!("Missing API key: no key was recognised in `{name}`; {SEND_KEY}")
+        }
+        ClientError::BodyTooLarge { bytes_max } => body_too_large(*bytes_max),
+        ClientError::ImageTooLarge { bytes_max, .. } => {
+            format!("Image too large: the limit is {}; scale the image down", binary_size(*bytes_max))
+        }
+        _ => error.detail(),
+    }
+}
+
+fn body_too_large(bytes_max: u64) -> String {
+    format!(
+        "the request is larger than the limit of {}: send less data, such as smaller images or fewer rows",
+        binary_size(bytes_max)
+    )
+}
+
+/// A limit such as `4 MiB` or `5.9 MiB`. It is rounded down, so that a request of the stated size is accepted.
+pub(crate) fn binary_size(bytes: u64) -> String {
+    const KIB: u64 = 1 << 10;
+    const MIB: u64 = 1 << 20;
+    let tenths = bytes % MIB * 10 / MIB;
+    match bytes {
+        0..KIB => format!("{bytes} bytes"),
+        KIB..MIB => format!("{} KiB", bytes / KIB),
+        _ if tenths == 0 => format!("{} MiB", bytes / MIB),
+        _ => format!("{}.{tenths} MiB", bytes / MIB),
     }
 }
 
@@ -313,5 +355,29 @@ impl IntoResponse for Refusal {
         let mut response = self.status.into_response();
         response.extensions_mut().insert(self);
         response
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::body::BodyError;
+
+    #[test]
+    fn v1_says_which_header_takes_the_key() {
+        for error in [ClientError::MissingApiKey, ClientError::MisplacedApiKey("api-key".to_owned())] {
+            let detail = Refusal::from(error).problem().detail;
+            assert!(detail.contains("`Authorization: Bearer KEY`"), "{detail}");
+        }
+    }
+
+    #[test]
+    fn v1_states_a_size_limit_in_binary_units() {
+        for (bytes_max, limit) in
+            [(1023, "1023 bytes"), (1024, "1 KiB"), (4 << 20, "4 MiB"), ((6 << 20) - 1, "5.9 MiB")]
+        {
+            let detail = Refusal::from(BodyError::TooLarge { bytes_max }).problem().detail;
+            assert!(detail.contains(&format!("the limit of {limit}:")), "{detail}");
+        }
     }
 }

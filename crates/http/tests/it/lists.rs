@@ -45,7 +45,9 @@ async fn an_unusable_or_oversized_list_is_refused() {
         response.text()
     );
     assert_eq!(read(&world, "?file=a.xlsx", vec![0; FILE_BYTES_MAX]).await.status, 422);
-    assert_eq!(read(&world, "?file=a.xlsx", vec![0; FILE_BYTES_MAX + 1]).await.status, 413);
+    let oversized = read(&world, "?file=a.xlsx", vec![0; FILE_BYTES_MAX + 1]).await;
+    assert_eq!(oversized.status, 413);
+    assert!(oversized.text().contains("limit of 4 MiB: remove its embedded images"), "{}", oversized.text());
     assert_eq!(read(&world, "", "an oar\n".repeat(20)).await.status, 413);
     world.key = "unknown".to_owned();
     assert_eq!(read(&world, "", "an oar").await.status, 401);

@@ -84,7 +84,7 @@ pub(super) fn about_view(view: View, refusal: Refusal) -> Refusal {
     match &refusal.words {
         Words::Field(field) => wrong_view(view.name(), field.detail.clone()),
         Words::Client(error) => wrong_view(view.name(), error.detail()),
-        Words::Plain(_) | Words::FileBytes(_) => refusal,
+        Words::Plain(_) | Words::FileBytes(_) | Words::BodyLimit(_) => refusal,
     }
 }
 

@@ -13,7 +13,8 @@ use sn17_domain::model::batch::row::title_of;
 use sn17_wire::client::check_prompt;
 
 use crate::access::Known;
-use crate::refusal::Refusal;
+use crate::body::BodyError;
+use crate::refusal::{Refusal, binary_size};
 use crate::reply::{json, parameter};
 use crate::routes::forwarding::is_form;
 use crate::{Holder, Server, body};
@@ -54,7 +55,7 @@ pub(super) async fn read(
     let file = parameter(&parts, "file").unwrap_or_default().into_owned();
     let sheet = parameter(&parts, "sheet").filter(|sheet| !sheet.is_empty()).map(String::from);
     let holder = Holder::Key(caller.hash);
-    let body = body::read(&parts, body, &server.prompts, holder).await?;
+    let body = body::read(&parts, body, &server.prompts, holder).await.map_err(body_refusal)?;
     let memory = server.conversions.take(holder, reader.memory_bytes(&body.bytes)).map_err(|shortage| {
         Refusal::short_of(shortage, "conversion_memory", "too many files are being read", RETRY_SECS)
     })?;
@@ -67,6 +68,16 @@ pub(super) async fn read(
         respond(&host, list)
     };
     server.options.blocking.run(work).await?
+}
+
+fn body_refusal(error: BodyError) -> Refusal {
+    match error {
+        BodyError::TooLarge { .. } => Refusal::too_large(format!(
+            "the file is larger than the limit of {}: remove its embedded images, or save it as CSV",
+            binary_size(FILE_BYTES_MAX)
+        )),
+        BodyError::NoMemory(_) | BodyError::Broken => error.into(),
+    }
 }
 
 fn respond(server: &Server, mut list: ParsedList) -> Result<Response, Refusal> {
