@@ -24,6 +24,8 @@ RIGHTLY_REFUSED = [
     "this is not the id of a batch or an asset",  # no batch has the id 0
     "set either the size or the height",
     "has no version",
+    "is not a batch id",
+    "is the same as `miners`",  # a task has both names of the field
     "has no prompt and no image",  # a list's file
     "as a list: ",
     "not a valid hotkey",  # its checksum is wrong

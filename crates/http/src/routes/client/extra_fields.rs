@@ -19,6 +19,7 @@ pub(in crate::routes) struct ExtraFields {
 impl ExtraFields {
     /// Takes the fields out of a request's JSON.
     pub(in crate::routes) fn take(request: &mut Value) -> Result<Self, Refusal> {
+        rename_generators(request)?;
         let mut fields =
             Self { options: TaskOptions::take(request).map_err(Refusal::field)?, ..Self::default() };
         let Some(request) = request.as_object_mut() else { return Ok(fields) };
@@ -65,6 +66,18 @@ impl ExtraFields {
             return Err(wrong("views", "add a front view, which the other views require"));
         }
         Ok(is_named)
+    }
+}
+
+/// Accepts `generators`, which is a batch's name for the field `miners`.
+fn rename_generators(request: &mut Value) -> Result<(), Refusal> {
+    let Some(fields) = request.as_object_mut() else { return Ok(()) };
+    let Some(generators) = fields.remove("generators").filter(|value| !value.is_null()) else {
+        return Ok(());
+    };
+    match fields.insert("miners".to_owned(), generators) {
+        None | Some(Value::Null) => Ok(()),
+        Some(_) => Err(wrong("generators", "is the same as `miners`; send only one of the two")),
     }
 }
 

@@ -146,7 +146,10 @@ async fn read_form(
             once(&mut results, read_results(&read_text(field).await?)?, "results")?;
             continue;
         }
-        let option = TaskOptions::FIELDS.into_iter().find(|name| field.name() == Some(name));
+        let option = match field.name() {
+            Some("generators") => Some("miners"),
+            given => TaskOptions::FIELDS.into_iter().find(|name| given == Some(name)),
+        };
         if let Some(name) = option.filter(|_| fields == Fields::V1) {
             extra.options.add(name, &read_text(field).await?).map_err(Refusal::field)?;
             continue;

@@ -8,8 +8,7 @@ use axum::http::StatusCode;
 use axum::http::request::Parts;
 use axum::response::Response;
 use serde::de::DeserializeOwned;
-use sn17_app::{AppliedRow, BatchError, Caller};
-use sn17_domain::decisions::batch::submission::RowRejection;
+use sn17_app::{AppliedRow, Caller};
 use sn17_domain::model::batch::api::{
     CancelRequest, LIST_ROWS_MAX, PlanRequest, RetryRequest, RowSubmission, SUBMITTED_ROWS_MAX, SubmitRequest,
 };
@@ -23,7 +22,7 @@ use sn17_domain::model::id::BatchId;
 use sn17_wire::v1::WrongField;
 
 use super::create::read_task;
-use super::number;
+use super::{number, paths};
 use crate::access::Known;
 use crate::body::BodyError;
 use crate::refusal::Refusal;
@@ -42,13 +41,15 @@ const PAGE_BATCHES: u64 = 20;
 const PAGE_BATCHES_MAX: u64 = 100;
 /// Maximum length of a cursor. The cursor becomes part of a record's id, whose length is limited.
 const CURSOR_BYTES_MAX: usize = 64;
+/// Maximum number of characters of an invalid id that an error repeats.
+const SHOWN_CHARS_MAX: usize = 64;
 
 /// Plan a list
 ///
 /// Finds the team's batch for a list, or creates a batch, and says what each row needs and costs. This request creates no task:
 /// send the `submit` values of the response to `POST /v1/batches/{batch}/rows`.
 #[cfg_attr(feature = "openapi", utoipa::path(
-    post, path = super::paths::BATCHES, tag = "batches", operation_id = "plan_batch",
+    post, path = paths::BATCHES, tag = "batches", operation_id = "plan_batch",
     request_body(content = PlanRequest, example = json!({"name": "props", "rows": [{"name": "Chair", "prompt": "a green wooden chair"}]})),
     responses((status = 200, description = "The plan", body = PlanResponse))
 ))]
@@ -66,7 +67,7 @@ pub(super) async fn plan(
 ///
 /// Applies up to 25 rows of a plan, and creates the tasks that the rows need. The request is safe to repeat.
 #[cfg_attr(feature = "openapi", utoipa::path(
-    post, path = super::paths::BATCH_ROWS, tag = "batches", operation_id = "submit_rows",
+    post, path = paths::BATCH_ROWS, tag = "batches", operation_id = "submit_rows",
     request_body(content = SubmitRequest),
     responses((status = 200, description = "An asset or a problem for each row", body = SubmitResponse))
 ))]
@@ -105,7 +106,7 @@ pub(super) async fn submit(
 ///
 /// The batches of the key or its team, latest first.
 #[cfg_attr(feature = "openapi", utoipa::path(
-    get, path = super::paths::BATCHES, tag = "batches", operation_id = "list_batches",
+    get, path = paths::BATCHES, tag = "batches", operation_id = "list_batches",
     params(
         ("limit" = Option<u64>, Query, description = "The number of batches on a page", minimum = 1, maximum = 100, example = 20),
         ("cursor" = Option<String>, Query, description = "`next_cursor` of the previous page"),
@@ -128,7 +129,7 @@ pub(super) async fn list(
 ///
 /// Poll this route, and read the batch's assets only when `revision` has changed.
 #[cfg_attr(feature = "openapi", utoipa::path(
-    get, path = super::paths::ONE_BATCH, tag = "batches", operation_id = "batch_progress",
+    get, path = paths::ONE_BATCH, tag = "batches", operation_id = "batch_progress",
     responses((status = 200, description = "The batch", body = BatchSummary))
 ))]
 pub(super) async fn progress(
@@ -143,7 +144,7 @@ pub(super) async fn progress(
 ///
 /// A page may be empty although `next_cursor` leads to more assets.
 #[cfg_attr(feature = "openapi", utoipa::path(
-    get, path = super::paths::BATCH_ASSETS, tag = "batches", operation_id = "list_assets",
+    get, path = paths::BATCH_ASSETS, tag = "batches", operation_id = "list_assets",
     params(
         ("since" = Option<u64>, Query, description = "Only the assets that have changed after this `revision` of the batch"),
         ("cursor" = Option<String>, Query, description = "`next_cursor` of the previous page"),
@@ -168,7 +169,7 @@ pub(super) async fn assets(
 /// No further job is started for the batch, and the rows that are still being submitted are rejected. One request is enough: the
 /// network finishes the cancellation of a large batch in the background.
 #[cfg_attr(feature = "openapi", utoipa::path(
-    post, path = super::paths::BATCH_CANCEL, tag = "batches", operation_id = "cancel_batch",
+    post, path = paths::BATCH_CANCEL, tag = "batches", operation_id = "cancel_batch",
     request_body(content = Option<CancelRequest>, example = json!({"running": false})),
     responses((status = 200, description = "The batch, and what the network has yet to update", body = CancelResponse))
 ))]
@@ -188,7 +189,7 @@ pub(super) async fn cancel(
 ///
 /// Adds a version to up to 25 failed or cancelled assets. Repeat the request with `next_cursor` until that is null.
 #[cfg_attr(feature = "openapi", utoipa::path(
-    post, path = super::paths::BATCH_RETRY, tag = "batches", operation_id = "retry_batch",
+    post, path = paths::BATCH_RETRY, tag = "batches", operation_id = "retry_batch",
     request_body(content = Option<RetryRequest>, example = json!({"dry_run": true})),
     responses((status = 200, description = "The estimate, and an asset or a problem for each retry", body = RetryResponse))
 ))]
@@ -219,7 +220,7 @@ pub(super) async fn retry(
 ///
 /// Removes a batch that has no open task, and its assets. The tasks and their files stay in the library.
 #[cfg_attr(feature = "openapi", utoipa::path(
-    delete, path = super::paths::ONE_BATCH, tag = "batches", operation_id = "delete_batch",
+    delete, path = paths::ONE_BATCH, tag = "batches", operation_id = "delete_batch",
     responses((status = 204, description = "The batch is deleted"), (status = 422, description = "The batch has open tasks", body = sn17_wire::v1::Problem, content_type = "application/problem+json"))
 ))]
 pub(super) async fn delete(
@@ -277,9 +278,19 @@ async fn read_body<T: DeserializeOwned>(
     body: Body,
 ) -> Result<(T, Reserved), Refusal> {
     let mut body = body::read(parts, body, &server.prompts, Holder::Key(caller.hash)).await?;
+    if parts.uri.path() == paths::BATCHES && is_list_file(&body.bytes) {
+        let advice = "the body is not JSON: send a list file to `POST /v1/lists`, and the rows of that response to this route";
+        return Err(Refusal::bad_request("malformed_body", advice));
+    }
     body.share.grow(memory_for(&body.bytes)?).map_err(BodyError::NoMemory)?;
     let parsed = body::parse_with_whole_floats(if body.bytes.is_empty() { b"null" } else { &body.bytes })?;
     Ok((parsed, body.share))
+}
+
+/// Whether a body starts like a workbook, a CSV file or a form. JSON for a plan starts with neither a letter nor a hyphen.
+fn is_list_file(body: &[u8]) -> bool {
+    let body = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body);
+    body.first().is_some_and(|first| first.is_ascii_alphabetic() || *first == b'-')
 }
 
 /// The memory for a parsed body. An empty row has three bytes, but takes hundreds once it is parsed (IN-1).
@@ -295,7 +306,14 @@ fn memory_for(json: &[u8]) -> Result<usize, Refusal> {
 }
 
 fn read_batch_id(text: &str) -> Result<BatchId, Refusal> {
-    text.parse().map_err(|_| BatchError::from(RowRejection::UnknownBatch).into())
+    text.parse().map_err(|_| not_a_batch_id(text))
+}
+
+fn not_a_batch_id(text: &str) -> Refusal {
+    let shown: String = text.chars().take(SHOWN_CHARS_MAX).collect();
+    let message =
+        format!("{shown:?} is not a batch id: `GET /v1/batches` lists the names and ids of your batches");
+    Refusal::not_found("unknown_batch", message)
 }
 
 fn read_cursor(parts: &Parts) -> Result<String, Refusal> {

@@ -10,15 +10,18 @@ use utoipa::{PartialSchema as _, ToSchema};
 
 #[derive(ToSchema)]
 struct OfRequest {
-    /// What the object is called in the library. Only a network on demand takes it.
+    /// The object's name in the library. On-demand networks only.
     #[schema(max_length = 200)]
     name: String,
-    /// Tags of up to 64 characters. Only a network on demand takes them.
+    /// Tags of up to 64 characters. On-demand networks only.
     #[schema(max_items = 32)]
     tags: Vec<String>,
-    /// The miners that may answer it, as `GET /v1/generators` names them. Only a network on demand takes them.
+    /// The miners that may take the task, by their names in `GET /v1/generators`. On-demand networks only.
     #[schema(max_items = 32)]
     miners: Vec<String>,
+    /// Another name for `miners`. Send only one of the two.
+    #[schema(max_items = 32)]
+    generators: Vec<String>,
 }
 
 #[derive(ToSchema)]

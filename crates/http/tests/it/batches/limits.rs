@@ -43,3 +43,26 @@ async fn lists_that_are_planned_together_share_a_limited_number_of_identical_row
         assert_eq!(world.generate_all().await, count + paid_again);
     }
 }
+
+#[tokio::test]
+async fn a_file_or_a_name_in_the_wrong_place_is_directed_to_the_right_route() {
+    let world = studio().await;
+    for file in ["PK\u{3}\u{4}", "\u{feff}name,prompt\nOar,an oar", "--boundary"] {
+        let response = world.v1(Method::POST, "/v1/batches", &[], file.to_owned()).await;
+        assert_eq!(response.status, 400);
+        assert!(response.text().contains("`POST /v1/lists`"), "{}", response.text());
+    }
+    let response = world.call(Method::GET, "/v1/batches/props", &json!(null)).await;
+    assert_eq!(response.status, 404);
+    assert!(response.text().contains("is not a batch id: `GET /v1/batches`"), "{}", response.text());
+}
+
+#[tokio::test]
+async fn a_task_may_name_its_generators_as_a_row_does() {
+    let world = studio().await;
+    let mut request = json!({ "prompt": "a pot", "generators": ["m1"] });
+    let task = world.succeed(Method::POST, "/v1/tasks", &request).await;
+    assert_eq!(task["miners"], json!(["m1"]));
+    request["miners"] = json!(["m2"]);
+    assert_eq!(world.call(Method::POST, "/v1/tasks", &request).await.status, 422);
+}
