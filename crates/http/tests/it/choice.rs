@@ -85,6 +85,7 @@ async fn a_wrong_choice_is_refused_with_the_right_names_and_costs_no_quota() {
     for (miners, fault) in [
         (json!(["m1", "meshy"]), "there is no generator"),
         (json!([address(9)]), "there is no generator"),
+        (json!(["xym2"]), "(did you mean `m2`?)"),
         (json!(["m3"]), "m3 cannot take text prompts"),
     ] {
         let answer = world.create(&json!({ "prompt": PROMPT, "miners": miners }), &[]).await;

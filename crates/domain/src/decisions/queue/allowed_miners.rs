@@ -10,6 +10,7 @@ use sn17_wire::members::read_name;
 use sn17_wire::ss58;
 
 use crate::model::audience::Audience;
+use crate::model::miner::capabilities::suggest_name;
 use crate::model::miner::status::MinerStatus;
 use crate::model::task::metadata::TaskMetadata;
 
@@ -68,7 +69,9 @@ pub fn resolve(
     let mut allowed = Vec::new();
     for name in names {
         let Some(miner) = find_miner(miners, name) else {
-            return Err(format!("there is no generator {name:?}; {}", advice(&takers, prompts)));
+            let known: Vec<&str> = miners.iter().map(|miner| miner.name.as_str()).collect();
+            let suggestion = suggest_name(name, &known);
+            return Err(format!("there is no generator {name:?}{suggestion}; {}", advice(&takers, prompts)));
         };
         if !allowed.contains(miner) {
             allowed.push(miner.clone());

@@ -8,7 +8,7 @@ use sn17_wire::v1::{Cost, Generator, GeneratorList};
 
 use crate::model::asset::Order;
 use crate::model::cost;
-use crate::model::miner::capabilities::supporting_options;
+use crate::model::miner::capabilities::{suggest_name, supporting_options};
 
 const DAY_SECS: f64 = 24.0 * 3600.0;
 /// A binding plan allows one retry for this many first attempts, and at least one whole job.
@@ -214,7 +214,11 @@ pub fn chosen<'a>(list: &'a GeneratorList, names: &[String]) -> Result<Vec<&'a G
     let is_known = |name: &&String| list.generators.iter().any(|generator| is_called(generator, name));
     if let Some(name) = names.iter().find(|name| !is_known(name)) {
         let known: Vec<&str> = list.generators.iter().map(|generator| generator.name.as_str()).collect();
-        return Err(format!("there is no generator `{name}`; the generators are: {}", known.join(", ")));
+        let suggestion = suggest_name(name, &known);
+        return Err(format!(
+            "there is no generator `{name}`{suggestion}; the generators are: {}",
+            known.join(", ")
+        ));
     }
     let is_chosen =
         |generator: &&Generator| names.is_empty() || names.iter().any(|name| is_called(generator, name));
@@ -255,6 +259,14 @@ mod tests {
     use super::*;
 
     const WEEK_SECS: u64 = 7 * 24 * 3600;
+
+    #[test]
+    fn a_mistyped_generator_gets_a_suggestion() {
+        let mut list = generators();
+        list.generators[0].name = "triposplat".to_owned();
+        let error = chosen(&list, &["triposlpat".to_owned()]).map(drop).unwrap_err();
+        assert!(error.contains("(did you mean `triposplat`?)"), "{error}");
+    }
 
     fn generators() -> GeneratorList {
         let mut list = GeneratorList::default();

@@ -185,6 +185,15 @@ fn unknown_option(generators: &[&Generator], name: &str) -> String {
     format!("{start}; {suggestion}the options are {}", names.join(", "))
 }
 
+/// A question to append to a message, if exactly one of the `known` names resembles `name`. Otherwise empty.
+pub(crate) fn suggest_name(name: &str, known: &[&str]) -> String {
+    let similar: Vec<&str> = known.iter().copied().filter(|known| is_similar(name, known)).collect();
+    match similar[..] {
+        [only] => format!(" (did you mean `{only}`?)"),
+        _ => String::new(),
+    }
+}
+
 /// Whether two names differ only in case, separators, or a stretch of at most two letters.
 fn is_similar(one: &str, other: &str) -> bool {
     let [one, other]: [Vec<u8>; 2] = [one, other].map(|name| {
@@ -271,6 +280,14 @@ mod tests {
         }
         let named = check(&[], json!({ "pbr": true }), true).unwrap_err();
         assert!(named.starts_with("plain does not take the option `pbr`"), "{named}");
+    }
+
+    #[test]
+    fn only_an_unambiguous_name_is_suggested() {
+        let known = ["fal", "meshy", "gpu1", "gpu2"];
+        assert_eq!(suggest_name("Meshi", &known), " (did you mean `meshy`?)");
+        assert_eq!(suggest_name("gpu3", &known), "");
+        assert_eq!(suggest_name("tripo", &known), "");
     }
 
     #[test]
