@@ -140,6 +140,12 @@ async fn a_wrong_request_names_its_field_and_creates_nothing() {
         ),
         (with_options(json!({ "polycount": 1001 })), "#/options", "at most 1000 for m1"),
         (with_options(json!({ "pbr": "true" })), "#/options", "true or false"),
+        (
+            json!({ "image": image, "views": { "back": image }, "miners": ["m2"] }),
+            "#/views",
+            "m2 does not take the view `back`; omit that view, or use a generator that accepts it; the request is \
+             supported by m1",
+        ),
         (with_options(json!("pbr")), "#/options", "JSON object"),
         (
             json!({ "prompt": "a robot", "options": { "pbr": true }, "miners": ["m1", "m2"] }),

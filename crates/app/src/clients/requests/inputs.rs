@@ -31,12 +31,20 @@ pub(super) async fn lack_of_support(
     }
     let list = app.generators().await?;
     let named: Vec<String> = named.iter().map(|miner| ss58::encode(&miner.hotkey)).collect();
-    let candidates: Vec<&Generator> = list
-        .generators
-        .iter()
-        .filter(|generator| takes(generator, kind) && (named.is_empty() || named.contains(&generator.hotkey)))
-        .collect();
-    Ok(capabilities::supporting(&candidates, !named.is_empty(), inputs).err())
+    let takers: Vec<&Generator> = list.generators.iter().filter(|generator| takes(generator, kind)).collect();
+    let mut candidates = takers.clone();
+    candidates.retain(|generator| named.is_empty() || named.contains(&generator.hotkey));
+    let wrong = capabilities::supporting(&candidates, !named.is_empty(), inputs).err();
+    Ok(wrong.map(|wrong| with_alternatives(wrong, &takers, inputs)))
+}
+
+/// Adds the generators that would serve the request, if there are any.
+fn with_alternatives(mut wrong: WrongField, takers: &[&Generator], inputs: &TaskInputs) -> WrongField {
+    if let Ok(able) = capabilities::supporting(takers, false, inputs) {
+        let names: Vec<&str> = able.iter().map(|generator| generator.name.as_str()).collect();
+        wrong.detail = format!("{}; the request is supported by {}", wrong.detail, names.join(", "));
+    }
+    wrong
 }
 
 const fn takes(generator: &Generator, kind: PromptKind) -> bool {

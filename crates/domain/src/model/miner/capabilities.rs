@@ -127,8 +127,7 @@ fn explain(generators: &[&Generator], inputs: &TaskInputs) -> WrongField {
     let is_taken = |view: &&View| generators.iter().any(|generator| has_view(&generator.views, **view));
     if let Some(view) = inputs.views.keys().find(|view| !is_taken(view)) {
         let detail = format!(
-            "{} the view `{view}`; send only the front view, or select a generator that accepts this view (see \
-             `sn17 generators` or `GET /v1/generators`)",
+            "{} the view `{view}`; omit that view, or use a generator that accepts it",
             nobody_takes(generators)
         );
         return WrongField::new("views", detail);
