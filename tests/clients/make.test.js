@@ -64,7 +64,7 @@ test("no task is asked for unless its files can be written", options, async () =
     for (const out of ["out", `${UNWRITABLE}/a.glb`, "b.glb", "c.glb", ...long]) {
         await refuses(["a red robot", "-o", out, "--to", "glb", "-n", "2"], /cannot write/);
     }
-    await refuses(["a red robot"], /without --out .* cannot write/, UNWRITABLE);
+    await refuses(["a red robot"], /without --out, .* cannot write/, UNWRITABLE);
     await refuses(["a red robot", "-o", "-", "-n", "2"], /standard output takes one result/);
     await refuses(["a red robot", "-o", "-", "--json"], /leave out --json/);
     assert.deepEqual((await readdir(work)).sort(), folders);
@@ -79,8 +79,8 @@ test("a picture's name or address is used as a picture, or refused", options, as
         assert.ok((await asked(...words))?.image, `${words}`);
     }
     await refuses(["mug.heic"], /PNG, JPEG or WebP, not heic/);
-    await refuses(["missing.avif"], /cannot be a prompt/);
-    await refuses(["--image", `${network.url}/none.png`], /download the picture, and give its file.*404/);
+    await refuses(["missing.avif"], /cannot use missing.avif as an image/);
+    await refuses(["--image", `${network.url}/none.png`], /download the image, and pass the file.*404/);
     for (const words of ["node.js", "web 2.0"]) {
         assert.equal((await asked(words))?.prompt, words);
     }

@@ -87,7 +87,7 @@ test("files are saved within the folder, which is made if need be", options, asy
     for (const [file, named] of Object.entries(names)) {
         assert.match(await save(named), /^saved/);
         assert.match(await readFile(join(folder, file), "latin1"), /^glTF/);
-        assert.match(await save(named), /^error: .*no file is replaced/);
+        assert.match(await save(named), /^error: .*files are never replaced/);
     }
     await symlink(home, join(folder, "link"));
     for (const outside of [
@@ -119,7 +119,7 @@ test("a picture comes from the folder, from the web, or in the call", options, a
     assert.ok((await asked({ prompt: "my mug.png" }))?.image);
     await refuses({ image: pathToFileURL(outside).href }, /^error: `image`: .* is not within/);
     await refuses({ prompt: "~/private.png" }, /is not within/);
-    await refuses({ image: "data:image/png;base64,AAAA" }, /`data:` address cannot be a prompt/);
+    await refuses({ image: "data:image/png;base64,AAAA" }, /cannot use the `data:` URL as an image/);
 });
 
 test("a list and its pictures come from the folder, and its files go there", options, async () => {

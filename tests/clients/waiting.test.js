@@ -36,7 +36,7 @@ test(
     options,
     async () => {
         const { network, said, exitCode, run } = await blockedMake();
-        assert.match(said(), /is away.*giving up in two minutes; --wait/);
+        assert.match(said(), /is away.*giving up in two minutes; use --wait/);
         assert.match(run("miners", "list"), /^away .*^\w+ is away: it has not been seen yet$/ms);
         assert.match(run("status"), /^TASKS WAIT .*^miners now +2 away$/ms);
         (await network.startMiner(0))(ball(8000, [0.01, 0.05]));

@@ -94,7 +94,7 @@ fn a_guest_submits_a_splat_and_a_mesh(team: &Team) {
     team.administer("miners price Zoë 0.25");
     let miner = team.mine(&join, "--splats meshes", 1);
     let make = format!("{MAKE_ROBOT} --mesh --keep --name Wächter --generator Zoë -o fetched.glb");
-    user.is_told(&make, 0, &["this is the generator's own mesh"]);
+    user.is_told(&make, 0, &["this is the generator's source mesh"]);
     miner.succeed();
     assert!(user.read("meshes/robot.glb") == user.read("fetched.glb"), "the source mesh has changed");
 

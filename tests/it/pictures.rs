@@ -85,7 +85,7 @@ async fn addresses_are_checked_when_a_task_is_made(host: Host) {
     let picture = STANDARD.encode(payload::picture());
     for (task, words) in [
         (json!({ "image": format!("{web}/gone.jpg") }), "the server responded with status 404"),
-        (json!({ "image": format!("{web}/page") }), "the content is text, not an image"),
+        (json!({ "image": format!("{web}/page") }), "is text, not an image"),
         (json!({ "image": as_user }), "it must not contain a user"),
         (json!({ "image": picture, "webhook": as_user }), "it must not contain a user"),
         (json!({ "image": picture, "deliver": { "splat.glb": as_user } }), "it must not contain a user"),

@@ -283,7 +283,7 @@ fn the_demo_shows_tasks_a_refusal_a_duel_and_rewards() {
     assert_eq!(figures(rewards, "careless", "×"), [1338.0, 1.0, 1338.0, 21.0], "{words}");
 
     assert!(!words.contains("pending"), "every verdict is waited for: {words}");
-    assert_eq!(words.contains("This build is for trying"), cfg!(debug_assertions), "{words}");
+    assert_eq!(words.contains("This is a debug build"), cfg!(debug_assertions), "{words}");
     assert!(words.contains("SYNTHETIC"), "made-up weights are labelled: {words}");
     for file in ["prompt.png", "text-result.spz", "image-result.spz", "contact-sheet.png", "duel.png"] {
         let bytes = std::fs::metadata(folder.path().join(file)).unwrap().len();

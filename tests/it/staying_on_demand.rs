@@ -112,7 +112,9 @@ fn the_backup_of_a_stack_has_the_stack_s_kind_of_policy() {
 #[test]
 fn what_is_unclear_is_refused() {
     let operator = Operator::new();
-    assert!(operator.refusal("--competition --policy on-demand").contains("contradicts the policy"));
+    assert!(
+        operator.refusal("--competition --policy on-demand").contains("contradicts the on-demand policy")
+    );
     assert!(operator.is_on_demand("--policy on-demand"));
 
     fs::write(operator.user.path("hasty.json"), r#"{"tasks": {"deadline_secs": 700}}"#).unwrap();

@@ -83,7 +83,7 @@ impl NetworkArgs {
         for (flag, given) in [("--name", self.name.len()), ("--price", self.price.len())] {
             anyhow::ensure!(
                 [0, count].contains(&given),
-                "{flag} is given {given} times: give it once for each of the {count} generators"
+                "give {flag} once for each generator (generators: {count}, {flag} options: {given})"
             );
         }
         let wanted = |(at, generator): (usize, &String)| Wanted {
@@ -144,7 +144,7 @@ async fn start_miners(
             ""
         };
         lines += &format!(
-            "  away       {}: own miners that are not started now{effect}. `sn17 miners remove NAME` drops one\n",
+            "  offline    {}: local miners that were not started this time{effect}. `sn17 miners remove NAME` removes a miner\n",
             idle.join(", ")
         );
     }
@@ -213,7 +213,7 @@ async fn log_in(
     }
     let page = format!("{url}/#key={key}");
     if let Err(error) = open::that_detached(&page) {
-        tracing::warn!("no browser can be opened ({error}): open the page's address yourself");
+        tracing::warn!("cannot open a browser ({error}): open the web UI's URL yourself");
     }
     Ok(format!("{news}  page       {page}\n  next       {next}\n"))
 }

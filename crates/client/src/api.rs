@@ -29,9 +29,8 @@ use super::picture::Source;
 use error::CallError;
 use new_task::{Controls, TaskRequest};
 
-pub(crate) const NO_CHOICE: &str =
-    "this network is a competition or an older release, and has no generators to choose from: name none";
-pub(crate) const OWN_CLOCK: &str = "this network is a competition or an older release, and ends tasks by its own clock: leave out --wait-for";
+pub(crate) const NO_CHOICE: &str = "this network is a competition or an older release, and has no generators to choose from: do not name a generator";
+pub(crate) const OWN_CLOCK: &str = "this network is a competition or an older release, and uses its own task deadlines: leave out --wait-for";
 
 /// Maximum size of an answer: eight times the largest result by the default policy.
 const ANSWER_BYTES_MAX: usize = 256 << 20;
@@ -201,7 +200,7 @@ impl Api {
     }
 
     fn request(&self, method: Method, path: &str) -> anyhow::Result<RequestBuilder> {
-        anyhow::ensure!(path.starts_with('/'), "the server names an address elsewhere: {path}");
+        anyhow::ensure!(path.starts_with('/'), "the server returned a URL on another host: {path}");
         Ok(self.client.request(method, format!("{}{path}", self.url)).bearer_auth(&self.key))
     }
 
@@ -211,7 +210,7 @@ impl Api {
 
     fn parse<T: DeserializeOwned>(&self, body: &[u8]) -> anyhow::Result<T> {
         serde_json::from_slice(body)
-            .with_context(|| format!("{} does not answer as the API /v1 does; check --url", self.shown))
+            .with_context(|| format!("{} does not respond like the sn17 API; check --url", self.shown))
     }
 
     /// Tries again after failures that may pass, if the server asks for a pause of at least `asked_secs_min`.
@@ -245,22 +244,22 @@ impl Api {
         let status = answer.status();
         let target = answer.headers().get("location").and_then(|link| Url::parse(link.to_str().ok()?).ok());
         let target = target
-            .map(|link| format!(" and points to {}", link.origin().ascii_serialization()))
+            .map(|link| format!(" and redirects to {}", link.origin().ascii_serialization()))
             .unwrap_or_default();
         let mut kind = String::new();
         let body = sn17_outbound::read_within(&mut answer, ANSWER_BYTES_MAX).await;
         let words = match body.map_err(|error| self.lost(error))? {
-            None => format!("the answer has more than {ANSWER_BYTES_MAX} bytes"),
+            None => format!("the response has more than {ANSWER_BYTES_MAX} bytes"),
             Some(body) if status.is_success() => return Ok(body),
             Some(body) => match serde_json::from_slice::<Problem>(&body) {
                 Ok(problem) if status == 401 && !self.key.is_empty() => {
-                    format!("{}; `sn17 login` saves another key", problem.detail)
+                    format!("{}; run `sn17 login` to save another key", problem.detail)
                 }
                 Ok(problem) => {
                     kind = problem.kind;
                     problem.detail
                 }
-                Err(_) => format!("{} answers {status}{target}; check --url", self.shown),
+                Err(_) => format!("{} responds with {status}{target}; check --url", self.shown),
             },
         };
         let asked = sn17_outbound::retry_after_secs(answer.headers(), SystemTime::now()).unwrap_or(0);
@@ -273,7 +272,7 @@ impl Api {
 /// The address of a task, also that of its page, ends with the id.
 pub(super) fn task_id(text: &str) -> anyhow::Result<TaskId> {
     let last = sn17_environment::trimmed(text).trim_end_matches('/').rsplit('/').next().unwrap_or_default();
-    last.parse().with_context(|| format!("{text} is not the id of a task"))
+    last.parse().with_context(|| format!("{text} is not a task ID"))
 }
 
 /// That the library is nearly full, or full.
@@ -327,19 +326,19 @@ pub(super) fn progress(task: &TaskReply) -> String {
 fn stage(task: &TaskBody) -> String {
     let (results, at_work) = (task.results.len(), task.miners_at_work);
     match (task.status, task.position) {
-        (Status::Queued, Some(position)) => format!("waiting for a miner, number {position} in line"),
+        (Status::Queued, Some(position)) => format!("waiting for a miner, number {position} in the queue"),
         (Status::Queued, None) => "waiting for a miner".to_owned(),
         (Status::Running, _) => format!("miners at work: {at_work}, results: {results}"),
         (Status::Succeeded, _) => format!("done, results: {results}"),
         (Status::Failed | Status::Cancelled, _) => {
-            format!("it has failed: {}", task.failure.as_deref().unwrap_or_default())
+            format!("the task has failed: {}", task.failure.as_deref().unwrap_or_default())
         }
     }
 }
 
 /// A result's score and maker, in words.
 pub(super) fn describe(task: &TaskReply, result: &TaskResult) -> String {
-    let label = if result.synthetic { " (SYNTHETIC, it means nothing)" } else { "" };
+    let label = if result.synthetic { " (SYNTHETIC, not meaningful)" } else { "" };
     let miner = result.uid.map_or_else(|| result.hotkey.clone(), |uid| uid.to_string());
     let miner = task.miner_names.get(&result.hotkey).unwrap_or(&miner);
     format!("score {:.2}{label}, by miner {miner}", result.score)

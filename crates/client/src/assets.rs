@@ -33,7 +33,7 @@ pub enum AssetsCommand {
         #[command(flatten)]
         asset: OneAsset,
         /// The text prompt for the new version.
-        #[arg(long, value_name = "WORDS")]
+        #[arg(long, value_name = "TEXT")]
         prompt: Option<String>,
     },
     /// Take an asset out of its batch. The asset's objects stay in the library, and saved files stay in their folders.
@@ -71,7 +71,7 @@ pub fn run(command: &AssetsCommand) -> anyhow::Result<()> {
                 api.asset(found.id).await?
             }
             AssetsCommand::Remove(_) => {
-                anyhow::ensure!(found.batch.is_some(), "{} is in no batch", found.name);
+                anyhow::ensure!(found.batch.is_some(), "{} is not in a batch", found.name);
                 api.change_asset(found.id, &AssetChange { removed: Some(true), ..AssetChange::default() })
                     .await?
             }

@@ -72,7 +72,7 @@ impl Download<'_> {
             match self.original(hotkey).await {
                 Ok(glb) => SourceMesh::Downloaded(glb),
                 Err(error) => SourceMesh::Missing(format!(
-                    "making a mesh of the splats: {}",
+                    "rebuilding a mesh from the splats: {}",
                     printable(&error.to_string())
                 )),
             }
@@ -80,7 +80,7 @@ impl Download<'_> {
             SourceMesh::not_downloaded(self.task, hotkey)
         };
         let mut files = export(self.api, self.format, Object { hotkey, spz, source }, path).await?;
-        files.note = files.is_source.then(|| "this is the generator's own mesh, unchanged".to_owned());
+        files.note = files.is_source.then(|| "this is the generator's source mesh, unchanged".to_owned());
         Ok(files)
     }
 
@@ -89,7 +89,7 @@ impl Download<'_> {
         let late = || {
             let flag = if self.task.originals.contains_key(hotkey) { "" } else { " --refused" };
             format!(
-                "the generator's own mesh has not arrived; to fetch it later, run `sn17 make --task {}{flag}` with the \
+                "the source mesh has not arrived; to download it later, run `sn17 make --task {}{flag}` with the \
                  same output options",
                 self.task.id
             )
@@ -108,7 +108,7 @@ impl Download<'_> {
         let mut task = self.task.clone();
         loop {
             let original = original_of(&task, hotkey);
-            let original = original.context("the generator's own mesh was refused, or has never come")?;
+            let original = original.context("the source mesh was rejected, or never arrived")?;
             if original.ready {
                 return Ok(original.clone());
             }
@@ -123,16 +123,13 @@ impl Download<'_> {
 
     fn waiting_line(self, waited: Duration) -> String {
         if !waited.is_zero() {
-            return format!(
-                "still waiting for the generator's own mesh after {} minutes",
-                waited.as_secs() / 60
-            );
+            return format!("still waiting for the source mesh after {} minutes", waited.as_secs() / 60);
         }
         let minutes = self.original_within.map(|limit| limit.as_secs().div_ceil(60));
         let limit = minutes.map(|minutes| format!(", {minutes} min at most")).unwrap_or_default();
         format!(
-            "waiting for the generator's own mesh{limit}: its miner must send it, and the network checks it after the \
-             objects that wait for a score; the splats can be saved at once, with `sn17 make --task {}`",
+            "waiting for the source mesh{limit}: the miner must upload it, and the network checks it after \
+             scoring the queued results; to save the splats now, run `sn17 make --task {}`",
             self.task.id
         )
     }
@@ -148,7 +145,7 @@ impl SourceMesh {
     /// For a result whose source mesh is not ready, or is not wanted.
     pub(crate) fn not_downloaded(task: &TaskReply, hotkey: &str) -> Self {
         let reason = match original_of(task, hotkey) {
-            Some(_) => "the source mesh had not arrived; delete the file and fetch it again later",
+            Some(_) => "the source mesh had not arrived; delete the file and download it again later",
             None if lacks_source_mesh(task, hotkey) => "the network does not have the source mesh",
             None => return Self::None,
         };
@@ -257,7 +254,9 @@ mod tests {
     #[tokio::test]
     async fn without_the_announced_original_the_splats_are_tried_and_the_user_is_told() {
         let withdrawn = mesh(Value::Null, None).await.unwrap_err();
-        assert!(withdrawn.starts_with("making a mesh of the splats") && withdrawn.contains("was refused"));
+        assert!(
+            withdrawn.starts_with("rebuilding a mesh from the splats") && withdrawn.contains("was rejected")
+        );
         let late = mesh(original(false), Some(Duration::ZERO)).await.unwrap_err();
         assert!(late.contains("has not arrived") && late.contains(" --refused`"), "{late}");
     }

@@ -183,8 +183,8 @@ impl Lines {
         let Some(waiting) = waiting.filter(|_| !self.has_told_the_end) else { return Some(line) };
         self.has_told_the_end = true;
         Some(match (terms.remedy(task), &waiting.fails_at) {
-            (Remedy::GiveUp, _) => format!("{line} (giving up in two minutes; --wait would wait)"),
-            (Remedy::SaveWhatIsThere, _) => format!("{line} (saving what is there in two minutes)"),
+            (Remedy::GiveUp, _) => format!("{line} (giving up in two minutes; use --wait to keep waiting)"),
+            (Remedy::SaveWhatIsThere, _) => format!("{line} (saving the available results in two minutes)"),
             (Remedy::Wait, Some(time)) => format!("{line} (the task waits until {time})"),
             (Remedy::Wait, None) => line,
         })

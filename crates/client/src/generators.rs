@@ -55,7 +55,8 @@ fn to_json(Generators { list, ratings }: &Generators) -> Value {
 
 pub(crate) fn described(Generators { list, ratings }: &Generators) -> String {
     if list.generators.is_empty() {
-        return "no generator to choose: this network is a competition, or has no miner yet\n".to_owned();
+        return "no generators are available: this network is a competition, or has no miner yet\n"
+            .to_owned();
     }
     let row = |generator: &Generator| {
         [
@@ -71,10 +72,10 @@ pub(crate) fn described(Generators { list, ratings }: &Generators) -> String {
     };
     let rows: Vec<_> = list.generators.iter().map(row).collect();
     let mut text =
-        table(["name", "state", "judge's rating", "people's", "time", "a text", "a picture", "cause"], &rows);
+        table(["name", "state", "judge's rating", "vote rating", "time", "text", "image", "cause"], &rows);
     text.extend(ratings.explanation().into_iter().map(|line| line + "\n"));
     if ratings.synthetic {
-        text += "SYNTHETIC models have scored, so the judge's ratings mean nothing.\n";
+        text += "The scores come from SYNTHETIC models, so the judge's ratings mean nothing.\n";
     }
     text.extend(list.generators.iter().filter_map(capabilities));
     text
@@ -116,7 +117,7 @@ fn allowed_values(option: &GeneratorOption) -> String {
 
 fn price(cost: Option<Cost>) -> String {
     match cost {
-        None => "not taken".to_owned(),
+        None => "not supported".to_owned(),
         Some(Cost { calls: 0, .. }) => "free".to_owned(),
         Some(cost) => cost::amount(cost).unwrap_or_else(|| cost::describe(cost)),
     }

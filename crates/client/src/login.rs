@@ -80,7 +80,7 @@ pub fn run(LoginArgs { link, access: args }: &LoginArgs) -> anyhow::Result<()> {
     file.parent().map(check_folder).transpose()?;
     anyhow::ensure!(
         link.as_ref().is_none_or(|link| link.contains(LINK_MARK)),
-        "this is no login link, which has `{LINK_MARK}`: copy all of it, in quotes, or give an address with --url"
+        "this is neither a URL nor a login link: give the network's URL, or copy the whole link, in quotes"
     );
     let (url, _) = args.network(saved().ok().flatten());
     let named_certificate = args.trust.read()?.0;
@@ -147,7 +147,7 @@ impl Login {
         {
             let code = u32::from(letter);
             anyhow::bail!(
-                "the API key has `{letter}`, U+{code:04X} at position {position}, as no key does: copy it again"
+                "the API key has the invalid character `{letter}`, U+{code:04X} at position {position}: copy it again"
             );
         }
         Api::new(&self.url, &self.key, &Trust(self.certificate.clone()))

@@ -98,7 +98,7 @@ pub fn run(args: &MakeArgs) -> anyhow::Result<()> {
         let again = if marker.is_some() {
             "running the same command again resumes the task".to_owned()
         } else {
-            format!("`sn17 make --task {}` goes on", printable(&task.id))
+            format!("`sn17 make --task {}` resumes the task", printable(&task.id))
         };
         tokio::select! {
             delivered = deliver(args, &api, ordered, &destination, &again, marker.as_ref()) => delivered,
@@ -162,7 +162,7 @@ fn format_for(args: &MakeArgs, name: Option<&str>, target: &Target) -> anyhow::R
     let file = args.out.as_ref().and_then(Output::file);
     anyhow::ensure!(
         file.is_none() || args.format.is_none(),
-        "the extension of --out chooses the format of one object: leave out --format"
+        "for a single object, the extension of --out selects the format: leave out --format"
     );
     let is_named_after_object = name.is_some() && args.out.is_none();
     let format = if is_named_after_object || args.format.is_some() {
@@ -194,7 +194,7 @@ async fn deliver(
     let outcome = printable(&progress(&task)).into_owned();
     if is_open(&task) && given_up_for.is_none() {
         eprintln!(
-            "saving what is there, since no miner can go on; the task stays open, and {again} with --wait"
+            "saving the available results, because no miner can continue; the task stays open, and {again} with --wait"
         );
     }
     if task.results.is_empty() {
@@ -210,7 +210,7 @@ async fn deliver(
         return saved;
     }
     if matches!(task.status, Status::Failed | Status::Cancelled) {
-        eprintln!("{outcome}; there is a result all the same");
+        eprintln!("{outcome}; a result is available anyway");
     }
     finish(args, download, destination, ordered.warnings).await.with_context(|| again.to_owned())?;
     if let Some(marker) = marker {
@@ -222,7 +222,8 @@ async fn deliver(
 /// Fails unless every file that [`finish`] may write can be written. Makes their folder.
 fn check_output(args: &MakeArgs, image: Option<&Path>) -> anyhow::Result<()> {
     let Some(out) = &args.out else {
-        return check_folder(Path::new(".")).context("without --out the result goes into the current folder");
+        return check_folder(Path::new("."))
+            .context("without --out, the result is saved in the current folder");
     };
     let results = args.results.unwrap_or(1);
     let Some(first) = out.file() else {
@@ -232,12 +233,12 @@ fn check_output(args: &MakeArgs, image: Option<&Path>) -> anyhow::Result<()> {
         );
         anyhow::ensure!(
             !args.json,
-            "standard output cannot take both: name a file with --out, or leave out --json"
+            "standard output cannot take both the object and the JSON: name a file with --out, or leave out --json"
         );
         return out.check(image);
     };
     let made = first.parent().map(std::fs::create_dir_all).transpose();
-    made.with_context(|| format!("cannot make the folder of {out}; choose another place"))?;
+    made.with_context(|| format!("cannot create the folder of {out}; choose another path"))?;
     for rank in 1..=results {
         let file = numbered(out, rank);
         file.check(image)?;
@@ -353,7 +354,7 @@ async fn finish(
         say(format!("{file}  {}", describe(&task, result)))?;
     }
     let network_warnings = refresh_warnings(download).await;
-    let how_to_choose = format!("choose with `sn17 votes blind {}`", task.id);
+    let how_to_choose = format!("vote with `sn17 votes blind {}`", task.id);
     if let Some(remark) = about_best(&task, &how_to_choose) {
         eprintln!("{}", printable(&remark));
     }
@@ -362,7 +363,7 @@ async fn finish(
     let needs_the_end = must_be_kept || args.share;
     anyhow::ensure!(
         !(needs_the_end && is_open(&task)),
-        "the files are saved, but an open task can be neither kept nor shared: wait for its end with --wait, or cancel it"
+        "the files are saved, but an open task can be neither kept nor shared: use --wait to let the task finish, or cancel it"
     );
     if must_be_kept {
         task = api.keep(&task.id).await?;
@@ -397,7 +398,7 @@ async fn save(
                 picture.write(&png)?;
                 written = Some(picture.to_string());
             }
-            Err(error) => eprintln!("no picture: {}", printable(&error.to_string())),
+            Err(error) => eprintln!("cannot save the preview image: {}", printable(&error.to_string())),
         }
     }
     let kind = if format.is_mesh() { "mesh" } else { "splat" };

@@ -240,8 +240,7 @@ impl Tools {
             }
             Call::Find { words, search } => {
                 let found = search.run(&api, &words.unwrap_or_default()).await?;
-                let more =
-                    if found.has_more { "There are more than these: narrow the search.\n" } else { "" };
+                let more = if found.has_more { "There are more results: narrow the search.\n" } else { "" };
                 let warnings = objects::warning_lines(&found.tasks).join("\n");
                 vec![text(&format!("{more}{}{warnings}", objects::described(&found.tasks)))]
             }
@@ -252,7 +251,7 @@ impl Tools {
             Call::Prefer { task, generator, verdict } => {
                 let decision = Decision::of_tool(verdict.as_deref(), generator.as_deref())?;
                 let task = decision.record(&api, &task).await?;
-                let ranks = "These are the ranks from now on. Files that are saved stay as they are.";
+                let ranks = "These are the new ranks. Saved files are unchanged.";
                 vec![text(&format!("{}{ranks}", receipt(&task, &task.results)))]
             }
             Call::Generators {} => vec![text(&generators::described(&generators::fetch(&api).await?))],
@@ -321,7 +320,7 @@ impl Tools {
         let format = Saved::of(Some(&file), None, is_mesh, shape).context("`file`")?;
         let format = format.with_default_mesh(target.mesh);
         let taken = || format!("cannot write {}; choose another name for `file`", file.display());
-        anyhow::ensure!(!file.exists(), "{}: it exists, and no file is replaced", taken());
+        anyhow::ensure!(!file.exists(), "{}: the file exists, and files are never replaced", taken());
         let task = api.task(&target.task).await.context("`task`")?;
         let result = ranked(&task, rank)?;
         file.parent().map(std::fs::create_dir_all).transpose().with_context(taken)?;

@@ -152,7 +152,7 @@ async fn find_object(api: &Api, text: &str, need: Need) -> anyhow::Result<Object
     // Reports a wrong URL or key at once, without retries.
     anyhow::ensure!(
         api.account().await?.library.is_some(),
-        "{text} is not the id of a task, and this network has no names: it is a competition or an older release"
+        "{text} is not a task ID, and this network has no names: it is a competition or an older release"
     );
     if let Ok(id) = text.trim().parse() {
         return search::by_asset_id(api, id, need).await;
@@ -170,5 +170,5 @@ fn not_found(text: &str, need: Need) -> String {
     } else {
         "no object has that name; `sn17 objects list WORDS` searches the library, and with --trash the trash"
     };
-    format!("{text} is not the id of a task, and {advice}")
+    format!("{text} is not a task ID, and {advice}")
 }

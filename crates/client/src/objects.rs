@@ -138,7 +138,7 @@ pub struct Search {
 }
 
 fn day(text: &str) -> Result<String, &'static str> {
-    read_day(text).map(|_| text.to_owned()).ok_or("give a day such as 2027-01-31")
+    read_day(text).map(|_| text.to_owned()).ok_or("give a date such as 2027-01-31")
 }
 
 pub fn run(command: &ObjectsCommand) -> anyhow::Result<()> {
@@ -182,7 +182,7 @@ async fn list(api: &Api, words: &[String], search: &Search, as_json: bool) -> an
         eprintln!("{line}");
     }
     if has_more {
-        eprintln!("there are more: narrow the search, or raise --limit");
+        eprintln!("there are more objects: narrow the search, or raise --limit");
     }
     Ok(())
 }
@@ -191,7 +191,7 @@ impl Search {
     pub(crate) async fn run(&self, api: &Api, words: &str) -> anyhow::Result<Found> {
         // A script's unset variable would list everything, and the script may go on to delete that.
         let has_blank = self.tags.iter().chain(&self.generator).any(|text| text.trim().is_empty());
-        anyhow::ensure!(!has_blank, "a tag or the generator is empty: name one, or leave it out");
+        anyhow::ensure!(!has_blank, "a tag or the generator is empty: give a value, or leave the option out");
         let mut filters = vec![
             ("q", words.to_owned()),
             ("tag", self.tags.join(",")),
@@ -203,7 +203,7 @@ impl Search {
         // An older release would ignore these filters.
         anyhow::ensure!(
             filters.is_empty() || api.generators().await?.is_some(),
-            "this network is an older release, and filters only by status: leave out the rest"
+            "this network is an older release, and filters only by status: leave out the other filters"
         );
         filters.extend(self.status.clone().map(|status| ("status", status)));
         if self.undecided {
@@ -213,7 +213,7 @@ impl Search {
         if self.rejected {
             anyhow::ensure!(
                 !self.undecided,
-                "a rejected object is not undecided: ask for only one of the two"
+                "a rejected object is never undecided: use only one of the two filters"
             );
             anyhow::ensure!(
                 api.knows_vote_filter("rejected").await?,

@@ -40,7 +40,7 @@ impl Source {
         Ok(match scheme(text).as_deref() {
             Some("data") => Self::Data(format!("data:{}", &text["data:".len()..])),
             Some("http" | "https") => {
-                Self::Web(Url::parse(text).with_context(|| format!("{text} is no address"))?.into())
+                Self::Web(Url::parse(text).with_context(|| format!("{text} is not a valid URL"))?.into())
             }
             _ => Self::File(path_of(named)?),
         })
@@ -56,12 +56,12 @@ impl Source {
             Self::Web(url) => Ok((url.clone(), None)),
             Self::File(file) => {
                 read_within(file, PICTURE_BYTES_MAX).and_then(|bytes| encoded(&bytes, frame)).with_context(
-                    || format!("{} cannot be a prompt; give a PNG, JPEG or WebP file", file.display()),
+                    || format!("cannot use {} as an image; give a PNG, JPEG or WebP file", file.display()),
                 )
             }
             Self::Data(address) => decoded(address)
                 .and_then(|bytes| encoded(&bytes, frame))
-                .context("the `data:` address cannot be a prompt; give a PNG, JPEG or WebP file in base64"),
+                .context("cannot use the `data:` URL as an image; give a PNG, JPEG or WebP file in base64"),
         }
     }
 }
@@ -83,8 +83,8 @@ pub(super) fn path_of(named: &Path) -> anyhow::Result<PathBuf> {
         Some("file") => Url::parse(text)
             .ok()
             .and_then(|url| url.to_file_path().ok())
-            .with_context(|| format!("{text} is no file on this machine; give its path")),
-        Some(scheme) => anyhow::bail!("`{scheme}:` addresses cannot be used here; give the path of a file"),
+            .with_context(|| format!("{text} is not a file on this machine; give its path")),
+        Some(scheme) => anyhow::bail!("`{scheme}:` URLs cannot be used here; give the path of a file"),
         None => from_home(named).map_err(anyhow::Error::msg),
     }
 }
@@ -113,7 +113,7 @@ fn decoded(address: &str) -> anyhow::Result<Vec<u8>> {
     match CreateTask::of(json!({ "image": address })) {
         Ok(CreateTask { image: Some(ImageSource::Bytes(bytes)), .. }) => Ok(bytes),
         Err(FieldError::Field(wrong)) => anyhow::bail!(wrong.detail),
-        Ok(_) | Err(FieldError::Body(_)) => anyhow::bail!("it has no picture"),
+        Ok(_) | Err(FieldError::Body(_)) => anyhow::bail!("it contains no image"),
     }
 }
 

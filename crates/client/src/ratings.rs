@@ -58,9 +58,9 @@ impl Ratings {
             .extend(self.level_pairs("People", |row| row.people.as_ref().map_or(&[], |own| &own.level_with)));
         lines.push(agreement(people));
         let decider = if people.decides {
-            "People's ratings decide who gets a task, unless a generator's failures outweigh them."
+            "The vote ratings decide which generator gets a task, unless a generator's failures outweigh them."
         } else {
-            "The judge's ratings decide who gets a task."
+            "The judge's ratings decide which generator gets a task."
         };
         lines.push(decider.to_owned());
         lines.extend(self.head_to_head(people));
@@ -111,7 +111,7 @@ impl Ratings {
         };
         let rows: Vec<_> = pairs.iter().take(PAIRS_MAX).map(row).collect();
         let mut lines = vec![String::new()];
-        lines.extend(table(["people's choices", "won", "lost", "tied"], &rows).lines().map(str::to_owned));
+        lines.extend(table(["people's votes", "won", "lost", "tied"], &rows).lines().map(str::to_owned));
         lines.extend(left_out(pairs.len()));
         lines
     }
@@ -119,14 +119,14 @@ impl Ratings {
 
 fn agreement(people: &PeoplesChoices) -> String {
     if people.choices == 0 {
-        return "Nobody has chosen between results yet: try `sn17 votes blind`.".to_owned();
+        return "Nobody has voted yet: try `sn17 votes blind`.".to_owned();
     }
-    let choices = counted(people.choices, "choice");
+    let choices = counted(people.choices, "vote");
     if people.preferences == 0 {
-        return format!("People have made {choices}, and preferred no result.");
+        return format!("People have cast {choices}, and preferred no result.");
     }
     let preferences = counted(people.preferences, "preference");
-    format!("People have made {choices}; the judge agrees with {} of {preferences}.", people.agreed)
+    format!("People have cast {choices}; the judge agrees with {} of {preferences}.", people.agreed)
 }
 
 fn left_out(pairs: usize) -> Option<String> {
@@ -158,11 +158,11 @@ mod tests {
             "",
             "The judge cannot yet tell meshy from b.",
             "People cannot yet tell b from \\u{1b}.",
-            "People have made 10 choices; the judge agrees with 4 of 9 preferences.",
-            "People's ratings decide who gets a task, unless a generator's failures outweigh them.",
+            "People have cast 10 votes; the judge agrees with 4 of 9 preferences.",
+            "The vote ratings decide which generator gets a task, unless a generator's failures outweigh them.",
             "",
-            "people's choices  won  lost  tied",
-            "meshy against b   7    2     1",
+            "people's votes   won  lost  tied",
+            "meshy against b  7    2     1",
         ];
         assert_eq!(explanation(rows, 1), expected);
     }

@@ -278,9 +278,7 @@ fn open(path: &Path) -> anyhow::Result<File> {
 
 fn write_as(splats: &Splats, format: Export, output: &Output) -> anyhow::Result<()> {
     if format.drops_harmonics(splats.sh_degree) {
-        eprintln!(
-            "{output}: colours that change with the direction are left out; `--to v3` and `--to ply` keep all"
-        );
+        eprintln!("{output}: view-dependent colours are left out; `--to v3` and `--to ply` keep them");
     }
     if format != Export::Ply {
         return write(splats, format.encode(splats), output);

@@ -39,7 +39,7 @@ pub fn parse_with_paths_in<P: Parser, T: From<OsString> + Clone + Send + Sync + 
     let meant = tidy::tidy(&program, &found);
     if meant != found {
         let error = start_again(&meant);
-        let message = format!("cannot start again with the variables as they were meant: {error}");
+        let message = format!("cannot restart with the cleaned-up environment variables: {error}");
         program.error(ErrorKind::Io, message).exit();
     }
     for (name, value) in tidy::with_comments(&found) {

@@ -56,7 +56,7 @@ fn meant(typed: PathBuf) -> Result<PathBuf, String> {
     if meant.as_ref() != Ok(&typed) && typed.exists() {
         let name = typed.display();
         crate::warn(&format!(
-            "`{name}` is taken for `./{name}`, since that exists; move it, or write `./{name}`"
+            "`{name}` is read as `./{name}`, because that path exists; move it, or write `./{name}`"
         ));
         return Ok(typed);
     }

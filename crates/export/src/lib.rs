@@ -128,7 +128,7 @@ pub fn from_splats(
     request: Request<'_>,
     rebuild: Option<&Rebuild>,
 ) -> anyhow::Result<Export> {
-    let mut rebuilt = Rebuilt::of(splats, request).context("cannot make a mesh")?;
+    let mut rebuilt = Rebuilt::of(splats, request).context("cannot create a mesh")?;
     let mut export = match rebuilt.write_directly(request, rebuild)? {
         Some(export) => export,
         None => export_rebuilt(&rebuilt, request, rebuild)?,

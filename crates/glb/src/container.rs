@@ -58,7 +58,7 @@ impl<'a> Container<'a> {
     /// # Errors
     /// If one of the first two chunks is truncated.
     pub fn parse_by_position(file: &'a [u8]) -> anyhow::Result<Self> {
-        let truncated = "it ends too early: fetch or export it again";
+        let truncated = "it ends too early: download or export it again";
         let json = Chunk::first_of(file).context(truncated)?;
         let binary = (!json.rest.is_empty()).then(|| Chunk::at(json.rest).context(truncated)).transpose()?;
         Ok(Self { json: json.content, binary: binary.map(|chunk| chunk.content) })

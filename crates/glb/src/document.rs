@@ -56,7 +56,7 @@ impl<'a> Document<'a> {
     /// # Errors
     /// If the file is damaged, or refers to another file.
     pub fn parse(file: &'a [u8]) -> anyhow::Result<Self> {
-        ensure!(file.starts_with(MAGIC), "it is no GLB; export it as binary glTF");
+        ensure!(file.starts_with(MAGIC), "it is not a GLB; export it as binary glTF");
         let Container { json, mut binary } = Container::parse_leniently(file)?;
         let json = parse_json_chunk(json)?;
 
@@ -172,14 +172,14 @@ pub fn parse_json_chunk(text: &[u8]) -> anyhow::Result<Value> {
 
 pub(crate) fn parse_json(text: &[u8]) -> anyhow::Result<Value> {
     let json: Value = serde_json::from_slice(text).context("its JSON is damaged; export it again")?;
-    ensure!(json.is_object(), "its JSON is no glTF document; export it again");
+    ensure!(json.is_object(), "its JSON is not a glTF document; export it again");
     Ok(json)
 }
 
 fn embedded_bytes(uri: &str) -> anyhow::Result<Vec<u8>> {
     if !uri.starts_with("data:") {
-        bail!("it names a file or an address outside of itself; export it with everything embedded");
+        bail!("it names a file or a URL outside of itself; export it with everything embedded");
     }
     let file = EmbeddedFile::from_data_url(uri);
-    Ok(file.context("its embedded data are no valid base64; export it again")?.bytes)
+    Ok(file.context("its embedded data are not valid base64; export it again")?.bytes)
 }

@@ -47,7 +47,7 @@ impl Request {
     pub fn competition(self) -> anyhow::Result<Self> {
         anyhow::ensure!(
             self.policy.on_demand.is_none(),
-            "--competition (SN17_COMPETITION) contradicts the policy, which is on demand: leave out the one or the other"
+            "--competition (SN17_COMPETITION) contradicts the on-demand policy: leave out one of them"
         );
         Ok(Self { if_on_demand: None, ..self })
     }

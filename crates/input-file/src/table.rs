@@ -68,7 +68,7 @@ fn column(text: &str, wanted: &[&str]) -> anyhow::Result<Option<Vec<Entry>>> {
     let Some(header) = header(text, wanted) else {
         anyhow::ensure!(
             !DELIMITERS.iter().any(|delimiter| is_numbered(text, *delimiter)),
-            "it is a table, and none of its columns is called `{}`: write that above the one with them",
+            "it is a table, and none of its columns is called `{}`: add that header to the right column",
             wanted.join("`, `")
         );
         return Ok(None);

@@ -18,7 +18,7 @@ const QUOTED_CHARS: usize = 40;
 
 /// Files that are not plain text although they may look like it, by their first bytes, and what to do about them.
 const FOREIGN: [(&[u8], &str); 6] = [
-    (b"\x1f\x8b", "it is packed with gzip: unpack it first"),
+    (b"\x1f\x8b", "it is compressed with gzip: unpack it first"),
     (b"PK\x03\x04", "it is a ZIP archive or an office document: save it as plain text"),
     (b"%PDF", "it is a PDF: save it as plain text"),
     (b"{\\rtf", "it is rich text: save it as plain text"),
@@ -50,7 +50,7 @@ impl TextFile {
     pub fn read_secret(file: &Path) -> anyhow::Result<Self> {
         let bytes = read_within(file, WRITTEN_BYTES_MAX)?;
         let Ok((text, is_utf8)) = decode(bytes) else {
-            anyhow::bail!("cannot read {}: it is no text in UTF-8", file.display());
+            anyhow::bail!("cannot read {}: it is not UTF-8 text", file.display());
         };
         Ok(Self { file: file.to_owned(), text, is_utf8 })
     }
@@ -137,7 +137,7 @@ fn decode(mut bytes: Vec<u8>) -> anyhow::Result<(String, bool)> {
             "it is UTF-16 that was damaged by decoding it as UTF-8: save it as UTF-8, or upload it as application/octet-stream"
         );
         anyhow::ensure!(!is_utf16, "it seems to be UTF-16 without a byte-order mark: save it as UTF-8");
-        anyhow::bail!("line {} has a zero byte, so it is no text file", line_of(&bytes, at));
+        anyhow::bail!("line {} has a zero byte, so it is not a text file", line_of(&bytes, at));
     }
     match String::from_utf8(bytes) {
         Ok(text) => Ok((without_fence(text), is_utf8)),
@@ -182,7 +182,7 @@ fn not_utf8(bytes: &[u8], error: std::str::Utf8Error) -> anyhow::Error {
     let at = error.valid_up_to();
     let number = line_of(bytes, at);
     if bytes.iter().any(|byte| byte.is_ascii_control() && !b"\t\n\x0c".contains(byte)) {
-        return anyhow::anyhow!("it is no text file");
+        return anyhow::anyhow!("it is not a text file");
     }
     // In a file of Latin-1 nothing before would be UTF-8.
     if error.error_len().is_none() && !bytes[..at].is_ascii() {
@@ -256,8 +256,8 @@ mod tests {
         assert!(fault(b"un caf\xe9").starts_with("line 1 is not UTF-8 but probably Latin-1"));
         let cut = fault("ein Füchslein 🦊".as_bytes().strip_suffix(b"\x8a").unwrap());
         assert_eq!(cut, "line 1 ends within a character: the end of the file is missing");
-        assert_eq!(fault(b"a\n\x01\xff\xd8"), "it is no text file");
-        assert_eq!(fault(b"a fox\nan\0 owl"), "line 2 has a zero byte, so it is no text file");
+        assert_eq!(fault(b"a\n\x01\xff\xd8"), "it is not a text file");
+        assert_eq!(fault(b"a fox\nan\0 owl"), "line 2 has a zero byte, so it is not a text file");
         for (bytes, words) in [
             (utf16("a fox", u16::to_le_bytes), "UTF-16 without a byte-order mark: save it as UTF-8"),
             (
@@ -297,7 +297,7 @@ mod tests {
         assert_eq!(TextFile::read_secret(file.path()).unwrap().as_str(), "abc\n");
         std::fs::write(file.path(), b"abc\xe9").unwrap();
         let error = format!("{:#}", TextFile::read_secret(file.path()).unwrap_err());
-        assert!(error.ends_with("it is no text in UTF-8"), "{error}");
+        assert!(error.ends_with("it is not UTF-8 text"), "{error}");
     }
 
     #[test]

@@ -117,7 +117,7 @@ mod tests {
             (&lying, "the shape"),
             (&robot[..robot.len() / 2], "its header says"),
             (&linking, "outside of itself"),
-            (&splat, "no GLB"),
+            (&splat, "not a GLB"),
         ] {
             let reason = check_original(glb, &splat, &budget).unwrap_err();
             assert!(reason.contains(words), "{reason}");

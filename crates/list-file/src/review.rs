@@ -130,7 +130,7 @@ impl<'a> Review<'a> {
             self.struck.note("left out for being struck through (remove the strikethrough to include a row)"),
             self.struck_values.note("read although they are struck through (delete what should not count)"),
             self.unformatted.note("read without their number format (to use what a cell shows, enter it as text)"),
-            pictures.note("embedded pictures that are ignored (to use one, put its path or URL into the `image` column)"),
+            pictures.note("embedded images that are ignored (to use an image, put its path or URL into the `image` column)"),
             self.links.note("images that are read from the cell's text, not from its link"),
             self.bad_tags.note("tags that are ignored because they are spreadsheet errors (correct the cell)"),
         ];
@@ -149,7 +149,7 @@ impl<'a> Review<'a> {
         let has_only_picture = has_picture(row.columns.image) && row.image().is_none();
         if is_picture || has_only_picture {
             let advice = "put its path or URL into the `image` column, or remove it to use the prompt";
-            Some(format!("an embedded picture cannot be read: {advice}"))
+            Some(format!("an embedded image cannot be read: {advice}"))
         } else if look.is_link && is_label {
             Some(format!(
                 "the image `{}` is the label of a link: put the path or URL into the cell",

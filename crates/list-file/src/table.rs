@@ -40,8 +40,8 @@ pub(crate) fn read(text: &str, header: &TableHeader, appearance: &Appearance) ->
     let ignored = selected.ignored();
     if !ignored.is_empty() {
         list.notes.push(format!(
-            "columns that are ignored: {}; those that count are name, prompt, image, tags, seed, generator, size, height, \
-             pivot and triangles",
+            "columns that are ignored: {}; the supported columns are name, prompt, image, tags, seed, generator, \
+             size, height, pivot and triangles",
             listed(&ignored)
         ));
     }

@@ -33,13 +33,13 @@ const JPEG_QUALITY: u8 = 95;
 #[derive(Debug, thiserror::Error)]
 pub enum PictureError {
     /// The picture has another format, whose name this is.
-    #[error("a picture is PNG, JPEG or WebP, not {0}")]
+    #[error("an image must be PNG, JPEG or WebP, not {0}")]
     Format(&'static str),
     /// The data is text: a file's name, for example, or a picture in base64.
-    #[error("it is text and not a picture's file")]
+    #[error("it is text, not an image file")]
     Text,
     /// The data is not a picture, or is damaged.
-    #[error("it is no picture, or broken: {0}")]
+    #[error("it is not an image, or is damaged: {0}")]
     Unreadable(ImageError),
 }
 

@@ -38,7 +38,7 @@ impl Output {
         let Some(file) = self.file() else {
             anyhow::ensure!(
                 !io::stdout().is_terminal(),
-                "standard output is a terminal, and the result is no text: redirect it, or name a file"
+                "standard output is a terminal, and the result is binary: redirect it, or name a file"
             );
             return Ok(());
         };
@@ -123,12 +123,12 @@ fn try_folder(folder: &Path) -> io::Result<()> {
 fn cannot_write(path: &Path, error: &io::Error) -> anyhow::Error {
     let advice = [
         (ErrorKind::IsADirectory, "name a file in that folder"),
-        (ErrorKind::NotFound, "make its folder first"),
+        (ErrorKind::NotFound, "create its folder first"),
         (ErrorKind::InvalidFilename, "choose a shorter name"),
-        (ErrorKind::StorageFull, "make room on its disk"),
+        (ErrorKind::StorageFull, "free some disk space"),
     ];
     let advice = advice.iter().find(|(kind, _)| *kind == error.kind());
-    let advice = advice.map_or("choose another place", |(_, advice)| advice);
+    let advice = advice.map_or("choose another path", |(_, advice)| advice);
     anyhow::anyhow!("cannot write {}: {error}; {advice}", path.display())
 }
 
@@ -149,9 +149,9 @@ mod tests {
         }
         for (name, advice) in [
             (".", "name a file"),
-            ("no/a.glb", "make its folder"),
-            ("away", "make its folder"),
-            ("old.glb/a.glb", "another place"),
+            ("no/a.glb", "create its folder"),
+            ("away", "create its folder"),
+            ("old.glb/a.glb", "another path"),
             (&long, "shorter"),
         ] {
             let error = check_file(&path(name)).unwrap_err().to_string();

@@ -55,7 +55,10 @@ impl Proxy {
 impl fmt::Display for Proxy {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { url, variable, host, .. } = self;
-        write!(formatter, "through the proxy {url} of {variable}; to go without it, add {host} to NO_PROXY")
+        write!(
+            formatter,
+            "through the proxy {url} of {variable}; to bypass the proxy, add {host} to NO_PROXY"
+        )
     }
 }
 
@@ -115,10 +118,11 @@ mod tests {
             let variable = |name: &str| (name == set).then(|| "10.0.0.1:3128".to_owned());
             note(Proxy::by(&matcher, url, variable).as_ref())
         };
-        let words = " (through the proxy http://10.0.0.1:3128 of http_proxy; to go without it, add 198.51.100.7 to NO_PROXY)";
+        let words = " (through the proxy http://10.0.0.1:3128 of http_proxy; to bypass the proxy, add 198.51.100.7 to NO_PROXY)";
         assert_eq!(by("http://198.51.100.7:10006/generate/", "http_proxy"), words);
         assert!(
-            by("http://gpu.example", "ALL_PROXY").contains("of ALL_PROXY; to go without it, add gpu.example")
+            by("http://gpu.example", "ALL_PROXY")
+                .contains("of ALL_PROXY; to bypass the proxy, add gpu.example")
         );
         for direct in
             ["http://198.51.100.8:10006", "https://198.51.100.7", "http://127.0.0.1:10006", "http://[::1]/"]

@@ -37,7 +37,7 @@ impl TrustArgs {
         let pem = blocks.collect::<Vec<_>>().join("\n");
         Given::new(&pem).with_context(|| {
             format!(
-                "{} is no certificate in PEM, as tls/certificate.pem is (--trust-certificate)",
+                "{} is not a PEM certificate like tls/certificate.pem (--trust-certificate)",
                 file.display()
             )
         })?;

@@ -9,7 +9,7 @@ use sn17_glb::{Container, declared_length, parse_json_chunk};
 /// # Errors
 /// If the file is no complete GLB, or refers to another file.
 pub fn self_contained(file: &[u8]) -> anyhow::Result<(Container<'_>, Value)> {
-    let length = declared_length(file).context("it is no GLB; export it as binary glTF")?;
+    let length = declared_length(file).context("it is not a GLB; export it as binary glTF")?;
     ensure!(
         length == file.len(),
         "its header says {length} bytes, and it has {}; export it again",
@@ -19,7 +19,7 @@ pub fn self_contained(file: &[u8]) -> anyhow::Result<(Container<'_>, Value)> {
     let document = parse_json_chunk(glb.json)?;
     ensure!(
         !names_a_file(&document),
-        "it names a file or an address outside of itself; export it with everything embedded"
+        "it names a file or a URL outside of itself; export it with everything embedded"
     );
     Ok((glb, document))
 }

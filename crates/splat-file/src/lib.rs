@@ -196,13 +196,15 @@ fn advice(error: &ImportError) -> Option<&'static str> {
 #[expect(clippy::wildcard_enum_match_arm, reason = "most errors have no cure")]
 fn splat_advice(error: &SplatError) -> Option<&'static str> {
     match error {
-        SplatError::Truncated { .. } => Some("fetch or export it again, its end is missing"),
+        SplatError::Truncated { .. } => Some("its end is missing: download or export it again"),
         SplatError::Inflate(_) | SplatError::Shortfall { .. } | SplatError::Surplus => {
-            Some("fetch or export it again, it is damaged")
+            Some("it is damaged: download or export it again")
         }
         SplatError::Ply(_) => Some("export it as a PLY of a Gaussian splat"),
         SplatError::TooManySplats { .. } | SplatError::MoreSplats { .. } | SplatError::TooLarge { .. } => {
-            Some("this machine has too little free memory for it: end other programs, or thin it out")
+            Some(
+                "this machine has too little free memory for the file: close other programs, or use fewer splats",
+            )
         }
         _ => None,
     }

@@ -310,7 +310,7 @@ fn exponential(Rgba([x, y, z, _]): Rgba<u8>) -> [f32; 4] {
 fn pixel_of(picture: &RgbaImage, splat: u32) -> anyhow::Result<Rgba<u8>> {
     let width = picture.width().max(1);
     let pixel = picture.get_pixel_checked(splat % width, splat / width);
-    pixel.copied().context("a picture in it has fewer pixels than there are splats")
+    pixel.copied().context("one of its images has fewer pixels than there are splats")
 }
 
 fn picture(bytes: &[u8], name: &str, limits: &Limits) -> anyhow::Result<RgbaImage> {

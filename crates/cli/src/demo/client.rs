@@ -36,13 +36,13 @@ impl Client {
 
     async fn ask(&self, form: Form) -> anyhow::Result<String> {
         let request = self.http.post(format!("{}/v1/tasks", self.base)).multipart(form);
-        let body = self.send(request).await.context("the client cannot add its task")?;
+        let body = self.send(request).await.context("the client cannot create its task")?;
         Ok(serde_json::from_slice::<TaskBody>(&body)?.id)
     }
 
     pub(super) async fn get<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {
         let body = self.file(path).await?;
-        serde_json::from_slice(&body).with_context(|| format!("cannot read the answer of {path}"))
+        serde_json::from_slice(&body).with_context(|| format!("cannot read the response of {path}"))
     }
 
     pub(super) async fn file(&self, path: &str) -> anyhow::Result<Bytes> {
@@ -56,7 +56,7 @@ impl Client {
         let body = response.bytes().await?;
         anyhow::ensure!(
             status.is_success(),
-            "the network answered {status}: {}",
+            "the network responded with {status}: {}",
             String::from_utf8_lossy(&body)
         );
         Ok(body)

@@ -107,7 +107,8 @@ pub(super) async fn demonstrate(args: &DemoArgs, at: SocketAddr) -> anyhow::Resu
 impl<'a> Journey<'a> {
     /// Registers the miners, and makes the client's key.
     async fn begin(args: &'a DemoArgs, at: SocketAddr) -> anyhow::Result<Self> {
-        std::fs::create_dir_all(&args.out).with_context(|| format!("cannot make {}", args.out.display()))?;
+        std::fs::create_dir_all(&args.out)
+            .with_context(|| format!("cannot create {}", args.out.display()))?;
         let url = format!("http://{at}");
         let admin = AdminClient::local(&url, args.deployed.admin_key.clone().unwrap_or_default())?;
         let validator = format!("{}@{at}", admin.roster().await?.validator);
@@ -166,7 +167,7 @@ impl<'a> Journey<'a> {
         draw_sheet(&text, &sheet)?;
         self.report.print(is_synthetic);
         self.report.say(&format!("\nresults    {} and {}", text.display(), image.display()));
-        self.report.say(&format!("picture    {}", sheet.display()));
+        self.report.say(&format!("image      {}", sheet.display()));
         Ok(())
     }
 
@@ -184,7 +185,7 @@ impl<'a> Journey<'a> {
         self.report.line("client", &format!("got {}", file.display()));
 
         let is_told = async || Ok(receiver.taken().contains(&task.id).then_some(()));
-        until("a webhook with a valid signature has come", is_told).await?;
+        until("a webhook with a valid signature has arrived", is_told).await?;
         self.report.line("client", "got a webhook with a valid signature");
 
         // A deployment knows itself by the name of its distribution, which this machine does not have.
@@ -193,7 +194,7 @@ impl<'a> Journey<'a> {
         let visitor =
             reqwest::Client::builder().no_proxy().tls_certs_only([]).timeout(STEP_WITHIN).build()?;
         let html = visitor.get(&page).send().await?.error_for_status()?.text().await?;
-        anyhow::ensure!(html.contains("<html"), "the shared result at {page} is no page");
+        anyhow::ensure!(html.contains("<html"), "the shared result at {page} is not a web page");
         self.report.line("visitor", &format!("fetched the shared page without a key, {} bytes", html.len()));
         Ok((task, page))
     }
@@ -222,7 +223,7 @@ impl<'a> Journey<'a> {
             // No route tells of an open duel, and a miner that pulls before it gets a synthetic task.
             self.report.line("network", "waits for matchmaking, which runs once a minute");
             let nonce =
-                until("matchmaking has made a duel", async || Ok(self.logs.duels()?.get(fought).copied()))
+                until("matchmaking has created a duel", async || Ok(self.logs.duels()?.get(fought).copied()))
                     .await?;
             for (number, skill) in SKILLS.into_iter().enumerate() {
                 self.mine(number, skill, "duel").await?;
@@ -315,7 +316,7 @@ impl<'a> Journey<'a> {
 
     async fn get<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {
         let body = self.api.file(path).await.with_context(|| format!("cannot get {path}"))?;
-        serde_json::from_slice(&body).with_context(|| format!("{path} answers something else"))
+        serde_json::from_slice(&body).with_context(|| format!("{path} returned an unexpected response"))
     }
 }
 

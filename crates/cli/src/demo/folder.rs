@@ -29,7 +29,7 @@ pub(super) fn fresh_data(out: &Path) -> anyhow::Result<PathBuf> {
     if data.exists() {
         anyhow::ensure!(
             data.join(MARKER).is_file(),
-            "{} was not made by a demo and is not removed for one, choose another --out",
+            "{} was not created by a demo, so the demo does not delete it; choose another --out",
             data.display()
         );
         anyhow::ensure!(
@@ -63,7 +63,7 @@ mod tests {
 
         std::fs::remove_file(data.join(MARKER)).unwrap();
         std::fs::write(data.join("precious"), "").unwrap();
-        assert!(fresh_data(out.path()).unwrap_err().to_string().contains("not made by a demo"));
+        assert!(fresh_data(out.path()).unwrap_err().to_string().contains("not created by a demo"));
         assert!(data.join("precious").exists());
     }
 }

@@ -83,8 +83,8 @@ fn check_prompt(args: &DemoArgs) -> anyhow::Result<()> {
     let is_known = args.splats.is_some() || procedural::known_object(prompt, Quality::Blank, 0).is_some();
     anyhow::ensure!(
         is_known,
-        "the demo's miners compose simple things and do not know \"{prompt}\"; try \"a blue teapot\" or \"a wooden chair\", or \
-         give them files with --splats"
+        "the demo's miners only combine simple shapes, and do not know \"{prompt}\"; try \"a blue teapot\" or \
+         \"a wooden chair\", or give them files with --splats"
     );
     Ok(())
 }

@@ -48,7 +48,7 @@ pub(super) async fn choose(named: Option<&Choice>) -> anyhow::Result<Choice> {
             line.mute();
             let there = progress.map(|progress| format!(" ({progress})")).unwrap_or_default();
             println!(
-                "The models need longer{there}. The demo goes on with SYNTHETIC scores, and so does the download."
+                "The models are still downloading{there}. The demo continues with SYNTHETIC scores while the download runs."
             );
             return Ok(Choice::Set(ModelSet::Synthetic));
         }

@@ -60,8 +60,8 @@ pub(super) fn link(network: &Server, keypair: &Arc<Keypair>) -> anyhow::Result<L
 pub(super) fn show_page(url: &str, key: &str) {
     // The page takes the key out of the address at once. What is behind `#` is not sent to any server.
     let page = format!("{url}/#key={key}");
-    println!("\npage       {page}\nCtrl+C ends the network.");
+    println!("\npage       {page}\nPress Ctrl-C to stop the network.");
     if let Err(error) = ::open::that_detached(&page) {
-        println!("No browser can be opened ({error}): open the address yourself.");
+        println!("Cannot open a browser ({error}): open the URL yourself.");
     }
 }

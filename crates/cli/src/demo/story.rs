@@ -31,9 +31,9 @@ use miner::Miner;
 /// Seeds the objects in place of the miners' hotkeys, which are new in each run, so that every run has the same scores.
 const SEED: Hotkey = Hotkey([1; 32]);
 const SYNTHETIC_WARNING: &str =
-    "The scores were made with SYNTHETIC model weights: they show the mechanism, not quality.";
-const FOR_TRYING: &str = "This build is for trying. To run a network, take the release archive or the release build:\n   \
-     cargo install --locked --path crates/cli";
+    "The scores come from SYNTHETIC models: they show the mechanism, not quality.";
+const FOR_TRYING: &str = "This is a debug build. To run a network, use the release archive or a release build:\n   cargo install --locked \
+     --path crates/cli";
 
 /// Who takes part.
 struct Story {
@@ -96,7 +96,7 @@ impl Story {
 
     /// Both miners answer, the careless one with noise.
     async fn ask_in_words(&self, args: &DemoArgs, generator: Generator) -> anyhow::Result<()> {
-        println!("\n1. A client asks for \"{}\"", printable(&args.prompt));
+        println!("\n1. A client requests \"{}\"", printable(&args.prompt));
         let task = self.client.ask_in_words(&args.prompt).await?;
         let noise = Generator::procedural(Quality::Noisy, SEED, None);
         self.answer(&task, vec![(&self.careful, generator), (&self.careless, noise)]).await?;
@@ -113,7 +113,7 @@ impl Story {
     /// One miner is enough here, since scoring is what takes the demo's time.
     async fn ask_by_picture(&self, out: &Path, generator: Generator) -> anyhow::Result<()> {
         let picture = write_picture(out)?;
-        println!("\n2. A client asks for what a picture shows: {}", picture.display());
+        println!("\n2. A client requests the object in an image: {}", picture.display());
         let task = self.client.ask_one_miner_by_picture(std::fs::read(&picture)?).await?;
         self.answer(&task, vec![(&self.careful, generator)]).await?;
         self.deliver(&task, &out.join(IMAGE_RESULT)).await?;
@@ -122,7 +122,7 @@ impl Story {
 
     /// Both results are good enough to be accepted, so the judge has to compare them.
     async fn fight(&self, matched: &Matched, out: &Path) -> anyhow::Result<()> {
-        println!("\n3. The network sets both miners a duel: \"{}\"", duel::PROMPT);
+        println!("\n3. The two miners compete in a duel: \"{}\"", duel::PROMPT);
         let before = self.standings().await?;
         let entries = vec![(&self.careful, duel::whole()), (&self.careless, duel::flawed())];
         self.answer(&matched.task, entries).await?;
@@ -137,7 +137,7 @@ impl Story {
     }
 
     async fn show_rewards(&self) -> anyhow::Result<()> {
-        println!("\n4. Rewards follow: rating × results accepted in the last four hours");
+        println!("\n4. Rewards: rating × results accepted in the last four hours");
         for row in self.standings().await?.rows {
             println!(
                 "   {:<10} {:.0} × {} ≈ {:.0}   {:>3.0} % of all rewards",
@@ -172,7 +172,7 @@ impl Story {
         };
         let task = until("the client's task has ended", ended).await?;
         let Some(best) = task.results.first() else {
-            println!("   The client gets nothing, since no result was accepted.");
+            println!("   The client gets nothing, because no result was accepted.");
             return Ok(false);
         };
         let splats = best.splats.as_ref().context("the task has ended, but its result has no file")?;
@@ -189,7 +189,7 @@ impl Story {
 
     fn name_of(&self, address: &str) -> anyhow::Result<&'static str> {
         let miner = [&self.careful, &self.careless].into_iter().find(|miner| miner.address == address);
-        Ok(miner.with_context(|| format!("{address} is none of the demo's miners"))?.name)
+        Ok(miner.with_context(|| format!("{address} is not one of the demo's miners"))?.name)
     }
 
     const fn is_synthetic(&self) -> bool {

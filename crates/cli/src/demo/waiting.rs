@@ -38,6 +38,6 @@ pub(super) async fn within<T>(
     what: &str,
     step: impl Future<Output = anyhow::Result<T>>,
 ) -> anyhow::Result<T> {
-    let late = || format!("waited {} s in vain until {what}", STEP_WITHIN.as_secs());
+    let late = || format!("timed out after {} s of waiting until {what}", STEP_WITHIN.as_secs());
     tokio::time::timeout(STEP_WITHIN, step).await.ok().with_context(late)?
 }

@@ -28,7 +28,9 @@ pub(super) async fn register(app: &App, all: &[Wanted], own: &OwnMiners) -> anyh
             (None, None) => default_name(wanted, hotkey, all, &others),
         };
         if let Some(given) = wanted.name.as_ref().filter(|given| **given != name) {
-            tracing::warn!("another miner is called {given}, so this one is {name}: choose another --name");
+            tracing::warn!(
+                "another miner is called {given}, so this miner is called {name}: choose another --name"
+            );
         }
         if let Some(present) = present.as_ref().filter(|present| **present != name) {
             app.rename_member(present, &name).await?;

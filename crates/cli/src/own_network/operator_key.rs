@@ -49,8 +49,8 @@ pub(super) async fn find_or_make(
 /// The restore of a backup brings back the keys that were revoked after it.
 fn why_an_earlier_key(prefix: &str) -> String {
     format!(
-        "your saved one is revoked or unknown here, so {prefix}… replaces it. If you revoked that one after the backup that this \
-         folder is from, run `sn17 keys revoke {prefix}` again"
+        "your saved key is revoked or unknown here, so {prefix}… replaces it. If you revoked that key after the \
+         backup that this folder is from, run `sn17 keys revoke {prefix}` again"
     )
 }
 
@@ -58,16 +58,16 @@ fn why_an_earlier_key(prefix: &str) -> String {
 fn why_a_new_key(unknown: &[KeyRow], had_key: bool) -> String {
     if let Some(earlier) = unknown.first() {
         return format!(
-            "a second one is made for `{OWNER}`, since {}… is not on this machine. To reach that key's objects, give it to \
-             `sn17 login`; it may be in ~/.config/sn17/own-networks.json where the network ran before",
+            "created a second key for `{OWNER}`, because {}… is not on this machine. To reach that key's \
+             objects, give it to `sn17 login`; it may be in ~/.config/sn17/own-networks.json where the network ran before",
             earlier.key.prefix
         );
     }
     if had_key {
         return format!(
-            "a new one is made for `{OWNER}`, since the saved one is revoked or unknown here. It does not reach that key's objects; \
-             `sn17 keys list` says how to get them back"
+            "created a new key for `{OWNER}`, because the saved key is revoked or unknown here. The new key does \
+             not reach the old key's objects; `sn17 keys list` says how to get them back"
         );
     }
-    format!("a new one is made for `{OWNER}`")
+    format!("created a new key for `{OWNER}`")
 }

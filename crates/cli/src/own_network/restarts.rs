@@ -27,7 +27,7 @@ where
         if started.elapsed() >= PAUSE_MAX {
             pause = PAUSE_MIN;
         }
-        tracing::error!("the miner {cause}; it is started again in {} s", pause.as_secs());
+        tracing::error!("the miner {cause}; restarting it in {} s", pause.as_secs());
         tokio::time::sleep(pause).await;
         pause = (pause * 2).min(PAUSE_MAX);
     }

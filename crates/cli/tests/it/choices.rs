@@ -131,7 +131,7 @@ fn a_choice_is_what_make_gives_and_is_rated_exported_changed_and_withdrawn() {
     user.is_told(&fetch, 0, &["too close to call", &format!("sn17 votes blind {id}")]);
     user.is_told("objects list --undecided", 0, &[&id, "too close to call"]);
     user.is_told("judge try --choices", 1, &["no result is preferred"]);
-    user.is_told("choices blind", 1, &["1 task had to be left out"]);
+    user.is_told("choices blind", 1, &["1 task had to be skipped"]);
     user.is_told(
         &format!("choices prefer {id} blue"),
         1,
@@ -142,10 +142,10 @@ fn a_choice_is_what_make_gives_and_is_rated_exported_changed_and_withdrawn() {
         user.is_told(
             &format!("choices prefer {id} {second}"),
             0,
-            &[&format!("gives the result of {second}")],
+            &[&format!("downloads the result of {second}")],
         );
     }
-    let whose = format!("operator prefers the result of {second}; the judge's best is that of {best}");
+    let whose = format!("operator prefers the result of {second}; the judge prefers the result of {best}");
     user.is_told(&fetch, 0, &[&format!("by miner {second}"), &whose]);
     assert!(found(user, "--undecided").is_empty());
     let listed = user.json("generators --json");
@@ -168,10 +168,10 @@ fn a_choice_is_what_make_gives_and_is_rated_exported_changed_and_withdrawn() {
     assert_eq!([column("chosen"), column("judges_best")], [["true", "false"], ["false", "true"]]);
     assert!(column("iqa")[0].parse::<f64>().is_ok());
     assert_eq!(user.json("choices export --json")["tasks"][0]["name"], "=1+1");
-    user.is_told("choices export --tag cups", 0, &["0 choices"]);
+    user.is_told("choices export --tag cups", 0, &["0 votes"]);
     user.is_told("choices export --tag ''", 1, &["a tag is empty"]);
     user.write("mine/choices.json", "[1]");
-    user.is_told("choices export --objects mine", 1, &["no earlier export"]);
+    user.is_told("choices export --objects mine", 1, &["not an earlier export"]);
 
     user.is_told(
         &format!("choices equal {id}"),
@@ -179,7 +179,7 @@ fn a_choice_is_what_make_gives_and_is_rated_exported_changed_and_withdrawn() {
         &["finds the results equal", &format!("result of {best}")],
     );
     user.is_told(&format!("choices neither {id}"), 0, &["finds no result good"]);
-    user.is_told(&format!("choices withdraw {id}"), 0, &["nobody has chosen"]);
+    user.is_told(&format!("choices withdraw {id}"), 0, &["nobody has voted"]);
     assert_eq!(found(user, "--undecided").len(), 1);
 }
 
@@ -200,12 +200,12 @@ fn an_exported_folder_keeps_other_tags_and_deleted_tasks_but_no_withdrawn_choice
     for id in [&pot, &cup] {
         user.is_told(&format!("choices prefer {id} red"), 0, &[]);
     }
-    user.is_told("choices export --objects chosen --tag pots", 0, &["1 choice of 1 task"]);
-    user.is_told("choices export --objects chosen --tag cups", 0, &["2 choices of 2 tasks"]);
+    user.is_told("choices export --objects chosen --tag pots", 0, &["1 vote of 1 task"]);
+    user.is_told("choices export --objects chosen --tag cups", 0, &["2 votes of 2 tasks"]);
 
     user.is_told(&format!("objects delete {pot}"), 0, &[]);
     user.is_told(&format!("choices withdraw {cup}"), 0, &[]);
-    user.is_told("choices export --objects chosen", 0, &["1 choice of 1 task"]);
+    user.is_told("choices export --objects chosen", 0, &["1 vote of 1 task"]);
     assert!(user.read_text("chosen/choices.json").contains(&pot));
 }
 
@@ -221,7 +221,7 @@ fn who_was_overruled_by_a_colleague_can_prefer_the_same_result_again() {
     let id = studio.make(&format!("'a pot' {ann}"));
     for (access, generator) in [(&ann, "red"), (&ben, "green"), (&ann, "red")] {
         let prefer = format!("choices prefer {id} {generator} {access}");
-        user.is_told(&prefer, 0, &[&format!("gives the result of {generator}")]);
+        user.is_told(&prefer, 0, &[&format!("downloads the result of {generator}")]);
     }
 }
 
@@ -270,11 +270,11 @@ fn an_assistant_is_told_of_a_close_call_and_records_the_users_choice() {
         ("find_objects", json!({ "undecided": true }), id.as_str()),
         ("look_at_object", json!({ "task": id }), "too close to call; show the user"),
         ("prefer_object", json!({ "task": id, "rank": 2 }), "give either `generator`"),
-        ("prefer_object", json!({ "task": id, "generator": "red" }), "gives the result of red"),
+        ("prefer_object", json!({ "task": id, "generator": "red" }), "downloads the result of red"),
         ("look_at_object", json!({ "task": id }), "operator prefers the result of red"),
         ("find_objects", json!({ "undecided": true }), "no object found"),
         ("list_generators", json!({}), "red against green"),
-        ("prefer_object", json!({ "task": id, "verdict": "withdraw" }), "nobody has chosen"),
+        ("prefer_object", json!({ "task": id, "verdict": "withdraw" }), "nobody has voted"),
     ] {
         let said = server.request("tools/call", json!({ "name": tool, "arguments": arguments }));
         assert!(said.contains(words), "{said}");
@@ -300,7 +300,7 @@ fn an_older_network_is_said_to_keep_no_choices_and_still_serves_a_list() {
         for command in
             [&prefer, "choices blind", "choices export", "objects list --undecided", "judge try --choices"]
         {
-            user.is_told(&format!("{command} {access}"), 1, &["older release, and keeps no choices"]);
+            user.is_told(&format!("{command} {access}"), 1, &["older release, and stores no votes"]);
         }
         user.is_told(&format!("{MAKE_LIST} {access}"), 0, &["1 row, 1 saved"]);
     }
@@ -319,7 +319,7 @@ fn an_undo_that_fails_does_not_skip_the_task_that_is_shown() {
     user.is_told(&format!("objects delete {pot}"), 0, &[]);
     blind.say("u\ne");
 
-    assert!(blind.read_until("choices made").contains("\"a pot\" could not be withdrawn"));
+    assert!(blind.read_until("votes cast").contains("\"a pot\" could not be withdrawn"));
     assert_eq!(found(user, "")[0]["choices"][0]["verdict"], "equal");
 }
 
@@ -333,15 +333,15 @@ fn blind_choices_are_made_by_pictures_and_measure_a_judge_also_from_a_folder() {
     user.is_told("choices blind --tag sets", 0, &["no undecided task"]);
     let mut mistaken = Dialogue::start(user, "choices blind");
     mistaken.say("3\nn\nu\ns");
-    assert!(mistaken.read_until("0 choices made").contains("is withdrawn"));
+    assert!(mistaken.read_until("0 votes cast").contains("is withdrawn"));
 
     let mut blind = Dialogue::start(user, "choices blind --tag props --picture seen.png");
-    assert_eq!(blind.read_until("seen.png"), "[1/2] made from the picture without a number\nsee seen.png\n");
+    assert_eq!(blind.read_until("seen.png"), "[1/2] generated from the unnumbered image\nsee seen.png\n");
     blind.say(3 - green_number(user));
     assert!(blind.read_until("seen.png").ends_with("the result of red\n\n[2/2] a pot\nsee seen.png\n"));
     let number = green_number(user);
     blind.say(number);
-    let revealed = blind.read_until("2 choices made");
+    let revealed = blind.read_until("2 votes cast");
     assert!(
         revealed.contains(&format!("{number}  green")) && revealed.contains("prefers the result of green")
     );
@@ -354,7 +354,7 @@ fn blind_choices_are_made_by_pictures_and_measure_a_judge_also_from_a_folder() {
     assert_eq!(judge.received().iter().map(|asked| asked.pictures.len()).collect::<Vec<_>>(), [3, 3, 2, 2]);
     assert_eq!(user.files("sn17-judge").len(), 1);
 
-    user.is_told("choices export --objects chosen", 0, &["2 choices of 2 tasks"]);
+    user.is_told("choices export --objects chosen", 0, &["2 votes of 2 tasks"]);
     drop(studio.server);
     assert_eq!(user.files(format!("chosen/{from_picture}")).len(), 5);
     let latest = user.json(&format!("{trial} chosen --pairs 1 --json"));

@@ -177,7 +177,7 @@ fn assert_has_no_unfinished_task(user: &User) {
 #[test]
 fn a_rejected_key_or_an_empty_account_cancels_the_unpaid_task() {
     let (mut user, fal, line) = with_fal(Vec::new());
-    let refused = "service refuses the request";
+    let refused = "service rejects the request";
     let cancelled = "nothing was charged, and the task is cancelled";
     user.set_variable("FAL_KEY", "mistyped");
     user.is_told(&line, 1, &[refused, "check the key in FAL_KEY", cancelled]);
@@ -198,7 +198,7 @@ fn an_account_that_runs_empty_keeps_the_partly_paid_task() {
     fal.set_faults(|route, jobs| {
         (route.role == Role::Paid && !jobs.is_empty()).then_some(Fault::Status(402))
     });
-    let words = ["service refuses the request", "charged so far: 1 paid call, about $0.003", "stays open"];
+    let words = ["service rejects the request", "charged so far: 1 paid call, about $0.003", "stays open"];
     user.is_told(&format!("{line} --price 0.25"), 1, &words);
 
     fal.set_faults(|_, _| None);
@@ -216,7 +216,7 @@ fn generator_options_apply_only_to_generators_that_make_starts() {
     let plan = format!("make props.txt --dry-run --generator {generator}");
     let words = ["to 2 paid calls a day (--calls-per-day)", "4 paid calls, about $0.506"];
     user.is_told(&format!("{plan} --calls-per-day 2 --price 0.25 --concurrency 3"), 0, &words);
-    user.is_told(&format!("{plan} --price 1 --price 2"), 1, &["--price is given 2 times"]);
+    user.is_told(&format!("{plan} --price 1 --price 2"), 1, &["give --price once for each generator"]);
     user.is_told(&format!("{plan} --concurrency 1 --concurrency 2"), 1, &["--concurrency is given 2 times"]);
 
     let remote = format!("make 'a lamp' --url {} --key k", closed_url());
@@ -238,7 +238,7 @@ fn a_rejected_result_is_saved_under_a_name_of_its_own() {
     let mut user = newcomer();
     reject_every_result(&mut user);
     let line = "make 'a red robot' --generator builtin:procedural";
-    user.is_told(&format!("{line} -o out/robot.ply"), 1, &["it has failed", "out/robot.rejected.ply"]);
+    user.is_told(&format!("{line} -o out/robot.ply"), 1, &["the task has failed", "out/robot.rejected.ply"]);
     assert!(user.read("out/robot.rejected.ply").starts_with(b"ply"));
     user.is_told(&format!("{line} -o out/robot.ply"), 1, &["out/robot.rejected-2.ply"]);
     let listed = user.serve("");

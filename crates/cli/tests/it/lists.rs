@@ -122,7 +122,7 @@ fn a_list_that_is_killed_edited_and_sent_to_another_address_pays_nothing_twice()
     let line = format!("{MAKE} --wait --seed 7 --url {} --key {}", relay.url(), user.saved_key());
     let first = user.start(&line);
     was_accepted.recv_timeout(PATIENCE).unwrap();
-    user.is_told(MAKE, 1, &["another run works in props-3d"]);
+    user.is_told(MAKE, 1, &["another run is using props-3d"]);
     drop(first);
     until(|| user.json("batches --json")["batches"][0]["counts"]["done"] == 3);
 
@@ -236,7 +236,7 @@ fn a_colleague_logs_in_by_link_and_makes_repeats_labels_and_deletes_an_object() 
     assert_eq!((&versions[0]["tags"], &versions[1]["tags"]), (&json!(["old"]), &json!(["final"])));
     ann.is_told("objects list --limit 1", 0, &["Стул", "there are more"]);
 
-    ann.is_told(&format!("objects delete {id} typo"), 1, &["typo is not the id"]);
+    ann.is_told(&format!("objects delete {id} typo"), 1, &["typo is not a task ID"]);
     ann.is_told(&format!("objects delete {id}"), 0, &["deleted"]);
     let left = found(&ann, "");
     assert_eq!(left.len(), 1);
@@ -269,7 +269,7 @@ fn make_lists_and_objects_show_the_warnings_of_the_network_and_the_client() {
     let output = user.run(&format!("make 'a pot' --mesh --json {access}"));
     let stderr = String::from_utf8(output.stderr).unwrap();
     assert!(
-        stderr.contains("warning: studio: too large") && stderr.contains("warning: making a mesh"),
+        stderr.contains("warning: studio: too large") && stderr.contains("warning: rebuilding a mesh"),
         "{stderr}"
     );
     let printed: Value = serde_json::from_slice(&output.stdout).unwrap();

@@ -96,7 +96,7 @@ fn a_name_stands_for_the_current_version_in_every_command() {
     user.is_told("assets use Lamp 1", 0, &["1 (current)"]);
     assert_eq!(user.json("votes neither Lamp --json")["id"], first);
     user.is_told(&format!("votes withdraw {first}"), 0, &[]);
-    user.is_told("votes blind Lamp", 1, &[&format!("task {first} is left out")]);
+    user.is_told("votes blind Lamp", 1, &[&format!("skipped task {first}")]);
 
     user.is_told("objects restore Lamp", 1, &["no object in the trash has that name"]);
     user.is_told("objects trash Lamp", 0, &[&format!("trashed {first}")]);

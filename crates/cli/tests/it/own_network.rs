@@ -130,7 +130,7 @@ fn a_generator_takes_over_the_miner_that_a_stacks_function_ran() {
     let operator = new_user();
     start_once(&operator, "");
     let identity = add_keyless_miner(&operator, "files");
-    assert!(start_once(&operator, "--generator builtin:procedural").contains("  away       files: "));
+    assert!(start_once(&operator, "--generator builtin:procedural").contains("  offline    files: "));
     operator.is_told("miners remove procedural", 0, &["removed"]);
 
     for options in ["--name files", ""] {
@@ -149,7 +149,7 @@ fn the_random_key_of_release_0_5_moves_once_it_was_used_and_is_missed_aloud_befo
     operator.write(OWN_LOGINS, json!([[network, { "url": "http://127.0.0.1:1", "key": key }]]).to_string());
 
     let summary = serve(&moved(&operator, "early")).summary;
-    assert!(summary.contains("a second one is made") && summary.contains(&key[..8]), "{summary}");
+    assert!(summary.contains("created a second key") && summary.contains(&key[..8]), "{summary}");
 
     drop(serve(&operator));
     assert_eq!(operator.saved_key(), key);
@@ -167,7 +167,7 @@ fn a_revoked_key_stays_so_and_its_return_with_a_backup_is_told() {
     operator.is_told(&format!("keys revoke {revoked}"), 0, &["revoked 1"]);
 
     let summary = serve(&operator).summary;
-    assert!(summary.contains("a new one is made for `operator`, since"), "{summary}");
+    assert!(summary.contains("created a new key for `operator`, because"), "{summary}");
     assert_ne!(operator.saved_key(), revoked);
     operator.is_told(&format!("keys revoke {revoked}"), 0, &["revoked 0"]);
 
@@ -194,9 +194,9 @@ fn a_generator_keeps_its_miner_however_it_is_written_or_named() {
     assert_eq!(miners_with(&operator, &format!("--generator {three}")), named);
 
     let summary = start_once(&operator, &format!("--generator {three}"));
-    assert!(summary.contains("  away       server: ") && summary.contains("miners remove NAME"), "{summary}");
+    assert!(summary.contains("  offline    server: ") && summary.contains("miners remove NAME"), "{summary}");
     operator.is_told("miners remove server", 0, &["removed"]);
-    assert!(!start_once(&operator, &format!("--generator {three}")).contains("  away"));
+    assert!(!start_once(&operator, &format!("--generator {three}")).contains("  offline"));
 }
 
 #[test]
@@ -215,7 +215,7 @@ fn the_miners_of_release_0_5_are_found_and_renamed() {
         miners(&operator),
         rows([("server", &of_two), ("other", &of_one), ("old", &named), ("ann", &stranger)])
     );
-    assert!(summary.contains("  away       old: "), "{summary}");
+    assert!(summary.contains("  offline    old: "), "{summary}");
 }
 
 #[test]
@@ -259,7 +259,11 @@ fn a_generators_own_mesh_reaches_the_client_and_a_backup() {
     let _server = user.serve(
         r#"--models synthetic --policy policy.json --generator "/bin/sh -c '/bin/cat own.glb' {prompt}""#,
     );
-    user.is_told("make 'a pyramid' --mesh --keep -o fetched.glb", 0, &["this is the generator's own mesh"]);
+    user.is_told(
+        "make 'a pyramid' --mesh --keep -o fetched.glb",
+        0,
+        &["this is the generator's source mesh"],
+    );
     until(|| filed_original(&user.path("data")).is_some());
     user.is_told("backup saved", 0, &["saved"]);
     assert!(own == user.read("fetched.glb"));

@@ -77,7 +77,11 @@ impl Studio {
 
     #[track_caller]
     fn assert_gets_the_original(&self, id: &str) {
-        self.user.is_told(&format!("make --task {id} --mesh -o {id}.glb"), 0, &["the generator's own mesh"]);
+        self.user.is_told(
+            &format!("make --task {id} --mesh -o {id}.glb"),
+            0,
+            &["the generator's source mesh"],
+        );
         assert!(self.user.read("own.glb") == self.user.read(&format!("{id}.glb")));
     }
 }

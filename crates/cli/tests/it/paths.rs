@@ -64,7 +64,7 @@ fn a_folder_that_a_release_has_made_under_a_tilde_is_still_used() {
     let place = Place::new().unwrap();
     fs::create_dir_all(place.path("work/~/man")).unwrap();
     let said = String::from_utf8(place.run("manual ~/man").unwrap().stderr).unwrap();
-    assert!(said.contains("is taken for `./~/man`") && place.path("work/~/man/sn17.1").is_file(), "{said}");
+    assert!(said.contains("is read as `./~/man`") && place.path("work/~/man/sn17.1").is_file(), "{said}");
 }
 
 #[test]

@@ -28,7 +28,7 @@ impl Api {
         self.account().await?;
         anyhow::ensure!(
             self.has_choices().await?,
-            "this network is an older release, and keeps no choices: ask its operator to upgrade it"
+            "this network is an older release, and stores no votes: ask its operator to upgrade it"
         );
         Ok(())
     }

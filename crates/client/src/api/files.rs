@@ -165,7 +165,7 @@ impl Api {
         // A proxy may have redirected the request to its login page.
         if kind == Kind::SourceMesh && !file.starts_with(GLB_MAGIC) {
             file.clear();
-            return Err(permanent(anyhow!("the network redirects to a file that is no GLB")));
+            return Err(permanent(anyhow!("the network redirects to a file that is not a GLB")));
         }
         link.verify(file)
     }

@@ -35,7 +35,7 @@ pub(crate) struct Admission {
 pub(crate) fn tag_filter(tags: &[String]) -> anyhow::Result<Option<(&'static str, String)>> {
     anyhow::ensure!(
         tags.iter().all(|tag| !tag.trim().is_empty()),
-        "a tag is empty: name one, or leave it out"
+        "a tag is empty: give a tag, or leave the option out"
     );
     Ok((!tags.is_empty()).then(|| ("tag", tags.join(","))))
 }
@@ -94,7 +94,7 @@ impl Api {
                 tasks.truncate(limit);
                 return Ok(Found { tasks, has_more });
             }
-            anyhow::ensure!(page.next_cursor != cursor, "{} answers with the same page again", self.shown);
+            anyhow::ensure!(page.next_cursor != cursor, "{} responds with the same page again", self.shown);
             cursor = page.next_cursor;
         }
     }

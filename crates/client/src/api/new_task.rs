@@ -116,7 +116,7 @@ impl TaskRequest {
         let path = format!("/v1/tasks/{}/again", task_id(task)?);
         anyhow::ensure!(
             api.generators().await?.is_some(),
-            "this network is an older release, and cannot repeat a task: give its prompt or picture again"
+            "this network is an older release, and cannot repeat a task: give its prompt or image again"
         );
         let mut body = json!({ "same_seed": same_seed });
         if let Some(prompt) = prompt {
@@ -166,7 +166,7 @@ impl TaskRequest {
         }
         match message.strip_prefix("`#/image`: ") {
             Some(reason) if self.has_image_url => anyhow::anyhow!(
-                "the network cannot use this address; download the picture, and give its file: {reason}"
+                "the network cannot use this URL; download the image, and pass the file instead: {reason}"
             ),
             _ => error,
         }

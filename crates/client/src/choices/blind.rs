@@ -102,7 +102,7 @@ struct Session<'a> {
 pub(super) async fn run(args: &BlindArgs) -> anyhow::Result<()> {
     // The machine's other users must not see the team's objects.
     let private = tempfile::Builder::new().permissions(Permissions::from_mode(0o700)).tempdir();
-    let scratch = Scratch::new(private.context("cannot make a temporary folder; set TMPDIR")?);
+    let scratch = Scratch::new(private.context("cannot create a temporary folder; set TMPDIR")?);
     let picture = args.picture.clone().unwrap_or_else(|| scratch.path().join("results.png"));
     let is_png = picture.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("png"));
     anyhow::ensure!(is_png, "--save-image is written as PNG: give a name that ends with .png");
@@ -111,7 +111,7 @@ pub(super) async fn run(args: &BlindArgs) -> anyhow::Result<()> {
     api.ensure_choices().await?;
     let ids = tasks_to_show(args, &api).await?;
     if ids.is_empty() {
-        return print("no undecided task found; only one with two or more results needs a choice\n");
+        return print("no undecided task found; only a task with two or more results needs a vote\n");
     }
     let mut session = Session { args, api, picture, decided: Vec::new(), left_out: 0, has_quit: false };
     for (number, id) in (1..).zip(&ids) {
@@ -127,7 +127,7 @@ pub(super) async fn run(args: &BlindArgs) -> anyhow::Result<()> {
     }
     print(&session.summary())?;
     let left_out = session.left_out;
-    anyhow::ensure!(left_out == 0, "{} had to be left out, as said above", counted(left_out, "task"));
+    anyhow::ensure!(left_out == 0, "{} had to be skipped; see the reasons above", counted(left_out, "task"));
     Ok(())
 }
 
@@ -143,7 +143,7 @@ async fn tasks_to_show(args: &BlindArgs, api: &Api) -> anyhow::Result<Vec<String
     filters.extend(tag_filter(&args.tags)?);
     let found = api.find(&filters, usize::from(args.limit)).await?;
     if found.has_more {
-        eprintln!("there are more than these (--limit); the next run goes on with them");
+        eprintln!("there are more tasks than --limit allows; run the command again to continue");
     }
     Ok(found.tasks.into_iter().map(|task| task.body.id).collect())
 }
@@ -154,16 +154,13 @@ impl Session<'_> {
         let can_choose = task.status == Status::Succeeded && task.results.len() > 1;
         if !can_choose {
             let state = progress(&task);
-            self.leave_out(
-                id,
-                &format!("{state}; a choice needs a task that has ended with two or more results"),
-            );
+            self.leave_out(id, &format!("{state}; a vote needs a finished task with two or more results"));
             return Ok(());
         }
-        let subject = task.prompt.as_deref().unwrap_or("made from the picture without a number");
+        let subject = task.prompt.as_deref().unwrap_or("generated from the unnumbered image");
         print(&format!("{counter} {}\n", printable(subject)))?;
         if self.args.tasks.is_empty() && task.choices.iter().any(|vote| vote.mine) {
-            return print("you have chosen in the meantime\n\n");
+            return print("you have voted on this task in the meantime\n\n");
         }
         let mut results = task.results.clone();
         results.sort_by_cached_key(|_| host::random());
@@ -180,7 +177,7 @@ impl Session<'_> {
     }
 
     fn leave_out(&mut self, id: &str, reason: &str) {
-        eprintln!("{}", printable(&format!("task {id} is left out: {reason}")));
+        eprintln!("{}", printable(&format!("skipped task {id}: {reason}")));
         self.left_out += 1;
     }
 
@@ -197,7 +194,7 @@ impl Session<'_> {
             print(&lineup.to_text(screen))?;
         }
         if self.args.open && open::that_detached(&self.picture).is_err() {
-            eprintln!("no viewer can be opened here");
+            eprintln!("cannot open an image viewer");
         }
         print(&format!("see {}\n", self.picture.display()))
     }
@@ -224,15 +221,15 @@ impl Session<'_> {
 
     /// That task is not shown again now, since its generators have just been named.
     async fn undo(&mut self) -> anyhow::Result<()> {
-        let Some(task) = self.decided.last() else { return print("there is no choice to undo\n") };
+        let Some(task) = self.decided.last() else { return print("there is no vote to undo\n") };
         let subject = printable(task.prompt.as_ref().unwrap_or(&task.id)).into_owned();
         // A failure concerns the earlier task. Returned as an error, it would skip the one that is shown now.
         if let Err(error) = self.api.withdraw(&task.id).await {
             let reason = printable(&format!("{error:#}")).into_owned();
-            return print(&format!("your choice for \"{subject}\" could not be withdrawn: {reason}\n"));
+            return print(&format!("your vote on \"{subject}\" could not be withdrawn: {reason}\n"));
         }
         self.decided.pop();
-        print(&format!("your choice for \"{subject}\" is withdrawn; now back to the pictures above\n"))
+        print(&format!("your vote on \"{subject}\" is withdrawn; returning to the images above\n"))
     }
 
     fn summary(&self) -> String {
@@ -241,13 +238,13 @@ impl Session<'_> {
             own.hotkey.is_some().then(|| own.hotkey == task.judges_best)
         };
         let preferences: Vec<bool> = self.decided.iter().filter_map(is_judges_best).collect();
-        let choices = counted(self.decided.len(), "choice");
+        let choices = counted(self.decided.len(), "vote");
         if preferences.is_empty() {
-            return format!("{choices} made\n");
+            return format!("{choices} cast\n");
         }
         let agreed = preferences.iter().filter(|agrees| **agrees).count();
         format!(
-            "{choices} made; the judge agrees with {agreed} of {}\n",
+            "{choices} cast; the judge agrees with {agreed} of {}\n",
             counted(preferences.len(), "preference")
         )
     }

@@ -102,7 +102,7 @@ impl Origin {
         match self {
             Self::Network(api) => Dataset::fetch(api, &[]).await,
             Self::Folder(folder) => Dataset::read(folder).with_context(|| {
-                format!("{} is no folder that `sn17 votes export --objects` has written", folder.display())
+                format!("{} is not a folder that `sn17 votes export --objects` has written", folder.display())
             }),
         }
     }

@@ -65,7 +65,7 @@ async fn prefer(api: &Api, id: &str, generator: &str) -> anyhow::Result<TaskRepl
     match api.choose(id, &choice).await {
         Err(error) if CallError::of(&error).is_some_and(is_unknown) => {
             let makers: Vec<String> = hotkeys(&task).map(|hotkey| maker(&task, hotkey)).collect();
-            anyhow::bail!("the task has no result of `{generator}`: choose among {}", makers.join(", "))
+            anyhow::bail!("the task has no result from `{generator}`: choose among {}", makers.join(", "))
         }
         answer => answer,
     }

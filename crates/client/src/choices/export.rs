@@ -81,7 +81,7 @@ pub(super) async fn run(args: &ExportArgs) -> anyhow::Result<()> {
     }
     let choices: usize = dataset.tasks.iter().map(|task| task.choices.len()).sum();
     let place = file.map(|file| format!(" to {}", file.display())).unwrap_or_default();
-    eprintln!("exported {} of {}{place}", counted(choices, "choice"), counted(dataset.tasks.len(), "task"));
+    eprintln!("exported {} of {}{place}", counted(choices, "vote"), counted(dataset.tasks.len(), "task"));
     Ok(())
 }
 
@@ -90,7 +90,7 @@ fn index_in(folder: &Path) -> anyhow::Result<PathBuf> {
     check_folder(folder).context("--objects")?;
     let index = folder.join(INDEX);
     let is_foreign = index.exists() && Dataset::read(folder).is_err();
-    anyhow::ensure!(!is_foreign, "{} is no earlier export: choose another folder", index.display());
+    anyhow::ensure!(!is_foreign, "{} is not an earlier export: choose another folder", index.display());
     Ok(index)
 }
 
@@ -202,7 +202,7 @@ async fn save_once(api: &Api, address: &str, folder: &Path, name: String) -> any
     if !file.exists() {
         match api.file_if_any(address).await? {
             Some(bytes) => write_with_folder(&file, &bytes)?,
-            None => eprintln!("warning: the network cannot give {}", printable(address)),
+            None => eprintln!("warning: cannot download {}", printable(address)),
         }
     }
     Ok(name)
@@ -210,6 +210,6 @@ async fn save_once(api: &Api, address: &str, folder: &Path, name: String) -> any
 
 fn write_with_folder(file: &Path, bytes: &[u8]) -> anyhow::Result<()> {
     let made = file.parent().map(std::fs::create_dir_all).transpose();
-    made.with_context(|| format!("cannot make the folder of {}", file.display()))?;
+    made.with_context(|| format!("cannot create the folder of {}", file.display()))?;
     write_whole(file, bytes)
 }

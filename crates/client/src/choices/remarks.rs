@@ -60,7 +60,7 @@ pub(crate) fn about_best(task: &TaskReply, how_to_choose: &str) -> Option<String
     if task.preferred == task.judges_best && !is_rejected(task) {
         return Some(format!("{said}, as the judge does"));
     }
-    Some(format!("{said}; the judge's best is that of {judges_best}"))
+    Some(format!("{said}; the judge prefers the result of {judges_best}"))
 }
 
 /// What a user is told after choosing: the results in the given order, everybody's choices, and what follows.
@@ -79,9 +79,10 @@ pub(crate) fn receipt(task: &TaskReply, results: &[TaskResult]) -> String {
     let rows: Vec<_> = (1..).zip(results).map(row).collect();
     let mut parts: Vec<String> = task.choices.iter().map(|choice| statement(task, choice)).collect();
     if parts.is_empty() {
-        parts.push("nobody has chosen".to_owned());
+        parts.push("nobody has voted".to_owned());
     }
-    let sequel = format!("`sn17 make --task {}` gives the result of {}", task.id, maker(task, &best.hotkey));
+    let sequel =
+        format!("`sn17 make --task {}` downloads the result of {}", task.id, maker(task, &best.hotkey));
     let results = table(["", "generator", "score", "judge"], &rows);
     format!("{results}{}\n{}\n", printable(&parts.join("; ")), printable(&sequel))
 }

@@ -41,11 +41,14 @@ impl Journal {
         match file.try_lock() {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => {
-                anyhow::bail!("another export is running there: wait for it, or stop it")
+                anyhow::bail!("another export is running in that folder: wait for it, or stop it")
             }
             // Some network drives have no locks.
             Err(TryLockError::Error(error)) => {
-                eprintln!("warning: cannot lock {} ({error}): start no second export there", path.display());
+                eprintln!(
+                    "warning: cannot lock {} ({error}): do not start a second export there",
+                    path.display()
+                );
             }
         }
         let lines = BufReader::new(file.try_clone()?).split(b'\n');

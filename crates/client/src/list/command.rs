@@ -17,8 +17,8 @@ pub(crate) fn default_folder(list_name: &str) -> PathBuf {
 
 /// Asks before paid calls. Ctrl-C is not caught yet, and ends the program.
 pub(crate) fn confirm() -> anyhow::Result<()> {
-    anyhow::ensure!(stdin().is_terminal(), "nothing was asked for: add --yes to agree to the paid calls");
-    eprintln!("Go on? [y/N]");
+    anyhow::ensure!(stdin().is_terminal(), "no tasks were created: add --yes to agree to the paid calls");
+    eprintln!("Continue? [y/N]");
     let answer = stdin().lines().next().transpose()?.unwrap_or_default();
     anyhow::ensure!(["y", "yes"].contains(&&*answer.trim().to_lowercase()), "stopped before any paid call");
     Ok(())
@@ -33,13 +33,11 @@ impl ListRun<'_> {
             _ = stop_signal() => Err(anyhow::anyhow!("stopped")),
         };
         let reported = self.report(as_json);
-        worked.map_err(|error| anyhow::anyhow!("{error:#}; run the same command again to go on"))?;
+        worked.map_err(|error| anyhow::anyhow!("{error:#}; run the same command again to continue"))?;
         reported?;
         if self.close_calls() > 0 {
             let rows = counted(self.close_calls(), "row");
-            eprintln!(
-                "too close to call: {rows}; choose with `sn17 votes blind`, and run this command again"
-            );
+            eprintln!("too close to call: {rows}; vote with `sn17 votes blind`, and run this command again");
         }
         Ok(())
     }

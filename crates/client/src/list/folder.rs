@@ -58,7 +58,7 @@ impl Folder {
             // Some network drives have no locks.
             Err(TryLockError::Error(error)) => {
                 eprintln!(
-                    "warning: cannot lock {} ({error}): start no second run there",
+                    "warning: cannot lock {} ({error}): do not start a second run there",
                     self.path.display()
                 );
             }
@@ -68,7 +68,7 @@ impl Folder {
     }
 
     fn busy(&self) -> anyhow::Error {
-        anyhow::anyhow!("another run works in {}: wait for it, or stop it", self.path.display())
+        anyhow::anyhow!("another run is using {}: wait for it, or stop it", self.path.display())
     }
 
     pub(super) fn own(&self) -> PathBuf {

@@ -248,7 +248,7 @@ pub(super) fn read(folder: &Folder) -> anyhow::Result<Vec<Job>> {
         };
         let mut job: Job =
             TextFile::read(&file, WRITTEN_BYTES_MAX).and_then(|text| text.json()).with_context(|| {
-                format!("{} is damaged; restore it, or delete it to have its row made again", file.display())
+                format!("{} is damaged; restore it, or delete it to generate its row again", file.display())
             })?;
         job.name_tasks();
         job.files.retain(SavedFile::has_plain_names);

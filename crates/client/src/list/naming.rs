@@ -78,7 +78,7 @@ pub(crate) fn list_named_by(words: &str) -> anyhow::Result<Option<PathBuf>> {
 pub(crate) fn check_is_list(path: &Path) -> anyhow::Result<()> {
     anyhow::ensure!(
         path.is_dir() || path.extension().is_none() || has_extension(path, &LISTS),
-        "{} is neither a list nor a picture: save a list as .csv, .xlsx or .txt",
+        "{} is neither a list nor an image: save a list as .csv, .xlsx or .txt",
         path.display()
     );
     Ok(())

@@ -51,7 +51,7 @@ impl Hold {
 
 impl Pace {
     pub(super) fn hold_back(&mut self, hold: Hold) {
-        self.tell(format!("asking for no more at present: {}", hold.reason));
+        self.tell(format!("not submitting more rows for now: {}", hold.reason));
         self.hold = Some(hold);
     }
 

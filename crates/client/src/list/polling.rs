@@ -15,7 +15,7 @@ use crate::api::is_open;
 pub(super) const WATCHED: usize = 2;
 /// In a competition, no more tasks are requested after this many new rows have failed consecutively.
 const FAILURES_MAX: usize = 5;
-pub(super) const REFUSED_ADVICE: &str = "; with --refused the next run saves what was refused";
+pub(super) const REFUSED_ADVICE: &str = "; run the command again with --refused to save the rejected result";
 
 impl ListRun<'_> {
     pub(super) async fn poll_tasks(&mut self, polls_all: bool) -> anyhow::Result<()> {

@@ -29,8 +29,7 @@ use crate::saved::Saved;
 use crate::warnings::INPUT_IGNORED;
 use crate::wording::{counted, estimate_lines};
 
-pub(super) const MISSING: &str = "its task has expired, was deleted, or is on another network or key: check the login, \
-                                  or have it made anew with --remake-missing";
+pub(super) const MISSING: &str = "its task has expired, was deleted, or is on another network or key: check the login, or generate it again with --remake-missing";
 
 /// The settings for all rows. A row's own seed, generators and options take precedence.
 #[derive(Debug, Default)]
@@ -257,7 +256,7 @@ impl<'a> ListRun<'a> {
             }
         }
         match &self.estimate {
-            _ if to_make == 0 => lines.push("nothing new is asked for".to_owned()),
+            _ if to_make == 0 => lines.push("no new tasks are needed".to_owned()),
             Some(estimate) => lines.extend(estimate_lines(estimate)),
             None => lines
                 .push("this network is an older release, and does not say which calls are paid".to_owned()),
@@ -272,7 +271,7 @@ impl<'a> ListRun<'a> {
         let mut repeats = Vec::new();
         for item in &self.items {
             if let State::Failed(reason) = &item.state {
-                lines.push(format!("row {} cannot be made: {reason}", item.line));
+                lines.push(format!("row {} cannot be generated: {reason}", item.line));
             } else if !seen.insert(&item.wish.fingerprint) && item.state == State::ToMake {
                 repeats.push(item.line);
             }
@@ -280,7 +279,7 @@ impl<'a> ListRun<'a> {
         if let Some(first) = repeats.first() {
             let rows = counted(repeats.len(), "row");
             lines.push(format!(
-                "made once more, though an earlier row asks for the same: {rows}, from row {first}"
+                "generated again, although an earlier row is identical: {rows}, from row {first}"
             ));
         }
         lines

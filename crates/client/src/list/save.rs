@@ -105,7 +105,7 @@ impl ListRun<'_> {
     /// Returns the row's new state, which stays open while the source mesh is pending. An error concerns the network or the disk,
     /// and so is not this row's alone.
     pub(super) async fn save(&mut self, place: usize, task: &TaskReply) -> anyhow::Result<State> {
-        let mut pick = Pick::of(task).with_context(|| format!("task {} names no file", task.id))?;
+        let mut pick = Pick::of(task).with_context(|| format!("task {} has no file", task.id))?;
         pick.original = pick.original.filter(|_| self.format.is_mesh());
         let item = &mut self.items[place];
         // A batch's download has no list, and so has not noted the asset yet.
@@ -140,7 +140,9 @@ impl ListRun<'_> {
             Ok(files) => files,
             Err(error) if CallError::may_pass(&error) && !is_lost(&error) => return Err(error),
             Err(error) => {
-                return Ok(State::Failed(format!("it is made, but cannot be saved: {error:#}")));
+                return Ok(State::Failed(format!(
+                    "the object was generated, but cannot be saved: {error:#}"
+                )));
             }
         };
         if pick.object.note.is_empty() {
@@ -237,8 +239,7 @@ impl ListRun<'_> {
         let incomplete = files.warnings.iter().find(|warning| warning.code == MESH_INCOMPLETE);
         files.note = incomplete.map(|warning| warnings::line(&warning.message));
         if pick.original.is_some_and(|original| !original.ready) {
-            files.note =
-                Some("made of the splats, since the generator's own mesh has not arrived".to_owned());
+            files.note = Some("rebuilt from the splats, because the source mesh has not arrived".to_owned());
         }
         Ok(files)
     }

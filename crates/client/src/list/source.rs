@@ -54,7 +54,7 @@ impl List {
             list.base = path.parent().unwrap_or(path).to_owned();
             list.add_file(path, sheet)?;
         }
-        anyhow::ensure!(!list.rows.is_empty(), "{} has no prompt and no picture", path.display());
+        anyhow::ensure!(!list.rows.is_empty(), "{} has no prompt and no image", path.display());
         Ok(list)
     }
 
@@ -86,7 +86,7 @@ impl List {
             if is_picture && !is_ours && entry.path().is_file() {
                 anyhow::ensure!(
                     names.len() < LIST_ROWS_MAX,
-                    "it has more than {LIST_ROWS_MAX} pictures: split it"
+                    "it has more than {LIST_ROWS_MAX} images: split it"
                 );
                 names.push(entry.file_name());
             } else {

@@ -85,7 +85,7 @@ impl ListRun<'_> {
         }
         if !open.is_empty() {
             self.notes.push(format!(
-                "tasks of edited or removed rows are still open; this ends them: sn17 objects delete {}",
+                "tasks of edited or removed rows are still open; to cancel them, run: sn17 objects delete {}",
                 open.join(" ")
             ));
         }
@@ -240,6 +240,6 @@ impl ListRun<'_> {
 
 pub(super) fn tell_accepted(count: usize) {
     if count > 0 {
-        eprintln!("asked for {}; tasks go on if this command is stopped", counted(count, "object"));
+        eprintln!("submitted {}; the tasks continue if you stop this command", counted(count, "object"));
     }
 }

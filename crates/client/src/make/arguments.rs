@@ -27,7 +27,7 @@ pub struct MakeArgs {
     #[arg(group = "wish")]
     pub(super) prompt: Option<String>,
     /// A text prompt. Unlike the positional argument, this value is never treated as a file name.
-    #[arg(long = "prompt", value_name = "WORDS", group = "wish")]
+    #[arg(long = "prompt", value_name = "TEXT", group = "wish")]
     pub(super) words: Option<String>,
     /// Generate the object from this PNG, JPEG or WebP image. Accepts a file path, an HTTPS or `data:` URL, or `-` for
     /// standard input.
@@ -60,7 +60,7 @@ pub struct MakeArgs {
     pub(super) same_seed: bool,
     /// With --again, replace the earlier task's prompt or image with this text. The result is the next version of the
     /// same asset.
-    #[arg(long, value_name = "WORDS", conflicts_with_all = ["prompt", "words", "image", "front", "left", "back", "right", "task"])]
+    #[arg(long, value_name = "TEXT", conflicts_with_all = ["prompt", "words", "image", "front", "left", "back", "right", "task"])]
     pub(super) new_prompt: Option<String>,
     /// A name for the object. Without --out, the object is saved as a mesh under this name, such as Chair.glb.
     /// With --task, the name applies only to the saved file.

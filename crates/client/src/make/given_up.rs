@@ -58,9 +58,12 @@ impl GivenUp {
 impl fmt::Display for GivenUp {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (problem, remedy) = if self.is_about_accounts {
-            ("the generator's service refuses the request", "correct that, and run the command again")
+            ("the generator's service rejects the request", "fix that, and run the command again")
         } else {
-            ("no miner could serve the task for two minutes", "ask again with --wait to wait for a miner")
+            (
+                "no miner could serve the task for two minutes",
+                "run the command again with --wait to wait for a miner",
+            )
         };
         let reason = &self.reason;
         if self.is_cancelled {

@@ -35,8 +35,7 @@ pub(super) fn named(args: &MakeArgs) -> anyhow::Result<Option<List>> {
         eprintln!("{}", printable(&note));
         return Ok(None);
     }
-    let with_advice =
-        |error| anyhow::anyhow!("{error:#}; if these are the words to make, give them with --prompt");
+    let with_advice = |error| anyhow::anyhow!("{error:#}; if this is a text prompt, pass it with --prompt");
     let Some(path) = list_named_by(words).map_err(with_advice)? else {
         return Ok(None);
     };
@@ -117,7 +116,7 @@ pub(super) fn run(args: &MakeArgs, list: List) -> anyhow::Result<()> {
             eprintln!("{}", printable(&line));
         }
         if run.pays_several_for_a_row() && args.results.is_none() {
-            eprintln!("several generators make each row, and the best object is saved; -n 1 asks only one");
+            eprintln!("several generators work on each row, and the best object is saved; -n 1 uses only one generator");
         }
         if args.dry_run {
             return if args.json { print_json(&run.to_json(None)) } else { print(&run.table_of_plan()) };
@@ -126,7 +125,7 @@ pub(super) fn run(args: &MakeArgs, list: List) -> anyhow::Result<()> {
             confirm()?;
         }
         Box::pin(run.work_and_report(args.json)).await?;
-        anyhow::ensure!(run.is_complete(), "some rows have failed; the same command tries only those again");
+        anyhow::ensure!(run.is_complete(), "some rows have failed; run the same command again to retry only those rows");
         Ok(())
     })
 }
@@ -135,7 +134,9 @@ fn folder_for(args: &MakeArgs, list: &List) -> anyhow::Result<PathBuf> {
     match &args.out {
         Some(Output::File(folder)) if !is_object_file(folder) => Ok(folder.clone()),
         Some(_) => {
-            anyhow::bail!("a list gives many files: name a folder with --out, and their format with --format")
+            anyhow::bail!(
+                "a list produces many files: name a folder with --out, and their format with --format"
+            )
         }
         None => Ok(default_folder(&list.name)),
     }

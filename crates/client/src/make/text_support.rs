@@ -26,7 +26,7 @@ fn assess(all: &[Generator], chosen: &[String]) -> anyhow::Result<Option<String>
     if image_only.is_empty() || has_full_taker {
         return Ok(None);
     }
-    let problem = format!("{image_only} cannot take texts, only images");
+    let problem = format!("{image_only} cannot take text prompts, only images");
     if !takers.is_empty() {
         return Ok(Some(format!("warning: {problem}, so this prompt goes to {takers}. {REMEDY}")));
     }
@@ -59,7 +59,9 @@ mod tests {
     #[test]
     fn a_text_that_skips_the_real_generator_gets_a_warning() {
         let warning = assess_names(&["triposplat", "procedural"], &[]).unwrap().unwrap();
-        assert!(warning.contains("triposplat cannot take texts") && warning.contains("goes to procedural"));
+        assert!(
+            warning.contains("triposplat cannot take text prompts") && warning.contains("goes to procedural")
+        );
         assert_eq!(assess_names(&["triposplat", "procedural"], &["procedural"]).unwrap(), None);
         assert_eq!(assess_names(&["triposplat", "fal"], &[]).unwrap(), None);
         assert_eq!(assess_names(&["procedural"], &[]).unwrap(), None);

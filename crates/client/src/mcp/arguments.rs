@@ -71,7 +71,7 @@ fn typed(name: &str, property: &Value, value: &Value) -> Result<Value, String> {
         return if value.is_string() || value.is_number() {
             Ok(text.into())
         } else {
-            Err("must be a text".into())
+            Err("must be a string".into())
         };
     }
     if property["type"] == "boolean" {
@@ -83,7 +83,9 @@ fn typed(name: &str, property: &Value, value: &Value) -> Result<Value, String> {
     }
     let bound = |name: &str| i128::from(property[name].as_i64().unwrap_or_default());
     if property["type"] == "number" {
-        return crate::mesh::millimetres(&text).map(Value::from).map_err(|rule| format!("is wrong: {rule}"));
+        return crate::mesh::millimetres(&text)
+            .map(Value::from)
+            .map_err(|rule| format!("is invalid: {rule}"));
     }
     let number = numbers::whole(&text, bound("minimum")..=bound("maximum"))?;
     serde_json::to_value(number).map_err(|error| error.to_string())
@@ -114,7 +116,7 @@ fn typed_map(value: &Value) -> Result<Value, String> {
 fn typed_object(schema: &JsonObject, value: &Value) -> Result<Value, String> {
     let as_prompt = || JsonObject::from_iter([("prompt".to_owned(), value.clone())]);
     let given = value.as_object().cloned().unwrap_or_else(as_prompt);
-    let read = read_by(schema, given).map_err(|error| format!("is wrong: {error}"))?;
+    let read = read_by(schema, given).map_err(|error| format!("is invalid: {error}"))?;
     match read.ignored.first() {
         Some(unknown) => Err(format!("cannot have `{unknown}`")),
         None => Ok(read.taken.into()),
@@ -190,7 +192,7 @@ mod tests {
         for (tool, given, words) in [
             ("make_object", json!({ "results": 256 }), "`results` must be a whole number from 1 to 255"),
             ("make_object", json!({ "seed": 7.5 }), "`seed` must be a whole number"),
-            ("make_object", json!({ "prompt": ["a"] }), "`prompt` must be a text"),
+            ("make_object", json!({ "prompt": ["a"] }), "`prompt` must be a string"),
             ("make_object", json!({ "options": "pbr" }), "`options` must be an object"),
             ("make_object", json!({ "promt": "a" }), "`promt`: did you mean `prompt`?"),
             ("make_object", json!({ "Sede": 1 }), "did you mean `seed`?"),

@@ -25,7 +25,7 @@ const PICTURE: Frame = Frame { side_max: 2048, bytes_max: 600_000 };
 /// The rest is for a text, whose characters take up to six bytes in JSON. An error may repeat a long argument.
 const TEXT_CHARS_MAX: usize = 10_000;
 pub(super) const HOW_TO_CHOOSE: &str =
-    "show the user each rank with look_at_object, and record their choice with prefer_object";
+    "show the user each rank with look_at_object, and record their vote with prefer_object";
 
 /// The same as [`look`], but an error still tells the task's id.
 pub(super) async fn look_at_new(

@@ -111,11 +111,11 @@ impl Several {
         let calls = batch.paid_calls_max();
         anyhow::ensure!(
             batch.limit_paid_calls(self.paid_calls),
-            "nothing was asked for. If the user agrees to the cost, call again with `paid_calls`: {calls}.\n{announcement}"
+            "no tasks were created. If the user agrees to the cost, call again with `paid_calls`: {calls}.\n{announcement}"
         );
         let advice = Advice {
             tool: "make_objects",
-            after_failures: "Some have failed. The same call with `retry` tries only those again.",
+            after_failures: "Some objects have failed. Repeat the call with `retry` to retry only those.",
         };
         let report = work_until(&mut batch, &saving, deadline, cancelled, advice).await?;
         Ok(format!("{report}\nbefore this call:\n{announcement}"))

@@ -74,7 +74,7 @@ impl Single {
                 anyhow::bail!("`prompt` names a file: describe one object, or give a list to make_objects")
             }
             (Some(words), None) => match picture::named_by(words) {
-                Some(named) => ("`prompt` names a picture", Path::new(named)),
+                Some(named) => ("`prompt` names an image", Path::new(named)),
                 None => return Ok(None),
             },
         };

@@ -49,6 +49,6 @@ fn row(object: &Object, batch: String, need: Need) -> [String; 7] {
         status.as_str().unwrap_or_default().to_owned(),
         minute_of(created_at),
         requester.cloned().unwrap_or_default(),
-        shortened(prompt.as_deref().unwrap_or("(a picture)")),
+        shortened(prompt.as_deref().unwrap_or("(an image)")),
     ]
 }

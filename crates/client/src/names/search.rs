@@ -79,7 +79,7 @@ async fn tasks_named(api: &Api, name: &str, need: Need) -> anyhow::Result<Vec<Ta
     // A search without words lists the whole library.
     anyhow::ensure!(
         !fold(name).trim().is_empty(),
-        "`{name}` is not the id of a task, and has no letter or digit to search for; `sn17 objects list` shows the IDs"
+        "`{name}` is not a task ID, and has no letter or digit to search for; `sn17 objects list` shows the IDs"
     );
     let mut filters = vec![("q", name.to_owned())];
     if need == Need::TrashedTask {

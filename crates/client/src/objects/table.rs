@@ -20,7 +20,7 @@ pub(crate) fn described(tasks: &[TaskReply]) -> String {
         let codes: BTreeSet<&str> = task.warnings.iter().map(|warning| warning.code.as_str()).collect();
         [
             task.id.clone(),
-            shortened(task.name.as_deref().or(task.prompt.as_deref()).unwrap_or("(a picture)")),
+            shortened(task.name.as_deref().or(task.prompt.as_deref()).unwrap_or("(an image)")),
             json!(task.status).as_str().unwrap_or_default().to_owned(),
             day_of(&task.created_at),
             task.asked_by.clone().unwrap_or_default(),

@@ -260,7 +260,7 @@ fn a_row_is_not_generated_from_its_prompt_while_its_image_is_a_picture() {
         (rows(&list).join(", "), problem_lines(&list)),
         ("a mast, a buoy=buoy.png".to_owned(), vec![2, 3, 4, 6])
     );
-    assert!(list.problems.iter().all(|problem| problem.message.starts_with("an embedded picture")));
+    assert!(list.problems.iter().all(|problem| problem.message.starts_with("an embedded image")));
     assert_eq!(list.notes, ["generated from the image alone, without the prompt: line 7"]);
 }
 

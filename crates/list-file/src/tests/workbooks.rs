@@ -165,5 +165,5 @@ fn what_is_no_workbook_is_refused_with_advice() {
     assert!(error_of("a.xlsx", &whole[..whole.len() / 2]).contains("damaged"));
     assert!(error_of("a.xlsx", b"\xd0\xcf\x11\xe0").contains("without a password"));
     assert!(error_of("a.xlsx", "name,prompt").contains("not a workbook"));
-    assert!(error_of("a.xlsx", archive(&[("content.xml".into(), String::new())])).contains("no workbook"));
+    assert!(error_of("a.xlsx", archive(&[("content.xml".into(), String::new())])).contains("not a workbook"));
 }

@@ -235,7 +235,7 @@ impl<'a> Scan<'a> {
         let start = self.columns.partition_point(|column| column < columns.start());
         let places = start..self.columns.partition_point(|column| column <= columns.end());
         self.covered_cells += places.len().max(1);
-        anyhow::ensure!(self.covered_cells <= COVERED_CELLS_MAX, "it has too many links and pictures");
+        anyhow::ensure!(self.covered_cells <= COVERED_CELLS_MAX, "it has too many links and images");
         Ok(places)
     }
 

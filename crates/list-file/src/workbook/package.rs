@@ -75,7 +75,7 @@ fn unpack(bytes: &[u8]) -> anyhow::Result<Vec<u8>> {
     }
     anyhow::ensure!(
         has_workbook,
-        "it is a ZIP archive or an office document, but no workbook: save it as .xlsx or .csv"
+        "it is a ZIP archive or an office document, but not a workbook: save it as .xlsx or .csv"
     );
     Ok(unpacked.finish()?.into_inner())
 }

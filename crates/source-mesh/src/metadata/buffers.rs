@@ -52,7 +52,7 @@ type Spans = BTreeMap<Span, Vec<usize>>;
 
 /// Cleans what the document embeds, and returns the cleaned binary chunk if a buffer still lies in it.
 pub(super) fn clean(document: &mut Value, chunk: Option<&[u8]>) -> anyhow::Result<Option<Vec<u8>>> {
-    let invalid = "its JSON is no valid glTF 2.0; export it again";
+    let invalid = "its JSON is not valid glTF 2.0; export it again";
     let layout = Layout::deserialize(&*document).context(invalid)?;
     let tables = Tables::deserialize(&*document).context(invalid)?;
     for (index, image) in layout.images.iter().enumerate() {
@@ -108,7 +108,7 @@ fn clean_buffer(buffer: &mut [u8], spans: &Spans, document: &mut Value) -> anyho
 
 /// Rewrites a picture in its place, and returns its new length.
 fn clean_picture(place: &mut [u8]) -> anyhow::Result<usize> {
-    let unknown = "it is no whole PNG, JPEG or WebP; export the mesh with such textures";
+    let unknown = "it is not a complete PNG, JPEG or WebP; export the mesh with such textures";
     let cleaned = Picture::new(place).ok().and_then(|picture| picture.without_metadata()).context(unknown)?;
     // trimesh counts its padding as a part of the picture.
     if place.strip_prefix(&*cleaned).is_some_and(is_blank) {
@@ -163,8 +163,8 @@ struct Embedded {
 
 impl Embedded {
     fn of(uri: &str) -> anyhow::Result<Self> {
-        let outside = "it names a file or an address outside of itself; export it with everything embedded";
-        let invalid = "its embedded data are no valid base64; export it again";
+        let outside = "it names a file or a URL outside of itself; export it with everything embedded";
+        let invalid = "its embedded data are not valid base64; export it again";
         ensure!(uri.starts_with("data:"), outside);
         let EmbeddedFile { media_type, bytes } = EmbeddedFile::from_data_url(uri).context(invalid)?;
         let known_type = MEDIA_TYPES.into_iter().find(|known| *known == media_type);

@@ -60,11 +60,11 @@ pub(crate) fn remove_unknown(document: &mut Value) -> anyhow::Result<()> {
     for name in required.filter_map(Value::as_str) {
         ensure!(
             is_drawn_extension(name) || METADATA_EXTENSIONS.contains(&name),
-            "it requires the extension `{}`, whose content is not known; export it without",
+            "it requires the extension `{}`, which is not supported; export it without that extension",
             name.escape_debug()
         );
     }
-    ensure!(document.is_object(), "its JSON is no glTF document; export it again");
+    ensure!(document.is_object(), "its JSON is not a glTF document; export it again");
     clean(document, "");
     Ok(())
 }

@@ -122,7 +122,7 @@ impl Document {
         } else {
             (file, &[][..])
         };
-        Ok((serde_json::from_slice(text).context("its description in JSON is broken")?, data))
+        Ok((serde_json::from_slice(text).context("its JSON is invalid")?, data))
     }
 
     /// The meshes of the scene, each with the place where a node puts it.

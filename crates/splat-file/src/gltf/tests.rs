@@ -243,7 +243,7 @@ fn what_cannot_be_read_is_named() {
         ),
         ("4 numbers instead of 3", with(|document| document["accessors"][0]["type"] = json!("VEC4"))),
         ("no node of its scene", with(|document| document["nodes"] = json!([{}]))),
-        ("description in JSON is broken", with(|document| document["accessors"] = json!(1))),
+        ("its JSON is invalid", with(|document| document["accessors"] = json!(1))),
     ] {
         assert!(said.contains(words), "{said}");
     }

@@ -104,7 +104,7 @@ fn baked_texture(mesh: &mut Mesh<'_>) -> anyhow::Result<Option<Added>> {
     let image = mesh.optional_image(BAKED_TEXTURE)?;
     let index = mesh.materials.len();
     mesh.materials.push(Material { image, ..Material::WHITE });
-    mesh.notes.push(format!("it names no MTL file, so `{BAKED_TEXTURE}` beside it is taken as its texture"));
+    mesh.notes.push(format!("it names no MTL file, so `{BAKED_TEXTURE}` beside it is used as its texture"));
     Ok(Some(Added { index, ..Added::NONE }))
 }
 

@@ -8,7 +8,7 @@ use ply_rs_bw::ply::{ElementDef, Encoding, Property, PropertyAccess, PropertyAcc
 use super::material::Material;
 use super::triangles::{Mesh, Vertex};
 
-const DAMAGED: &str = "its PLY is damaged or cut off; fetch or export it again";
+const DAMAGED: &str = "its PLY is damaged or cut off; download or export it again";
 
 /// A vertex or a face.
 struct Row {

@@ -67,7 +67,7 @@ fn all_pixels(images: &[Image]) -> u64 {
 }
 
 fn unreadable(name: &str) -> String {
-    format!("its texture `{}` is no readable PNG, JPEG or WebP", name.escape_debug())
+    format!("its texture `{}` is not a readable PNG, JPEG or WebP", name.escape_debug())
 }
 
 /// One after the other, so that only one is in memory at its full size.

@@ -134,7 +134,7 @@ impl<'a> Mesh<'a> {
         if let Some((file, folder)) = real(name).zip(real(".")) {
             ensure!(
                 file.starts_with(folder) && file.is_file(),
-                "`{}` is a link out of its folder, or no regular file: put a copy there",
+                "`{}` is a link out of its folder, or not a regular file: put a copy there",
                 name.escape_debug()
             );
         }

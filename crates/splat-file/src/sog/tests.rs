@@ -181,7 +181,7 @@ fn what_cannot_be_read_is_named() {
         (sog(4, 2, quats, [0; 2], 0), "SOG of version 4, above 3: export it as PLY"),
         (archive(&json!({"means": {"shape": [2, 3]}}), &[]), "its meta.json is broken: missing field"),
         (archive(&json!({"version": 2}), &[]), "its meta.json is broken: missing field"),
-        (sog(3, 3, quats, [0; 2], 0), "a picture in it has fewer pixels than there are splats"),
+        (sog(3, 3, quats, [0; 2], 0), "one of its images has fewer pixels than there are splats"),
     ] {
         let said = error(bytes, &limits);
         assert!(said.contains(words), "{said}");

@@ -60,7 +60,7 @@ fn a_glb_is_read_like_its_text() {
     let chunks = [&length(4096)[..], b"JSON", text.as_bytes(), &length(136), b"BIN\0", &data()].concat();
     let glb = [&b"glTF\x02\0\0\0"[..], &length(12 + chunks.len()), &chunks].concat();
     assert!(read(&glb) == read(square(&[])));
-    assert_refused(&glb[..glb.len() - 9], "fetch or export it again");
+    assert_refused(&glb[..glb.len() - 9], "download or export it again");
 }
 
 #[test]
@@ -122,7 +122,7 @@ fn what_cannot_be_read_is_refused_with_its_cause() {
         ("/nodes", json!([{ "children": [1] }, { "children": [0], "mesh": 0 }]), "cycle"),
         ("/nodes/0/scale", json!([1e38, 1, 1]), "NaN or infinite"),
         ("/images/0/uri", json!(uri(&huge)), "8192 x 8193 pixels"),
-        ("/images/0/uri", json!(uri(b"GIF89a")), "no readable PNG"),
+        ("/images/0/uri", json!(uri(b"GIF89a")), "not a readable PNG"),
         ("/images/0/uri", json!("%2E%2E/a.png"), "outside of its folder"),
         ("/buffers/0/uri", json!("http://127.0.0.1:1/a.bin"), "names a URL"),
         ("/buffers/0/uri", json!("a.bin"), "needs the file `a.bin`"),

@@ -131,7 +131,7 @@ fn a_map_that_cannot_be_used_is_left_out_with_a_note() {
     for (statement, words) in [
         ("bump h.png", "`h.png` is not a normal map"),
         ("Ke 1 1 1\nmap_Ke ../lost.png", "`lost.png` is not beside the mesh"),
-        ("map_d a.mtl", "no readable PNG"),
+        ("map_d a.mtl", "not a readable PNG"),
     ] {
         let mtl = format!("newmtl wood\nmap_Kd c.png\n{statement}\n");
         let folder = folder_with(&[

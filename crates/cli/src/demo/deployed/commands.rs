@@ -93,12 +93,12 @@ impl Running {
     async fn ended(self, what: &str) -> anyhow::Result<Vec<u8>> {
         let succeeded = async {
             let output = self.child.wait_with_output().await?;
-            anyhow::ensure!(output.status.success(), "it has not happened that {what} ({})", output.status);
+            anyhow::ensure!(output.status.success(), "the command failed before {what} ({})", output.status);
             Ok(output.stdout)
         };
         within(what, succeeded)
             .await
-            .or_else(|error| anyhow::bail!("{error:#}; it said:\n{}", said(&self.said)?))
+            .or_else(|error| anyhow::bail!("{error:#}; its output was:\n{}", said(&self.said)?))
     }
 }
 

@@ -74,9 +74,7 @@ impl Report {
         });
         self.say(&format!("\n{}", table_lines(columns, rows).join("\n")));
         if synthetic {
-            self.say(
-                "The scores were made with SYNTHETIC model weights: they show the mechanism, not quality.",
-            );
+            self.say("The scores come from SYNTHETIC models: they show the mechanism, not quality.");
         }
     }
 }

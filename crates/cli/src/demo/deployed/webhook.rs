@@ -21,7 +21,7 @@ pub(super) struct Receiver {
 
 impl Receiver {
     pub(super) async fn start(secret: &str) -> anyhow::Result<Self> {
-        let webhook = Arc::new(Webhook::new(secret).context("the network names no valid webhook secret")?);
+        let webhook = Arc::new(Webhook::new(secret).context("the network returned no valid webhook secret")?);
         let listener =
             TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.context("cannot listen for webhooks")?;
         let receiver =

@@ -80,7 +80,7 @@ impl Matched {
             let nonce = matchmaker.last_nonce;
             Ok(app.duel(nonce).await?.map(|duel| Self { nonce, task: duel.task.to_string() }))
         };
-        until("matchmaking has made a duel", matched).await
+        until("matchmaking has created a duel", matched).await
     }
 
     /// Waits for the verdict, and reads what the network publishes of it. `before` are the standings before the duel.

@@ -69,7 +69,7 @@ fn draw_card(canvas: &mut Canvas, left: u32, side: &Side, is_draw: bool) -> anyh
     let views_top = CARD_TOP + BAR_PX + PADDING_PX;
     if let Some(png) = &side.picture {
         draw_views(canvas, left + PADDING_PX, views_top, png)
-            .with_context(|| format!("cannot read the judge's picture of miner {}", side.name))?;
+            .with_context(|| format!("cannot read the judge's image of miner {}", side.name))?;
     } else {
         let pen = Pen { height_px: 21.0, colour: FAINT };
         pen.write_centred(canvas, middle, views_top + LARGE_PX / 2, "no accepted result");

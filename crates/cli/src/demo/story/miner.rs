@@ -67,7 +67,7 @@ impl Miner {
         let submitted = async {
             tokio::select! {
                 biased;
-                Some(reason) = reasons.recv() => anyhow::bail!("miner {name} cannot answer task {task}: {reason}"),
+                Some(reason) = reasons.recv() => anyhow::bail!("miner {name} cannot submit a result for task {task}: {reason}"),
                 () = mining => Ok(()),
             }
         };
@@ -101,8 +101,8 @@ fn words_of(verdict: &MinerVerdict) -> anyhow::Result<String> {
     match (verdict.verdict.as_str(), verdict.score) {
         ("accepted", Some(score)) => Ok(format!("accepted   score {score:.3}")),
         // The reason names the score, if there is one, and then the fault.
-        ("rejected", _) => Ok(format!("refused    {}", reason.replacen("; ", REASON_BREAK, 1))),
-        ("empty", _) => Ok("passed     it has submitted nothing".to_owned()),
+        ("rejected", _) => Ok(format!("rejected   {}", reason.replacen("; ", REASON_BREAK, 1))),
+        ("empty", _) => Ok("skipped    the miner submitted nothing".to_owned()),
         (other, _) => {
             anyhow::bail!("its verdict is `{other}`: {reason}; `sn17 models verify` checks the models")
         }

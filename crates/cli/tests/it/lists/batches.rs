@@ -34,7 +34,7 @@ fn two_colleagues_pay_once_for_each_version_and_lose_no_file() {
 
     bob.write("props (1).csv", DAY_1);
     let bobs_make = "make 'props (1).csv' --to network -o props-3d";
-    bob.is_told(bobs_make, 0, &["which Ann started", "nothing new is asked for"]);
+    bob.is_told(bobs_make, 0, &["which Ann started", "no new tasks are needed"]);
     assert_eq!(bob.read(CHAIR), green);
 
     ann.write("props.csv", DAY_2);
@@ -146,7 +146,7 @@ fn a_folder_from_before_batches_is_adopted_without_paying_or_downloading_again()
     assert_eq!(studio.objects(), ["Table", "green-chair", "old-lamp"]);
     assert_eq!(studio.user.read_text("props-3d/green-chair.spz"), "sculpted");
     assert_ne!(user.read("props-3d/previous/old-lamp.v1.spz"), user.read("props-3d/old-lamp.spz"));
-    user.is_told(&format!("{MAKE} -o elsewhere"), 0, &["] green-chair.spz", "nothing new is asked for"]);
+    user.is_told(&format!("{MAKE} -o elsewhere"), 0, &["] green-chair.spz", "no new tasks are needed"]);
     assert_eq!(studio.calls(), 4);
 }
 
@@ -199,7 +199,7 @@ fn a_checklist_from_before_batches_is_not_paid_for_again() {
     user.is_told("make props.md --to network", 0, &["2 rows, 2 saved"]);
     assert_eq!(studio.calls(), 2);
     user.is_told("make props.md --to network -o colleague", 0, &["starts a new batch"]);
-    user.is_told("make props.md --to network", 0, &["nothing new is asked for"]);
+    user.is_told("make props.md --to network", 0, &["no new tasks are needed"]);
     assert_eq!(studio.objects(), ["a-spoon", "x-a-kettle"]);
 }
 

@@ -37,7 +37,10 @@ impl ListRun<'_> {
         let replaced: Vec<&str> = self.items.iter().filter_map(|item| self.replaced_file(item)).collect();
         if !replaced.is_empty() {
             let files = counted(replaced.len(), "file");
-            lines.push(format!("this replaces {files}, which `previous` keeps: {}", replaced.join(", ")));
+            lines.push(format!(
+                "this replaces {files}; the subfolder `previous` keeps the old files: {}",
+                replaced.join(", ")
+            ));
         }
         lines
     }

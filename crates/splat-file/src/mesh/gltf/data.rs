@@ -17,7 +17,7 @@ pub(super) fn read_uri(uri: &str, mesh: &mut Mesh<'_>) -> anyhow::Result<Vec<u8>
         return mesh.read_beside(&percent_decode_str(uri).decode_utf8_lossy().replace('\\', "/"));
     }
     let decoded = EmbeddedFile::from_data_url(uri).map(|file| file.bytes);
-    decoded.context("its embedded data are no valid base64: export it again")
+    decoded.context("its embedded data are not valid base64: export it again")
 }
 
 pub(super) fn load<'a>(

@@ -6,13 +6,13 @@ use gltf::json::validation::{Checked, Error, Validate as _};
 use gltf::json::{Path, Root};
 use sn17_glb::{COMPRESSION_EXTENSIONS, Container, MAGIC};
 
-pub(super) const INVALID_JSON: &str = "its JSON is no valid glTF 2.0";
+pub(super) const INVALID_JSON: &str = "its JSON is not valid glTF 2.0";
 const AVIF: &str = "EXT_texture_avif";
 
 /// The text form counts as a container without a binary chunk.
 pub(super) fn parse(file: &[u8]) -> anyhow::Result<(Root, Container<'_>)> {
     let container = if file.starts_with(MAGIC) {
-        Container::parse(file).ok().context("its GLB is damaged or cut off; fetch or export it again")?
+        Container::parse(file).ok().context("its GLB is damaged or cut off; download or export it again")?
     } else {
         Container { json: file, binary: None }
     };
@@ -34,7 +34,7 @@ pub(super) fn needs_decompression(root: &Root) -> bool {
 pub(super) fn validate(mut root: Root) -> anyhow::Result<Document> {
     ensure!(
         !root.extensions_required.iter().any(|name| name == AVIF),
-        "it needs AVIF textures ({AVIF}), which is not supported: export it without"
+        "it needs AVIF textures ({AVIF}), which are not supported: export it with PNG or JPEG textures"
     );
     root.animations.clear();
     for primitive in root.meshes.iter_mut().flat_map(|mesh| &mut mesh.primitives) {
