@@ -79,7 +79,7 @@ test("a picture's name or address is used as a picture, or refused", options, as
         assert.ok((await asked(...words))?.image, `${words}`);
     }
     await refuses(["mug.heic"], /PNG, JPEG or WebP, not heic/);
-    await refuses(["missing.avif"], /cannot use missing.avif as an image/);
+    await refuses(["missing.avif"], /missing.avif does not exist/);
     await refuses(["--image", `${network.url}/none.png`], /download the image, and pass the file.*404/);
     for (const words of ["node.js", "web 2.0"]) {
         assert.equal((await asked(words))?.prompt, words);

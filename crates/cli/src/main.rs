@@ -21,7 +21,7 @@ use sn17_console::{
     admin, backup, bench, devices, judge, keys, library, miners, models, policy, prompts, render, score,
 };
 use sn17_program::log::{self, Log};
-use sn17_program::terminal;
+use sn17_program::{failure, terminal};
 use sn17_score::runtime;
 use sn17_serve::signer;
 use tracing_subscriber::EnvFilter;
@@ -188,7 +188,7 @@ fn main() -> ExitCode {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             // The message may contain a server's answer.
-            eprintln!("error: {}", terminal::printable_lines(&format!("{error:#}")));
+            eprintln!("error: {}", terminal::printable_lines(&failure::describe(&error)));
             ExitCode::FAILURE
         }
     }
@@ -219,7 +219,7 @@ fn end_when_nothing_can_be_printed() {
             std::process::exit(0);
         }
         if let Some(cause) = words.strip_prefix("failed printing to stdout: ") {
-            eprintln!("error: cannot write to standard output: {cause}");
+            eprintln!("error: cannot write to standard output: {}", failure::without_os_codes(cause));
             std::process::exit(1);
         }
         report(panic);

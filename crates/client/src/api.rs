@@ -170,7 +170,7 @@ impl Api {
             // A night without the network is one line.
             if told != error.to_string() {
                 told = error.to_string();
-                tracing::warn!("{error:#}; trying again");
+                tracing::warn!("{}; trying again", sn17_program::failure::describe(&error));
             }
             pause_secs = pauses.next().unwrap_or(pause_secs);
             tokio::time::sleep(Duration::from_secs(asked_secs.clamp(pause_secs, PAUSE_SECS_MAX))).await;
@@ -226,7 +226,7 @@ impl Api {
             let (Some(asked @ ..=PAUSE_SECS_MAX), Some(pause)) = (retry_secs, pauses.next()) else {
                 return Err(error);
             };
-            tracing::warn!("{error:#}; trying again");
+            tracing::warn!("{}; trying again", sn17_program::failure::describe(&error));
             tokio::time::sleep(Duration::from_secs(asked.max(pause))).await;
         }
     }
@@ -236,8 +236,14 @@ impl Api {
     }
 
     fn lost(&self, error: reqwest::Error) -> Failure {
-        let advice = self.how_to_start.as_deref().filter(|_| error.is_connect()).unwrap_or("--url");
-        Failure::lost(error, format!("{} cannot be reached ({advice})", self.shown))
+        let has_stopped = error.is_connect() && !trust::is_untrusted(&error);
+        let Some(advice) = self.how_to_start.as_deref().filter(|_| has_stopped) else {
+            return Failure::lost(error, format!("{} cannot be reached (check --url)", self.shown));
+        };
+        // The advice already names the cause.
+        let words = format!("{} cannot be reached ({advice})", self.shown);
+        let call = CallError { words, retry_secs: Some(0), ..CallError::default() };
+        Failure { error: call.into(), retry_secs: Some(0) }
     }
 
     async fn read(&self, mut answer: Response) -> Result<Vec<u8>, Failure> {
@@ -384,5 +390,14 @@ mod tests {
             let file = Api::new(&server.url(), "key", &Trust::default()).unwrap().file("/file").await;
             assert_eq!((file.is_ok(), server.asked().len()), (asks == 2, asks));
         }
+    }
+
+    #[tokio::test]
+    async fn a_stopped_local_network_is_reported_without_causes() {
+        sn17_program::choose_tls_library();
+        let api = Api::new(&sn17_test_support::harness::closed_url(), "key", &Trust::default()).unwrap();
+        let error = api.with_start_advice(Some("start it".to_owned())).usage().await.unwrap_err();
+        assert!(format!("{error:#}").ends_with("cannot be reached (start it)"), "{error:#}");
+        assert!(CallError::may_pass(&error));
     }
 }

@@ -184,7 +184,9 @@ impl ServerHandler for Tools {
         context: RequestContext<RoleServer>,
     ) -> Result<CallToolResponse, ErrorData> {
         // An error is a result too, so that the assistant reads it and can do better.
-        let failed = |error| CallToolResult::error(vec![text(&format!("{error:#}"))]);
+        let failed = |error: anyhow::Error| {
+            CallToolResult::error(vec![text(&sn17_program::failure::describe(&error))])
+        };
         Ok(self.call(request, &context).await.map_or_else(failed, CallToolResult::success).into())
     }
 }

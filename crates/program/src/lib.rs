@@ -3,6 +3,7 @@
 
 pub mod apart;
 pub mod asked_pause;
+pub mod failure;
 pub mod host;
 pub mod log;
 pub mod network_url;

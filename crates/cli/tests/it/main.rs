@@ -16,6 +16,8 @@ mod library_export;
 #[cfg(unix)]
 mod lists;
 #[cfg(unix)]
+mod mistakes;
+#[cfg(unix)]
 mod models;
 #[cfg(unix)]
 mod names;
@@ -157,6 +159,6 @@ fn what_cannot_be_printed_is_an_error() {
     let mut command = Command::new(env!("CARGO_BIN_EXE_sn17"));
     let ended = command.args(["completions", "bash"]).stdout(full).output().unwrap();
     let said = String::from_utf8(ended.stderr).unwrap();
-    assert_eq!(said, "error: cannot write to standard output: No space left on device (os error 28)\n");
+    assert_eq!(said, "error: cannot write to standard output: No space left on device\n");
     assert_eq!(ended.status.code(), Some(1));
 }

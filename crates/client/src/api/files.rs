@@ -85,7 +85,7 @@ impl Api {
             let (Some(asked @ ..=PAUSE_SECS_MAX), Some(pause)) = (retry_secs, pauses.next()) else {
                 return Err(error);
             };
-            tracing::warn!("{error:#}; trying again");
+            tracing::warn!("{}; trying again", sn17_program::failure::describe(&error));
             tokio::time::sleep(Duration::from_secs(asked.max(pause))).await;
         }
     }

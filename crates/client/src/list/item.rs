@@ -99,7 +99,9 @@ pub(super) struct Item {
 impl Item {
     pub(super) fn new(row: &Row, common_tags: &[String], locate: Locate<'_>, format: Saved) -> Self {
         let wish = row.wish(common_tags, locate);
-        let state = wish.as_ref().map_or_else(|error| State::Failed(format!("{error:#}")), |_| State::ToMake);
+        let state = wish
+            .as_ref()
+            .map_or_else(|error| State::Failed(sn17_program::failure::describe(error)), |_| State::ToMake);
         let wish = wish.unwrap_or_default();
         let has_both = !row.prompt.is_empty() && !row.image.as_os_str().is_empty();
         Self {

@@ -232,7 +232,7 @@ impl ListRun<'_> {
         }
         match hold {
             Some(hold) => self.pace.hold_back(hold),
-            None => self.settle(place, State::Failed(format!("{error:#}"))),
+            None => self.settle(place, State::Failed(sn17_program::failure::describe(&error))),
         }
         Ok(())
     }

@@ -162,7 +162,7 @@ impl ListRun<'_> {
             Ok(None) if submission.may_generate => item.job.warnings.request.clear(),
             Ok(None) => {}
             Err(error) => {
-                self.reject(place, format!("{error:#}"));
+                self.reject(place, sn17_program::failure::describe(&error));
                 return None;
             }
         }
@@ -187,7 +187,7 @@ impl ListRun<'_> {
                 if places.len() == 1
                     && CallError::of(&error).is_some_and(|call| call.status == Some(413)) =>
             {
-                self.reject(places[0], format!("{error:#}"));
+                self.reject(places[0], sn17_program::failure::describe(&error));
                 return Ok(());
             }
             response => response?,

@@ -1,0 +1,13 @@
+//! Ordinary mistakes on the command line get a short message with a remedy.
+
+use sn17_test_support::harness::closed_url;
+
+use crate::user::new_user;
+
+#[test]
+fn an_error_has_no_low_level_causes() {
+    let user = new_user();
+    user.is_told("spz info missing.spz", 1, &["No such file or directory\n"]);
+    let line = format!("make 'a lamp' --key k --url {}", closed_url());
+    user.is_told(&line, 1, &["cannot be reached (check --url): Connection refused\n"]);
+}
