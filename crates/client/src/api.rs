@@ -4,6 +4,7 @@ pub(crate) mod batches;
 mod choices;
 pub(crate) mod error;
 mod files;
+mod generator_advice;
 pub(crate) mod library;
 pub(crate) mod new_task;
 

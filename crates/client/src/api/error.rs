@@ -2,8 +2,12 @@
 
 use std::fmt;
 
+/// The API's fields whose problems are complete sentences, and whose names a user has not typed.
+const SELF_EXPLANATORY: [&str; 5] = ["current", "miner", "miners", "options", "views"];
+
 #[derive(Debug, Default)]
 pub(crate) struct CallError {
+    /// As the server has sent them. `Display` leaves out the JSON pointer.
     pub(crate) words: String,
     /// None if there was no answer.
     pub(crate) status: Option<u16>,
@@ -42,8 +46,39 @@ impl CallError {
 
 impl fmt::Display for CallError {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(&self.words)
+        let words = self.words.replace("`GET /v1/generators`", "`sn17 generators`");
+        match split_pointer(&words) {
+            Some((field, detail)) if SELF_EXPLANATORY.contains(&field) => formatter.write_str(detail),
+            Some((field, detail)) => write!(formatter, "{field}: {detail}"),
+            None => formatter.write_str(&words),
+        }
     }
 }
 
+/// The field that a problem begins with, as a JSON pointer or a query parameter, and what is wrong with the field.
+fn split_pointer(words: &str) -> Option<(&str, &str)> {
+    let rest = words.strip_prefix("`#/").or_else(|| words.strip_prefix("`?"))?;
+    let (path, detail) = rest.split_once("`: ")?;
+    let field = path.rsplit('/').find(|part| part.parse::<usize>().is_err())?;
+    Some((field, detail))
+}
+
 impl std::error::Error for CallError {}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_problem_is_shown_without_its_json_pointer() {
+        for (words, shown) in [
+            ("`#/current`: the asset has no version 7", "the asset has no version 7"),
+            ("`#/options`: see `GET /v1/generators`", "see `sn17 generators`"),
+            ("`#/rows/3/tags/0`: is too long", "tags: is too long"),
+            ("`?since`: must be a date", "since: must be a date"),
+            ("`props`: no such batch", "`props`: no such batch"),
+        ] {
+            assert_eq!(CallError { words: words.to_owned(), ..CallError::default() }.to_string(), shown);
+        }
+    }
+}

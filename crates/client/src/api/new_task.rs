@@ -151,7 +151,7 @@ impl TaskRequest {
 
     /// Rewords the network's error if the client knows a better remedy.
     fn explain(&self, error: anyhow::Error) -> anyhow::Error {
-        let message = error.to_string();
+        let Some(message) = CallError::of(&error).map(|call| call.words.clone()) else { return error };
         if message.starts_with("`#/queue_secs`: ") {
             return anyhow::anyhow!(OWN_CLOCK);
         }
@@ -201,8 +201,12 @@ impl Api {
         {
             task = post(body).await;
         }
-        let task = task.map_err(|error| request.explain(error))?;
-        Ok(Ordered { task, warnings: request.warnings.clone() })
+        match task {
+            Ok(task) => Ok(Ordered { task, warnings: request.warnings.clone() }),
+            Err(error) => {
+                Err(Box::pin(self.with_generator_advice(request.explain(error), &request.body)).await)
+            }
+        }
     }
 }
 

@@ -243,7 +243,7 @@ impl ListRun<'_> {
         match Hold::after(&error) {
             Some(hold) => self.pace.hold_back(hold),
             None if may_pass => return Err(error.into()),
-            None => self.reject(place, error.words),
+            None => self.reject(place, error.to_string()),
         }
         Ok(())
     }
