@@ -9,6 +9,7 @@ extern crate sn17_program;
 mod check_generators;
 mod demo;
 mod help;
+mod hints;
 mod manual;
 mod own_network;
 
@@ -50,9 +51,7 @@ enum Command {
     /// Invite, list and manage the miners of your network.
     Miners(miners::MinersArgs),
     /// Generate 3D objects from text or images and save them as files.
-    #[command(
-        override_usage = "sn17 make [OPTIONS] <PROMPT|LIST|--image <FILE>|--task <NAME|ID>|--again <NAME|ID>>"
-    )]
+    #[command(override_usage = "sn17 make [OPTIONS] <PROMPT|IMAGE|LIST|--task <NAME|ID>>")]
     Make(Box<own_network::MakeCommand>),
     /// List, cancel, retry and download the batches that lists of prompts have created.
     Batches(Box<batches::BatchesArgs>),
@@ -122,7 +121,9 @@ enum Command {
 }
 
 fn main() -> ExitCode {
-    let command = sn17_environment::parse_with_paths_in::<Cli, sn17_models::Choice>(help::arranged).command;
+    let command =
+        sn17_environment::parse_with_paths_in::<Cli, sn17_models::Choice>(help::arranged, hints::with_hint)
+            .command;
     let level = if let Command::Demo(args) = &command {
         args.log_filter()
     } else if matches!(command, Command::Make(_)) {

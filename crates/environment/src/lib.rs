@@ -26,12 +26,14 @@ pub use paths::from_home;
 /// Reads the program's arguments from its command line and its variables. Call it first in `main`: it may start the program
 /// again, and it ends it if an argument is wrong. The error names the variable if the value came from one.
 pub fn parse<P: Parser>() -> P {
-    parse_with_paths_in::<P, PathBuf>(|program| program)
+    parse_with_paths_in::<P, PathBuf>(|program| program, |error, _| error)
 }
 
 /// The same for a program whose arguments of the type `T` may be paths too, and whose help is laid out by `arrange`.
+/// `advise` gets an error and the command line, and may add a hint.
 pub fn parse_with_paths_in<P: Parser, T: From<OsString> + Clone + Send + Sync + 'static>(
     arrange: fn(clap::Command) -> clap::Command,
+    advise: fn(clap::Error, &[OsString]) -> clap::Error,
 ) -> P {
     let mut program = P::command();
     program.build();
@@ -50,7 +52,8 @@ pub fn parse_with_paths_in<P: Parser, T: From<OsString> + Clone + Send + Sync + 
         P::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut parser))
     });
     parsed.unwrap_or_else(|error| {
-        named::name_variables(error, &program, &found, &std::env::args_os().collect::<Vec<_>>()).exit()
+        let typed: Vec<OsString> = std::env::args_os().collect();
+        advise(named::name_variables(error, &program, &found, &typed), &typed).exit()
     })
 }
 

@@ -11,3 +11,8 @@ fn an_error_has_no_low_level_causes() {
     let line = format!("make 'a lamp' --key k --url {}", closed_url());
     user.is_told(&line, 1, &["cannot be reached (check --url): Connection refused\n"]);
 }
+
+#[test]
+fn a_wrong_command_line_gets_a_hint() {
+    new_user().is_told("make a red robot", 2, &["put the prompt in quotes"]);
+}
