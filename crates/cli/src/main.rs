@@ -267,6 +267,17 @@ mod tests {
     }
 
     #[test]
+    fn usual_spellings_parse_like_those_in_the_help() {
+        for (usual, taught) in [
+            ("sn17 make props.csv -y", "sn17 make props.csv --yes"),
+            ("sn17 batches retry props -y", "sn17 batches retry props --yes"),
+            ("sn17 assets use Chair v2", "sn17 assets use Chair 2"),
+        ] {
+            assert_eq!(parsed(usual), parsed(taught));
+        }
+    }
+
+    #[test]
     fn old_names_of_the_image_server_flags_parse_like_the_new_names() {
         let flags = "--picture-server http://localhost --picture-model small --picture-size 512x512";
         for command in ["serve", "miner", "miner doctor", "bench"] {

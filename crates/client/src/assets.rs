@@ -25,7 +25,7 @@ pub enum AssetsCommand {
         #[command(flatten)]
         asset: OneAsset,
         /// The version's number, as `sn17 assets show` lists it.
-        #[arg(value_name = "VERSION")]
+        #[arg(value_name = "VERSION", value_parser = version_number)]
         number: u32,
     },
     /// Generate a new version with a new random seed, or from a corrected prompt.
@@ -52,6 +52,12 @@ pub struct OneAsset {
     json: bool,
     #[command(flatten)]
     access: AccessArgs,
+}
+
+/// Saved files spell a version as in `Chair.v1.glb`.
+fn version_number(text: &str) -> Result<u32, &'static str> {
+    let digits = text.strip_prefix(['v', 'V']).unwrap_or(text);
+    digits.parse().ok().ok_or("give a version's number, such as 1; `sn17 assets show` lists the versions")
 }
 
 pub fn run(command: &AssetsCommand) -> anyhow::Result<()> {

@@ -50,7 +50,7 @@ enum BatchesCommand {
         #[command(flatten)]
         batch: OneBatch,
         /// Do not ask for confirmation before paid calls.
-        #[arg(long)]
+        #[arg(long, short = 'y')]
         yes: bool,
         /// Show the possible cost, without creating tasks.
         #[arg(long)]

@@ -78,13 +78,14 @@ pub fn run(LoginArgs { link, access: args }: &LoginArgs) -> anyhow::Result<()> {
     let file = file().context("there is no home folder: set XDG_CONFIG_HOME")?;
     // Before a link is used up.
     file.parent().map(check_folder).transpose()?;
+    let named_url = link.as_deref().filter(|link| !link.contains(LINK_MARK));
     anyhow::ensure!(
-        link.as_ref().is_none_or(|link| link.contains(LINK_MARK)),
-        "this is neither a URL nor a login link: give the network's URL, or copy the whole link, in quotes"
+        named_url.is_none_or(is_web_url),
+        "this is not a login link: copy the whole link, in quotes, or give the network's URL with --url"
     );
-    let (url, _) = args.network(saved().ok().flatten());
+    let url = named_url.map_or_else(|| args.network(saved().ok().flatten()).0, network_url);
     let named_certificate = args.trust.read()?.0;
-    let secret = match link.clone().or_else(|| args.key()) {
+    let secret = match link.clone().filter(|_| named_url.is_none()).or_else(|| args.key()) {
         Some(key) => key,
         None if stdin().is_terminal() => {
             rpassword::prompt_password(format!("API key for {}: ", address::shown(&url)))?
@@ -123,6 +124,12 @@ pub fn run(LoginArgs { link, access: args }: &LoginArgs) -> anyhow::Result<()> {
         file.display()
     );
     Ok(())
+}
+
+/// The scheme is required, so that an API key in this place is never looked up as a host name.
+fn is_web_url(text: &str) -> bool {
+    let scheme = meant(text).split_once("://").map(|(scheme, _)| scheme.to_ascii_lowercase());
+    matches!(scheme.as_deref(), Some("http" | "https"))
 }
 
 impl Login {

@@ -30,7 +30,7 @@ pub(crate) struct MeshArgs {
     #[arg(long, value_name = "MM", value_parser = millimetres, conflicts_with = "size")]
     pub(crate) height: Option<f32>,
     /// The origin (pivot point) of the mesh. The default is `base` for a scaled mesh, and `source` otherwise.
-    #[arg(long, value_parser = OriginParser)]
+    #[arg(long, alias = "pivot", value_parser = OriginParser)]
     pub(crate) origin: Option<Origin>,
     /// Scale textures down so that no side is longer than this many pixels, from 16 to 8192.
     #[arg(long, value_name = "PX", value_parser = texture_sizes())]
@@ -255,6 +255,7 @@ mod tests {
                 "--triangles 5000 --height 1800 --origin centre",
             ),
             ("--triangles +5000 --size 1.250", "--triangles 5000 --size 1.25"),
+            ("--pivot base", "--origin base"),
             ("--size 1e3 --origin original", "--size 1,000 --origin source"),
         ] {
             assert_eq!(parsed(line).unwrap(), parsed(plain).unwrap(), "{line}");

@@ -16,3 +16,11 @@ fn an_error_has_no_low_level_causes() {
 fn a_wrong_command_line_gets_a_hint() {
     new_user().is_told("make a red robot", 2, &["put the prompt in quotes"]);
 }
+
+#[test]
+fn login_takes_a_url_in_place_of_a_link() {
+    let user = new_user();
+    let url = closed_url();
+    user.is_told(&format!("login {url} --key k"), 1, &[&url, "cannot be reached"]);
+    user.is_told("login my-key", 1, &["not a login link"]);
+}

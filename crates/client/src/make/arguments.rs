@@ -134,7 +134,7 @@ pub struct MakeArgs {
     #[arg(long)]
     pub(super) share: bool,
     /// Do not ask for confirmation when a list of prompts needs paid calls.
-    #[arg(long)]
+    #[arg(long, short = 'y')]
     pub(super) yes: bool,
     /// Show the parsed list of prompts and its possible cost, without creating tasks.
     #[arg(long)]
