@@ -43,6 +43,9 @@ const REJECTED_WITHIN: Duration = Duration::from_secs(120);
 /// Scripts parse a time after `kept until`, although nothing expires in a library.
 const NO_EXPIRY: &str = "9999-12-31T00:00:00Z";
 
+/// Unsupported formats whose users can import a GLB mesh instead.
+const ENGINE_FORMATS: [&str; 4] = ["blend", "dae", "fbx", "gltf"];
+
 /// How one object is saved.
 struct Destination {
     format: Saved,
@@ -164,6 +167,9 @@ fn format_for(args: &MakeArgs, name: Option<&str>, target: &Target) -> anyhow::R
         file.is_none() || args.format.is_none(),
         "for a single object, the extension of --out selects the format: leave out --format"
     );
+    if let Some(file) = file.filter(|_| args.to.is_none()) {
+        check_engine_format(file)?;
+    }
     let is_named_after_object = name.is_some() && args.out.is_none();
     let format = if is_named_after_object || args.format.is_some() {
         args.format_of_named()?
@@ -171,6 +177,17 @@ fn format_for(args: &MakeArgs, name: Option<&str>, target: &Target) -> anyhow::R
         Saved::of(file, args.to, args.mesh || target.is_mesh_in(file), args.shape)?
     };
     Ok(format.with_default_mesh(target.mesh))
+}
+
+/// The list of all supported formats would not tell these users which one to pick.
+fn check_engine_format(file: &Path) -> anyhow::Result<()> {
+    let extension = file.extension().unwrap_or_default().to_string_lossy().to_lowercase();
+    anyhow::ensure!(
+        !ENGINE_FORMATS.contains(&extension.as_str()),
+        ".{extension} files are not supported; for a game engine or Blender, save a GLB mesh with --mesh -o {}",
+        file.with_extension("glb").display()
+    );
+    Ok(())
 }
 
 /// Waits for a task, and saves what it brings. `again` says how to go on after an error.

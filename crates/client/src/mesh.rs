@@ -24,10 +24,10 @@ pub(crate) struct MeshArgs {
     pub(crate) triangles: Option<u32>,
     /// Scale the mesh so that its longest side has this length, in millimetres or with a unit such as `40cm`. STL, 3MF
     /// and USDZ meshes are scaled to 100 mm by default.
-    #[arg(long, value_name = "MM", value_parser = millimetres)]
+    #[arg(long, value_name = "MM", value_parser = length_with_warning)]
     pub(crate) size: Option<f32>,
     /// Scale the mesh to this height, in millimetres or with a unit such as `1.8m`.
-    #[arg(long, value_name = "MM", value_parser = millimetres, conflicts_with = "size")]
+    #[arg(long, value_name = "MM", value_parser = length_with_warning, conflicts_with = "size")]
     pub(crate) height: Option<f32>,
     /// The origin (pivot point) of the mesh. The default is `base` for a scaled mesh, and `source` otherwise.
     #[arg(long, alias = "pivot", value_parser = OriginParser)]
@@ -173,6 +173,14 @@ fn triangles(text: &str) -> Result<u32, String> {
     plain.or_else(|| measures::read_triangles(text.trim())).ok_or_else(|| {
         format!("give a number from {} to {}, such as `5000` or `5k`", TRIANGLES.start(), TRIANGLES.end())
     })
+}
+
+fn length_with_warning(text: &str) -> Result<f32, String> {
+    let length = millimetres(text)?;
+    if measures::lacks_unit(text.trim(), length) {
+        eprintln!("warning: {length} is read as millimetres; for metres, write {length}m");
+    }
+    Ok(length)
 }
 
 /// A plain number keeps the meaning that it has in released versions, although a cell rejects `1.250` and `1e3`.

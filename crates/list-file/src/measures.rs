@@ -89,7 +89,7 @@ impl MeshReader {
 
     fn length(&mut self, line: usize, cell: &str, header_unit: Option<Unit>) -> Option<f32> {
         let length = noting(read_length(cell, header_unit), line, cell, &mut self.bad_lengths)?;
-        if length < PLAUSIBLE_MM_MIN && header_unit.is_none() && split_number(cell).1.is_empty() {
+        if header_unit.is_none() && lacks_unit(cell, length) {
             self.tiny_lengths.add(line, cell);
         }
         Some(length)
@@ -135,6 +135,11 @@ pub fn read_origin(cell: &str) -> Option<Origin> {
 /// Reads a length such as `400` or `40 cm`, and returns it in millimetres.
 pub fn read_millimetres(text: &str) -> Option<f32> {
     read_length(text, None)
+}
+
+/// Whether a length has no unit, and is so small that it was probably not meant in millimetres.
+pub fn lacks_unit(text: &str, millimetres: f32) -> bool {
+    millimetres < PLAUSIBLE_MM_MIN && split_number(text).1.is_empty()
 }
 
 fn read_length(cell: &str, header_unit: Option<Unit>) -> Option<f32> {

@@ -24,3 +24,22 @@ fn login_takes_a_url_in_place_of_a_link() {
     user.is_told(&format!("login {url} --key k"), 1, &[&url, "cannot be reached"]);
     user.is_told("login my-key", 1, &["not a login link"]);
 }
+
+#[test]
+fn fbx_is_answered_with_glb() {
+    let line = format!("make 'a chair' -o chair.fbx --key k --url {}", closed_url());
+    new_user().is_refused(&line, &[".fbx files are not supported", "--mesh -o chair.glb"]);
+}
+
+#[test]
+fn a_tiny_length_without_a_unit_gets_a_warning() {
+    let user = new_user();
+    for (height, has_warning) in [("9.9", true), ("10", false), ("2mm", false)] {
+        let ended = user.run(&format!("spz mesh missing.spz a.stl --height {height}"));
+        assert_eq!(
+            String::from_utf8_lossy(&ended.stderr).contains("read as millimetres"),
+            has_warning,
+            "{height}"
+        );
+    }
+}
