@@ -28,7 +28,7 @@ pub(super) const READERS: [(&str, &[&str], &[&str]); 4] = [
 /// The options that `-h` shows of commands that have many.
 pub(super) const MAIN_OPTIONS: [(&str, &str); 10] = [
     ("serve", "generator open listen data policy models"),
-    ("make", "image name generator out mesh results wait share yes url"),
+    ("make", "task name generator out mesh results wait yes dry-run url"),
     ("batches download", "out format wait url"),
     ("miner", "hotkey validator join generator"),
     ("miner doctor", "hotkey validator join generator splat prompt"),
@@ -60,7 +60,7 @@ pub(super) const TOPICS: [(&str, &str); 18] = [
     ("Mesh", "triangles size height origin texture-* rebuild"),
     (
         "Task",
-        "task again same-seed new-prompt front left back right option tag wait-for webhook refused keep",
+        "task again same-seed new-prompt image front left back right option tag wait-for webhook refused keep share",
     ),
     ("Lists of prompts", "dry-run remake-missing batch new-batch overwrite sheet"),
     ("Generation", "seed attempts at-once"),
@@ -85,8 +85,8 @@ pub(super) const EXAMPLES: [(&str, &[&str]); 19] = [
     (
         "make",
         &[
-            "sn17 make 'a red wooden robot'",
-            "sn17 make --image chair.jpg -o chair.stl --size 80",
+            "sn17 make 'a red wooden robot' --name robot",
+            "sn17 make chair.jpg -o chair.stl --size 80",
             "sn17 make props.csv -n 1",
         ],
     ),

@@ -46,9 +46,9 @@ pub struct MakeArgs {
     /// An image of the object from the right. Requires --front.
     #[arg(long, value_name = "IMAGE", conflicts_with_all = ["task", "again"], value_hint = ValueHint::FilePath)]
     pub(super) right: Option<OsString>,
-    /// Wait for an existing task and download its result, instead of creating a task. If the command stops early, the
-    /// task is not cancelled. An object's name or an asset's ID selects the current version, which is saved as a mesh
-    /// with the asset's settings and file name.
+    /// Download an existing object instead of creating a task. The command waits for an open task, and does not cancel
+    /// the task if it stops early. An object's name or an asset's ID selects the current version, which is saved as a
+    /// mesh with the asset's settings and file name.
     #[arg(long, value_name = "NAME|ID", group = "wish")]
     pub(super) task: Option<String>,
     /// Repeat the task with this ID, using a new random seed. The new task has the same prompt, settings, name and
@@ -136,7 +136,7 @@ pub struct MakeArgs {
     /// Do not ask for confirmation when a list of prompts needs paid calls.
     #[arg(long, short = 'y')]
     pub(super) yes: bool,
-    /// Show the parsed list of prompts and its possible cost, without creating tasks.
+    /// Show a list's rows and possible cost, without creating tasks.
     #[arg(long)]
     pub(super) dry_run: bool,
     /// When resuming a list of prompts, regenerate objects that expired or were deleted before they were downloaded.
