@@ -38,7 +38,7 @@ export async function startStudio(
         for (const stream of [server.stdout, server.stderr]) {
             stream.on("data", (text) => {
                 output += text;
-                const found = /web UI +(http\S+)\s/.exec(output)?.[1];
+                const found = /page +(http\S+)\s/.exec(output)?.[1];
                 if (found) {
                     resolve(found);
                 }

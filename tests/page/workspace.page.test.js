@@ -99,8 +99,11 @@ describe("the workspace", { skip }, () => {
             await page.getByRole("link", { name: "All generators" }).click();
             await check("Median time");
             await page.goto(`${address}/#/tasks/${failed.id}`);
-            await check("Its only generator made nothing");
-            assert.match(await page.locator(".state").innerText(), /no splat or mesh; it begins with: no\.$/);
+            await check("Its only generator failed");
+            assert.match(
+                await page.locator(".state").innerText(),
+                /not a splat or mesh; it begins with: no\.$/,
+            );
             await page.goto((await studio.call(ann, `${made.url}/share`, {})).url);
             await check("by generator clay");
             await page.goto(studio.url);
@@ -359,7 +362,7 @@ describe("the workspace", { skip }, () => {
 
     test("a failed task is tried again, and a full library says so", async () => {
         const page = await open(ann);
-        await page.getByRole("link", { name: /broken ?Failed ?Its only generator made nothing/ }).click();
+        await page.getByRole("link", { name: /broken ?Failed ?Its only generator failed/ }).click();
         await button(page, "Try again").click();
         await page.waitForURL((url) => !url.hash.includes(failed.id));
 
