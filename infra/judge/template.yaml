@@ -372,7 +372,7 @@ Resources:
   JudgeNotBelieved:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      AlarmDescription: The judge fails questions whose answers are known. docs/runbooks/judge.md#fails-what-is-known
+      AlarmDescription: The judge fails canaries, whose outcome is known. docs/runbooks/judge.md#fails-what-is-known
       Namespace: !Sub "sn17/${AWS::StackName}"
       MetricName: JudgeCanaryAccuracy
       Statistic: Minimum

@@ -69,7 +69,7 @@ pub enum JobError {
     #[error("the connection to the scoring process was lost")]
     Pipe(#[from] io::Error),
     /// One side of the pipe sent a message that the other cannot parse.
-    #[error("the scoring process sent an unexpected message")]
+    #[error("cannot parse a message to or from the scoring process")]
     Message(#[from] serde_json::Error),
     /// The scoring process announced a picture that exceeds the size limit.
     #[error("a preview of {0} bytes is too large")]

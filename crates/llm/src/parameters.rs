@@ -5,7 +5,7 @@
 
 use clap::ValueEnum;
 
-/// A parameter of the API that some servers refuse.
+/// A parameter of the API that some servers reject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 #[value(rename_all = "snake_case")]
 pub enum Parameter {

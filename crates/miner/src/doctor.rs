@@ -324,7 +324,7 @@ async fn registration(link: &Link) -> (anyhow::Result<String>, anyhow::Result<St
             let advice = format!(
                 "{error}; if this is not a validator of the subnet, correct the HOST:PORT of --validator"
             );
-            (Err(anyhow::anyhow!(advice)), unknown("the server is not a validator"))
+            (Err(anyhow::anyhow!(advice)), unknown("no validator responds"))
         }
         Err(error @ LinkError::Answer(AnswerError::Refused { .. })) => {
             let advice =

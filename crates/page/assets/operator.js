@@ -85,7 +85,7 @@ function notices({ mode, weights }) {
     const expired = now > weights.expire_at ? " and have expired" : "";
     const applied = weights.applied_at
         ? `The chain last applied weights ${duration(Math.max(0, now - weights.applied_at))} ago`
-        : "No weights have been applied on the chain yet";
+        : "The chain has not yet been seen to apply any weights";
     const problem = weights.problem ? `; ${weights.problem}` : "";
     return `${stopped} The committed weights are ${age} old${expired}. ${applied}${problem}.`;
 }

@@ -96,8 +96,10 @@ fn answer<B>(edge: &Edge, counters: &Counters, request: &Request<B>) -> Response
             Ok(location) => {
                 // The message is for clients that do not follow redirects: the miners' SDK shows it as the status
                 // message.
-                let mut response =
-                    said(StatusCode::TEMPORARY_REDIRECT, "this address only redirects, follow it");
+                let mut response = said(
+                    StatusCode::TEMPORARY_REDIRECT,
+                    "this server only redirects: follow the `location` header",
+                );
                 response.headers_mut().insert(header::LOCATION, location);
                 response
             }

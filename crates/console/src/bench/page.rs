@@ -70,7 +70,7 @@ fn figures(report: &Report) -> String {
 
 fn reasons(report: &Report) -> String {
     let other =
-        report.against.as_ref().map(|against| ("Rejected results of the second generator", &against.summary));
+        report.against.as_ref().map(|against| ("Not accepted from the second generator", &against.summary));
     let lists = [("Not accepted", &report.summary)].into_iter().chain(other).map(|(title, summary)| {
         let rows = summary.reasons.iter().map(|reason| {
             format!(r#"<tr><th scope="row">{}<td>{}"#, reason.heading(), escaped(&reason.reason))

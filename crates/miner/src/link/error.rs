@@ -24,7 +24,7 @@ pub enum LinkError {
     #[error("the validator's response has more than {RESPONSE_BYTES_MAX} bytes")]
     ResponseTooLarge,
     /// A web server or a proxy responded instead of the validator.
-    #[error("the server is not a validator: status {status} with {words}{}", proxy::note(.proxy.as_ref()))]
+    #[error("the response is not from a validator: status {status} with {words}{}", proxy::note(.proxy.as_ref()))]
     Foreign {
         status: u16,
         /// An excerpt of the response body.

@@ -63,7 +63,7 @@ async fn an_error_quotes_an_excerpt_of_a_foreign_response() {
     let page = b"<html>\r\n<head><title>413 Too Large</title></head>\r\n<body>\r\n<hr>nginx</body></html>";
     let (_server, link) = link(|_| answer(413, "content-type: text/html\r\n", page)).await;
     let words = link.pull().await.unwrap_err().to_string();
-    assert_eq!(words, "the server is not a validator: status 413 with \"413 Too Large nginx\"");
+    assert_eq!(words, "the response is not from a validator: status 413 with \"413 Too Large nginx\"");
     for (body, words) in [("", "no words"), ("upstream <b", "\"upstream\""), ("a < b", "\"a\"")] {
         assert_eq!(excerpt(body.as_bytes()), words);
     }

@@ -19,7 +19,7 @@ pub struct WebhookState {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct TryBody {
-    /// When the task ended.
+    /// When the attempt ended.
     pub at: String,
     /// The HTTP status of the response.
     pub status: Option<u16>,

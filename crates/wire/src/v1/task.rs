@@ -41,7 +41,7 @@ pub fn read_status(name: &str) -> Option<Status> {
 pub struct TaskBody {
     /// The task's id.
     pub id: String,
-    /// The generator's hotkey.
+    /// The task's URL.
     pub url: String,
     /// The task's status. `succeeded`, `failed` and `cancelled` are final.
     pub status: Status,

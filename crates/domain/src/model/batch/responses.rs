@@ -88,7 +88,7 @@ pub struct VersionBody {
     pub prompt: Option<String>,
     /// The number of the task's best result, as in `/v1/tasks/{id}/results/{number}`.
     pub result: Option<u32>,
-    /// The address of that result's miner. It identifies the result, whose number may be reused after a vote is withdrawn.
+    /// The hotkey of that result's miner. It identifies the result, whose number may be reused after a vote is withdrawn.
     #[serde(default)]
     pub hotkey: Option<String>,
     pub failure: Option<String>,
