@@ -303,7 +303,7 @@ mod tests {
             (json!({"choices": [choice(json!({}), json!("stop"))]}), "empty"),
             (
                 json!({"choices": [choice(json!({"content": "no", "refusal": "I won't"}), json!("stop"))]}),
-                "refused",
+                "declined",
             ),
             (json!({"choices": [choice(json!({"content": {"text": "yes"}}), json!("stop"))]}), "empty"),
             (

@@ -182,7 +182,7 @@ mod tests {
             json!([{ "prompt": "a pot" }, { "prompt": "a cup", "tags": ["red"], "seed": 7 }])
         );
         assert!(
-            objects(json!(["a", { "promt": "b" }])).unwrap_err().starts_with("`objects` item 2 is wrong")
+            objects(json!(["a", { "promt": "b" }])).unwrap_err().starts_with("`objects` item 2 is invalid")
         );
         assert_eq!([100, 101].map(|count| objects(json!(vec!["a pot"; count])).is_ok()), [true, false]);
     }

@@ -363,6 +363,7 @@ mod tests {
 
     #[tokio::test]
     async fn an_unreachable_network_is_reported_with_one_cause() {
+        sn17_program::choose_tls_library();
         let client = AdminClient::local(&closed_url(), "a key".to_owned()).unwrap();
         let error = client.keys().await.unwrap_err();
         assert_eq!(error.chain().count(), 1, "{error:#}");

@@ -171,7 +171,7 @@ mod tests {
         for (path, named, words) in [
             ("/home/me/a.glb", None, "`a.glb` outside its output folder"),
             ("../a.glb", None, "outside its output folder"),
-            ("a.fbx", None, "gives FBX"),
+            ("a.fbx", None, "returned FBX"),
             ("a.png", None, "SaveGLB or Preview3D"),
             ("a.glb", Some("9"), "no 3D file for node 9"),
         ] {

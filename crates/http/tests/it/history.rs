@@ -151,7 +151,7 @@ async fn the_feed_has_the_alerts_of_the_page_also_when_the_miner_has_left() {
     assert_eq!(alerts.iter().map(|alert| &alert["kind"]).collect::<Vec<_>>(), ["unregistered", "refusals"]);
     assert_eq!(page["verdicts"].as_array().map(Vec::len), Some(3));
     assert_eq!(feed.header("content-type"), "application/atom+xml");
-    assert!(feed.text().contains("the last one: &lt;b&gt;&amp; ]]&gt;. "), "{}", feed.text());
+    assert!(feed.text().contains("the last reason: &lt;b&gt;&amp; ]]&gt;. "), "{}", feed.text());
     for id in alerts.iter().map(|alert| &alert["id"]).filter_map(Value::as_str) {
         assert!(feed.text().contains(&format!(":{id}</id>")), "{id}");
     }

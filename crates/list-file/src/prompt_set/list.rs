@@ -187,7 +187,7 @@ mod tests {
         assert_eq!(list.prompts, ["a fox"]);
         let said = list.to_string();
         let reasons =
-            "; left out: 1 repeated, 2 too short, 1 with a forbidden character, 1 with a blocked word";
+            "; left out: 1 repeated, 2 too short, 1 with a blocked word, 1 with a forbidden character";
         assert!(said.starts_with("1 of 6 in ") && said.ends_with(reasons), "{said}");
         let none = load("ox\n?").unwrap_err().to_string();
         assert!(

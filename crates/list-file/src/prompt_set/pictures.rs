@@ -218,10 +218,7 @@ pub(crate) mod tests {
         assert_eq!(load().await.unwrap().len(), 2);
         write("notes.PNG", b"red ones");
         let error = load().await.unwrap_err();
-        assert!(
-            error.contains("notes.PNG cannot be used as a prompt: it is text and not a picture"),
-            "{error}"
-        );
+        assert!(error.contains("notes.PNG cannot be used as a prompt: it is text, not an image"), "{error}");
     }
 
     #[test]

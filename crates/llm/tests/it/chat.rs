@@ -254,7 +254,7 @@ async fn a_streamed_answer_is_joined() {
         (&[][..], "did not finish normally"),
         (&[&stop.replace("stop", "length"), "[DONE]"], "cut off"),
         (&[r#"{"choi"#], "not a chat completion"),
-        (&[r#"{"error": "out of memory"}"#, "[DONE]"], "answered 500: out of memory"),
+        (&[r#"{"error": "out of memory"}"#, "[DONE]"], "responded with 500: out of memory"),
     ] {
         let error = streamed(end).await.unwrap_err().to_string();
         assert!(error.contains(expected), "{end:?}: {error}");

@@ -170,7 +170,10 @@ fn other_files_are_refused_with_their_name() {
         let swapped = original.write(folder.path(), false);
         let swapped = ImportArgs { state: swapped.ratings, ratings: swapped.state, target: target(false) };
         let error = import(swapped, folder.path()).await.unwrap_err();
-        assert!(error.to_string().ends_with("ratings.json is not a 404-GEN validator's state"), "{error}");
+        assert!(
+            error.to_string().ends_with("ratings.json is not a 404-GEN validator's state file"),
+            "{error}"
+        );
 
         let missing = folder.path().join("nowhere.json");
         let args = RestoreArgs { file: missing, target: target(false) };
