@@ -30,6 +30,8 @@ pub use own::{LocalGenerator, LocalNetwork, OwnLogin, has_own, own_logins, save_
 const HERE: &str = "http://127.0.0.1:4443";
 /// What stands between the address and the token in a login link.
 const LINK_MARK: &str = "#/login/";
+/// What remains of [`LINK_MARK`] in a link that a mail or chat program has damaged.
+const LINK_TRACES: [&str; 3] = ["#", "%23", "/login/"];
 
 #[derive(Args, Debug, Default)]
 pub struct AccessArgs {
@@ -79,10 +81,7 @@ pub fn run(LoginArgs { link, access: args }: &LoginArgs) -> anyhow::Result<()> {
     // Before a link is used up.
     file.parent().map(check_folder).transpose()?;
     let named_url = link.as_deref().filter(|link| !link.contains(LINK_MARK));
-    anyhow::ensure!(
-        named_url.is_none_or(is_web_url),
-        "this is not a login link: copy the whole link, in quotes, or give the network's URL with --url"
-    );
+    named_url.map(|url| check_named_url(url, args.url())).transpose()?;
     let url = named_url.map_or_else(|| args.network(saved().ok().flatten()).0, network_url);
     let named_certificate = args.trust.read()?.0;
     let secret = match link.clone().filter(|_| named_url.is_none()).or_else(|| args.key()) {
@@ -122,6 +121,22 @@ pub fn run(LoginArgs { link, access: args }: &LoginArgs) -> anyhow::Result<()> {
         address::shown(&login.url),
         printable(&format!("{owner}{team}")),
         file.display()
+    );
+    Ok(())
+}
+
+/// Fails unless `url` can only mean the network that the API key is for. `configured` is from --url or `SN17_URL`.
+/// The errors do not repeat `url`, which may contain a token.
+fn check_named_url(url: &str, configured: Option<&str>) -> anyhow::Result<()> {
+    let is_damaged_link = LINK_TRACES.iter().any(|trace| url.contains(trace));
+    anyhow::ensure!(
+        is_web_url(url) && !is_damaged_link,
+        "this is not a login link: copy the whole link, in quotes, or give the network's URL with --url"
+    );
+    anyhow::ensure!(
+        configured.is_none_or(|configured| network_url(configured) == network_url(url)),
+        "this is not a login link, and --url or SN17_URL names another network: copy the whole link, in quotes, \
+         or give the network's URL only with --url"
     );
     Ok(())
 }

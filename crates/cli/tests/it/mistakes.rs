@@ -43,3 +43,22 @@ fn a_tiny_length_without_a_unit_gets_a_warning() {
         );
     }
 }
+
+#[test]
+fn a_damaged_login_link_gets_no_key_and_is_not_printed() {
+    let user = new_user();
+    for rest in ["#/logi/t0ken", "%23%2Flogin%2Ft0ken", "login/t0ken"] {
+        let ended = user.run(&format!("login '{}/{rest}' --key k", closed_url()));
+        let said = String::from_utf8_lossy(&ended.stderr);
+        assert!(said.contains("not a login link"), "{rest}: {said}");
+        assert!(!said.contains("t0ken"), "{rest}: {said}");
+    }
+}
+
+#[test]
+fn login_rejects_two_different_networks() {
+    let user = new_user();
+    let url = closed_url();
+    user.is_told(&format!("login {url}/other --url {url} --key k"), 1, &["names another network"]);
+    user.is_told(&format!("login {url}/ --url {url} --key k"), 1, &["cannot be reached"]);
+}
