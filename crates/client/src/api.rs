@@ -4,7 +4,6 @@ pub(crate) mod batches;
 mod choices;
 pub(crate) mod error;
 mod files;
-mod generator_advice;
 pub(crate) mod library;
 pub(crate) mod new_task;
 

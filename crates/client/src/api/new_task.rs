@@ -203,9 +203,7 @@ impl Api {
         }
         match task {
             Ok(task) => Ok(Ordered { task, warnings: request.warnings.clone() }),
-            Err(error) => {
-                Err(Box::pin(self.with_generator_advice(request.explain(error), &request.body)).await)
-            }
+            Err(error) => Err(request.explain(error)),
         }
     }
 }
