@@ -6,6 +6,9 @@ use std::num::ParseIntError;
 use std::path::Path;
 
 use clap::error::{ContextKind, ContextValue, Error, ErrorKind};
+use clap::{Arg, Command, CommandFactory as _};
+
+use crate::Cli;
 
 const MAKE: &str = "to generate an object, run: sn17 make 'a red wooden robot'";
 const DOWNLOAD: &str = "to download an object, run `sn17 make --task NAME` with its name or task ID";
@@ -13,37 +16,189 @@ const INPUT: &str = "give a prompt, an image or a list, such as: sn17 make 'a re
 const QUOTES: &str = "put the prompt in quotes, such as: sn17 make 'a red wooden robot'";
 const IMAGES: &str = "to use several images, pass their folder; for views of one object, use --front, --left, --back and --right";
 const LISTS: &str = "pass one list at a time, and put a file name with spaces in quotes";
-const OPTIONS: &str = "`sn17 make --help` lists all options";
+const PROMPTS: &str = "for several prompts, write one per line in a list, and run: sn17 make prompts.txt";
+const WAIT: &str =
+    "--wait takes no value; to limit the time in the queue, use --wait-for, such as --wait-for 2m";
+const VALUE_QUOTES: &str =
+    "put an option's value in quotes if it has spaces, and repeat the option for several values";
+const POSITIONAL_INPUT: &str = "pass the file without an option, such as: sn17 make props.csv";
+const POSITIONAL_OUTPUT: &str = "pass the output as the last argument, without an option";
+const FORMAT: &str = "the extension of --out selects the format, such as: --out chair.stl";
+const GENERATORS: &str =
+    "`sn17 generators` lists the generators; to add one, run `sn17 serve --generator NAME`";
 const DIGITS: &str = "give a whole number, without a unit or separators";
+
+/// Options that other programs have, and ours for the same purpose. The first one that a command has is suggested.
+const SYNONYMS: [(&[&str], &[&str]); 9] = [
+    (&["--port", "-p", "--bind"], &["--listen", "--url"]),
+    (&["--host", "--server", "--endpoint", "--base-url"], &["--listen", "--url"]),
+    (&["--output", "--out", "--output-dir", "--dir", "--folder"], &["--out", "--output", "--data"]),
+    (&["--api-key", "--apikey", "--token", "--password", "--key"], &["--key", "--admin-key"]),
+    (&["--model", "--provider", "--engine"], &["--generator"]),
+    (&["--count", "--num", "--variants"], &["--results", "--limit"]),
+    (&["--polycount", "--faces", "--polygons"], &["--triangles"]),
+    (&["--scale", "--width"], &["--size"]),
+    (&["--name", "--user"], &["--owner"]),
+];
+
+/// A tip, and whether clap's tip about a similar name stays beside it.
+enum Hint {
+    Instead(String),
+    Beside(String),
+}
+
+/// The innermost command that a command line names.
+struct Call<'a> {
+    command: &'a Command,
+    /// Such as `sn17 keys add`.
+    name: String,
+    /// The words after the name.
+    words: &'a [String],
+}
 
 /// `typed` is the command line, beginning with the program.
 pub(crate) fn with_hint(mut error: Error, typed: &[OsString]) -> Error {
-    let command = typed.get(1).and_then(|command| command.to_str()).unwrap_or_default();
-    let Some(hint) = hint(&error, command) else { return error };
-    if hint == INPUT {
+    let program = Cli::command();
+    let words: Vec<String> = typed.iter().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
+    let tip = match Call::of(&program, &words).hint(&error) {
+        None => return error,
+        Some(Hint::Beside(tip)) => tip,
+        Some(Hint::Instead(tip)) => {
+            error.remove(ContextKind::SuggestedSubcommand);
+            error.remove(ContextKind::SuggestedArg);
+            tip
+        }
+    };
+    if tip == INPUT {
         // clap lists all nine options that can stand for the prompt.
         error.insert(ContextKind::InvalidArg, ContextValue::Strings(vec!["<PROMPT|IMAGE|LIST>".to_owned()]));
     }
-    error.remove(ContextKind::SuggestedSubcommand);
-    error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![hint.into()]));
+    error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
     error
 }
 
-fn hint(error: &Error, command: &str) -> Option<&'static str> {
-    let kind = error.kind();
-    if kind == ErrorKind::InvalidSubcommand {
-        return for_unknown_command(command, context(error, ContextKind::InvalidSubcommand)?);
+impl<'a> Call<'a> {
+    fn of(program: &'a Command, words: &'a [String]) -> Self {
+        let mut call = Self { command: program, name: "sn17".to_owned(), words };
+        while let Some((word, rest)) = call.words.split_first()
+            && let Some(command) = call.command.find_subcommand(word)
+        {
+            call = Self { command, name: format!("{} {}", call.name, command.get_name()), words: rest };
+        }
+        call
     }
-    if error.source().is_some_and(|cause| cause.is::<ParseIntError>()) {
-        return Some(DIGITS);
+
+    #[expect(clippy::wildcard_enum_match_arm, reason = "clap's other errors need no hint")]
+    fn hint(&self, error: &Error) -> Option<Hint> {
+        if error.source().is_some_and(|cause| cause.is::<ParseIntError>()) {
+            return Some(Hint::Instead(DIGITS.to_owned()));
+        }
+        match error.kind() {
+            ErrorKind::InvalidSubcommand => {
+                self.for_unknown_command(context(error, ContextKind::InvalidSubcommand)?)
+            }
+            ErrorKind::UnknownArgument => {
+                let argument = context(error, ContextKind::InvalidArg)?;
+                if argument.starts_with('-') {
+                    self.for_unknown_option(argument)
+                } else {
+                    Some(Hint::Instead(self.for_extra_argument(argument)))
+                }
+            }
+            ErrorKind::MissingRequiredArgument if self.is_make() && lacks_input(error) => {
+                Some(Hint::Instead(INPUT.to_owned()))
+            }
+            _ => None,
+        }
     }
-    if command != "make" {
-        return None;
+
+    fn is_make(&self) -> bool {
+        self.name == "sn17 make"
     }
-    if kind == ErrorKind::UnknownArgument {
-        return context(error, ContextKind::InvalidArg).map(for_extra_argument);
+
+    /// The command's option that is written as `word`, such as `--out`.
+    fn option(&self, word: &str) -> Option<&'a Arg> {
+        let long = word.strip_prefix("--")?;
+        self.command.get_arguments().find(|option| option.get_long() == Some(long))
     }
-    (kind == ErrorKind::MissingRequiredArgument && lacks_input(error)).then_some(INPUT)
+
+    fn for_unknown_command(&self, unknown: &str) -> Option<Hint> {
+        let is_about_objects = ["sn17", "sn17 objects", "sn17 assets"].contains(&self.name.as_str());
+        match unknown {
+            "generate" | "gen" | "create" | "new" if is_about_objects => Some(Hint::Instead(MAKE.to_owned())),
+            "download" | "get" | "save" | "fetch" if is_about_objects => {
+                Some(Hint::Instead(DOWNLOAD.to_owned()))
+            }
+            _ if self.name == "sn17" => None,
+            _ => {
+                let shown = self.command.get_subcommands().filter(|command| !command.is_hide_set());
+                let names: Vec<&str> = shown.map(Command::get_name).collect();
+                Some(Hint::Beside(format!("`{}` has these commands: {}", self.name, names.join(", "))))
+            }
+        }
+    }
+
+    fn for_unknown_option(&self, unknown: &str) -> Option<Hint> {
+        let has_output = self.command.get_positionals().any(|argument| argument.get_id() == "output");
+        let tip = match unknown {
+            "--output" | "--out" | "-o" if has_output => Some(POSITIONAL_OUTPUT.to_owned()),
+            "--list" | "--file" | "--input" | "--csv" if self.is_make() => Some(POSITIONAL_INPUT.to_owned()),
+            "--stl" | "--obj" | "--glb" | "--ply" if self.is_make() => Some(FORMAT.to_owned()),
+            _ => self.synonym(unknown).map(|option| format!("use {option} instead")),
+        };
+        // After a single dash, clap's tip on passing a value such as `-5` may be right.
+        let is_option = self.is_make() || unknown.starts_with("--");
+        let help = is_option.then(|| Hint::Beside(format!("`{} --help` lists all options", self.name)));
+        tip.map(Hint::Instead).or(help)
+    }
+
+    fn synonym(&self, unknown: &str) -> Option<&'static str> {
+        let (_, ours) = SYNONYMS.iter().find(|(theirs, _)| theirs.contains(&unknown))?;
+        ours.iter().copied().find(|word| self.option(word).is_some())
+    }
+
+    fn for_extra_argument(&self, argument: &str) -> String {
+        let name = &self.name;
+        match name.as_str() {
+            "sn17 make" => self.for_second_input(argument).to_owned(),
+            "sn17 generators" => GENERATORS.to_owned(),
+            "sn17 keys add" => format!("name the key's owner with --owner, such as: --owner '{argument}'"),
+            _ if self.command.get_positionals().next().is_none() => {
+                format!("this value needs an option before it; `{name} -h` lists the options")
+            }
+            _ => format!("put a value with spaces in quotes; `{name} -h` shows the arguments"),
+        }
+    }
+
+    fn for_second_input(&self, argument: &str) -> &'static str {
+        if self.words.windows(2).any(is_wait_with_time) {
+            return WAIT;
+        }
+        let extension = Path::new(argument).extension().unwrap_or_default().to_string_lossy().to_lowercase();
+        match extension.as_str() {
+            "png" | "jpg" | "jpeg" | "webp" => IMAGES,
+            "csv" | "tsv" | "txt" | "xlsx" => LISTS,
+            "glb" | "obj" | "stl" | "spz" | "ply" => FORMAT,
+            _ if self.follows_value(argument) => VALUE_QUOTES,
+            _ if argument.contains(' ') || self.words.first().is_some_and(|word| word.contains(' ')) => {
+                PROMPTS
+            }
+            _ => QUOTES,
+        }
+    }
+
+    /// Whether `argument` comes right after an option's value, as `lamp` does in `--name Desk lamp`.
+    fn follows_value(&self, argument: &str) -> bool {
+        let takes_value =
+            |word: &str| self.option(word).is_some_and(|option| option.get_action().takes_values());
+        self.words
+            .windows(3)
+            .any(|words| matches!(words, [option, _, last] if last == argument && takes_value(option)))
+    }
+}
+
+fn is_wait_with_time(words: &[String]) -> bool {
+    matches!(words, [option, time] if option == "--wait" && time.starts_with(|first: char| first.is_ascii_digit()))
 }
 
 /// False if another argument is missing, such as an option that a given option requires.
@@ -56,38 +211,15 @@ fn context(error: &Error, kind: ContextKind) -> Option<&str> {
     if let Some(ContextValue::String(text)) = error.get(kind) { Some(text) } else { None }
 }
 
-/// `command` is the first word, which may be the unknown one itself.
-fn for_unknown_command(command: &str, unknown: &str) -> Option<&'static str> {
-    let is_about_objects = command == unknown || ["objects", "assets"].contains(&command);
-    let hint = match unknown {
-        "generate" | "gen" | "create" | "new" => MAKE,
-        "download" | "get" | "save" | "fetch" => DOWNLOAD,
-        _ => return None,
-    };
-    is_about_objects.then_some(hint)
-}
-
-fn for_extra_argument(argument: &str) -> &'static str {
-    if argument.starts_with('-') {
-        return OPTIONS;
-    }
-    let extension = Path::new(argument).extension().unwrap_or_default().to_string_lossy().to_lowercase();
-    match extension.as_str() {
-        "png" | "jpg" | "jpeg" | "webp" => IMAGES,
-        "csv" | "tsv" | "txt" | "xlsx" => LISTS,
-        _ => QUOTES,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use clap::Parser as _;
 
     use super::*;
-    use crate::Cli;
 
+    /// An underscore in `line` stands for a space within quotes.
     fn said(line: &str) -> String {
-        let typed: Vec<OsString> = line.split(' ').map(OsString::from).collect();
+        let typed: Vec<OsString> = line.split(' ').map(|word| word.replace('_', " ").into()).collect();
         with_hint(Cli::try_parse_from(&typed).unwrap_err(), &typed).to_string()
     }
 
@@ -100,7 +232,25 @@ mod tests {
             ("sn17 make a red robot", QUOTES),
             ("sn17 make img/a.png img/b.PNG", IMAGES),
             ("sn17 make my props.csv", LISTS),
-            ("sn17 make chair -z", OPTIONS),
+            ("sn17 make chair -z", "`sn17 make --help` lists all options"),
+            ("sn17 make lamp --wait 2m", WAIT),
+            ("sn17 make a_lamp a_chair", PROMPTS),
+            ("sn17 make lamp --name Desk light", VALUE_QUOTES),
+            ("sn17 make lamp lamp.stl", FORMAT),
+            ("sn17 make lamp --stl", FORMAT),
+            ("sn17 make --list props.csv", POSITIONAL_INPUT),
+            ("sn17 make lamp --output a.glb", "use --out instead"),
+            ("sn17 make lamp --model fal", "use --generator instead"),
+            ("sn17 make lamp --api-key k", "use --key instead"),
+            ("sn17 make lamp --host h", "use --url instead"),
+            ("sn17 make lamp --trangles 500", "similar argument"),
+            ("sn17 serve --port 8080", "use --listen instead"),
+            ("sn17 serve fal", "needs an option"),
+            ("sn17 keys add ann", "--owner 'ann'"),
+            ("sn17 spz convert a.spz --output a.ply", POSITIONAL_OUTPUT),
+            ("sn17 objects name a Desk light", "with spaces in quotes"),
+            ("sn17 objects show", "has these commands: list, "),
+            ("sn17 generators list", GENERATORS),
             ("sn17 make chair -n two", DIGITS),
         ] {
             let said = said(line);
@@ -115,6 +265,8 @@ mod tests {
             ("sn17 make", "--left"),
             ("sn17 make chair -z", "as a value"),
             ("sn17 spz create", MAKE),
+            ("sn17 serve --port 8080", "similar"),
+            ("sn17 login --email a", "as a value"),
         ] {
             let said = said(line);
             assert!(!said.contains(misleading), "{line}: {said}");
