@@ -67,6 +67,10 @@ pub fn run(args: &MakeArgs) -> anyhow::Result<()> {
         "--batch, --new-batch and --sheet apply only to a list of prompts, such as props.csv"
     );
     anyhow::ensure!(!args.overwrite, "--overwrite applies only to a list of prompts, such as props.csv");
+    anyhow::ensure!(
+        args.words.as_ref().or(args.prompt.as_ref()).is_none_or(|prompt| !prompt.is_empty()),
+        "the prompt is empty: describe the object, such as: sn17 make 'a red wooden robot'"
+    );
     let image = views::front(args)?;
     let controls = Controls { side_views: views::sides(args)?, options: args.generator_options()? };
     format_for(args, args.name.as_deref(), &Target::default())?;
@@ -168,6 +172,7 @@ fn format_for(args: &MakeArgs, name: Option<&str>, target: &Target) -> anyhow::R
         "for a single object, the extension of --out selects the format: leave out --format"
     );
     if let Some(file) = file.filter(|_| args.to.is_none()) {
+        check_file_name(file)?;
         check_engine_format(file)?;
     }
     let is_named_after_object = name.is_some() && args.out.is_none();
@@ -177,6 +182,14 @@ fn format_for(args: &MakeArgs, name: Option<&str>, target: &Target) -> anyhow::R
         Saved::of(file, args.to, args.mesh || target.is_mesh_in(file), args.shape)?
     };
     Ok(format.with_default_mesh(target.mesh))
+}
+
+/// Fails if `--out` names only a format.
+fn check_file_name(file: &Path) -> anyhow::Result<()> {
+    let name = file.to_string_lossy().to_lowercase();
+    let format = name.trim_start_matches('.');
+    anyhow::ensure!(!crate::saved::FORMATS.contains(&format), "-o takes a file name, such as chair.{format}");
+    Ok(())
 }
 
 /// The list of all supported formats would not tell these users which one to pick.

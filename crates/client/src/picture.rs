@@ -55,7 +55,11 @@ impl Source {
         match self {
             Self::Web(url) => Ok((url.clone(), None)),
             Self::File(file) => {
-                anyhow::ensure!(!matches!(file.try_exists(), Ok(false)), "{} does not exist", file.display());
+                anyhow::ensure!(
+                    !matches!(file.try_exists(), Ok(false)),
+                    "{} does not exist; check the path",
+                    file.display()
+                );
                 read_within(file, PICTURE_BYTES_MAX).and_then(|bytes| encoded(&bytes, frame)).with_context(
                     || format!("cannot use {} as an image; give a PNG, JPEG or WebP file", file.display()),
                 )

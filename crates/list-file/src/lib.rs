@@ -51,11 +51,23 @@ pub fn read(bytes: &[u8], file_name: &str, sheet: Option<&str>) -> anyhow::Resul
     anyhow::ensure!(
         !(list.rows.is_empty() && list.problems.is_empty()),
         "{subject} has no prompt and no image{}",
-        list.notes.iter().flat_map(|note| ["; ", note]).collect::<String>()
+        why_empty(&list.notes, bytes, file)
     );
     list.name = file.file_stem().unwrap_or_default().to_string_lossy().into_owned();
     list.problems.sort_by_key(|problem| problem.line);
     Ok(list)
+}
+
+/// The end of the error for a list without rows.
+fn why_empty(notes: &[String], bytes: &[u8], file: &Path) -> String {
+    if !notes.is_empty() {
+        return format!("; {}", notes.join("; "));
+    }
+    let is_csv = file.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("csv"));
+    if is_csv && String::from_utf8_lossy(bytes).trim().lines().count() == 1 {
+        return "; it has only a header: add a row for each object".to_owned();
+    }
+    "; add a row for each object".to_owned()
 }
 
 /// The memory in bytes that a server reserves before it calls [`read`].

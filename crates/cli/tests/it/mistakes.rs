@@ -62,3 +62,30 @@ fn login_rejects_two_different_networks() {
     user.is_told(&format!("login {url}/other --url {url} --key k"), 1, &["names another network"]);
     user.is_told(&format!("login {url}/ --url {url} --key k"), 1, &["cannot be reached"]);
 }
+
+#[test]
+fn wrong_input_or_output_of_make_gets_a_remedy() {
+    let user = new_user();
+    let access = format!("--key k --url {}", closed_url());
+    for (arguments, remedy) in [
+        ("'a chair' -o stl", "a file name, such as chair.stl"),
+        ("'a chair' -o .stl", "a file name, such as chair.stl"),
+        ("--prompt=", "the prompt is empty"),
+    ] {
+        user.is_told(&format!("make {arguments} {access}"), 1, &[remedy]);
+    }
+}
+
+#[test]
+fn a_folder_without_images_is_not_offered_as_a_list() {
+    let user = new_user();
+    user.write("empty/notes.txt", "");
+    let access = format!("--key k --url {}", closed_url());
+    user.is_told(
+        &format!("make empty {access}"),
+        1,
+        &["folder of that name has no images", "cannot be reached"],
+    );
+    user.is_told(&format!("make ./empty {access}"), 1, &["a folder needs PNG, JPEG or WebP files"]);
+    user.is_told(&format!("make missing.png {access}"), 1, &["does not exist; check the path"]);
+}

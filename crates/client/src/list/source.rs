@@ -54,7 +54,11 @@ impl List {
             list.base = path.parent().unwrap_or(path).to_owned();
             list.add_file(path, sheet)?;
         }
-        anyhow::ensure!(!list.rows.is_empty(), "{} has no prompt and no image", path.display());
+        anyhow::ensure!(
+            !list.rows.is_empty(),
+            "{} has no prompt and no image: a folder needs PNG, JPEG or WebP files, outside its subfolders",
+            path.display()
+        );
         Ok(list)
     }
 

@@ -72,8 +72,11 @@ fn prompt_despite_file_name(args: &MakeArgs, words: &str) -> Option<String> {
     if !is_bare_name(words) || has_journal(&default_folder(words)) {
         return None;
     }
-    let is_prompt =
-        if path.is_dir() { List::is_folder_without_images(path) } else { !picture::is_picture(path) };
+    if path.is_dir() {
+        return List::is_folder_without_images(path)
+            .then(|| format!("`{words}` is the prompt, because the folder of that name has no images"));
+    }
+    let is_prompt = !picture::is_picture(path);
     is_prompt.then(|| format!("`{words}` is the prompt; to read it as a list, write ./{words}"))
 }
 

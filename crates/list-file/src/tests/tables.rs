@@ -110,7 +110,11 @@ fn comma_separated_columns_are_not_guessed() {
             assert!(error_of(file, text).contains("is called `prompt` or `image`"), "{text}");
         }
     }
-    assert_eq!(error_of("a.csv", "name,prompt\n"), "a.csv has no prompt and no image");
+    assert_eq!(
+        error_of("a.csv", "name,prompt\n"),
+        "a.csv has no prompt and no image; it has only a header: add a row for each object"
+    );
+    assert_eq!(error_of("a.txt", ""), "a.txt has no prompt and no image; add a row for each object");
 }
 
 #[test]
