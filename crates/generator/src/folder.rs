@@ -8,7 +8,9 @@ use crate::formats::EXTENSIONS;
 
 /// The splat files of a folder, by name; at least one.
 pub(super) fn splats_in(folder: &Path) -> anyhow::Result<Vec<PathBuf>> {
-    let entries = std::fs::read_dir(folder).with_context(|| format!("cannot read {}", folder.display()))?;
+    let entries = std::fs::read_dir(folder).with_context(|| {
+        format!("cannot read {}; pass a folder that contains splat files", folder.display())
+    })?;
     let mut files: Vec<PathBuf> =
         entries.filter_map(|entry| Some(entry.ok()?.path())).filter(|file| is_splat(file)).collect();
     // Of equally good matches the first is taken, and that should not be the mesh that was made of a splat beside it.
@@ -62,6 +64,8 @@ mod tests {
             std::fs::write(folder.path().join(hidden), "no splat").unwrap();
         }
         std::fs::create_dir(folder.path().join("older.ply")).unwrap();
+        let missing = splats_in(&folder.path().join("missing")).unwrap_err().to_string();
+        assert!(missing.ends_with("pass a folder that contains splat files"), "{missing}");
         let words = splats_in(folder.path()).unwrap_err().to_string();
         assert!(words.contains("contains no splats: looked for files that end in .spz, "), "{words}");
 

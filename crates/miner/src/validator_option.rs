@@ -6,6 +6,9 @@ use sn17_program::network_url::network_url;
 use sn17_wire::ss58;
 use sn17_wire::synapse::Axon;
 
+const HOTKEY_SOURCE: &str =
+    "get the validator's hotkey from its operator (`sn17 serve` prints it beside `validator`)";
+
 #[derive(Debug)]
 pub(crate) struct NamedValidator {
     pub(crate) axon: Axon,
@@ -15,19 +18,36 @@ pub(crate) struct NamedValidator {
 
 impl NamedValidator {
     pub(crate) fn parse(text: &str) -> anyhow::Result<Self> {
-        let malformed = || format!("{text} is not HOTKEY@HOST:PORT or HOTKEY@URL");
-        let (hotkey, address) = text.split_once('@').with_context(malformed)?;
+        let (hotkey, address) = text.split_once('@').with_context(|| missing_part(text))?;
         let url = address.contains("://").then(|| network_url(address));
         let (ip, port) = match &url {
             Some(url) => host_and_port(url)
                 .with_context(|| format!("--validator: {address} is not an http or https URL"))?,
             None => {
-                let (host, port) = address.rsplit_once(':').with_context(malformed)?;
-                (host.to_owned(), port.parse().with_context(|| format!("{port} is not a port"))?)
+                let (host, port) = address.rsplit_once(':').with_context(|| {
+                    format!("--validator: {address} has no port; pass HOTKEY@HOST:PORT or HOTKEY@URL")
+                })?;
+                (
+                    host.to_owned(),
+                    port.parse().with_context(|| {
+                        format!("--validator: {port} is not a valid port; pass HOTKEY@HOST:PORT")
+                    })?,
+                )
             }
         };
-        let hotkey = ss58::decode(hotkey).with_context(|| format!("{hotkey} is not an SS58 address"))?;
+        let hotkey = ss58::decode(hotkey)
+            .ok()
+            .with_context(|| format!("--validator: {hotkey} is not a valid SS58 address; {HOTKEY_SOURCE}"))?;
         Ok(Self { axon: Axon { ip, port, hotkey }, url })
+    }
+}
+
+/// Says which half a value without `@` lacks.
+fn missing_part(text: &str) -> String {
+    if ss58::decode(text).is_ok() {
+        format!("--validator also needs the validator's host and port: pass {text}@HOST:PORT")
+    } else {
+        format!("--validator also needs a hotkey: pass HOTKEY@{text}, and {HOTKEY_SOURCE}")
     }
 }
 
@@ -44,6 +64,18 @@ mod tests {
 
     fn parse(address: &str) -> anyhow::Result<NamedValidator> {
         NamedValidator::parse(&format!("{}@{address}", ss58::encode(&Hotkey([1; 32]))))
+    }
+
+    #[test]
+    fn an_incomplete_value_is_told_what_it_lacks() {
+        let hotkey = ss58::encode(&Hotkey([1; 32]));
+        for (text, words) in [
+            ("gpu:4443", "pass HOTKEY@gpu:4443, and get the validator's hotkey from its operator"),
+            ("abc@gpu:4443", "not a valid SS58 address; get the validator's hotkey"),
+            (hotkey.as_str(), "needs the validator's host and port"),
+        ] {
+            assert!(NamedValidator::parse(text).unwrap_err().to_string().contains(words), "{text}");
+        }
     }
 
     #[test]

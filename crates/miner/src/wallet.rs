@@ -47,6 +47,7 @@ impl WalletArgs {
         let name = hotkey.to_str().filter(|name| !name.contains(std::path::is_separator));
         match name {
             Some(name) if self.name.is_some() || self.path.is_some() => self.named(name),
+            Some(name) if !hotkey.exists() && ss58::decode(name).is_ok() => self.named(name),
             Some(name) if !hotkey.exists() => self
                 .named(name)
                 .with_context(|| format!("there is no file {name} here, nor a hotkey of that name")),
@@ -65,6 +66,11 @@ impl WalletArgs {
         let hotkeys = wallets.join(self.name.as_deref().unwrap_or("default")).join("hotkeys");
         let file = hotkeys.join(hotkey);
         if !file.exists() {
+            anyhow::ensure!(
+                ss58::decode(hotkey).is_err(),
+                "that is a hotkey's public address, and a miner needs its secret: pass the hotkey's file with --hotkey \
+                 FILE, or its names with --wallet.name NAME --wallet.hotkey NAME (`btcli wallet list` shows them)"
+            );
             let there = std::fs::read_dir(&hotkeys).into_iter().flatten().flatten();
             let mut names: Vec<String> =
                 there.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
@@ -106,7 +112,11 @@ pub(super) fn btcli(command: &str, file: &Path) -> String {
 
 /// Makes a new hotkey file that only its owner may read; returns the hotkey's ss58 address.
 pub fn create(file: &Path) -> anyhow::Result<String> {
-    anyhow::ensure!(!file.exists(), "{} already exists", file.display());
+    anyhow::ensure!(
+        !file.exists(),
+        "{0} already exists; use it with `sn17 miner --hotkey {0}`, or choose another file name",
+        file.display()
+    );
     let seed = host::random_secret();
     let keypair = Keypair::from_mini_secret(&seed);
     let address = ss58::encode(&keypair.hotkey());
@@ -116,7 +126,9 @@ pub fn create(file: &Path) -> anyhow::Result<String> {
         "secretSeed": format!("0x{}", hex::encode(seed)),
         "ss58Address": address,
     });
-    write_secret(file, serde_json::to_string(&content)?.as_bytes())?;
+    write_secret(file, serde_json::to_string(&content)?.as_bytes()).with_context(|| {
+        format!("cannot create {}; choose an existing folder that you can write to", file.display())
+    })?;
     Ok(address)
 }
 
@@ -171,6 +183,13 @@ mod tests {
         assert_eq!(by_hotkey(&WalletArgs::default(), &file).unwrap(), hotkeys.join("first"));
         let words = by_hotkey(&WalletArgs::default(), "no-such.json").unwrap_err().to_string();
         assert_eq!(words, "there is no file no-such.json here, nor a hotkey of that name");
+    }
+
+    #[test]
+    fn an_address_is_not_answered_with_a_new_key() {
+        let address = ss58::encode(&sn17_core::Hotkey([1; 32]));
+        let words = WalletArgs::default().file(Some(Path::new(&address))).unwrap_err().to_string();
+        assert!(words.contains("public address") && !words.contains("new-hotkey"), "{words}");
     }
 
     #[test]

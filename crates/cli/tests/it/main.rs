@@ -21,6 +21,7 @@ mod mistakes;
 mod models;
 #[cfg(unix)]
 mod names;
+mod operator_mistakes;
 #[cfg(unix)]
 mod own_network;
 #[cfg(unix)]
