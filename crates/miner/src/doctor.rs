@@ -14,6 +14,7 @@ use sn17_core::settle::Finding;
 use sn17_generator::{ConsentArgs, Generator};
 use sn17_jobs::measure;
 use sn17_models::Choice;
+use sn17_program::failure::describe;
 use sn17_program::terminal::printable;
 use sn17_render::{CpuRenderer, RenderBudget};
 use sn17_score::{Scorer, ScorerOptions};
@@ -65,7 +66,7 @@ pub(super) async fn run(args: &DoctorArgs) -> anyhow::Result<()> {
             Ok(words) => (true, words),
             Err(error) => {
                 troubles += 1;
-                (false, format!("{error:#}"))
+                (false, describe(&error))
             }
         };
         if args.json {
@@ -302,22 +303,25 @@ async fn registration(link: &Link) -> (anyhow::Result<String>, anyhow::Result<St
         }
         Err(LinkError::Answer(AnswerError::Refused { status: 403, .. })) if link.is_invited => (
             accepted(),
-            Err(Unregistered("the operator has removed this miner or replaced its key".to_owned()).into()),
+            Err(Unregistered(
+                "the operator has removed this miner or replaced its key; ask for a new invitation"
+                    .to_owned(),
+            )
+            .into()),
         ),
         Err(LinkError::Answer(AnswerError::Refused { status: 403, message })) => {
             let hotkey = address(&link.keypair);
             let advice = format!(
-                "{message} Register the hotkey: on the chain with `BT_WALLET=WALLET btcli subnets register --netuid 17 \
-                 --wallet-hotkey HOTKEY`; at an `sn17 serve` with a neuron in the file that it names beside `miners`, which without other neurons is {{\"neurons\": \
-                 [{{\"uid\": 1, \"hotkey\": \"{hotkey}\"}}]}}"
+                "the hotkey is not registered with this validator. To register it:\n  \
+                 on a private network, its operator runs: sn17 miners add NAME {hotkey}\n  \
+                 on the chain: BT_WALLET=WALLET btcli subnets register --netuid 17 --wallet-hotkey HOTKEY\n  \
+                 (the validator's response: {message})"
             );
             (accepted(), Err(Unregistered(advice).into()))
         }
         Err(LinkError::Answer(AnswerError::Refused { status: 401, message })) => {
-            let advice = format!(
-                "{message} (check this machine's clock, and the HOTKEY of --validator; a proxy in front of the validator \
-                 must pass on headers with underscores in their names, nginx with: underscores_in_headers on)"
-            );
+            let advice =
+                format!("{} (the validator's response: {message})", signature_advice(link, &message));
             (Err(anyhow::anyhow!(advice)), unknown("the signature was rejected"))
         }
         Err(error @ (LinkError::Answer(AnswerError::Malformed(_)) | LinkError::Foreign { .. })) => {
@@ -332,6 +336,25 @@ async fn registration(link: &Link) -> (anyhow::Result<String>, anyhow::Result<St
             (Err(anyhow::anyhow!(advice)), unknown("the validator does not respond as expected"))
         }
         Err(error) => (Err(unreached(error)), unknown("the validator cannot be reached")),
+    }
+}
+
+/// The remedy that fits the validator's reason for rejecting a signature.
+fn signature_advice(link: &Link, reason: &str) -> &'static str {
+    let mentions = |words: &[&str]| words.iter().any(|word| reason.contains(word));
+    if mentions(&["No SS58", "Missing"]) {
+        "the signature did not reach the validator; its proxy must forward headers with underscores in their names \
+         (nginx: underscores_in_headers on)"
+    } else if mentions(&["a newer one"]) {
+        "another miner seems to use this hotkey; stop it, or give each miner its own hotkey"
+    } else if mentions(&["Nonce"]) {
+        "this machine's clock differs from the validator's; set it, for example with: timedatectl set-ntp true"
+    } else if link.is_invited {
+        "the network rejects this miner's signature; ask its operator for a new invitation"
+    } else if link.axon.hotkey == link.keypair.hotkey() {
+        "--validator has this miner's own hotkey; pass the validator's, which `sn17 serve` prints beside `validator`"
+    } else {
+        "the validator rejects the signature; correct the HOTKEY of --validator, which `sn17 serve` prints beside `validator`"
     }
 }
 

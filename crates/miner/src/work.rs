@@ -365,8 +365,9 @@ async fn until_ready<F: Future<Output = anyhow::Result<()>>>(
     let (mut wait, mut before) = (CHECK_FIRST, 0);
     while let Err(error) = check().await {
         report(Event::Failed(format!(
-            "no task is pulled yet, checking again in {} s: {error:#}",
-            wait.as_secs()
+            "no task is pulled yet, checking again in {} s: {}",
+            wait.as_secs(),
+            sn17_program::failure::describe(&error)
         )));
         tell(alert(&error, before), report);
         tokio::time::sleep(wait).await;

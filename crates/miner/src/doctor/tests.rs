@@ -43,6 +43,7 @@ async fn what_is_in_the_way_of_a_pull_is_said_with_a_remedy() {
     for (ahead, status, message, words) in [
         (60, 403, "no task", "behind the validator's; set it"),
         (0, 403, "Unrecognized hotkey", "btcli subnets register --netuid 17"),
+        (0, 403, "Unrecognized hotkey", "its operator runs: sn17 miners add NAME 5"),
         (0, 401, "Signature mismatch", "the HOTKEY of --validator"),
         (0, 500, "Internal Server Error", "rejected with status 500"),
     ] {
@@ -52,6 +53,29 @@ async fn what_is_in_the_way_of_a_pull_is_said_with_a_remedy() {
     let unreachable = check(&link(nowhere().await)).await.unwrap_err().to_string();
     assert!(unreachable.contains("cannot be reached") && unreachable.contains("HOST:PORT"), "{unreachable}");
     assert!(unreachable.to_lowercase().contains("refused"), "the cause too: {unreachable}");
+    assert!(unreachable.contains("cannot be reached: Connection refused (http"), "{unreachable}");
+}
+
+#[test]
+fn a_rejected_signature_gets_only_the_advice_that_fits() {
+    let mut link = link(([127, 0, 0, 1], 1).into());
+    let foreign = "Request is addressed to another axon hotkey";
+    let cases = [
+        (foreign, "HOTKEY of --validator"),
+        ("Nonce is too far ahead", "clock"),
+        ("Nonce is too old, a newer one was last processed", "another miner"),
+        ("Missing Nonce", "proxy"),
+    ];
+    for (reason, fitting) in cases {
+        let advice = signature_advice(&link, reason);
+        for (_, words) in cases {
+            assert_eq!(advice.contains(words), words == fitting, "{reason}: {advice}");
+        }
+    }
+    link.axon.hotkey = link.keypair.hotkey();
+    assert!(signature_advice(&link, foreign).contains("this miner's own hotkey"));
+    link.is_invited = true;
+    assert!(signature_advice(&link, foreign).contains("new invitation"));
 }
 
 #[tokio::test]

@@ -3,6 +3,7 @@
 use std::error::Error;
 
 use sn17_outbound::OutboundError;
+use sn17_program::failure::describe;
 use sn17_program::proxy::{self, Proxy};
 use sn17_wire::synapse::AnswerError;
 
@@ -70,8 +71,14 @@ pub(crate) fn excerpt(body: &[u8]) -> String {
     }
 }
 
-/// Formats an error with all its causes, because the outermost error says only that a request failed.
+/// The informative causes of an error, and its URL. The outermost error says only that a request failed.
 fn causes(error: &reqwest::Error) -> String {
-    let causes = std::iter::successors(Some(error as &dyn Error), |cause| Error::source(*cause));
-    causes.map(ToString::to_string).collect::<Vec<_>>().join(": ")
+    let causes = std::iter::successors(error.source(), |cause| Error::source(*cause));
+    let causes: Vec<String> = causes.map(ToString::to_string).collect();
+    if causes.is_empty() {
+        return error.to_string();
+    }
+    let reason = describe(&anyhow::Error::msg(causes.join(": ")));
+    let url = error.url().map(|url| format!(" ({url})")).unwrap_or_default();
+    format!("{reason}{url}")
 }
