@@ -97,7 +97,7 @@ pub fn run(mut args: KeysArgs) -> anyhow::Result<()> {
     runtime()?.block_on(async {
         let admin = args.network.open(&args.data)?;
         if let Some(team) = args.action.unconfirmed_team() {
-            similar_team::warn(&admin, team).await;
+            similar_team::warn(&admin, team, &args.action, &advice).await;
         }
         match args.action {
             Action::Add { owner, team, limits: LimitArgs { hourly, daily } } => {
@@ -151,7 +151,11 @@ async fn revoke(admin: &Admin, key: String, advice: &Advice) -> anyhow::Result<(
             advice.command(&["remove", &named])
         );
     }
-    anyhow::ensure!(named.len() >= PREFIX_CHARS, "give the key or its first {PREFIX_CHARS} characters");
+    anyhow::ensure!(
+        named.len() >= PREFIX_CHARS,
+        "give the key or its first {PREFIX_CHARS} characters, which `{}` shows",
+        advice.command(&["list"])
+    );
     if named.starts_with(LINK_ID_START) {
         anyhow::ensure!(
             admin.teams().await?.links.iter().any(|link| link.id == named),
@@ -170,7 +174,12 @@ async fn revoke(admin: &Admin, key: String, advice: &Advice) -> anyhow::Result<(
 async fn is_owner(admin: &Admin, name: &str) -> anyhow::Result<bool> {
     let invited = admin.teams().await?.links.into_iter().map(|link| link.owner);
     let mut owners = admin.keys().await?.into_iter().map(|key| key.owner).chain(invited);
-    Ok(owners.any(|owner| owner.to_lowercase() == name.trim().to_lowercase()))
+    Ok(owners.any(|owner| is_same_owner(&owner, name)))
+}
+
+/// Whether a name that the operator typed means this owner.
+fn is_same_owner(owner: &str, typed: &str) -> bool {
+    owner.to_lowercase() == typed.trim().to_lowercase()
 }
 
 /// Prints a new key, or takes it back if that fails: nobody could ever use it.

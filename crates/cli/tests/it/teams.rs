@@ -79,7 +79,11 @@ fn a_mistyped_team_gets_a_warning() {
     let operator = new_user();
     let _server = operator.serve(NETWORK);
     keys(&operator, "keys add --owner Ann --team props");
-    operator.is_told("keys invite Bo --team prop", 0, &[r#"no team "prop" yet. Did you mean "props"?"#]);
+    operator.is_told(
+        "keys invite Bo --team prop",
+        0,
+        &[r#"no team "prop" yet. Did you mean "props"?"#, "A new team is being created", "keys revoke LINK"],
+    );
 }
 
 #[test]

@@ -8,6 +8,7 @@ use sn17_app::{KeyMove, ListedKey, TaskMove, read_team_name};
 use sn17_program::terminal::printable;
 
 use super::advice::Advice;
+use super::is_same_owner;
 use crate::admin::Admin;
 
 /// A move reports its progress after so many tasks.
@@ -71,7 +72,7 @@ fn resolve_owner(given: String, keys: &[ListedKey]) -> anyhow::Result<String> {
     if keys.iter().any(|key| name.starts_with(&key.prefix)) {
         return Ok(given);
     }
-    let owned = keys.iter().filter(|key| key.owner.to_lowercase() == name);
+    let owned = keys.iter().filter(|key| is_same_owner(&key.owner, &given));
     let prefixes: Vec<&str> = owned.map(|key| key.prefix.as_str()).collect();
     match prefixes[..] {
         [] => Ok(given),

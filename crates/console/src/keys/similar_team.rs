@@ -3,17 +3,33 @@
 use sn17_app::ListedTeam;
 use sn17_program::terminal::printable;
 
+use super::Action;
+use super::advice::Advice;
 use crate::admin::Admin;
 
 /// Maximum number of missing, added, wrong or swapped letters in a mistyped name.
 const TYPOS_MAX: usize = 1;
 
-pub(super) async fn warn(admin: &Admin, name: &str) {
+pub(super) async fn warn(admin: &Admin, name: &str, action: &Action, advice: &Advice) {
     // The command itself reports a network that fails.
     let Ok(list) = admin.teams().await else { return };
     if let Some(similar) = find(name, &list.teams) {
         eprintln!("There is no team \"{}\" yet. Did you mean \"{}\"?", printable(name), printable(similar));
+        eprintln!("{}", remedy(action, similar, advice));
     }
+}
+
+/// How to get to the `similar` team. A move that would take tasks along is rejected without `--new-team`.
+fn remedy(action: &Action, similar: &str, advice: &Advice) -> String {
+    if matches!(action, Action::Move(_)) {
+        let command = advice.command(&["move", "KEY", "--team", similar]);
+        return format!("If so, move the key again with `{command}`.");
+    }
+    let created = if matches!(action, Action::Invite(_)) { "LINK" } else { "KEY" };
+    let command = advice.command(&["revoke", created]);
+    format!(
+        "A new team is being created. To undo that, run `{command}`, then repeat this command with the right team."
+    )
 }
 
 /// None if the team exists.
@@ -27,6 +43,23 @@ fn find<'a>(name: &str, teams: &'a [ListedTeam]) -> Option<&'a str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_remedy_fits_the_action() {
+        #[derive(clap::Parser)]
+        struct Line {
+            #[command(flatten)]
+            keys: crate::keys::KeysArgs,
+        }
+        for (line, words) in [
+            ("keys add --owner bo --team prop", "To undo that, run `sn17 keys revoke KEY"),
+            ("keys move bo --team prop", "again with `sn17 keys move KEY --team props"),
+        ] {
+            let keys = <Line as clap::Parser>::parse_from(line.split(' ')).keys;
+            let said = remedy(&keys.action, "props", &Advice::new(&keys.network, &keys.data));
+            assert!(said.contains(words), "{said}");
+        }
+    }
 
     #[test]
     fn only_a_new_name_with_one_typo_is_similar() {
