@@ -75,6 +75,9 @@ async fn a_bit_that_has_turned_in_any_file_of_a_backup_is_named() {
     let back_up = ["backup", text(&backup), "--data", text(&data)];
     stdout(&back_up);
     assert!(failure(&back_up).contains("already exists"));
+    assert!(
+        failure(&["backup", text(&data), "--data", text(&data)]).contains("is the network's data folder")
+    );
 
     let sums = fs::read_to_string(backup.join("SHA256SUMS")).unwrap();
     assert!(sums.contains("  blobs/submissions/") && sums.contains("  tls/key.pem"), "{sums}");

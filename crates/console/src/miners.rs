@@ -86,10 +86,10 @@ enum Action {
     /// Register a miner by its hotkey, if the miner cannot use an invitation link.
     Add {
         /// The miner's name on the leaderboard.
-        #[arg(value_parser = read_name)]
+        #[arg(value_parser = read_new_name)]
         name: String,
         /// The SS58 address of the miner's hotkey.
-        #[arg(value_parser = ss58::decode)]
+        #[arg(value_parser = read_hotkey)]
         hotkey: Hotkey,
         /// Replace the key of an existing miner. The miner keeps its ratings, price and queued tasks. Its old key stops
         /// working at once.
@@ -117,6 +117,19 @@ enum Action {
         #[command(flatten)]
         network: NetworkArgs,
     },
+}
+
+fn read_new_name(text: &str) -> Result<String, String> {
+    if ss58::decode(text).is_ok() {
+        return Err(format!("put a name for the miner before its hotkey: `sn17 miners add NAME {text}`"));
+    }
+    read_name(text)
+}
+
+fn read_hotkey(text: &str) -> Result<Hotkey, String> {
+    ss58::decode(text).map_err(|error| {
+        format!("{error}; ask the miner for its hotkey's SS58 address (48 characters), or use `sn17 miners invite`")
+    })
 }
 
 fn read_name_or_address(text: &str) -> Result<String, String> {

@@ -13,13 +13,15 @@ use sn17_wire::metagraph::MetagraphError;
 /// How often to check whether the file has changed.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
+const EXAMPLE: &str = r#"{"neurons": [{"uid": 1, "hotkey": "SS58-ADDRESS"}]}"#;
+
 /// Reads and checks a metagraph file.
 pub fn read(file: &Path) -> anyhow::Result<Vec<Neuron>> {
     let text = TextFile::read(file, WRITTEN_BYTES_MAX)?;
     let neurons = sn17_wire::metagraph::Metagraph::read(text.as_bytes()).map_err(|error| {
         if let MetagraphError::Malformed(json) = &error { text.malformed(json) } else { error.into() }
     });
-    neurons.with_context(|| format!("{} is not a metagraph", file.display()))
+    neurons.with_context(|| format!("{} is not a metagraph; write it as {EXAMPLE}", file.display()))
 }
 
 /// The metagraph file and the version of it that was applied last.
@@ -106,6 +108,7 @@ mod tests {
         for _ in 0..2 {
             let error = format!("{:#}", metagraph.apply(&app).await.unwrap_err());
             assert!(error.ends_with("line 1, column 1, in `half a fi`: expected value"), "{error}");
+            assert!(error.contains(r#"write it as {"neurons""#), "{error}");
         }
         let neurons = format!(r#"{{"neurons": [{{"uid": 3, "hotkey": "{ALICE}"}}]}}"#);
         write(&format!("\u{feff}{neurons}\r\n"));

@@ -43,6 +43,10 @@ pub struct BackupArgs {
 pub fn back_up(args: &BackupArgs) -> anyhow::Result<()> {
     let folder = DataFolder::open(&args.data)?.making_nothing();
     let (backup, shown) = (real_path(&args.backup), args.backup.display());
+    anyhow::ensure!(
+        backup != real_path(&args.data),
+        "{shown} is the network's data folder; name a new folder to write the backup to, as in `sn17 backup my-backup`"
+    );
     anyhow::ensure!(files::is_free(&args.backup)?, "{shown} already exists; choose a new or empty folder");
     if let Some(part) = parts(&args.data).find(|part| backup.starts_with(real_path(part))) {
         anyhow::bail!(

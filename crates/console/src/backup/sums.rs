@@ -31,7 +31,11 @@ impl Sums {
     pub(super) fn read(backup: &Path) -> anyhow::Result<Self> {
         let file = backup.join(FILE);
         let text = fs::read_to_string(&file).with_context(|| {
-            format!("{} is not a complete backup: cannot read {}", backup.display(), file.display())
+            format!(
+                "{} is not a complete backup; pass a folder that `sn17 backup` wrote: cannot read {}",
+                backup.display(),
+                file.display()
+            )
         })?;
         let entry = |(line, number): (&str, usize)| {
             let (sum, path) = line.split_once("  ").unwrap_or_default();
