@@ -312,9 +312,9 @@ async fn registration(link: &Link) -> (anyhow::Result<String>, anyhow::Result<St
         Err(LinkError::Answer(AnswerError::Refused { status: 403, message })) => {
             let hotkey = address(&link.keypair);
             let advice = format!(
-                "the hotkey is not registered with this validator. To register it:\n  \
-                 on a private network, its operator runs: sn17 miners add NAME {hotkey}\n  \
-                 on the chain: BT_WALLET=WALLET btcli subnets register --netuid 17 --wallet-hotkey HOTKEY\n  \
+                "the hotkey is not registered with this validator. \
+                 On a private network, its operator runs `sn17 miners add NAME {hotkey}`. \
+                 On the chain, run `BT_WALLET=WALLET btcli subnets register --netuid 17 --wallet-hotkey HOTKEY` \
                  (the validator's response: {message})"
             );
             (accepted(), Err(Unregistered(advice).into()))

@@ -43,7 +43,7 @@ async fn what_is_in_the_way_of_a_pull_is_said_with_a_remedy() {
     for (ahead, status, message, words) in [
         (60, 403, "no task", "behind the validator's; set it"),
         (0, 403, "Unrecognized hotkey", "btcli subnets register --netuid 17"),
-        (0, 403, "Unrecognized hotkey", "its operator runs: sn17 miners add NAME 5"),
+        (0, 403, "Unrecognized hotkey", "its operator runs `sn17 miners add NAME 5"),
         (0, 401, "Signature mismatch", "the HOTKEY of --validator"),
         (0, 500, "Internal Server Error", "rejected with status 500"),
     ] {
