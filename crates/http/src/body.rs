@@ -138,33 +138,40 @@ pub(crate) async fn read_within(
 
 /// Parses JSON, in UTF-8 or UTF-16, with or without a byte-order mark.
 pub(crate) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Refusal> {
-    let malformed =
-        |cause: String| Refusal::bad_request("malformed_body", format!("malformed JSON: {cause}"));
-    let text = text::decode(body).map_err(|error| malformed(error.to_string()))?;
-    serde_json::from_str(&text).map_err(|error| malformed(shape::describe(&error, &text)))
+    let text = text::decode(body).map_err(|error| malformed(&error.to_string()))?;
+    serde_json::from_str(&text).map_err(|error| malformed(&shape::describe(&error, &text)))
+}
+
+fn malformed(cause: &str) -> Refusal {
+    Refusal::bad_request("malformed_body", format!("malformed JSON: {cause}"))
 }
 
 /// Like [`parse`], but also takes `5000.0` for an integer. JSON has one kind of number, and data frames export integers that way.
 pub(crate) fn parse_with_whole_floats<T: DeserializeOwned>(body: &[u8]) -> Result<T, Refusal> {
-    // The first attempt's error has a position in the text, which the second attempt's error lacks.
+    // Only the first attempt's error has a position in the text, but it may blame a whole float.
     parse(body).or_else(|refusal| {
         let mut json = parse(body)?;
-        convert_whole_floats(&mut json);
-        serde_json::from_value(json).map_err(|_| refusal)
+        let converted = convert_whole_floats(&mut json);
+        T::deserialize(&json).map_err(|error| {
+            if converted == 0 { refusal } else { malformed(&shape::describe_value::<T>(&error, &json)) }
+        })
     })
 }
 
-fn convert_whole_floats(json: &mut Value) {
+/// Returns how many numbers it has converted.
+fn convert_whole_floats(json: &mut Value) -> usize {
     match json {
-        Value::Array(items) => items.iter_mut().for_each(convert_whole_floats),
-        Value::Object(fields) => fields.values_mut().for_each(convert_whole_floats),
+        Value::Array(items) => items.iter_mut().map(convert_whole_floats).sum(),
+        Value::Object(fields) => fields.values_mut().map(convert_whole_floats).sum(),
         Value::Number(number) if number.is_f64() => {
             // Rust prints a whole float without a fraction or an exponent.
             if let Some(whole) = number.as_f64().and_then(|float| float.to_string().parse::<i64>().ok()) {
                 *number = whole.into();
+                return 1;
             }
+            0
         }
-        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
+        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => 0,
     }
 }
 

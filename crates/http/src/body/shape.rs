@@ -2,6 +2,9 @@
 
 use std::fmt::Write as _;
 
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
 /// How serde begins the errors that end with `, expected TYPE`.
 const TYPE_ERRORS: [&str; 3] = ["invalid type: ", "invalid value: ", "invalid length "];
 /// Maximum number of characters of a field's name that an error repeats.
@@ -16,10 +19,27 @@ enum Step<'a> {
 /// The message for an error in `json`.
 pub(super) fn describe(error: &serde_json::Error, json: &str) -> String {
     let message = error.to_string();
+    if json.trim().is_empty() {
+        return "the body is empty: send the JSON object that `/openapi.json` describes".to_owned();
+    }
     let Some(expected) = expected_type(&message) else { return message };
+    // Serde reads an array as the fields of a struct, in their order, and would blame the first element.
+    if json.trim_start().starts_with('[') {
+        return "the body must be an object".to_owned();
+    }
     let path = path_at_end(text_before(error, json));
     let subject = if path.is_empty() { "the body".to_owned() } else { format!("`{path}`") };
     format!("{subject} must be {}", in_json_terms(expected))
+}
+
+/// The message for an error in reading `json` as a `T`. Only an error in a text has the position that gives a path.
+pub(super) fn describe_value<T: DeserializeOwned>(error: &serde_json::Error, json: &Value) -> String {
+    let message = error.to_string();
+    if expected_type(&message).is_none() {
+        return message;
+    }
+    let text = json.to_string();
+    serde_json::from_str::<T>(&text).err().map_or(message, |error| describe(&error, &text))
 }
 
 fn expected_type(message: &str) -> Option<&str> {
@@ -114,7 +134,7 @@ fn skip_string(bytes: &mut impl Iterator<Item = (usize, u8)>) -> Option<usize> {
 mod tests {
     use sn17_domain::model::batch::api::PlanRequest;
 
-    use super::describe;
+    use super::{NAME_CHARS_MAX, describe, path_at_end};
 
     fn error_of(json: &str) -> String {
         describe(&serde_json::from_str::<PlanRequest>(json).unwrap_err(), json)
@@ -131,6 +151,8 @@ mod tests {
             (r#"{"dry_run": "a, expected b"}"#, "`dry_run` must be true or false"),
             ("null", "the body must be an object"),
             ("[]", "the body must be an object"),
+            (r#" [{"prompt": "a pot"}]"#, "the body must be an object"),
+            ("", "the body is empty: send the JSON object that `/openapi.json` describes"),
         ] {
             assert_eq!(error_of(json), expected, "{json}");
         }
@@ -140,5 +162,12 @@ mod tests {
     #[test]
     fn an_unknown_field_keeps_its_message() {
         assert!(error_of(r#"{"row": []}"#).starts_with("unknown field `row`"));
+    }
+
+    #[test]
+    fn a_long_name_is_shortened() {
+        let longest = "é".repeat(NAME_CHARS_MAX);
+        assert_eq!(path_at_end(&format!(r#"{{"{longest}": 7"#)), longest);
+        assert_eq!(path_at_end(&format!(r#"{{"{longest}x": 7"#)), longest);
     }
 }

@@ -31,6 +31,7 @@ mod login_links;
 mod members;
 mod meshes;
 mod miner;
+mod mistakes;
 mod on_demand;
 mod ops;
 mod originals;

@@ -7,7 +7,7 @@ use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use axum::response::Response;
-use serde::de::DeserializeOwned;
+use serde::de::{DeserializeOwned, IgnoredAny};
 use sn17_app::{AppliedRow, Caller};
 use sn17_domain::model::batch::api::{
     CancelRequest, LIST_ROWS_MAX, PlanRequest, RetryRequest, RowSubmission, SUBMITTED_ROWS_MAX, SubmitRequest,
@@ -279,7 +279,7 @@ async fn read_body<T: DeserializeOwned>(
 ) -> Result<(T, Reserved), Refusal> {
     let mut body = body::read(parts, body, &server.prompts, Holder::Key(caller.hash)).await?;
     if parts.uri.path() == paths::BATCHES && is_list_file(&body.bytes) {
-        let advice = "the body is not JSON: send a list file to `POST /v1/lists`, and the rows of that response to this route";
+        let advice = "the body is not JSON: send a list file to `POST /v1/lists`, and the rows of that response to this route; curl sends a file with `--data-binary @FILE`";
         return Err(Refusal::bad_request("malformed_body", advice));
     }
     body.share.grow(memory_for(&body.bytes)?).map_err(BodyError::NoMemory)?;
@@ -287,10 +287,12 @@ async fn read_body<T: DeserializeOwned>(
     Ok((parsed, body.share))
 }
 
-/// Whether a body starts like a workbook, a CSV file or a form. JSON for a plan starts with neither a letter nor a hyphen.
+/// Whether a body starts like a workbook, a CSV file or a form, and is not JSON.
 fn is_list_file(body: &[u8]) -> bool {
     let body = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body);
-    body.first().is_some_and(|first| first.is_ascii_alphabetic() || *first == b'-')
+    let starts_like_list =
+        body.first().is_some_and(|first| first.is_ascii_alphabetic() || matches!(first, b'-' | b'"'));
+    starts_like_list && serde_json::from_slice::<IgnoredAny>(body).is_err()
 }
 
 /// The memory for a parsed body. An empty row has three bytes, but takes hundreds once it is parsed (IN-1).
@@ -326,4 +328,17 @@ fn read_cursor(parts: &Parts) -> Result<String, Refusal> {
 
 fn wrong_parameter(name: &str, detail: &str) -> Refusal {
     Refusal::field(WrongField { pointer: format!("?{name}"), detail: detail.to_owned() })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{SHOWN_CHARS_MAX, not_a_batch_id};
+
+    #[test]
+    fn a_long_id_is_shortened() {
+        let longest = "é".repeat(SHOWN_CHARS_MAX);
+        let refusal = not_a_batch_id(&longest);
+        assert_eq!(not_a_batch_id(&format!("{longest}x")), refusal);
+        assert_ne!(not_a_batch_id(&"é".repeat(SHOWN_CHARS_MAX - 1)), refusal);
+    }
 }
