@@ -3,7 +3,7 @@
 use axum::http::Method;
 
 use crate::on_demand::present;
-use crate::world::{Answer, World};
+use crate::world::{Answer, World, form};
 
 async fn post(world: &World, path: &str, body: &str) -> Answer {
     world.v1(Method::POST, path, &[("content-type", "application/json")], body.to_owned()).await
@@ -30,4 +30,25 @@ async fn a_wrong_plan_is_told_its_real_fault() {
     ] {
         check(&post(&world, "/v1/batches", body).await, 400, advice);
     }
+}
+
+async fn post_form(world: &World, fields: &[(&str, &[u8])]) -> Answer {
+    world
+        .v1(Method::POST, "/v1/tasks", &[("content-type", "multipart/form-data; boundary=b")], form(fields))
+        .await
+}
+
+#[tokio::test]
+async fn a_form_uses_one_name_for_its_generators() {
+    let world = present(2).await;
+    let both = post_form(&world, &[("prompt", b"a pot"), ("generators", b"m1"), ("miners", b"m2")]).await;
+    check(&both, 422, "send only one of the two");
+    for name in ["miners", "generators"] {
+        check(&post_form(&world, &[("prompt", b"a pot"), (name, b"m1"), (name, b"m2")]).await, 202, "m2");
+    }
+    check(
+        &post(&world, "/v1/tasks", r#"{"generators":"m1"}"#).await,
+        422,
+        "`#/generators`: must be an array",
+    );
 }

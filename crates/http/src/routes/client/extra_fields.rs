@@ -8,20 +8,25 @@ use sn17_wire::v1::{CreateTask, FieldError, ImageSource, TaskOptions, WrongField
 
 use crate::refusal::{Refusal, Words};
 
+/// The two names of one field.
+const MINERS_NAMES: [&str; 2] = ["miners", "generators"];
+
 #[derive(Debug, Default)]
 pub(in crate::routes) struct ExtraFields {
     pub(super) options: TaskOptions,
     pub(super) views: BTreeMap<View, ImageSource>,
     /// The request's field `options`.
     pub(super) generator_options: Option<OptionValues>,
+    /// The name that the request uses for the field `miners`.
+    miners_name: Option<&'static str>,
 }
 
 impl ExtraFields {
     /// Takes the fields out of a request's JSON.
     pub(in crate::routes) fn take(request: &mut Value) -> Result<Self, Refusal> {
-        rename_generators(request)?;
-        let mut fields =
-            Self { options: TaskOptions::take(request).map_err(Refusal::field)?, ..Self::default() };
+        let mut fields = Self::default();
+        fields.rename_generators(request)?;
+        fields.options = TaskOptions::take(request).map_err(|wrong| fields.as_sent(wrong))?;
         let Some(request) = request.as_object_mut() else { return Ok(fields) };
         fields.set_generator_options(&request.remove("options").unwrap_or_default())?;
         match request.remove("views").unwrap_or_default() {
@@ -37,6 +42,42 @@ impl ExtraFields {
             }
         }
         Ok(fields)
+    }
+
+    /// Accepts `generators`, which is a batch's name for the field `miners`.
+    fn rename_generators(&mut self, request: &mut Value) -> Result<(), Refusal> {
+        let Some(fields) = request.as_object_mut() else { return Ok(()) };
+        for name in MINERS_NAMES {
+            if let Some(miners) = fields.remove(name).filter(|value| !value.is_null()) {
+                self.use_miners_name(name)?;
+                fields.insert("miners".to_owned(), miners);
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads a form's field that is one of [`TaskOptions::FIELDS`], or `generators`.
+    pub(super) fn add_option(&mut self, mut name: &'static str, text: &str) -> Result<(), Refusal> {
+        if MINERS_NAMES.contains(&name) {
+            self.use_miners_name(name)?;
+            name = "miners";
+        }
+        self.options.add(name, text).map_err(|wrong| self.as_sent(wrong))
+    }
+
+    fn use_miners_name(&mut self, name: &'static str) -> Result<(), Refusal> {
+        if self.miners_name.replace(name).is_some_and(|earlier| earlier != name) {
+            return Err(wrong("generators", "is the same as `miners`; send only one of the two"));
+        }
+        Ok(())
+    }
+
+    /// Refuses a field under the name that the request uses.
+    fn as_sent(&self, field: WrongField) -> Refusal {
+        match self.miners_name {
+            Some(name) if field.pointer == "#/miners" => wrong(name, field.detail),
+            Some(_) | None => Refusal::field(field),
+        }
     }
 
     pub(super) fn set_generator_options(&mut self, options: &Value) -> Result<(), Refusal> {
@@ -66,18 +107,6 @@ impl ExtraFields {
             return Err(wrong("views", "add a front view, which the other views require"));
         }
         Ok(is_named)
-    }
-}
-
-/// Accepts `generators`, which is a batch's name for the field `miners`.
-fn rename_generators(request: &mut Value) -> Result<(), Refusal> {
-    let Some(fields) = request.as_object_mut() else { return Ok(()) };
-    let Some(generators) = fields.remove("generators").filter(|value| !value.is_null()) else {
-        return Ok(());
-    };
-    match fields.insert("miners".to_owned(), generators) {
-        None | Some(Value::Null) => Ok(()),
-        Some(_) => Err(wrong("generators", "is the same as `miners`; send only one of the two")),
     }
 }
 

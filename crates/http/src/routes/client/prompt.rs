@@ -147,11 +147,11 @@ async fn read_form(
             continue;
         }
         let option = match field.name() {
-            Some("generators") => Some("miners"),
+            Some("generators") => Some("generators"),
             given => TaskOptions::FIELDS.into_iter().find(|name| given == Some(name)),
         };
         if let Some(name) = option.filter(|_| fields == Fields::V1) {
-            extra.options.add(name, &read_text(field).await?).map_err(Refusal::field)?;
+            extra.add_option(name, &read_text(field).await?)?;
             continue;
         }
         if let Some(view) = field.name().and_then(View::named).filter(|_| fields == Fields::V1) {
