@@ -6,6 +6,7 @@ use bytes::Bytes;
 use futures_util::future::try_join_all;
 use sn17_core::library::Maker;
 use sn17_core::scoring::PromptKind;
+use sn17_domain::decisions::queue::allowed_miners::short_list;
 use sn17_domain::model::miner::capabilities;
 use sn17_domain::model::task::inputs::{TaskInputs, View};
 use sn17_wire::ss58;
@@ -42,7 +43,7 @@ pub(super) async fn lack_of_support(
 fn with_alternatives(mut wrong: WrongField, takers: &[&Generator], inputs: &TaskInputs) -> WrongField {
     if let Ok(able) = capabilities::supporting(takers, false, inputs) {
         let names: Vec<&str> = able.iter().map(|generator| generator.name.as_str()).collect();
-        wrong.detail = format!("{}; the request is supported by {}", wrong.detail, names.join(", "));
+        wrong.detail = format!("{}; the request is supported by {}", wrong.detail, short_list(&names));
     }
     wrong
 }

@@ -97,12 +97,32 @@ fn takes(statuses: &[MinerStatus], hotkey: Hotkey, kind: PromptKind) -> bool {
 }
 
 fn advice(takers: &[Maker], prompts: &str) -> String {
-    match takers.len() {
-        0 => format!("no generator of this network takes {prompts}"),
-        1..=LISTED_MAX => format!("for {prompts}, choose from {}", names_of(takers)),
-        _ => format!(
-            "for {prompts}, choose from {} and the others that `sn17 generators` or `GET /v1/generators` lists",
-            names_of(&takers[..LISTED_MAX])
-        ),
+    if takers.is_empty() {
+        return format!("no generator of this network takes {prompts}");
+    }
+    let names: Vec<&str> = takers.iter().map(|taker| taker.name.as_str()).collect();
+    format!("for {prompts}, choose from {}", short_list(&names))
+}
+
+/// The names of generators for an error message, which has room for only some of them.
+pub fn short_list(names: &[&str]) -> String {
+    if names.len() <= LISTED_MAX {
+        return names.join(", ");
+    }
+    format!(
+        "{} and the others that `sn17 generators` or `GET /v1/generators` lists",
+        names[..LISTED_MAX].join(", ")
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_list_of_names_is_shortened() {
+        let longest = ["m"; LISTED_MAX].join(", ");
+        assert_eq!(short_list(&["m"; LISTED_MAX]), longest);
+        assert!(short_list(&["m"; LISTED_MAX + 1]).starts_with(&format!("{longest} and the others")));
     }
 }

@@ -13,6 +13,8 @@ use crate::model::miner::capabilities::{suggest_name, supporting_options};
 const DAY_SECS: f64 = 24.0 * 3600.0;
 /// A binding plan allows one retry for this many first attempts, and at least one whole job.
 const CALLS_PER_RETRY: u64 = 10;
+/// Maximum number of characters of an unknown generator's name that an error repeats.
+const SHOWN_CHARS_MAX: usize = 64;
 
 /// The cost and duration of new tasks, by the operator's prices and the generators' recent speed.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -214,11 +216,13 @@ pub fn chosen<'a>(list: &'a GeneratorList, names: &[String]) -> Result<Vec<&'a G
     let is_known = |name: &&String| list.generators.iter().any(|generator| is_called(generator, name));
     if let Some(name) = names.iter().find(|name| !is_known(name)) {
         let known: Vec<&str> = list.generators.iter().map(|generator| generator.name.as_str()).collect();
-        let suggestion = suggest_name(name, &known);
-        return Err(format!(
-            "there is no generator `{name}`{suggestion}; the generators are: {}",
-            known.join(", ")
-        ));
+        let shown: String = name.chars().take(SHOWN_CHARS_MAX).collect();
+        let quoted = if shown == *name {
+            format!("`{name}`{}", suggest_name(name, &known))
+        } else {
+            format!("`{shown}…`")
+        };
+        return Err(format!("there is no generator {quoted}; the generators are: {}", known.join(", ")));
     }
     let is_chosen =
         |generator: &&Generator| names.is_empty() || names.iter().any(|name| is_called(generator, name));
@@ -266,6 +270,14 @@ mod tests {
         list.generators[0].name = "triposplat".to_owned();
         let error = chosen(&list, &["triposlpat".to_owned()]).map(drop).unwrap_err();
         assert!(error.contains("(did you mean `triposplat`?)"), "{error}");
+    }
+
+    #[test]
+    fn a_long_name_is_shortened_and_gets_no_suggestion() {
+        let error_of = |name: String| chosen(&generators(), &[name]).map(drop).unwrap_err();
+        let longest = format!("{:-<SHOWN_CHARS_MAX$}", "twice");
+        assert!(error_of(longest.clone()).contains(&format!("`{longest}` (did you mean `twice`?)")));
+        assert!(error_of(format!("{longest}-")).contains(&format!("`{longest}…`; the generators are")));
     }
 
     fn generators() -> GeneratorList {
