@@ -290,7 +290,25 @@ impl Refusal {
 #[expect(clippy::wildcard_enum_match_arm, reason = "the other texts suit both APIs")]
 fn v1_detail(error: &ClientError) -> String {
     const SEND_KEY: &str = "send the header `Authorization: Bearer KEY` or `x-api-key: KEY`";
+    const SEND_TASK: &str =
+        r#"send a task in the body, such as {"prompt": "a red robot"}, or a form with `-F image=@photo.jpg`"#;
     match error {
+        ClientError::NoPrompt => format!("{}: {SEND_TASK}", error.detail()),
+        // The body is empty, or not an object.
+        ClientError::InvalidJson(cause) if cause.starts_with("the body ") => {
+            format!("{}; {SEND_TASK}", error.detail())
+        }
+        ClientError::MissingContentType => {
+            format!("{}: add `-H 'Content-Type: application/json'`, and {SEND_TASK}", error.detail())
+        }
+        ClientError::MissingBoundary => format!(
+            "{}: omit the Content-Type header, and send the fields with `-F`, which sets it",
+            error.detail()
+        ),
+        ClientError::Field(cause) if cause.ends_with("`model` and `seed`") => format!(
+            "{}, and also `results`, `name`, `tags`, `miners`, `options`, `queue_secs`, `deliver`, `webhook` and the views",
+            error.detail()
+        ),
         ClientError::MissingApiKey => format!("Missing API key: {SEND_KEY}"),
         ClientError::MisplacedApiKey(name) => {
             format!("Missing API key: no key was recognised in `{name}`; {SEND_KEY}")

@@ -283,12 +283,18 @@ fn explained(text: &str, error: &serde_json::Error) -> String {
         format!(
             "{error}: the body is a file name, not the file's content: send it with `--data-binary @FILE`"
         )
+    } else if text.trim_end().rsplit_once('.').is_some_and(|(_, extension)| extension == "json") {
+        format!(
+            "{error}: the body is a file name, not the file's content: put `@` before the name, as in `-d @task.json`"
+        )
     } else if inside.starts_with(['“', '”', '„', '‘', '’']) {
         format!("{error}: the quotes are typographic; JSON needs plain quotes, \"")
     } else if text.starts_with('\'') || text.starts_with('{') && inside.starts_with(char::is_alphabetic) {
         format!("{error}: the shell has probably taken or changed the quotes; {IN_A_FILE}")
     } else if text.starts_with("{\\\"") {
         format!("{error}: the shell has probably left the backslashes in; {IN_A_FILE}")
+    } else if error.is_syntax() && text.starts_with(char::is_alphabetic) {
+        format!(r#"{error}: the body is not JSON; send an object such as {{"prompt": "a red robot"}}"#)
     } else {
         error.to_string()
     }

@@ -248,7 +248,8 @@ fn surface_of_unknown(path: &str, surfaces: &[(&str, Surface)]) -> Surface {
 }
 
 async fn unknown_method(request: Request) -> Refusal {
-    let words = client::right_method(request.uri().path());
+    let path = request.uri().path();
+    let words = client::right_method(path).or_else(|| v1::right_method(path));
     words.map_or_else(Refusal::method_not_allowed, Refusal::wrong_method)
 }
 
@@ -262,8 +263,8 @@ async fn unknown_path(State(server): State<Arc<Server>>, request: Request) -> Re
     }
     let right = if !routes.has_clients() {
         None
-    } else if first_segment(path) == "v1" {
-        v1::right_path(path)
+    } else if v1::is_meant(path) {
+        Some(v1::right_path(path))
     } else {
         client::right_path(path)
     };

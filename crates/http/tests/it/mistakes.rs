@@ -2,7 +2,7 @@
 
 use axum::http::Method;
 
-use crate::on_demand::present;
+use crate::on_demand::{ask, deliver, present, pull};
 use crate::world::{Answer, World, form};
 
 async fn post(world: &World, path: &str, body: &str) -> Answer {
@@ -50,5 +50,75 @@ async fn a_form_uses_one_name_for_its_generators() {
         &post(&world, "/v1/tasks", r#"{"generators":"m1"}"#).await,
         422,
         "`#/generators`: must be an array",
+    );
+}
+
+#[tokio::test]
+async fn a_wrong_task_is_told_the_remedy() {
+    let world = present(1).await;
+    for (body, status, advice) in [
+        (r#"{"seed":"42"}"#, 400, "without quotes"),
+        (r#"{"results":"2"}"#, 422, "without quotes"),
+        (r#"{"format":"glb"}"#, 422, "when you download"),
+        (r#"{"wait":true}"#, 422, "`Prefer: wait=60`"),
+        (r#"{"stream":true}"#, 422, "/events`"),
+        (r#"{"api_key":"k"}"#, 422, "`Authorization: Bearer KEY`"),
+        (r#"{"idempotency_key":"k"}"#, 422, "`Idempotency-Key`"),
+        (r#"{"negative_prompt":"x"}"#, 422, "settings go in `options`"),
+        ("task.json", 400, "`-d @task.json`"),
+        ("prompt=a pot", 400, "send an object such as"),
+        ("", 400, "send a task in the body"),
+        ("[]", 400, "send a task in the body"),
+        ("{}", 400, "send a task in the body"),
+    ] {
+        check(&post(&world, "/v1/tasks", body).await, status, advice);
+    }
+    check(&world.v1(Method::POST, "/v1/tasks", &[], "{}").await, 400, "add `-H");
+    for (content_type, status, advice) in
+        [("text/plain", 415, "add `-H"), ("multipart/form-data", 400, "omit the Content-Type")]
+    {
+        check(
+            &world.v1(Method::POST, "/v1/tasks", &[("content-type", content_type)], "{}").await,
+            status,
+            advice,
+        );
+    }
+    check(&post_form(&world, &[("steps", b"9")]).await, 400, "and also `results`");
+}
+
+#[tokio::test]
+async fn a_wrong_path_or_method_is_told_the_right_one() {
+    let world = present(1).await;
+    for (method, path, status, advice) in [
+        (Method::GET, "/v1/tasks/null", 404, "valid task id"),
+        (Method::GET, "/v1/assets/null", 404, "valid asset id"),
+        (Method::GET, "/v2/tasks", 404, "`/v1/tasks`?"),
+        (Method::GET, "/api/v1/tasks", 404, "`/v1/tasks`?"),
+        (Method::POST, "/v1/images/generations", 404, "`/v1/tasks`?"),
+        (Method::GET, "/v1/models", 404, "`/v1/generators`?"),
+        (Method::GET, "/v1/nope", 404, "`/openapi.json`"),
+        (Method::GET, "/v1/tasks/7/status", 404, "`/v1/tasks/{id}`?"),
+        (Method::GET, "/v1/tasks/7/mesh.glb", 404, "/results/{number}/{file}`?"),
+        (Method::POST, "/v1/tasks/7/delete", 404, "`DELETE /v1/tasks/{id}`"),
+        (Method::DELETE, "/v1/tasks", 405, "`DELETE /v1/tasks/{id}`"),
+        (Method::GET, "/v1/tasks/7/cancel", 405, "`-X POST`"),
+        (Method::PUT, "/v1/tasks/7", 405, "PATCH changes"),
+        (Method::POST, "/v1/usage", 405, "`Allow` header"),
+    ] {
+        check(&world.v1(method, path, &[], "").await, status, advice);
+    }
+}
+
+#[tokio::test]
+async fn a_missing_result_is_explained() {
+    let world = present(1).await;
+    ask(&world, 1).await;
+    let id = pull(&world, 1).await.unwrap();
+    check(&world.get(&format!("/v1/tasks/{id}/results/1/splat.glb")).await, 404, "it has no results; poll");
+    deliver(&world, 1, &id, 0.9).await;
+    check(
+        &world.get(&format!("/v1/tasks/{id}/results/0/splat.glb")).await,
+        404,
+        "numbered from 1, and it has 1",
     );
 }

@@ -122,6 +122,7 @@ async fn an_unknown_parameter_is_ignored_with_a_warning() {
     world.create(&json!({ "prompt": PROMPT }), &[]).await;
     for (query, advice) in [
         ("t=123", "was ignored"),
+        ("prompt=a+chair", "create a task with `POST /v1/tasks`"),
         ("generator=m2", "did you mean `miner`?"),
         ("q=chair&shininess=3", "are `q`, `tag`"),
     ] {

@@ -95,8 +95,15 @@ impl CreateTask {
                 ("prompt", Value::String(text)) => task.prompt = Some(text),
                 ("image", Value::String(text)) => task.image = Some(read_image(&text)?),
                 ("webhook", Value::String(url)) => task.webhook = Some(url),
+                ("results", Value::String(_)) => {
+                    return Err(wrong("results", "must be a whole number from 1, without quotes"));
+                }
                 ("results", value) => task.results = Some(results_of(&value)?),
                 ("model", Value::String(model)) => check_model(&model).map_err(FieldError::Body)?,
+                ("seed", Value::String(_)) => {
+                    let advice = "it must be a whole number without quotes, such as 42, or -1 for any";
+                    return Err(FieldError::Body(ClientError::Seed(advice.to_owned())));
+                }
                 ("seed", value) => task.extras.seed = chosen_seed_of(&value).map_err(FieldError::Body)?,
                 ("deliver", value) => task.extras.deliveries = read_deliveries(&value)?,
                 ("prompt" | "image" | "webhook" | "model", _) => {
@@ -111,11 +118,28 @@ impl CreateTask {
                                 .to_owned()
                         }
                     };
-                    return Err(wrong(other, detail));
+                    return Err(wrong(other, detail + advice_for(other)));
                 }
             }
         }
         Ok(task)
+    }
+}
+
+/// What to append for a field that other APIs have, and that this API provides in another way.
+fn advice_for(field: &str) -> &'static str {
+    match field {
+        "format" | "output_format" | "response_format" | "file_format" => {
+            "; omit it, and choose the format by the file name when you download, as in `/v1/tasks/{id}/results/1/mesh.glb`"
+        }
+        "wait" | "sync" | "async" => "; to wait for the result, send the header `Prefer: wait=60`",
+        "stream" => "; to follow a task, use `GET /v1/tasks/{id}/events`",
+        "api_key" | "key" | "token" => "; send the API key in the header `Authorization: Bearer KEY`",
+        "idempotency_key" => "; send it in the header `Idempotency-Key`",
+        "negative_prompt" | "style" | "quality" | "steps" => {
+            "; a generator's own settings go in `options`, and `GET /v1/generators` lists them"
+        }
+        _ => "",
     }
 }
 

@@ -87,7 +87,12 @@ pub(in crate::routes) async fn read(
         let mut room = FormRoom::take(server, headers, form_bytes_max, sender)?;
         (read_form(boundary, body, &mut room, image_bytes_max, fields, model, &mut extra).await?, room.share)
     } else {
-        return Err(unsupported("content-type must be application/json or multipart/form-data"));
+        return Err(unsupported(match fields {
+            Fields::Original => "content-type must be application/json or multipart/form-data",
+            Fields::V1 => {
+                "content-type must be application/json or multipart/form-data: add `-H 'Content-Type: application/json'` for JSON, or send an image with `-F image=@photo.jpg`"
+            }
+        }));
     };
     let task = server.check_request(headers, task, extra, &mut share, sender).await?;
     Ok((task, share))

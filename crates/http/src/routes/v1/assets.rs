@@ -65,7 +65,8 @@ pub(super) async fn change(
 }
 
 fn read_asset_id(text: &str) -> Result<AssetId, Refusal> {
-    text.parse().map_err(|_| unknown_asset())
+    let message = "there is no such asset: the path does not contain a valid asset id; use an `id` from `GET /v1/batches/{batch}/assets`";
+    text.parse().map_err(|_| Refusal::not_found("unknown_asset", message))
 }
 
 fn unknown_asset() -> Refusal {

@@ -182,6 +182,9 @@ fn unknown_parameters(parts: &Parts) -> Vec<Warning> {
 
 fn unknown_parameter(name: &str) -> Warning {
     let advice = match meant(name, &PARAMETERS) {
+        Some(right) if name == "prompt" => format!(
+            "search with `{right}`, or create a task with `POST /v1/tasks` and the prompt in its JSON body"
+        ),
         Some(right) => format!("did you mean `{right}`?"),
         None => {
             "the filters are `q`, `tag`, `miner`, `status`, `choice`, `trash`, `since` and `until`".to_owned()

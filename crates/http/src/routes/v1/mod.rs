@@ -103,7 +103,8 @@ pub(super) fn routes(policy: &Policy) -> Vec<Route> {
 }
 
 /// The parts of paths, what callers take for them, and the path that is meant.
-const PARTS: [(Name, &str); 13] = [
+const PARTS: [(Name, &str); 14] = [
+    (("generators", &["models", "engines"]), paths::GENERATORS),
     (("choice", &["choices", "choose", "prefer", "vote"]), paths::CHOICE),
     (("again", &["retry", "repeat", "rerun"]), paths::AGAIN),
     (("share", &["publish", "unshare"]), paths::SHARE),
@@ -128,6 +129,10 @@ const PARTS: [(Name, &str); 13] = [
                 "status",
                 "jobs",
                 "generate",
+                "generations",
+                "predictions",
+                "textto3d",
+                "imageto3d",
                 "library",
                 "search",
             ],
@@ -138,14 +143,57 @@ const PARTS: [(Name, &str); 13] = [
 /// Maximum number of a path's segments that are looked at.
 const SEGMENTS_MAX: usize = 8;
 
-/// What a client is told in addition if its path does not exist, but is like one of this API.
-pub(super) fn right_path(path: &str) -> Option<String> {
+/// Whether an unknown path is meant for this API, perhaps with a wrong prefix.
+pub(super) fn is_meant(path: &str) -> bool {
+    matches!(segments(path)[..], ["v1" | "v2" | "v3" | "tasks", ..] | ["api", "v1" | "v2", ..])
+}
+
+fn segments(path: &str) -> Vec<&str> {
+    path.split('/').filter(|segment| !segment.is_empty()).take(SEGMENTS_MAX).collect()
+}
+
+/// What a client is told in addition if its path does not exist.
+pub(super) fn right_path(path: &str) -> String {
+    let right = match segments(path)[..] {
+        [.., "tasks", _, "delete"] => return "To delete a task, use `DELETE /v1/tasks/{id}`".to_owned(),
+        [.., "tasks", _, "status"] => Some(paths::TASK),
+        [.., "tasks", _, file] if file.contains('.') => Some(paths::FILE),
+        _ => similar_path(path),
+    };
+    match right {
+        Some(right) => format!("Did you mean `{right}`?"),
+        None => "`POST /v1/tasks` creates a task, and `/openapi.json` lists all paths".to_owned(),
+    }
+}
+
+fn similar_path(path: &str) -> Option<&'static str> {
     let names = PARTS.map(|(name, _)| name);
     // The last part says most.
     let mut parts = path.rsplit('/').take(SEGMENTS_MAX);
     let right = parts.find_map(|part| meant(part, &names))?;
-    let (_, path) = PARTS.iter().find(|((name, _), _)| *name == right)?;
-    Some(format!("Did you mean `{path}`?"))
+    PARTS.iter().find(|((name, _), _)| *name == right).map(|(_, path)| *path)
+}
+
+/// What a client is told if a path of this API does not take its method.
+pub(super) fn right_method(path: &str) -> Option<&'static str> {
+    Some(match segments(path)[..] {
+        ["v1", "tasks"] => {
+            "Method not allowed: POST creates a task and GET lists tasks; to delete a task, use `DELETE /v1/tasks/{id}`"
+        }
+        [
+            "v1",
+            ..,
+            "batch" | "again" | "cancel" | "trash" | "restore" | "purge" | "keep" | "webhook" | "lists"
+            | "rows" | "retry" | "login",
+        ] => "Method not allowed: this path takes POST; with curl, add `-X POST`",
+        ["v1", "tasks", _] => {
+            "Method not allowed: GET reads a task, PATCH changes its name and tags, and DELETE deletes it; to cancel it, use `POST /v1/tasks/{id}/cancel`"
+        }
+        ["v1", ..] => {
+            "Method not allowed: use a method from the response's `Allow` header, which `curl -i` shows"
+        }
+        _ => return None,
+    })
 }
 
 /// `GET /problems/{name}`: what a problem means.
@@ -158,9 +206,10 @@ async fn problem(Path(name): Path<String>) -> Result<Response, Refusal> {
     Ok(response)
 }
 
-/// The task's id in a path. Another key's task, one that has expired, and nonsense all look the same.
+/// The task's id in a path.
 fn read_id(text: &str) -> Result<TaskId, Refusal> {
-    text.parse().map_err(|_| unknown_task())
+    let message = "there is no such task: the path does not contain a valid task id; use the `id` that `POST /v1/tasks` returned, and check that this request succeeded";
+    text.parse().map_err(|_| Refusal::not_found("unknown_task", message))
 }
 
 fn unknown_task() -> Refusal {

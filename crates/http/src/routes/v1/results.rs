@@ -113,10 +113,18 @@ pub(super) async fn file(
     let task = server.app.task_of(&caller, id).await?.ok_or_else(unknown_task)?;
     let index = number.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
     let result = index.and_then(|index| task.results.get(index));
-    let result = result.ok_or_else(|| Refusal::not_found("no_result", "the task has no such result"))?;
+    let result = result.ok_or_else(|| no_result(task.results.len()))?;
     let name = format!("{}-{number}", id.to_string().split_off(24));
     let of = FileOf { id, task: &task, result, name: &name, holder: Holder::Key(caller.hash) };
     server.result_file(&parts, of, &file).await
+}
+
+fn no_result(results: usize) -> Refusal {
+    let advice = match results {
+        0 => "it has no results; poll `GET /v1/tasks/{id}` until `status` is `succeeded`, then use the URLs in `results`".to_owned(),
+        _ => format!("results are numbered from 1, and it has {results}; `GET /v1/tasks/{{id}}` lists their URLs"),
+    };
+    Refusal::not_found("no_result", format!("the task has no such result: {advice}"))
 }
 
 /// Download a file of a rejected result
