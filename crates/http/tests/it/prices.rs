@@ -132,6 +132,25 @@ async fn cancelled_and_deleted_tasks_stay_in_the_totals() {
 }
 
 #[tokio::test]
+async fn a_repeated_submission_is_charged_once_even_if_its_task_was_cancelled() {
+    for is_cancelled in [false, true] {
+        let world = present(1).await;
+        let id = begin(&world).await;
+        set_price(&world, "m1", Some(0.25)).await;
+        if is_cancelled {
+            world.act(Method::POST, &id, "/cancel", "").await;
+        }
+        let cost = json!({ "calls": 2, "usd": 0.5 });
+        for _ in 0..2 {
+            submit_after_calls(&world, &id, 2, &[1]).await;
+            assert_eq!(task(&world, &id).await["cost"], cost, "cancelled: {is_cancelled}");
+            assert_eq!(cost_of_miner(&world).await, cost);
+            assert_eq!(cost_of_key(&world).await, cost);
+        }
+    }
+}
+
+#[tokio::test]
 async fn a_submission_is_taken_though_its_calls_cannot_be_counted_yet() {
     let world = present(1).await;
     let id = begin(&world).await;
