@@ -27,6 +27,7 @@ const FORMAT: &str = "the extension of --out selects the format, such as: --out 
 const GENERATORS: &str =
     "`sn17 generators` lists the generators; to add one, run `sn17 serve --generator NAME`";
 const DIGITS: &str = "give a whole number, without a unit or separators";
+const QUOTA: &str = "give a whole number of tasks, or 0 for no limit";
 
 /// Options that other programs have, and ours for the same purpose. The first one that a command has is suggested.
 const SYNONYMS: [(&[&str], &[&str]); 9] = [
@@ -91,7 +92,8 @@ impl<'a> Call<'a> {
     #[expect(clippy::wildcard_enum_match_arm, reason = "clap's other errors need no hint")]
     fn hint(&self, error: &Error) -> Option<Hint> {
         if error.source().is_some_and(|cause| cause.is::<ParseIntError>()) {
-            return Some(Hint::Instead(DIGITS.to_owned()));
+            let is_quota = context(error, ContextKind::InvalidArg).is_some_and(is_quota_option);
+            return Some(Hint::Instead(if is_quota { QUOTA } else { DIGITS }.to_owned()));
         }
         match error.kind() {
             ErrorKind::InvalidSubcommand => {
@@ -197,6 +199,10 @@ impl<'a> Call<'a> {
     }
 }
 
+fn is_quota_option(usage: &str) -> bool {
+    usage.starts_with("--daily ") || usage.starts_with("--hourly ")
+}
+
 fn is_wait_with_time(words: &[String]) -> bool {
     matches!(words, [option, time] if option == "--wait" && time.starts_with(|first: char| first.is_ascii_digit()))
 }
@@ -252,6 +258,7 @@ mod tests {
             ("sn17 objects show", "has these commands: list, "),
             ("sn17 generators list", GENERATORS),
             ("sn17 make chair -n two", DIGITS),
+            ("sn17 keys add --owner ann --daily unlimited", QUOTA),
         ] {
             let said = said(line);
             assert!(said.contains(hint), "{line}: {said}");

@@ -148,6 +148,12 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_missing_image_is_reported_without_the_formats() {
+        let error = Source::File("no/such.png".into()).field(frame_of(None)).unwrap_err();
+        assert_eq!(format!("{error:#}"), "no/such.png does not exist; check the path");
+    }
+
+    #[test]
     fn names_and_addresses_of_pictures_are_no_words() {
         for name in [
             "mug.png",

@@ -143,12 +143,19 @@ pub(crate) fn read_json<T: DeserializeOwned>(file: &Path) -> anyhow::Result<T> {
 pub(crate) fn advice(text: &str) -> Option<String> {
     let name = text.split([':', '@']).next()?;
     if name.ends_with(".json") {
-        return Some("for a preset in a file write preset:FILE, and for a workflow comfyui:FILE".to_owned());
+        return Some(
+            "for a preset in a file, write preset:FILE; for a workflow, write comfyui:FILE".to_owned(),
+        );
+    }
+    if text.starts_with(['.', '/']) {
+        return Some(format!(
+            "to run a program, give its arguments too: --generator '{text} {{prompt}} {{out}}'"
+        ));
     }
     let needs = if name == OWN { ":FILE" } else { find(name)?.0 };
     let form =
         if needs == ":URL" { ":http://HOST:PORT".to_owned() } else { format!("{needs}[@http://HOST:PORT]") };
-    Some(format!("for the preset write {name}{form}"))
+    Some(format!("to use the preset, write --generator {name}{form}"))
 }
 
 /// A preset as lists show it.
@@ -182,6 +189,13 @@ pub fn preset_text(name: &str) -> anyhow::Result<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_preset_or_program_that_is_read_as_a_url_gets_advice() {
+        assert!(advice("triposplat").unwrap().ends_with("--generator triposplat:http://HOST:PORT"));
+        assert!(advice("./make.sh").unwrap().ends_with("--generator './make.sh {prompt} {out}'"));
+        assert_eq!(advice("gpu:8093"), None);
+    }
 
     #[test]
     fn released_values_still_name_servers_and_commands() {

@@ -61,7 +61,7 @@ pub struct External {
     pub(crate) concurrency: u32,
     /// Where its miner keeps what must outlast a restart.
     pub(crate) state_folder: Option<StateFolder>,
-    /// Added to a failed check, if the name may have been meant as a preset's.
+    /// Leads the error of a failed check, if the name was probably not meant as a URL.
     advice: Option<String>,
     /// What the doctor tells its user.
     pub(crate) remarks: Vec<String>,
@@ -222,7 +222,7 @@ impl External {
             self.adapter.hold().map(Hold::check).transpose()?;
         }
         self.adapter.check().await.map_err(|error| match &self.advice {
-            Some(advice) => anyhow!("{error:#} ({advice})"),
+            Some(advice) => anyhow!("{advice} ({error:#})"),
             None => error,
         })?;
         match &self.picture_server {

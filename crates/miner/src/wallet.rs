@@ -48,6 +48,11 @@ impl WalletArgs {
         match name {
             Some(name) if self.name.is_some() || self.path.is_some() => self.named(name),
             Some(name) if !hotkey.exists() && ss58::decode(name).is_ok() => self.named(name),
+            Some(name) if !hotkey.exists() && hotkey.extension().is_some() => {
+                self.named(name).ok().with_context(|| {
+                    format!("there is no file {name}; check the path, or create a hotkey with `sn17 miner new-key {name}`")
+                })
+            }
             Some(name) if !hotkey.exists() => self
                 .named(name)
                 .with_context(|| format!("there is no file {name} here, nor a hotkey of that name")),
@@ -182,7 +187,9 @@ mod tests {
         assert!(words.contains("give the hotkey's name"), "{words}");
         assert_eq!(by_hotkey(&WalletArgs::default(), &file).unwrap(), hotkeys.join("first"));
         let words = by_hotkey(&WalletArgs::default(), "no-such.json").unwrap_err().to_string();
-        assert_eq!(words, "there is no file no-such.json here, nor a hotkey of that name");
+        assert!(words.starts_with("there is no file no-such.json; check the path"), "{words}");
+        let words = by_hotkey(&WalletArgs::default(), "no-such").unwrap_err().to_string();
+        assert_eq!(words, "there is no file no-such here, nor a hotkey of that name");
     }
 
     #[test]

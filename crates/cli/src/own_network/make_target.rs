@@ -86,7 +86,7 @@ fn resolve(given: &[String], remembered: &[LocalGenerator]) -> anyhow::Result<Ve
             value
         } else {
             let known = remembered.iter().find(|known| known.name == *value).with_context(|| {
-                format!("`{value}` is not a generator; pass a preset from `sn17 miner presets`, a URL or a command")
+                format!("`{value}` is not a generator; pass `builtin:procedural`, a preset from `sn17 miner presets`, a URL or a command")
             })?;
             &known.value
         };

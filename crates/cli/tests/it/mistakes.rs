@@ -87,5 +87,4 @@ fn a_folder_without_images_is_not_offered_as_a_list() {
         &["folder of that name has no images", "cannot be reached"],
     );
     user.is_told(&format!("make ./empty {access}"), 1, &["a folder needs PNG, JPEG or WebP files"]);
-    user.is_told(&format!("make missing.png {access}"), 1, &["does not exist; check the path"]);
 }
