@@ -16,7 +16,7 @@ pub(crate) mod page;
 pub(crate) mod product;
 mod program;
 mod python;
-mod readme;
+pub(crate) mod readme;
 pub(crate) mod stacks;
 pub(crate) mod suites;
 mod wasm;

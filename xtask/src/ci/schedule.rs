@@ -13,7 +13,7 @@ use crate::edge::{self, Build};
 use crate::report::Report;
 use crate::test::build::{self, Packages, Programs};
 use crate::test::stacks::{self, EntryPoint};
-use crate::test::{self, archive, deployed, edges, guards, images, product, zips};
+use crate::test::{self, archive, deployed, edges, guards, images, product, readme, zips};
 use crate::workspace::Workspace;
 use crate::{book, lint, process};
 
@@ -142,6 +142,7 @@ impl Schedule<'_> {
         stacks::test_competition(self.workspace, &self.entry_points(Job::Aws, &edges), programs);
         stacks::test_on_demand(self.workspace, &self.entry_points(Job::Aws, &edges), programs);
         stacks::test_demo(self.workspace, &self.entry_points(Job::AwsOperations, &edges));
+        self.step(Job::AwsOperations, readme::run_first_deployment);
         stacks::test_overload(self.workspace, &self.overload_entry_points(&edges), programs);
         if let Some(report) = self.report_of(&[Job::Edges]) {
             edges::test_in_browser(self.workspace, &edges, &report);

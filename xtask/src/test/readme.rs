@@ -8,6 +8,7 @@ use anyhow::Context;
 use fs_err as fs;
 use walkdir::WalkDir;
 
+use crate::aws::local::Local;
 use crate::markdown::{self, Line};
 use crate::report::Report;
 use crate::workspace::Workspace;
@@ -29,6 +30,10 @@ const IN_EMPTY_FOLDER: [(&str, Option<&str>); 4] = [
 const README_EXAMPLES: [&str; 2] = ["As a client", "As a miner"];
 /// The contributor's first page, whose commands change a crate and test it.
 const FIRST_CHANGE: &str = "docs/internals/first-change.md";
+/// The operator's first page, whose `sh` blocks deploy to the emulator.
+const FIRST_DEPLOYMENT: &str = "docs/operators/first-deployment.md";
+const NETWORK_VARIABLES: [&str; 5] =
+    ["SN17_URL", "SN17_KEY", "SN17_ADMIN_KEY", "SN17_VALIDATOR_HOTKEY", "SN17_DATA"];
 
 /// Runs each page from top to bottom in a shell of its own, with the program that the demo builds.
 pub(crate) fn run(workspace: &Workspace, report: &Report) {
@@ -43,6 +48,19 @@ pub(crate) fn run(workspace: &Workspace, report: &Report) {
     report.check(FIRST_CHANGE, || run_in_copy(workspace, FIRST_CHANGE));
 }
 
+/// Runs the first deployment's commands that need no account. No other emulator may be running.
+pub(crate) fn run_first_deployment(workspace: &Workspace, report: &Report) {
+    report.check(FIRST_DEPLOYMENT, || {
+        let page = fs::read_to_string(workspace.root.join(FIRST_DEPLOYMENT))?;
+        let lines = markdown::lines(&page).filter(|line| line.code == Some("sh"));
+        let commands: Vec<&str> = lines.map(|line| line.text).collect();
+        // `cargo xtask` works only inside the checkout.
+        let folder = tempfile::tempdir_in(workspace.keep()).context("cannot make a folder")?;
+        run_commands(workspace, &commands.join("\n"), &mut readers_shell(workspace, folder.path())?)
+    });
+    report.check("first deployment, down", || Local::new(workspace).down());
+}
+
 fn run_in_empty_folder(workspace: &Workspace, page: &str, heading: Option<&str>) -> anyhow::Result<()> {
     let text = fs::read_to_string(workspace.root.join(page))?;
     let commands = match heading {
@@ -50,12 +68,21 @@ fn run_in_empty_folder(workspace: &Workspace, page: &str, heading: Option<&str>)
         None => shell_blocks(markdown::lines(&text)),
     };
     let folder = tempfile::tempdir().context("cannot make a folder")?;
+    run_commands(workspace, &commands, &mut readers_shell(workspace, folder.path())?)
+}
+
+/// A shell in `folder` that has the built programs on its `PATH`.
+fn readers_shell(workspace: &Workspace, folder: &Path) -> anyhow::Result<Command> {
     let built = workspace.target.join("debug");
     let mut shell = Command::new("bash");
-    shell.current_dir(folder.path()).env("PATH", tools::path_with(&[&built])?);
+    shell.current_dir(folder).env("PATH", tools::path_with(&[&built])?);
     // Commands save logins and hotkeys, and must not find those of whoever runs the tests.
-    shell.env("XDG_CONFIG_HOME", folder.path().join(".config"));
-    run_commands(workspace, &commands, &mut shell)
+    shell.env("XDG_CONFIG_HOME", folder.join(".config"));
+    // Otherwise, a page's commands could reach a real network of whoever runs the tests.
+    for variable in NETWORK_VARIABLES {
+        shell.env_remove(variable);
+    }
+    Ok(shell)
 }
 
 fn run_in_copy(workspace: &Workspace, page: &str) -> anyhow::Result<()> {
@@ -123,11 +150,11 @@ mod tests {
         }
     }
 
-    /// The job `aws-operations` runs `aws demo`. The page's other commands need an account, so they are only parsed.
+    /// The job `aws-operations` runs `aws demo` and the `sh` blocks. The page's other commands need an account.
     #[test]
     fn the_first_deployment_begins_with_the_demo_and_its_commands_parse() {
         let page = include_str!("../../../docs/operators/first-deployment.md");
-        assert_eq!(shell_blocks(markdown::lines(page)), "", "nothing runs these commands");
+        assert!(!shell_blocks(markdown::lines(page)).contains("sn17-aws"), "this would use a real account");
         assert_begins_with_the_demo_and_parses(page);
     }
 
