@@ -145,7 +145,7 @@ test("keys and addresses are taken as they were pasted", options, async () => {
     ]) {
         const [url, key] = [network.url + route + unseen, unseen + network.key + unseen];
         assert.ok((await works(["login", "--url", url, "--key", key])).includes(`${network.url} as tester`));
-        if (!url.includes("#")) await works(["login", url, "--key", key], { SN17_URL: url });
+        if (!/[#?]/.test(url)) await works(["login", url, "--key", key], { SN17_URL: url });
         await works(["login"], { SN17_URL: url, SN17_KEY: key });
         await works(["status", "--url", url, "--admin-key", admin + unseen]);
         await works(["keys", "list", "--url", url], { SN17_ADMIN_KEY: unseen + admin });

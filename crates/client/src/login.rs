@@ -30,8 +30,8 @@ pub use own::{LocalGenerator, LocalNetwork, OwnLogin, has_own, own_logins, save_
 const HERE: &str = "http://127.0.0.1:4443";
 /// What stands between the address and the token in a login link.
 const LINK_MARK: &str = "#/login/";
-/// What remains of [`LINK_MARK`] in a link that a mail or chat program has damaged.
-const LINK_TRACES: [&str; 3] = ["#", "%23", "/login/"];
+/// What remains of [`LINK_MARK`] in a link that a mail or chat program has damaged. A `?` shows a link scanner's wrapper.
+const LINK_TRACES: [&str; 4] = ["#", "%23", "/login/", "?"];
 
 #[derive(Args, Debug, Default)]
 pub struct AccessArgs {
