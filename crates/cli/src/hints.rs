@@ -23,6 +23,8 @@ const VALUE_QUOTES: &str =
     "put an option's value in quotes if it has spaces, and repeat the option for several values";
 const POSITIONAL_INPUT: &str = "pass the file without an option, such as: sn17 make props.csv";
 const POSITIONAL_OUTPUT: &str = "pass the output as the last argument, without an option";
+const POSITIONAL_BACKUP: &str =
+    "pass the backup's folder without an option; --data names the network's folder";
 const FORMAT: &str = "the extension of --out selects the format, such as: --out chair.stl";
 const GENERATORS: &str =
     "`sn17 generators` lists the generators; to add one, run `sn17 serve --generator NAME`";
@@ -33,7 +35,7 @@ const QUOTA: &str = "give a whole number of tasks, or 0 for no limit";
 const SYNONYMS: [(&[&str], &[&str]); 9] = [
     (&["--port", "-p", "--bind"], &["--listen", "--url"]),
     (&["--host", "--server", "--endpoint", "--base-url"], &["--listen", "--url"]),
-    (&["--output", "--out", "--output-dir", "--dir", "--folder"], &["--out", "--output", "--data"]),
+    (&["--output", "--out", "--output-dir", "--dir", "--folder"], &["--out", "--output"]),
     (&["--api-key", "--apikey", "--token", "--password", "--key"], &["--key", "--admin-key"]),
     (&["--model", "--provider", "--engine"], &["--generator"]),
     (&["--count", "--num", "--variants"], &["--results", "--limit"]),
@@ -118,6 +120,10 @@ impl<'a> Call<'a> {
         self.name == "sn17 make"
     }
 
+    fn has_backup_argument(&self) -> bool {
+        ["sn17 backup", "sn17 restore"].contains(&self.name.as_str())
+    }
+
     /// The command's option that is written as `word`, such as `--out`.
     fn option(&self, word: &str) -> Option<&'a Arg> {
         let long = word.strip_prefix("--")?;
@@ -144,6 +150,11 @@ impl<'a> Call<'a> {
         let has_output = self.command.get_positionals().any(|argument| argument.get_id() == "output");
         let tip = match unknown {
             "--output" | "--out" | "-o" if has_output => Some(POSITIONAL_OUTPUT.to_owned()),
+            "--output" | "--out" | "-o" | "--dir" | "--folder" if self.has_backup_argument() => {
+                Some(POSITIONAL_BACKUP.to_owned())
+            }
+            // clap suggests `--models`.
+            "--model" if self.option("--models").is_some() && !self.is_make() => None,
             "--list" | "--file" | "--input" | "--csv" if self.is_make() => Some(POSITIONAL_INPUT.to_owned()),
             "--stl" | "--obj" | "--glb" | "--ply" if self.is_make() => Some(FORMAT.to_owned()),
             _ => self.synonym(unknown).map(|option| format!("use {option} instead")),
@@ -163,6 +174,7 @@ impl<'a> Call<'a> {
         let name = &self.name;
         match name.as_str() {
             "sn17 make" => self.for_second_input(argument).to_owned(),
+            _ if self.follows_value(argument) => VALUE_QUOTES.to_owned(),
             "sn17 generators" => GENERATORS.to_owned(),
             "sn17 keys add" => format!("name the key's owner with --owner, such as: --owner '{argument}'"),
             _ if self.command.get_positionals().next().is_none() => {
@@ -253,6 +265,9 @@ mod tests {
             ("sn17 serve --port 8080", "use --listen instead"),
             ("sn17 serve fal", "needs an option"),
             ("sn17 keys add ann", "--owner 'ann'"),
+            ("sn17 keys add --owner Ann Lee", VALUE_QUOTES),
+            ("sn17 backup --out monday", POSITIONAL_BACKUP),
+            ("sn17 serve --model open", "'--models'"),
             ("sn17 spz convert a.spz --output a.ply", POSITIONAL_OUTPUT),
             ("sn17 objects name a Desk light", "with spaces in quotes"),
             ("sn17 objects show", "has these commands: list, "),

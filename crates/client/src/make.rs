@@ -68,7 +68,10 @@ pub fn run(args: &MakeArgs) -> anyhow::Result<()> {
     );
     anyhow::ensure!(!args.overwrite, "--overwrite applies only to a list of prompts, such as props.csv");
     anyhow::ensure!(
-        args.words.as_ref().or(args.prompt.as_ref()).is_none_or(|prompt| !prompt.is_empty()),
+        args.words
+            .as_ref()
+            .or(args.prompt.as_ref())
+            .is_none_or(|prompt| !sn17_wire::prompt::is_blank(prompt)),
         "the prompt is empty: describe the object, such as: sn17 make 'a red wooden robot'"
     );
     let image = views::front(args)?;
@@ -187,7 +190,7 @@ fn format_for(args: &MakeArgs, name: Option<&str>, target: &Target) -> anyhow::R
 /// Fails if `--out` names only a format.
 fn check_file_name(file: &Path) -> anyhow::Result<()> {
     let name = file.to_string_lossy().to_lowercase();
-    let format = name.trim_start_matches('.');
+    let format = name.strip_prefix('.').unwrap_or(&name);
     anyhow::ensure!(!crate::saved::FORMATS.contains(&format), "-o takes a file name, such as chair.{format}");
     Ok(())
 }

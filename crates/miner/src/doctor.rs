@@ -352,9 +352,9 @@ fn signature_advice(link: &Link, reason: &str) -> &'static str {
     } else if link.is_invited {
         "the network rejects this miner's signature; ask its operator for a new invitation"
     } else if link.axon.hotkey == link.keypair.hotkey() {
-        "--validator has this miner's own hotkey; pass the validator's, which `sn17 serve` prints beside `validator`"
+        "--validator has this miner's own hotkey; pass the validator's hotkey, which its operator can give you"
     } else {
-        "the validator rejects the signature; correct the HOTKEY of --validator, which `sn17 serve` prints beside `validator`"
+        "the validator rejects the signature; correct the HOTKEY of --validator, which the validator's operator can give you"
     }
 }
 

@@ -20,7 +20,7 @@ enum Step<'a> {
 pub(super) fn describe(error: &serde_json::Error, json: &str) -> String {
     let message = error.to_string();
     if json.trim().is_empty() {
-        return "the body is empty: send the JSON object that `/openapi.json` describes".to_owned();
+        return "the body is empty: send a JSON object".to_owned();
     }
     let Some(expected) = expected_type(&message) else { return message };
     // Serde reads an array as the fields of a struct, in their order, and would blame the first element.
@@ -152,7 +152,7 @@ mod tests {
             ("null", "the body must be an object"),
             ("[]", "the body must be an object"),
             (r#" [{"prompt": "a pot"}]"#, "the body must be an object"),
-            ("", "the body is empty: send the JSON object that `/openapi.json` describes"),
+            ("", "the body is empty: send a JSON object"),
         ] {
             assert_eq!(error_of(json), expected, "{json}");
         }

@@ -121,7 +121,7 @@ pub(super) async fn file(
 
 fn no_result(results: usize) -> Refusal {
     let advice = match results {
-        0 => "it has no results; poll `GET /v1/tasks/{id}` until `status` is `succeeded`, then use the URLs in `results`".to_owned(),
+        0 => "it has no results; poll `GET /v1/tasks/{id}` while `status` is `queued` or `running`, and then read `results` or `failure`".to_owned(),
         _ => format!("results are numbered from 1, and it has {results}; `GET /v1/tasks/{{id}}` lists their URLs"),
     };
     Refusal::not_found("no_result", format!("the task has no such result: {advice}"))
