@@ -165,7 +165,7 @@ test("the self-signed certificate is trusted once it is named", options, async (
     const variables = { SN17_ADMIN_KEY, SN17_KEY: network.key };
     for (const command of [fetch, ["status"], ["keys", "list"], ["login"]]) {
         const { stderr } = await run([...command, ...url], variables);
-        assert.match(stderr, /^error: .*name that file with --trust-certificate.*UnknownIssuer/);
+        assert.match(stderr, /^error: .*certificate is not trusted.*name that file with --trust-certificate/);
         await works([...command, ...url, ...trust], variables);
     }
     await works(fetch);

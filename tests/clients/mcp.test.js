@@ -150,7 +150,11 @@ test("on demand an assistant makes several objects, and finds, labels and repeat
 
     const objects = [{ name: "Green Chair", prompt: "a green chair", seed: 7 }, "a red pot"];
     const several = { folder: "props", objects, generators: "own", format: "splat" };
-    assert.match(await call("make_objects", several), /^error: .*`paid_calls`: 2.*\$0\.50/s);
+    // The limit includes one call for a retry.
+    assert.match(
+        await call("make_objects", several),
+        /^error: .*`paid_calls`: 3.*2 paid calls, about \$0\.50/s,
+    );
     await until(async () => /^All are saved/.test(await call("make_objects", { ...several, paid_calls: 2 })));
     assert.match(await call("make_objects", several), /^All are saved/);
     assert.ok((await readFile(join(home, "objects/props/Green Chair.splat"))).length > 0);
@@ -240,7 +244,7 @@ test("an assistant cancels a batch, and retries it only within the approved cost
 
     assert.match(
         await call("retry_batch", { batch: "props" }),
-        /^error: .*`paid_calls`: [23].*\$0\.(50|75)/s,
+        /^error: .*`paid_calls`: [34].*including 1 for retries.*\$0\.(50|75)/s,
     );
     assert.match(await call("find_objects", { status: "queued" }), /no object found/);
     assert.match(await call("retry_batch", { batch: "props", paid_calls: 3 }), /^Retrying [23] assets/);
