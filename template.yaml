@@ -2423,9 +2423,9 @@ Resources:
           let message = 'body is larger than ' + bytesMax + ' bytes';
           // An edge forwards photos to this stack.
           if (request.uri === '/v1/tasks' || (isForm && request.uri === '/add_task')) {
-            message += '; scale the picture down, or send its URL to /v1/tasks';
+            message += '; scale the image down, or send its URL to /v1/tasks';
           } else if (EDGE) {
-            message += '; ' + EDGE + ' takes larger ones';
+            message += '; ' + EDGE + ' accepts larger requests';
           }
           const headers = { 'content-type': { value: 'text/plain; charset=utf-8' } };
           // Miners' routes are in camel case.
