@@ -32,7 +32,7 @@ def the_client_of_replicate_takes_its_stand_in() -> None:
         client = replicate.Client(api_token=KEY, base_url=service.url)
         assert client.accounts.current().username == "me"
         version = client.models.get("firtoz/trellis").latest_version
-        given = {"images": [Path("picture.png")], "save_gaussian_ply": True}
+        given = {"images": [Path("picture.png")], "save_gaussian_ply": True, "generate_color": False}
         made, cancelled, failed = (client.predictions.create(version=version, input=given) for _ in range(3))
         made.wait()
         cancelled.cancel()
