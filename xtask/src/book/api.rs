@@ -1,5 +1,6 @@
 //! The book's page on the HTTP API: the routes and schemas of `openapi.json`, as Markdown.
 
+use std::collections::BTreeMap;
 use std::fmt::{self, Write as _};
 
 use serde_json::Value;
@@ -7,14 +8,25 @@ use serde_json::Value;
 /// The keywords of a schema that are printed after its type.
 const CONSTRAINTS: [&str; 8] =
     ["default", "minimum", "maximum", "minLength", "maxLength", "minItems", "maxItems", "pattern"];
+/// An error that this many operations share is described once, at the top of the page.
+const SHARED_MIN: usize = 5;
+
+/// A response's status and description.
+type Response<'a> = (&'a str, &'a str);
 
 pub(super) fn page(document: &Value) -> Result<String, fmt::Error> {
-    let mut page =
-        "# HTTP API\n\nEvery network serves this description as `/openapi.json`.\n\n## Routes\n".to_owned();
+    let mut page = "# HTTP API\n\nEvery network serves this description as `/openapi.json`.\n".to_owned();
+    let shared = shared_errors(document);
+    page +=
+        "\n## Shared errors\n\nThe body of an error is a `Problem`.\n\n| status | meaning |\n| --- | --- |\n";
+    for (status, description) in &shared {
+        writeln!(page, "| {status} | {} |", description.replace('\n', " "))?;
+    }
+    page += "\n## Routes\n";
     for (path, operations) in entries(&document["paths"]) {
         for (method, operation) in entries(operations) {
             writeln!(page, "\n### `{} {path}`", method.to_uppercase())?;
-            write_operation(&mut page, operation)?;
+            write_operation(&mut page, operation, &shared)?;
         }
     }
     page += "\n## Schemas\n";
@@ -25,7 +37,18 @@ pub(super) fn page(document: &Value) -> Result<String, fmt::Error> {
     Ok(page)
 }
 
-fn write_operation(page: &mut String, operation: &Value) -> fmt::Result {
+fn shared_errors(document: &Value) -> Vec<Response<'_>> {
+    let mut counts: BTreeMap<Response<'_>, usize> = BTreeMap::new();
+    let operations = entries(&document["paths"]).flat_map(|(_, operations)| entries(operations));
+    for (status, response) in operations.flat_map(|(_, operation)| entries(&operation["responses"])) {
+        if status.starts_with(['4', '5']) {
+            *counts.entry((status, text(&response["description"]))).or_default() += 1;
+        }
+    }
+    counts.into_iter().filter(|(_, count)| *count >= SHARED_MIN).map(|(error, _)| error).collect()
+}
+
+fn write_operation(page: &mut String, operation: &Value, shared: &[Response<'_>]) -> fmt::Result {
     writeln!(page, "\n**{}**\n\n{}", text(&operation["summary"]), text(&operation["description"]))?;
     if let Some(parameters) = operation["parameters"].as_array() {
         *page += "\n| parameter | in | type | meaning |\n| --- | --- | --- | --- |\n";
@@ -43,9 +66,17 @@ fn write_operation(page: &mut String, operation: &Value) -> fmt::Result {
     if let Some(body) = operation.get("requestBody") {
         writeln!(page, "\nRequest body: {}", contents(body))?;
     }
-    *page += "\n| status | body | meaning |\n| --- | --- | --- |\n";
+    *page += "\nResponses:\n\n| status | body | meaning |\n| --- | --- | --- |\n";
+    let mut shared_statuses = Vec::new();
     for (status, response) in entries(&operation["responses"]) {
-        writeln!(page, "| {status} | {} | {} |", contents(response), cell(&response["description"]))?;
+        if shared.contains(&(status, text(&response["description"]))) {
+            shared_statuses.push(status.as_str());
+        } else {
+            writeln!(page, "| {status} | {} | {} |", contents(response), cell(&response["description"]))?;
+        }
+    }
+    if !shared_statuses.is_empty() {
+        writeln!(page, "\n[Shared errors](#shared-errors): {}.", shared_statuses.join(", "))?;
     }
     Ok(())
 }
@@ -148,6 +179,16 @@ mod tests {
             "| 200 | `image/png` | A file |",
         ] {
             assert!(page.lines().any(|found| found == line), "{line}\n{page}");
+        }
+    }
+
+    #[test]
+    fn an_error_that_enough_routes_share_is_described_once() {
+        let route = json!({"get": {"responses": {"401": {"description": "No key"}}}});
+        for (routes, descriptions) in [(SHARED_MIN - 1, SHARED_MIN - 1), (SHARED_MIN, 1)] {
+            let paths: BTreeMap<_, _> = (0..routes).map(|number| (format!("/{number}"), &route)).collect();
+            let page = page(&json!({"paths": paths})).unwrap();
+            assert_eq!(page.matches("No key").count(), descriptions, "{page}");
         }
     }
 

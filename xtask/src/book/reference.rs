@@ -35,10 +35,11 @@ pub(super) fn add(workspace: &Workspace, sources: &Path, options: Options) -> an
 /// Has each program write its page into the empty `folder`, and returns the programs' names. A program's clap definition is private,
 /// so a unit test of the program writes the page.
 fn write_options(workspace: &Workspace, folder: &Path) -> anyhow::Result<Vec<String>> {
-    for packages in [Packages::Product, Packages::Aws] {
+    // The GPU workers define their options in a library.
+    for (packages, targets) in [(Packages::Product, &["--bins"][..]), (Packages::Aws, &["--bins", "--lib"])] {
         println!("generating the options of {}", packages.name());
         let mut command = packages.cargo_test(workspace);
-        command.args(["--quiet", "--bins", "options_page"]).env("SN17_REFERENCE_DIR", folder);
+        command.args(targets).args(["--quiet", "options_page"]).env("SN17_REFERENCE_DIR", folder);
         process::succeed(&mut command, BUILD_LIMIT)?;
     }
     let mut programs = Vec::new();
