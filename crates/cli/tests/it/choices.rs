@@ -381,6 +381,6 @@ fn blind_choices_are_made_by_pictures_and_measure_a_judge_also_from_a_folder() {
     user.is_told(
         &format!("judge try --choices chosen --judge-url {}", broken.url()),
         1,
-        &["(3 of 3)", "answered 400"],
+        &["(3 of 3)", "responded with 400"],
     );
 }
