@@ -1,5 +1,7 @@
 //! Repeats a run's rounds, and decides when to wait and when to give up.
 
+use std::time::Duration;
+
 use sn17_program::terminal::printable;
 use tokio::time::Instant;
 
@@ -9,11 +11,16 @@ use super::run::ListRun;
 use crate::api::error::CallError;
 use crate::patience::PATIENCE;
 
+/// How long a run that skips open tasks waits for source meshes. A miner uploads its source mesh after its splat, so an asset is
+/// reported as done a moment before its file can be saved.
+pub(super) const SOURCE_MESH_GRACE: Duration = Duration::from_secs(30);
+
 impl ListRun<'_> {
     pub(super) async fn run_rounds(&mut self) -> anyhow::Result<()> {
         let waits = self.settings.waits;
         let begun = Instant::now();
         let mut answered_at = begun;
+        let mut first_answered_at = None;
         loop {
             // Before giving up, the run polls every task.
             let is_last_round = !waits && self.pace.blockage.is_too_long(begun.elapsed());
@@ -23,7 +30,14 @@ impl ListRun<'_> {
                 answered_at = Instant::now();
             }
             match round {
-                Ok(_) if self.settings.skips_open => return Ok(()),
+                Ok(_) if self.settings.skips_open => {
+                    // The first round may take minutes, because it saves every object that is ready.
+                    let waited = first_answered_at.get_or_insert(answered_at).elapsed();
+                    if !self.expects_source_mesh(waited) {
+                        return Ok(());
+                    }
+                    self.pace.tell("waiting for the source meshes of finished assets".to_owned());
+                }
                 Ok(Some(reason)) if is_last_round && self.pace.blockage.is_too_long(begun.elapsed()) => {
                     anyhow::bail!("no generator could work for two minutes: {reason}; the tasks stay open");
                 }
@@ -69,6 +83,11 @@ impl ListRun<'_> {
         }
         self.blocked_by = self.blocking_cause();
         requested.map(|()| self.blocked_by.clone())
+    }
+
+    pub(super) fn expects_source_mesh(&self, waited: Duration) -> bool {
+        let awaits_mesh = |item: &Item| item.state == State::Open && item.seen == Seen::AwaitingMesh;
+        waited < SOURCE_MESH_GRACE && self.items.iter().any(awaits_mesh)
     }
 
     /// Why the oldest open task is blocked, if all open tasks are blocked.

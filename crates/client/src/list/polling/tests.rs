@@ -14,6 +14,7 @@ use sn17_test_support::mock_server::{Mock, answer};
 use super::*;
 use crate::api::Api;
 use crate::examples::{paused, task, tetrahedron, with_source_mesh};
+use crate::list::rounds::SOURCE_MESH_GRACE;
 use crate::list::run::Settings;
 use crate::list::source::List;
 use crate::mesh::MeshArgs;
@@ -164,6 +165,32 @@ async fn every_mesh_format_waits_for_the_source_mesh() {
     let mut run = network.run_as(MeshFormat::Stl).await;
     run.round(false).await.unwrap();
     assert_eq!(run.items[0].seen, Seen::AwaitingMesh);
+}
+
+#[tokio::test]
+async fn a_run_that_skips_open_tasks_waits_briefly_for_a_source_mesh() {
+    let network = Network::start(2).await;
+    network.set(0..1, with_source_mesh(false));
+    let mut run = network.run().await;
+    run.settings = Settings { skips_open: true, ..Settings::default() };
+    run.round(false).await.unwrap();
+    assert!(run.expects_source_mesh(SOURCE_MESH_GRACE.saturating_sub(Duration::from_millis(1))));
+    assert!(!run.expects_source_mesh(SOURCE_MESH_GRACE));
+
+    network.server.asked();
+    let first_task = format!("{ID_PREFIX}{:012}", 0);
+    let upload_after_first_read = async {
+        while !network.server.asked().iter().any(|asked| asked.line.contains(&first_task)) {
+            tokio::task::yield_now().await;
+        }
+        network.set(0..1, with_source_mesh(true));
+        std::future::pending().await
+    };
+    tokio::select! {
+        outcome = run.run_rounds() => outcome.unwrap(),
+        () = upload_after_first_read => {}
+    }
+    assert_eq!((run.places(&State::Saved), run.places(&State::Open)), (vec![0], vec![1]));
 }
 
 #[tokio::test]
