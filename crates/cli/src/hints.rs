@@ -174,8 +174,8 @@ impl<'a> Call<'a> {
         let name = &self.name;
         match name.as_str() {
             "sn17 make" => self.for_second_input(argument).to_owned(),
-            _ if self.follows_value(argument) => VALUE_QUOTES.to_owned(),
             "sn17 generators" => GENERATORS.to_owned(),
+            "sn17 keys add" if self.words.iter().any(|word| word == "--owner") => VALUE_QUOTES.to_owned(),
             "sn17 keys add" => format!("name the key's owner with --owner, such as: --owner '{argument}'"),
             _ if self.command.get_positionals().next().is_none() => {
                 format!("this value needs an option before it; `{name} -h` lists the options")
@@ -264,7 +264,9 @@ mod tests {
             ("sn17 make lamp --trangles 500", "similar argument"),
             ("sn17 serve --port 8080", "use --listen instead"),
             ("sn17 serve fal", "needs an option"),
+            ("sn17 serve --data d fal", "needs an option"),
             ("sn17 keys add ann", "--owner 'ann'"),
+            ("sn17 keys add --team props ann", "--owner 'ann'"),
             ("sn17 keys add --owner Ann Lee", VALUE_QUOTES),
             ("sn17 backup --out monday", POSITIONAL_BACKUP),
             ("sn17 serve --model open", "'--models'"),
