@@ -249,7 +249,7 @@ fn surface_of_unknown(path: &str, surfaces: &[(&str, Surface)]) -> Surface {
 
 async fn unknown_method(request: Request) -> Refusal {
     let path = request.uri().path();
-    let words = client::right_method(path).or_else(|| v1::right_method(path));
+    let words = client::right_method(path).or_else(|| v1::right_method(request.method(), path));
     words.map_or_else(Refusal::method_not_allowed, Refusal::wrong_method)
 }
 

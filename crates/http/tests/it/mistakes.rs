@@ -102,6 +102,8 @@ async fn a_wrong_path_or_method_is_told_the_right_one() {
         (Method::POST, "/v1/tasks/7/delete", 404, "`DELETE /v1/tasks/{id}`"),
         (Method::DELETE, "/v1/tasks", 405, "`DELETE /v1/tasks/{id}`"),
         (Method::GET, "/v1/tasks/7/cancel", 405, "`-X POST`"),
+        (Method::DELETE, "/v1/tasks/7/trash", 405, "`Allow` header"),
+        (Method::GET, "/v1/batches/7/rows", 405, "/assets`"),
         (Method::PUT, "/v1/tasks/7", 405, "PATCH changes"),
         (Method::POST, "/v1/usage", 405, "`Allow` header"),
     ] {

@@ -137,7 +137,7 @@ fn advice_for(field: &str) -> &'static str {
         "api_key" | "key" | "token" => "; send the API key in the header `Authorization: Bearer KEY`",
         "idempotency_key" => "; send it in the header `Idempotency-Key`",
         "negative_prompt" | "style" | "quality" | "steps" => {
-            "; a generator's own settings go in `options`, and `GET /v1/generators` lists them"
+            "; on an on-demand network, a generator's own settings go in `options`, and `GET /v1/generators` lists them"
         }
         _ => "",
     }

@@ -35,7 +35,7 @@ mod trash;
 use axum::body::Body;
 use axum::extract::Path;
 use axum::http::header::CONTENT_TYPE;
-use axum::http::{HeaderMap, HeaderValue, StatusCode};
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::response::Response;
 use sn17_core::TaskId;
 use sn17_core::policy::Policy;
@@ -175,17 +175,21 @@ fn similar_path(path: &str) -> Option<&'static str> {
 }
 
 /// What a client is told if a path of this API does not take its method.
-pub(super) fn right_method(path: &str) -> Option<&'static str> {
+pub(super) fn right_method(method: &Method, path: &str) -> Option<&'static str> {
     Some(match segments(path)[..] {
         ["v1", "tasks"] => {
             "Method not allowed: POST creates a task and GET lists tasks; to delete a task, use `DELETE /v1/tasks/{id}`"
         }
+        ["v1", "batches", _, "rows"] => {
+            "Method not allowed: POST submits rows; to read a batch, use `GET /v1/batches/{batch}/assets`"
+        }
+        // Only curl's default is a forgotten method. A DELETE may be meant to undo what POST does.
         [
             "v1",
             ..,
             "batch" | "again" | "cancel" | "trash" | "restore" | "purge" | "keep" | "webhook" | "lists"
-            | "rows" | "retry" | "login",
-        ] => "Method not allowed: this path takes POST; with curl, add `-X POST`",
+            | "retry" | "login",
+        ] if method == Method::GET => "Method not allowed: this path takes POST; with curl, add `-X POST`",
         ["v1", "tasks", _] => {
             "Method not allowed: GET reads a task, PATCH changes its name and tags, and DELETE deletes it; to cancel it, use `POST /v1/tasks/{id}/cancel`"
         }
