@@ -30,8 +30,8 @@ pub use own::{LocalGenerator, LocalNetwork, OwnLogin, has_own, own_logins, save_
 const HERE: &str = "http://127.0.0.1:4443";
 /// What stands between the address and the token in a login link.
 const LINK_MARK: &str = "#/login/";
-/// What remains of [`LINK_MARK`] in a link that a mail or chat program has damaged. A `?` shows a link scanner's wrapper.
-const LINK_TRACES: [&str; 4] = ["#", "%23", "/login/", "?"];
+const LINK_ADVICE: &str = "a login link contains `#/login/`. Copy the whole link, in quotes. If a mail or chat program has \
+                           changed the link, ask for the original. To log in with an API key instead, give the network's own URL with --url";
 
 #[derive(Args, Debug, Default)]
 pub struct AccessArgs {
@@ -128,23 +128,21 @@ pub fn run(LoginArgs { link, access: args }: &LoginArgs) -> anyhow::Result<()> {
 /// Fails unless `url` can only mean the network that the API key is for. `configured` is from --url or `SN17_URL`.
 /// The errors do not repeat `url`, which may contain a token.
 fn check_named_url(url: &str, configured: Option<&str>) -> anyhow::Result<()> {
-    let is_damaged_link = LINK_TRACES.iter().any(|trace| url.contains(trace));
-    anyhow::ensure!(
-        is_web_url(url) && !is_damaged_link,
-        "this is not a login link: copy the whole link, in quotes, or give the network's URL with --url"
-    );
     anyhow::ensure!(
         configured.is_none_or(|configured| network_url(configured) == network_url(url)),
-        "this is not a login link, and --url or SN17_URL names another network: copy the whole link, in quotes, \
-         or give the network's URL only with --url"
+        "this is not a login link, and --url or SN17_URL names another network: {LINK_ADVICE}"
     );
+    anyhow::ensure!(configured.is_some() || is_origin(url), "this is not a login link: {LINK_ADVICE}");
     Ok(())
 }
 
-/// The scheme is required, so that an API key in this place is never looked up as a host name.
-fn is_web_url(text: &str) -> bool {
-    let scheme = meant(text).split_once("://").map(|(scheme, _)| scheme.to_ascii_lowercase());
-    matches!(scheme.as_deref(), Some("http" | "https"))
+/// Whether `text` has only a scheme, a host and a port. A link scanner, a link shortener or a click tracker keeps the original link
+/// after its own host. The scheme is required, so that an API key in this place is never looked up as a host name.
+fn is_origin(text: &str) -> bool {
+    let Some((scheme, host)) = meant(text).split_once("://") else { return false };
+    let is_in_host = |letter: char| letter.is_alphanumeric() || "-_.:[]".contains(letter);
+    let is_web = ["http", "https"].contains(&scheme.to_ascii_lowercase().as_str());
+    is_web && host.trim_end_matches('/').chars().all(is_in_host)
 }
 
 impl Login {

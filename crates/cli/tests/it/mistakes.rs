@@ -47,8 +47,14 @@ fn a_tiny_length_without_a_unit_gets_a_warning() {
 #[test]
 fn a_damaged_login_link_gets_no_key_and_is_not_printed() {
     let user = new_user();
-    for rest in ["#/logi/t0ken", "%23%2Flogin%2Ft0ken", "login/t0ken", "url?u=https-3A__host_-23_login_t0ken"]
-    {
+    for rest in [
+        "#/logi/t0ken",
+        "%23%2Flogin%2Ft0ken",
+        "login/t0ken",
+        "url?u=https-3A__host_-23_login_t0ken",
+        "c/t0ken",
+        "s/t0ken0123456789a",
+    ] {
         let ended = user.run(&format!("login '{}/{rest}' --key k", closed_url()));
         let said = String::from_utf8_lossy(&ended.stderr);
         assert!(said.contains("not a login link"), "{rest}: {said}");
