@@ -150,11 +150,19 @@ mod tests {
         }
     }
 
+    fn may_use_an_account(line: &str) -> bool {
+        const LOCAL_COMMANDS: [&str; 3] = ["up", "down", "env --local"];
+        let is_local = |command: &str| LOCAL_COMMANDS.iter().any(|local| command.starts_with(local));
+        line.contains("sn17-aws") || !line.split("xtask aws ").skip(1).all(is_local)
+    }
+
     /// The job `aws-operations` runs `aws demo` and the `sh` blocks. The page's other commands need an account.
     #[test]
     fn the_first_deployment_begins_with_the_demo_and_its_commands_parse() {
         let page = include_str!("../../../docs/operators/first-deployment.md");
-        assert!(!shell_blocks(markdown::lines(page)).contains("sn17-aws"), "this would use a real account");
+        for line in markdown::lines(page).filter(|line| line.code == Some("sh")) {
+            assert!(!may_use_an_account(line.text), "this would use a real account: {}", line.text);
+        }
         assert_begins_with_the_demo_and_parses(page);
     }
 
