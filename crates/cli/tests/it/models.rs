@@ -200,6 +200,7 @@ fn check_and_verify_take_a_set_or_a_folder() {
         user.is_refused(&format!("{command} open"), &["`sn17 models get open` downloads it"]);
     }
     for line in ["models check mine", "bench --generator builtin:procedural --models mine"] {
-        user.is_refused(line, &["there is no such folder; `sn17 models get --to mine`"]);
+        user.is_refused(line, &["there is no such set or folder; name the set `open`"]);
     }
+    user.is_refused("models check my/own", &["there is no such folder; `sn17 models get --to my/own`"]);
 }

@@ -16,10 +16,20 @@ pub(crate) fn for_no_models(folder: &Path) -> String {
         None if folder.is_dir() => {
             format!("it has no {FILE_NAME}; `sn17 models get --to {shown}` puts the open set there")
         }
+        None if is_bare_word(folder) => String::from(
+            "there is no such set or folder; name the set `open`, `original` or `synthetic` (`sn17 models` lists them), or a \
+             folder that `sn17 models get --to DIR` has filled",
+        ),
         None => format!(
             "there is no such folder; `sn17 models get --to {shown}` puts the open set there, and `sn17 models` lists the sets"
         ),
     }
+}
+
+/// Whether the user may have meant the name of a set. `serve` has put the current folder before it.
+fn is_bare_word(folder: &Path) -> bool {
+    let here = std::env::current_dir().unwrap_or_default();
+    folder.strip_prefix(here).unwrap_or(folder).parent() == Some(Path::new(""))
 }
 
 /// For a folder with a file that is missing, or is not that of its manifest.
@@ -40,6 +50,22 @@ pub fn for_damage(manifest: &Manifest, folder: &Path) -> String {
         }
         ModelSet::Synthetic | ModelSet::Original | ModelSet::Other => {
             "copy the set again, or recreate it with `sn17 models export`".to_owned()
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_mistyped_set_is_answered_with_the_sets() {
+        let here = std::env::current_dir().unwrap();
+        for (name, is_word) in [("syntetic", true), ("nowhere/mine", false)] {
+            for folder in [Path::new(name), here.join(name).as_path()] {
+                let advice = for_no_models(folder);
+                assert_eq!(advice.contains("`open`, `original` or `synthetic`"), is_word, "{advice}");
+            }
         }
     }
 }
