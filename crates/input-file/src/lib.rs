@@ -6,5 +6,5 @@ pub mod policy_file;
 pub mod table;
 mod text;
 
-pub use bounded::{PICTURE_BYTES_MAX, read_within};
+pub use bounded::{PICTURE_BYTES_MAX, open, read_within};
 pub use text::{LIST_BYTES_MAX, TextFile, WRITTEN_BYTES_MAX, decode_text};

@@ -11,7 +11,8 @@ use crate::{TextFile, WRITTEN_BYTES_MAX};
 
 /// Maximum number of names that an error proposes.
 const PROPOSED_MAX: usize = 3;
-const IF_MISSING: &str = "correct the path, or name a built-in policy: `on-demand`, `default` or `small` \
+/// Follows the remedy for any file that cannot be read.
+const IF_MISSING: &str = "or name a built-in policy: `on-demand`, `default` or `small` \
     (`sn17 policy > FILE` writes a policy file to edit)";
 
 /// What `--policy` asks for. A file without the part `on_demand` only changes settings, so its meaning depends on the network.
@@ -35,7 +36,7 @@ impl Request {
         match name.to_str().and_then(FullPolicy::named) {
             _ if name.exists() => read_file(name),
             Some(policy) => Ok(Self { policy, if_on_demand: None, file: None }),
-            None => read_file(name).map_err(|error| anyhow::anyhow!("{error:#}; {IF_MISSING}")),
+            None => read_file(name).map_err(|error| anyhow::anyhow!("{error:#}, {IF_MISSING}")),
         }
     }
 

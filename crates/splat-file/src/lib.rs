@@ -16,7 +16,6 @@ mod thin;
 mod turn;
 mod up;
 
-use std::fs::File;
 use std::io::{BufRead, BufReader, Read as _, Seek, SeekFrom};
 use std::path::Path;
 
@@ -57,7 +56,7 @@ fn read_upright(path: &Path, up: UpAxes) -> anyhow::Result<(Imported, Vec<String
     let inside = sog::description_in(path);
     let path = inside.as_deref().unwrap_or(path);
     ensure!(!path.is_dir(), "{} is a folder: give the splat file in it", path.display());
-    let file = File::open(path).with_context(|| format!("cannot open {}", path.display()))?;
+    let file = sn17_input_file::open(path)?;
     let source = BufReader::with_capacity(128 << 10, file);
     import_upright(source, path.parent(), &own_limits(), up).map_err(|error| {
         let advice =

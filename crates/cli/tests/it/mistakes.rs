@@ -13,6 +13,14 @@ fn an_error_has_no_low_level_causes() {
 }
 
 #[test]
+fn a_missing_input_file_gets_a_remedy() {
+    let user = new_user();
+    for line in ["score missing.spz --prompt lamp", "render missing.spz -o a.png"] {
+        user.is_refused(line, &["cannot read missing.spz: No such file or directory; correct the path"]);
+    }
+}
+
+#[test]
 fn a_wrong_command_line_gets_a_hint() {
     new_user().is_told("make a red robot", 2, &["put the prompt in quotes"]);
 }
