@@ -14,6 +14,8 @@ const PROPOSED_MAX: usize = 3;
 /// Follows the remedy for any file that cannot be read.
 const IF_MISSING: &str = "or name a built-in policy: `on-demand`, `default` or `small` \
     (`sn17 policy > FILE` writes a policy file to edit)";
+const IF_MALFORMED: &str =
+    "correct the file, which must be JSON (`sn17 policy` prints a valid policy to copy and edit)";
 
 /// What `--policy` asks for. A file without the part `on_demand` only changes settings, so its meaning depends on the network.
 #[derive(Clone, Debug)]
@@ -76,7 +78,7 @@ fn read_file(file: &Path) -> anyhow::Result<Request> {
     let policy = sn17_wire::policy::full_from_json(text.as_str()).map_err(|error| {
         match unknown_name(&error.to_string()).and_then(|name| proposal(name, text.as_str())) {
             Some(words) => text.fault(&error, &words),
-            None => text.malformed(&error),
+            None => anyhow::anyhow!("{}; {IF_MALFORMED}", text.malformed(&error)),
         }
     });
     let no_policy = || format!("{} is not a policy", file.display());
@@ -261,8 +263,12 @@ mod tests {
     fn a_broken_policy_is_quoted() {
         let error = format!("{:#}", read_text("{\n  \"tasks\": {\"copies\": 2,}\n}").unwrap_err());
         assert!(
-            error.contains("line 2") && error.ends_with("in `\"tasks\": {\"copies\": 2,}`: trailing comma"),
+            error.contains("line 2") && error.contains("in `\"tasks\": {\"copies\": 2,}`: trailing comma;"),
             "{error}"
         );
+        for text in ["{,}", "", "tasks: 1", r#"{"tasks": {"copies": "2"}}"#] {
+            let error = format!("{:#}", read_text(text).unwrap_err());
+            assert!(error.ends_with(IF_MALFORMED), "{error}");
+        }
     }
 }

@@ -81,7 +81,7 @@ impl TextFile {
     pub fn malformed(&self, error: &serde_json::Error) -> anyhow::Error {
         let words = error.to_string();
         let reason = words.rsplit_once(" at line ").map_or(words.as_str(), |(reason, _)| reason);
-        self.fault(error, reason)
+        self.fault(error, &without_rust_type(reason))
     }
 
     /// As [`malformed`](Self::malformed), in other words.
@@ -99,6 +99,20 @@ impl TextFile {
         }
         anyhow::Error::msg(words)
     }
+}
+
+/// Says "a whole number" where serde ends its reason with a type such as `u8`.
+fn without_rust_type(reason: &str) -> String {
+    let Some((found, expected)) = reason.rsplit_once(", expected ") else { return reason.to_owned() };
+    let expected = match expected {
+        "u8" => "a whole number from 0 to 255",
+        "u16" => "a whole number from 0 to 65535",
+        "u32" => "a whole number from 0 to 4294967295",
+        "u64" | "usize" => "a whole number, 0 or more",
+        "f32" | "f64" => "a number",
+        other => other,
+    };
+    format!("{found}, expected {expected}")
 }
 
 /// The part of a line around a column that is counted in bytes from 1, and that column in characters.
@@ -331,7 +345,9 @@ mod tests {
         let typed = fault("{\n  \"a\": \"one\"\n}");
         assert!(
             typed.starts_with("line 2, column ")
-                && typed.ends_with("in `\"a\": \"one\"`: invalid type: string \"one\", expected u8"),
+                && typed.ends_with(
+                    "in `\"a\": \"one\"`: invalid type: string \"one\", expected a whole number from 0 to 255"
+                ),
             "{typed}"
         );
         let typographic = fault("{“a”: 1}");
