@@ -77,7 +77,7 @@ fn damage(text: &str) -> anyhow::Result<(Damage, f32)> {
     let names = Damage::ALL.map(|damage| format!("{damage:?}").to_lowercase());
     let known = names.iter().position(|known| known == name).with_context(|| {
         format!(
-            "there is no generator {BUILT_IN}{name}; there are {WHOLE}, {KNOWN_ONLY}, and with a damage {}",
+            "there is no generator {BUILT_IN}{name}; use {BUILT_IN}{WHOLE} or {BUILT_IN}{KNOWN_ONLY}, or {BUILT_IN}DEFECT to test scoring with one of these defects: {}",
             names.join(", ")
         )
     })?;
@@ -97,5 +97,6 @@ mod tests {
         assert_eq!(damage("missing=1"), Ok(Some((Damage::Missing, 1.0))));
         assert!(damage("noise=1.1").unwrap_err().contains("from 0 to 1"));
         assert!(damage("nois").unwrap_err().contains("noise, missing, floaters"));
+        assert!(damage("procedral").unwrap_err().contains("; use builtin:procedural or "));
     }
 }
