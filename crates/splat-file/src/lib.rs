@@ -189,6 +189,9 @@ fn advice(error: &ImportError) -> Option<&'static str> {
     if matches!(error, ImportError::Unknown) {
         return Some("a mesh must be GLB, glTF, OBJ or PLY");
     }
+    if matches!(error, ImportError::Text { .. }) {
+        return Some("pass a splat or mesh file, such as SPZ, PLY or GLB");
+    }
     if let ImportError::Splat(error) = error { splat_advice(error) } else { None }
 }
 

@@ -21,6 +21,13 @@ fn a_missing_input_file_gets_a_remedy() {
 }
 
 #[test]
+fn a_text_file_in_place_of_an_object_gets_a_remedy() {
+    let user = new_user();
+    std::fs::write(user.path("notes.txt"), "hi\n").unwrap();
+    user.is_refused("render notes.txt -o a.png", &["pass a splat or mesh file", "this is a text file"]);
+}
+
+#[test]
 fn a_wrong_command_line_gets_a_hint() {
     new_user().is_told("make a red robot", 2, &["put the prompt in quotes"]);
 }
