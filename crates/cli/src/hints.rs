@@ -12,6 +12,8 @@ use crate::Cli;
 
 const MAKE: &str = "to generate an object, run: sn17 make 'a red wooden robot'";
 const DOWNLOAD: &str = "to download an object, run `sn17 make --task NAME` with its name or task ID";
+const SEARCH: &str = "to list or search your objects, run: sn17 objects list [WORDS]";
+const USAGE: &str = "`GET /v1/usage` shows your API key's limits and cost; an operator sees every key's cost with `sn17 keys list`";
 const INPUT: &str = "give a prompt, an image or a list, such as: sn17 make 'a red wooden robot'";
 const QUOTES: &str = "put the prompt in quotes, such as: sn17 make 'a red wooden robot'";
 const IMAGES: &str = "to use several images, pass their folder; for views of one object, use --front, --left, --back and --right";
@@ -30,6 +32,16 @@ const GENERATORS: &str =
     "`sn17 generators` lists the generators; to add one, run `sn17 serve --generator NAME`";
 const DIGITS: &str = "give a whole number, without a unit or separators";
 const QUOTA: &str = "give a whole number of tasks, or 0 for no limit";
+const CONFLICT: &str = "leave out one of them, and run the command again";
+const NO_VALUE: &str = "this option takes no value: give it alone to turn it on, or leave it out";
+
+/// Commands that other programs have, and how to do the same here.
+const COMMAND_SYNONYMS: [(&[&str], &str); 4] = [
+    (&["generate", "gen", "create", "new"], MAKE),
+    (&["download", "get", "save", "fetch"], DOWNLOAD),
+    (&["search", "find", "list", "ls", "tasks", "history"], SEARCH),
+    (&["usage", "quota", "cost", "credits", "balance"], USAGE),
+];
 
 /// Options that other programs have, and ours for the same purpose. The first one that a command has is suggested.
 const SYNONYMS: [(&[&str], &[&str]); 9] = [
@@ -98,6 +110,10 @@ impl<'a> Call<'a> {
             return Some(Hint::Instead(if is_quota { QUOTA } else { DIGITS }.to_owned()));
         }
         match error.kind() {
+            ErrorKind::ValueValidation => for_range(&error.source()?.to_string()).map(Hint::Instead),
+            ErrorKind::ArgumentConflict if context(error, ContextKind::InvalidArg).is_some() => {
+                Some(Hint::Beside(CONFLICT.to_owned()))
+            }
             ErrorKind::InvalidSubcommand => {
                 self.for_unknown_command(context(error, ContextKind::InvalidSubcommand)?)
             }
@@ -132,18 +148,16 @@ impl<'a> Call<'a> {
 
     fn for_unknown_command(&self, unknown: &str) -> Option<Hint> {
         let is_about_objects = ["sn17", "sn17 objects", "sn17 assets"].contains(&self.name.as_str());
-        match unknown {
-            "generate" | "gen" | "create" | "new" if is_about_objects => Some(Hint::Instead(MAKE.to_owned())),
-            "download" | "get" | "save" | "fetch" if is_about_objects => {
-                Some(Hint::Instead(DOWNLOAD.to_owned()))
-            }
-            _ if self.name == "sn17" => None,
-            _ => {
-                let shown = self.command.get_subcommands().filter(|command| !command.is_hide_set());
-                let names: Vec<&str> = shown.map(Command::get_name).collect();
-                Some(Hint::Beside(format!("`{}` has these commands: {}", self.name, names.join(", "))))
-            }
+        let synonym = COMMAND_SYNONYMS.iter().find(|(theirs, _)| theirs.contains(&unknown));
+        if is_about_objects && let Some((_, tip)) = synonym {
+            return Some(Hint::Instead((*tip).to_owned()));
         }
+        if self.name == "sn17" {
+            return None;
+        }
+        let shown = self.command.get_subcommands().filter(|command| !command.is_hide_set());
+        let names: Vec<&str> = shown.map(Command::get_name).collect();
+        Some(Hint::Beside(format!("`{}` has these commands: {}", self.name, names.join(", "))))
     }
 
     fn for_unknown_option(&self, unknown: &str) -> Option<Hint> {
@@ -173,11 +187,12 @@ impl<'a> Call<'a> {
     fn for_extra_argument(&self, argument: &str) -> String {
         let name = &self.name;
         match name.as_str() {
+            _ if self.is_value_of_flag(argument) => NO_VALUE.to_owned(),
             "sn17 make" => self.for_second_input(argument).to_owned(),
             "sn17 generators" => GENERATORS.to_owned(),
             "sn17 keys add" if self.words.iter().any(|word| word == "--owner") => VALUE_QUOTES.to_owned(),
             "sn17 keys add" => format!("name the key's owner with --owner, such as: --owner '{argument}'"),
-            _ if self.command.get_positionals().next().is_none() => {
+            _ if argument.contains(' ') || self.command.get_positionals().next().is_none() => {
                 format!("this value needs an option before it; `{name} -h` lists the options")
             }
             _ => format!("put a value with spaces in quotes; `{name} -h` shows the arguments"),
@@ -201,6 +216,17 @@ impl<'a> Call<'a> {
         }
     }
 
+    /// Whether `argument` is meant to turn a flag on or off, as in `--mesh true`.
+    fn is_value_of_flag(&self, argument: &str) -> bool {
+        let is_flag =
+            |word: &str| self.option(word).is_some_and(|option| !option.get_action().takes_values());
+        ["true", "false", "yes", "no", "on", "off"].contains(&argument)
+            && self
+                .words
+                .windows(2)
+                .any(|words| matches!(words, [option, last] if last == argument && is_flag(option)))
+    }
+
     /// Whether `argument` comes right after an option's value, as `lamp` does in `--name Desk lamp`.
     fn follows_value(&self, argument: &str) -> bool {
         let takes_value =
@@ -209,6 +235,16 @@ impl<'a> Call<'a> {
             .windows(3)
             .any(|words| matches!(words, [option, _, last] if last == argument && takes_value(option)))
     }
+}
+
+/// Puts clap's `0 is not in 1..=255` into words.
+fn for_range(cause: &str) -> Option<String> {
+    let (_, range) = cause.split_once(" is not in ")?;
+    let (least, most) = range.split_once("..")?;
+    Some(match most.strip_prefix('=') {
+        Some(most) => format!("give a whole number from {least} to {most}"),
+        None => format!("give a whole number, {least} or more"),
+    })
 }
 
 fn is_quota_option(usage: &str) -> bool {
@@ -246,6 +282,16 @@ mod tests {
         for (line, hint) in [
             ("sn17 generate", MAKE),
             ("sn17 objects download chair", DOWNLOAD),
+            ("sn17 objects search chair", SEARCH),
+            ("sn17 list", SEARCH),
+            ("sn17 assets list", SEARCH),
+            ("sn17 usage", USAGE),
+            ("sn17 make lamp -n 0", "give a whole number from 1 to 255"),
+            ("sn17 objects list --limit 0", "give a whole number from 1 to "),
+            ("sn17 make --task chair --seed 3", CONFLICT),
+            ("sn17 make lamp --mesh true", NO_VALUE),
+            ("sn17 make turn on", QUOTES),
+            ("sn17 assets redo chair a_blue_chair", "needs an option"),
             ("sn17 make", INPUT),
             ("sn17 make a red robot", QUOTES),
             ("sn17 make img/a.png img/b.PNG", IMAGES),
@@ -280,6 +326,14 @@ mod tests {
             let said = said(line);
             assert!(said.contains(hint), "{line}: {said}");
         }
+    }
+
+    #[test]
+    fn a_range_without_an_end_has_only_a_minimum() {
+        assert_eq!(
+            for_range("0 is not in 1..18446744073709551615").unwrap(),
+            "give a whole number, 1 or more"
+        );
     }
 
     #[test]
