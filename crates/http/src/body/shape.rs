@@ -22,7 +22,7 @@ pub(super) fn describe(error: &serde_json::Error, json: &str) -> String {
     if json.trim().is_empty() {
         return "the body is empty: send a JSON object".to_owned();
     }
-    let Some(expected) = expected_type(&message) else { return message };
+    let Some(expected) = expected_type(&message) else { return with_remedy(message) };
     // Serde reads an array as the fields of a struct, in their order, and would blame the first element.
     if json.trim_start().starts_with('[') {
         return "the body must be an object".to_owned();
@@ -36,10 +36,20 @@ pub(super) fn describe(error: &serde_json::Error, json: &str) -> String {
 pub(super) fn describe_value<T: DeserializeOwned>(error: &serde_json::Error, json: &Value) -> String {
     let message = error.to_string();
     if expected_type(&message).is_none() {
-        return message;
+        return with_remedy(message);
     }
     let text = json.to_string();
     serde_json::from_str::<T>(&text).err().map_or(message, |error| describe(&error, &text))
+}
+
+/// Serde's words stay at the start, because released clients look for them.
+fn with_remedy(mut message: String) -> String {
+    if message.starts_with("unknown field ") {
+        message.push_str("; remove the field, or correct its name");
+    } else if message.starts_with("missing field ") {
+        message.push_str("; add this field to the body");
+    }
+    message
 }
 
 fn expected_type(message: &str) -> Option<&str> {

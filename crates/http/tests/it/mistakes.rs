@@ -24,6 +24,8 @@ async fn a_wrong_plan_is_told_its_real_fault() {
             "`rows[1].prompt` must be a string",
         ),
         (r#"{"name":"x","rows":[{"prompt":"a pot","seed":5.0}],"z":1}"#, "unknown field `z`"),
+        (r#"{"name":"x","rows":[],"z":1}"#, "remove the field, or correct its name"),
+        (r#"{"rows":[]}"#, "add this field"),
         ("null", "the body must be an object"),
         (r#"[{"prompt":"a pot"}]"#, "the body must be an object"),
         ("\"name\",\"prompt\"\n\"Pot\",\"a pot\"", "`POST /v1/lists`"),
@@ -59,6 +61,7 @@ async fn a_wrong_task_is_told_the_remedy() {
     for (body, status, advice) in [
         (r#"{"seed":"42"}"#, 400, "without quotes"),
         (r#"{"results":"2"}"#, 422, "without quotes"),
+        (r#"{"prompt":["a","b"]}"#, 422, "`POST /v1/tasks/batch`"),
         (r#"{"format":"glb"}"#, 422, "when you download"),
         (r#"{"wait":true}"#, 422, "`Prefer: wait=60`"),
         (r#"{"stream":true}"#, 422, "/events`"),
@@ -84,6 +87,16 @@ async fn a_wrong_task_is_told_the_remedy() {
         );
     }
     check(&post_form(&world, &[("steps", b"9")]).await, 400, "and also `results`");
+    check(&post(&world, "/v1/tasks/batch", r#"["a","b"]"#).await, 422, "send a body such as");
+}
+
+#[tokio::test]
+async fn a_patch_of_the_status_is_told_how_to_cancel() {
+    let world = present(1).await;
+    ask(&world, 1).await;
+    let path = format!("/v1/tasks/{}", pull(&world, 1).await.unwrap());
+    let response = world.v1(Method::PATCH, &path, &[], r#"{"status":"cancelled"}"#).await;
+    check(&response, 400, "`POST /v1/tasks/{id}/cancel`");
 }
 
 #[tokio::test]

@@ -163,7 +163,9 @@ async fn a_list_fills_its_pages_around_the_trash() {
 async fn only_a_task_that_is_still_in_its_teams_trash_is_purged() {
     let mut world = studio(1).await;
     let id = archived(&world, &[0.9]).await;
-    assert_eq!(world.act(Method::POST, &id, "/purge", "").await.status, 409);
+    let kept = world.act(Method::POST, &id, "/purge", "").await;
+    assert_eq!(kept.status, 409);
+    assert!(kept.text().contains("move it to the trash first"), "{}", kept.text());
     act(&world, &id, "/trash").await;
 
     let stranger = add_key(&world, "Ann", Some("sets")).await;

@@ -33,6 +33,7 @@ const FIELDS: [Name; 12] = [
     ("options", &["params", "parameters", "modelparams", "settings", "pbr", "polycount"]),
     ("deliver", &["delivery", "deliveries", "deliverto", "upload", "uploadurl", "output", "outputurl"]),
 ];
+const SEVERAL_PROMPTS: &str = r#"must be a string, because a task has one prompt; for several, send {"tasks": [{"prompt": "a lamp"}, {"prompt": "a chair"}]} to `POST /v1/tasks/batch`"#;
 
 /// The JSON body of `POST /v1/tasks`, with its types checked but not its limits.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -106,6 +107,9 @@ impl CreateTask {
                 }
                 ("seed", value) => task.extras.seed = chosen_seed_of(&value).map_err(FieldError::Body)?,
                 ("deliver", value) => task.extras.deliveries = read_deliveries(&value)?,
+                ("prompt", Value::Array(_)) => {
+                    return Err(wrong(&name, SEVERAL_PROMPTS));
+                }
                 ("prompt" | "image" | "webhook" | "model", _) => {
                     return Err(wrong(&name, "must be a string"));
                 }

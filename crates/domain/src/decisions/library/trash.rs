@@ -37,7 +37,9 @@ pub enum TrashRejection {
         "only tasks in the library can go to the trash, and this task expires by itself: delete the task to remove it now"
     )]
     OutsideLibrary,
-    #[error("the task is not in the trash, so it was not deleted: somebody may have restored it")]
+    #[error(
+        "the task is not in the trash, so it was not deleted: somebody may have restored it; to delete it, move it to the trash first"
+    )]
     NotInTrash,
     #[error("the task cannot be restored, because the deletion of its files has begun")]
     DeletionBegun,

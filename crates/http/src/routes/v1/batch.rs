@@ -68,7 +68,9 @@ fn read_tasks(body: &[u8]) -> Result<Vec<Value>, Refusal> {
     let tasks = match body.get_mut("tasks").map(Value::take) {
         Some(Value::Array(tasks)) if (1..=TASKS_MAX).contains(&tasks.len()) => tasks,
         Some(_) | None => {
-            let detail = format!("must be a list of 1 to {TASKS_MAX} tasks");
+            let detail = format!(
+                r#"must be a list of 1 to {TASKS_MAX} tasks: send a body such as {{"tasks": [{{"prompt": "a red robot"}}]}}"#
+            );
             return Err(Refusal::field(WrongField::new("tasks", detail)));
         }
     };

@@ -14,7 +14,7 @@ use sn17_wire::v1::WrongField;
 use super::task_response::body_of;
 use super::{read_id, unknown_task};
 use crate::access::Known;
-use crate::refusal::Refusal;
+use crate::refusal::{Refusal, Words};
 use crate::reply::json;
 use crate::{Holder, Server, body};
 
@@ -57,7 +57,7 @@ pub(super) async fn label(
     let id = read_id(&id)?;
     let (parts, body) = request.into_parts();
     let body = body::read(&parts, body, &server.prompts, Holder::Key(caller.hash)).await?;
-    let change = read_change(body::parse(&body.bytes)?)?;
+    let change = read_change(body::parse(&body.bytes).map_err(with_other_routes)?)?;
     let task = server.app.task_of(&caller, id).await?.ok_or_else(unknown_task)?;
     if !server.app.takes_labels(&task) {
         return Err(AddTaskError::OnlyOnDemand(first_field(&change)).into());
@@ -65,6 +65,19 @@ pub(super) async fn label(
     server.app.relabel(&caller, id, &change).await?.map_err(|_| too_many_tags())?;
     let details = server.app.task_details(&caller, id).await?.ok_or_else(unknown_task)?;
     Ok(json(&body_of(&details)))
+}
+
+/// An unknown field is usually an attempt to change the task's status or prompt.
+fn with_other_routes(mut refusal: Refusal) -> Refusal {
+    if let Words::Plain(message) = &mut refusal.words
+        && message.contains("unknown field `")
+    {
+        message.to_mut().push_str(
+            ". PATCH changes only the name and tags: `POST /v1/tasks/{id}/cancel` cancels a task, and `POST \
+             /v1/tasks/{id}/again` repeats it, optionally with a new `prompt`",
+        );
+    }
+    refusal
 }
 
 fn read_change(request: LabelRequest) -> Result<LabelChange, Refusal> {
