@@ -238,7 +238,8 @@ impl Api {
     fn lost(&self, error: reqwest::Error) -> Failure {
         let has_stopped = error.is_connect() && !trust::is_untrusted(&error);
         let Some(advice) = self.how_to_start.as_deref().filter(|_| has_stopped) else {
-            return Failure::lost(error, format!("{} cannot be reached (check --url)", self.shown));
+            let advice = if has_stopped { "start the network, or check --url" } else { "check --url" };
+            return Failure::lost(error, format!("{} cannot be reached ({advice})", self.shown));
         };
         // The advice already names the cause.
         let words = format!("{} cannot be reached ({advice})", self.shown);

@@ -9,7 +9,7 @@ fn an_error_has_no_low_level_causes() {
     let user = new_user();
     user.is_told("spz info missing.spz", 1, &["No such file or directory\n"]);
     let line = format!("make 'a lamp' --key k --url {}", closed_url());
-    user.is_told(&line, 1, &["cannot be reached (check --url): Connection refused\n"]);
+    user.is_told(&line, 1, &["cannot be reached (start the network, or check --url): Connection refused\n"]);
 }
 
 #[test]
