@@ -161,6 +161,15 @@ async fn find_object(api: &Api, text: &str, need: Need) -> anyhow::Result<Object
     if objects.len() > 1 {
         anyhow::bail!(ambiguity::message(api, text, &objects, need).await);
     }
+    if objects.is_empty() && need == Need::TrashedTask {
+        // This search only improves the message, so its failure does not matter.
+        let in_library = Box::pin(search::by_name(api, text, Need::Task)).await.unwrap_or_default();
+        anyhow::ensure!(
+            in_library.is_empty(),
+            "{text} is in the library, not in the trash, so there is nothing to restore; to download it, pass its \
+             name to `sn17 make --task`"
+        );
+    }
     objects.pop().with_context(|| not_found(text, need))
 }
 

@@ -98,7 +98,8 @@ fn a_name_stands_for_the_current_version_in_every_command() {
     user.is_told(&format!("votes withdraw {first}"), 0, &[]);
     user.is_told("votes blind Lamp", 1, &[&format!("skipped task {first}")]);
 
-    user.is_told("objects restore Lamp", 1, &["no object in the trash has that name"]);
+    user.is_told("objects restore Lamp", 1, &["Lamp is in the library, not in the trash", "make --task"]);
+    user.is_told("objects restore Sofa", 1, &["no object in the trash has that name"]);
     user.is_told("objects trash Lamp", 0, &[&format!("trashed {first}")]);
     user.is_told("objects trash Lamp", 0, &[&format!("trashed {second}")]);
     user.is_told("objects restore Lamp", 0, &[&format!("restored {second}")]);

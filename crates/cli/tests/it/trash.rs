@@ -28,6 +28,7 @@ fn an_object_is_rejected_trashed_restored_and_finally_deleted() {
     assert_eq!(found(&user, "").len(), 1);
     user.is_told("objects list --trash", 0, &[&id, "trashed by", "operator"]);
     user.is_told(&format!("objects restore {id}"), 0, &["restored"]);
+    user.is_told(&format!("objects restore {id}"), 0, &["was not in the trash", "objects list --trash"]);
     user.is_told("objects empty-trash", 0, &["the trash is empty"]);
 
     user.is_told(&format!("objects trash {id}"), 0, &[]);

@@ -26,7 +26,14 @@ pub(super) async fn trash(api: &Api, objects: &[String]) -> anyhow::Result<()> {
 pub(super) async fn restore(api: &Api, objects: &[String]) -> anyhow::Result<()> {
     check_access(api).await?;
     for id in &find_trashed_tasks(api, objects).await? {
+        let before = api.task_if_any(id).await.with_context(|| format!("cannot restore {id}"))?;
         let task = api.restore(id).await.with_context(|| format!("cannot restore {id}"))?;
+        if before.is_some_and(|before| before.trashed_at.is_none()) {
+            eprintln!(
+                "{} was not in the trash, so nothing has changed; `sn17 objects list --trash` lists the trash",
+                printable(&task.id)
+            );
+        }
         print(&format!("restored {}\n", printable(&task.id)))?;
     }
     Ok(())
