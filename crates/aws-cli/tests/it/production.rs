@@ -83,7 +83,7 @@ fn it_has_names_and_a_front_pays_its_miners_and_is_deleted_on_purpose_only() {
     operator.fails("sn17-aws delete --yes", "add --backup DIR");
     operator.fails("sn17-aws delete --no-backup", "add --yes");
     operator.succeeds("sn17-aws delete --backup last --yes", "remains  the Elastic IPs");
-    operator.succeeds("sn17 restore last --dry-run", "last is whole");
+    operator.succeeds("sn17 restore last --dry-run", "last is complete");
     for name in ["production", "production-front", "production-edge"] {
         assert!(Stack::find(account, name).unwrap().is_none(), "{name}");
     }

@@ -132,7 +132,7 @@ fn a_stack_moves_from_lambda_to_gpus_and_back() {
     // This region has neither g5 nor g6.
     let operator = Operator::of("gpu", "us-west-1");
     let gpu = format!("sn17-aws deploy Worker=GPU WorkerImage={IMAGE}");
-    operator.fails(&format!("{gpu} WorkerMax=0"), "WorkerMax is 1 at least");
+    operator.fails(&format!("{gpu} WorkerMax=0"), "WorkerMax must be at least 1, not 0");
     operator.fails(&format!("{gpu} WorkerInstanceTypes=m5.xlarge"), "cannot contain `m5.xlarge`");
     operator.fails(&format!("{gpu} WorkerInstanceTypes=g6.xlarge"), "us-west-1 does not offer g6.xlarge");
     assert!(Stack::find(&operator.account, "gpu").unwrap().is_none());
