@@ -33,13 +33,14 @@ const GENERATORS: &str =
 const DIGITS: &str = "give a whole number, without a unit or separators";
 const QUOTA: &str = "give a whole number of tasks, or 0 for no limit";
 const CONFLICT: &str = "leave out one of them, and run the command again";
+const OR_QUOTES: &str = "; if it belongs to the value before it, put both in quotes";
 const NO_VALUE: &str = "this option takes no value: give it alone to turn it on, or leave it out";
 
 /// Commands that other programs have, and how to do the same here.
 const COMMAND_SYNONYMS: [(&[&str], &str); 4] = [
     (&["generate", "gen", "create", "new"], MAKE),
     (&["download", "get", "save", "fetch"], DOWNLOAD),
-    (&["search", "find", "list", "ls", "tasks", "history"], SEARCH),
+    (&["search", "find", "list", "ls", "tasks"], SEARCH),
     (&["usage", "quota", "cost", "credits", "balance"], USAGE),
 ];
 
@@ -186,14 +187,18 @@ impl<'a> Call<'a> {
 
     fn for_extra_argument(&self, argument: &str) -> String {
         let name = &self.name;
+        // `--team Prop Shop` and `--team props ann` look alike.
+        let or_quotes = if self.follows_value(argument) { OR_QUOTES } else { "" };
         match name.as_str() {
             _ if self.is_value_of_flag(argument) => NO_VALUE.to_owned(),
             "sn17 make" => self.for_second_input(argument).to_owned(),
             "sn17 generators" => GENERATORS.to_owned(),
             "sn17 keys add" if self.words.iter().any(|word| word == "--owner") => VALUE_QUOTES.to_owned(),
-            "sn17 keys add" => format!("name the key's owner with --owner, such as: --owner '{argument}'"),
+            "sn17 keys add" => {
+                format!("name the key's owner with --owner, such as: --owner '{argument}'{or_quotes}")
+            }
             _ if argument.contains(' ') || self.command.get_positionals().next().is_none() => {
-                format!("this value needs an option before it; `{name} -h` lists the options")
+                format!("this value needs an option before it (`{name} -h` lists the options){or_quotes}")
             }
             _ => format!("put a value with spaces in quotes; `{name} -h` shows the arguments"),
         }
@@ -311,6 +316,8 @@ mod tests {
             ("sn17 serve --port 8080", "use --listen instead"),
             ("sn17 serve fal", "needs an option"),
             ("sn17 serve --data d fal", "needs an option"),
+            ("sn17 serve --data my data", OR_QUOTES),
+            ("sn17 keys add --team Prop Shop", OR_QUOTES),
             ("sn17 keys add ann", "--owner 'ann'"),
             ("sn17 keys add --team props ann", "--owner 'ann'"),
             ("sn17 keys add --owner Ann Lee", VALUE_QUOTES),
