@@ -313,6 +313,14 @@ fn v1_detail(error: &ClientError) -> String {
         ClientError::MisplacedApiKey(name) => {
             format!("Missing API key: no key was recognised in `{name}`; {SEND_KEY}")
         }
+        ClientError::MalformedApiKey => format!(
+            "{}: a key has 36 characters, with four hyphens; copy the whole key again, or in a shell, put the variable in double quotes",
+            error.detail()
+        ),
+        ClientError::UnknownApiKey => format!(
+            "{}: the key was revoked, or belongs to another network; check the URL, or ask the operator for a new key",
+            error.detail()
+        ),
         ClientError::BodyTooLarge { bytes_max } => body_too_large(*bytes_max),
         ClientError::ImageTooLarge { bytes_max, .. } => {
             format!("Image too large: the limit is {}; scale the image down", binary_size(*bytes_max))

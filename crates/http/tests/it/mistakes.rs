@@ -112,6 +112,7 @@ async fn a_wrong_path_or_method_is_told_the_right_one() {
         (Method::GET, "/v1/nope", 404, "`/openapi.json`"),
         (Method::GET, "/v1/tasks/7/status", 404, "`/v1/tasks/{id}`?"),
         (Method::GET, "/v1/tasks/7/mesh.glb", 404, "/results/{number}/{file}`?"),
+        (Method::GET, "/v1/tasks/7/download", 404, "/results/1/mesh.glb`"),
         (Method::POST, "/v1/tasks/7/delete", 404, "`DELETE /v1/tasks/{id}`"),
         (Method::DELETE, "/v1/tasks", 405, "`DELETE /v1/tasks/{id}`"),
         (Method::GET, "/v1/tasks/7/cancel", 405, "`-X POST`"),
@@ -121,6 +122,19 @@ async fn a_wrong_path_or_method_is_told_the_right_one() {
         (Method::POST, "/v1/usage", 405, "`Allow` header"),
     ] {
         check(&world.v1(method, path, &[], "").await, status, advice);
+    }
+}
+
+#[tokio::test]
+async fn a_wrong_key_is_told_the_remedy() {
+    let mut world = present(1).await;
+    for (key, advice) in [
+        ("$KEY", "in double quotes"),
+        ("fec115cb", "copy the whole key"),
+        ("123e4567-e89b-12d3-a456-426614174999", "ask the operator for a new key"),
+    ] {
+        world.key = key.to_owned();
+        check(&world.v1(Method::GET, "/v1/usage", &[], "").await, 401, advice);
     }
 }
 

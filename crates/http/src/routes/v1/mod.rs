@@ -156,6 +156,10 @@ fn segments(path: &str) -> Vec<&str> {
 pub(super) fn right_path(path: &str) -> String {
     let right = match segments(path)[..] {
         [.., "tasks", _, "delete"] => return "To delete a task, use `DELETE /v1/tasks/{id}`".to_owned(),
+        [.., "tasks", _, "download"] => {
+            return "To download the best result, use a path such as `/v1/tasks/{id}/results/1/mesh.glb`"
+                .to_owned();
+        }
         [.., "tasks", _, "status"] => Some(paths::TASK),
         [.., "tasks", _, file] if file.contains('.') => Some(paths::FILE),
         _ => similar_path(path),
