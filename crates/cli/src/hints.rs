@@ -33,6 +33,8 @@ const GENERATORS: &str =
 const DIGITS: &str = "give a whole number, without a unit or separators";
 const QUOTA: &str = "give a whole number of tasks, or 0 for no limit";
 const CONFLICT: &str = "leave out one of them, and run the command again";
+const NEW_PROMPT: &str =
+    "to generate the object again with another prompt, use --again NAME --new-prompt 'PROMPT'";
 const OR_QUOTES: &str = "; if it belongs to the value before it, put both in quotes";
 const NO_VALUE: &str = "this option takes no value: give it alone to turn it on, or leave it out";
 
@@ -112,9 +114,7 @@ impl<'a> Call<'a> {
         }
         match error.kind() {
             ErrorKind::ValueValidation => for_range(&error.source()?.to_string()).map(Hint::Instead),
-            ErrorKind::ArgumentConflict if context(error, ContextKind::InvalidArg).is_some() => {
-                Some(Hint::Beside(CONFLICT.to_owned()))
-            }
+            ErrorKind::ArgumentConflict => self.for_conflict(error).map(Hint::Beside),
             ErrorKind::InvalidSubcommand => {
                 self.for_unknown_command(context(error, ContextKind::InvalidSubcommand)?)
             }
@@ -145,6 +145,24 @@ impl<'a> Call<'a> {
     fn option(&self, word: &str) -> Option<&'a Arg> {
         let long = word.strip_prefix("--")?;
         self.command.get_arguments().find(|option| option.get_long() == Some(long))
+    }
+
+    fn for_conflict(&self, error: &Error) -> Option<String> {
+        // A command that has both options and subcommands takes any extra word for a subcommand.
+        if let Some(word) = context(error, ContextKind::InvalidSubcommand) {
+            return Some(match self.command.find_subcommand(word) {
+                Some(_) => {
+                    format!("put `{word}` first; `{} {word} -h` lists the options that it takes", self.name)
+                }
+                None => self.for_extra_argument(word),
+            });
+        }
+        let arguments = [
+            context(error, ContextKind::InvalidArg)?,
+            context(error, ContextKind::PriorArg).unwrap_or_default(),
+        ];
+        let has = |start: &str| arguments.iter().any(|argument| argument.starts_with(start));
+        Some(if has("--again ") && has("[PROMPT") { NEW_PROMPT } else { CONFLICT }.to_owned())
     }
 
     fn for_unknown_command(&self, unknown: &str) -> Option<Hint> {
@@ -197,11 +215,24 @@ impl<'a> Call<'a> {
             "sn17 keys add" => {
                 format!("name the key's owner with --owner, such as: --owner '{argument}'{or_quotes}")
             }
+            _ if let Some(option) = self.likely_option(argument) => {
+                format!(
+                    "put this value after an option, such as {option} '{argument}', or put a value with spaces in quotes"
+                )
+            }
             _ if argument.contains(' ') || self.command.get_positionals().next().is_none() => {
                 format!("this value needs an option before it (`{name} -h` lists the options){or_quotes}")
             }
             _ => format!("put a value with spaces in quotes; `{name} -h` shows the arguments"),
         }
+    }
+
+    /// The option that a value without an option is most likely meant for.
+    fn likely_option(&self, value: &str) -> Option<&'static str> {
+        let option = if value.contains(' ') { "--prompt" } else { "--out" };
+        let short = self.option(option)?.get_short().map(|letter| format!("-{letter}"));
+        let is_use = |word: &String| word.split('=').next() == Some(option) || short.as_ref() == Some(word);
+        (!self.words.iter().any(is_use)).then_some(option)
     }
 
     fn for_second_input(&self, argument: &str) -> &'static str {
@@ -296,7 +327,12 @@ mod tests {
             ("sn17 make --task chair --seed 3", CONFLICT),
             ("sn17 make lamp --mesh true", NO_VALUE),
             ("sn17 make turn on", QUOTES),
-            ("sn17 assets redo chair a_blue_chair", "needs an option"),
+            ("sn17 assets redo chair a_blue_chair", "--prompt 'a blue chair'"),
+            ("sn17 score chair.spz a_chair", "--prompt 'a chair'"),
+            ("sn17 batches download props Assets", "--out 'Assets'"),
+            ("sn17 make --again chair a_blue_chair", NEW_PROMPT),
+            ("sn17 miner --generator python3 gen.py", OR_QUOTES),
+            ("sn17 miner --generator fal doctor", "put `doctor` first"),
             ("sn17 make", INPUT),
             ("sn17 make a red robot", QUOTES),
             ("sn17 make img/a.png img/b.PNG", IMAGES),
@@ -348,6 +384,7 @@ mod tests {
         for (line, misleading) in [
             ("sn17 generate", "similar"),
             ("sn17 make", "--left"),
+            ("sn17 batches download props -o my files", "--out 'files'"),
             ("sn17 make chair -z", "as a value"),
             ("sn17 spz create", MAKE),
             ("sn17 serve --port 8080", "similar"),
