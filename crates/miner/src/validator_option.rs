@@ -19,6 +19,10 @@ pub(crate) struct NamedValidator {
 impl NamedValidator {
     pub(crate) fn parse(text: &str) -> anyhow::Result<Self> {
         let (hotkey, address) = text.split_once('@').with_context(|| missing_part(text))?;
+        anyhow::ensure!(
+            ss58::decode(address).is_err(),
+            "--validator takes the hotkey first: pass {address}@{hotkey}"
+        );
         let url = address.contains("://").then(|| network_url(address));
         let (ip, port) = match &url {
             Some(url) => host_and_port(url)
@@ -72,6 +76,7 @@ mod tests {
         for (text, words) in [
             ("gpu:4443", "pass HOTKEY@gpu:4443, and get the validator's hotkey from its operator"),
             ("abc@gpu:4443", "not a valid SS58 address; get the validator's hotkey"),
+            (&format!("gpu:4443@{hotkey}"), "takes the hotkey first"),
             (hotkey.as_str(), "needs the validator's host and port"),
         ] {
             assert!(NamedValidator::parse(text).unwrap_err().to_string().contains(words), "{text}");

@@ -18,4 +18,6 @@ fn a_wrong_argument_of_an_operator_gets_a_remedy() {
     user.is_told(&format!("miners add {ADDRESS}"), 2, &["put a name for the miner before its hotkey"]);
     user.is_told("miners add bob abc", 2, &["ask the miner for its hotkey's SS58 address"]);
     user.is_told("restore missing --data new", 1, &["pass a folder that `sn17 backup` wrote"]);
+    std::fs::write(user.path("monday.tar.gz"), "").unwrap();
+    user.is_told("restore monday.tar.gz --data new", 1, &["unpack it first"]);
 }

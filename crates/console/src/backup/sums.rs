@@ -29,6 +29,11 @@ impl Sums {
     }
 
     pub(super) fn read(backup: &Path) -> anyhow::Result<Self> {
+        anyhow::ensure!(
+            !backup.is_file(),
+            "{} is not a complete backup, because a backup is a folder; if this file is an archive, unpack it first",
+            backup.display()
+        );
         let file = backup.join(FILE);
         let text = fs::read_to_string(&file).with_context(|| {
             format!(
