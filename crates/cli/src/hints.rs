@@ -17,6 +17,8 @@ const USAGE: &str = "`GET /v1/usage` shows your API key's limits and cost; an op
 const INPUT: &str = "give a prompt, an image or a list, such as: sn17 make 'a red wooden robot'";
 const QUOTES: &str = "put the prompt in quotes, such as: sn17 make 'a red wooden robot'";
 const IMAGES: &str = "to use several images, pass their folder; for views of one object, use --front, --left, --back and --right";
+const IMAGE_OR_TEXT: &str =
+    "a prompt is an image or a text, not both; leave out the text, or name the object with --name";
 const LISTS: &str = "pass one list at a time, and put a file name with spaces in quotes";
 const PROMPTS: &str = "for several prompts, write one per line in a list, and run: sn17 make prompts.txt";
 const WAIT: &str =
@@ -37,6 +39,8 @@ const NEW_PROMPT: &str =
     "to generate the object again with another prompt, use --again NAME --new-prompt 'PROMPT'";
 const OR_QUOTES: &str = "; if it belongs to the value before it, put both in quotes";
 const NO_VALUE: &str = "this option takes no value: give it alone to turn it on, or leave it out";
+
+const IMAGE_EXTENSIONS: [&str; 4] = ["png", "jpg", "jpeg", "webp"];
 
 /// Commands that other programs have, and how to do the same here.
 const COMMAND_SYNONYMS: [(&[&str], &str); 4] = [
@@ -239,12 +243,18 @@ impl<'a> Call<'a> {
         if self.words.windows(2).any(is_wait_with_time) {
             return WAIT;
         }
-        let extension = Path::new(argument).extension().unwrap_or_default().to_string_lossy().to_lowercase();
-        match extension.as_str() {
-            "png" | "jpg" | "jpeg" | "webp" => IMAGES,
+        match extension_of(argument).as_str() {
+            extension if IMAGE_EXTENSIONS.contains(&extension) => IMAGES,
             "csv" | "tsv" | "txt" | "xlsx" => LISTS,
             "glb" | "obj" | "stl" | "spz" | "ply" => FORMAT,
             _ if self.follows_value(argument) => VALUE_QUOTES,
+            _ if self
+                .words
+                .first()
+                .is_some_and(|first| IMAGE_EXTENSIONS.contains(&extension_of(first).as_str())) =>
+            {
+                IMAGE_OR_TEXT
+            }
             _ if argument.contains(' ') || self.words.first().is_some_and(|word| word.contains(' ')) => {
                 PROMPTS
             }
@@ -281,6 +291,10 @@ fn for_range(cause: &str) -> Option<String> {
         Some(most) => format!("give a whole number from {least} to {most}"),
         None => format!("give a whole number, {least} or more"),
     })
+}
+
+fn extension_of(word: &str) -> String {
+    Path::new(word).extension().unwrap_or_default().to_string_lossy().to_lowercase()
 }
 
 fn is_quota_option(usage: &str) -> bool {
@@ -338,6 +352,7 @@ mod tests {
             ("sn17 make img/a.png img/b.PNG", IMAGES),
             ("sn17 make my props.csv", LISTS),
             ("sn17 make chair -z", "`sn17 make --help` lists all options"),
+            ("sn17 make photo.png a_red_chair", IMAGE_OR_TEXT),
             ("sn17 make lamp --wait 2m", WAIT),
             ("sn17 make a_lamp a_chair", PROMPTS),
             ("sn17 make lamp --name Desk light", VALUE_QUOTES),

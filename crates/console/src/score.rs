@@ -71,6 +71,12 @@ fn picture_as_miners_get_it(file: &Path) -> anyhow::Result<Vec<u8>> {
 /// # Errors
 /// Fails if a file cannot be read, if it is no splat that can be scored, or if the models fail.
 pub fn run(args: &ScoreArgs) -> anyhow::Result<()> {
+    if let Some(file) = args.prompt.as_deref().filter(|text| Path::new(text).is_file()) {
+        let file = printable(file);
+        eprintln!(
+            "warning: --prompt takes text, so the file {file} is not read; for an image, use --image {file}"
+        );
+    }
     let splat = submission(&args.file, args.upside_down, args.up)?;
     let prompt = match (&args.prompt, &args.image) {
         (Some(text), _) => LoadedPrompt::Text(text.clone()),

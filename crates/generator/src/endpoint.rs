@@ -29,6 +29,8 @@ const CONNECTED_WITHIN: Duration = Duration::from_secs(5);
 const CHECKED_WITHIN: Duration = Duration::from_secs(8);
 /// The file field of the base miner.
 const PICTURE_FIELD: &str = "prompt_image_file";
+const NO_ROUTE_ADVICE: &str =
+    "; this server has no route `POST /generate`, so check that --generator has the generator's own URL";
 
 /// How a prompt is sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -186,8 +188,10 @@ impl Endpoint {
             return Err(OtherKindOnly(task.kind).into());
         }
         refusals.dedup();
-        let message = format!("{} answers with {}", self.named(&self.routes[0]), refusals.join("; with "));
         let status = if has_crashed { StatusCode::INTERNAL_SERVER_ERROR } else { last_status };
+        let advice = if status == StatusCode::NOT_FOUND { NO_ROUTE_ADVICE } else { "" };
+        let message =
+            format!("{} answers with {}{advice}", self.named(&self.routes[0]), refusals.join("; with "));
         Err(Diagnosis::of_status(status, message).into())
     }
 

@@ -23,6 +23,7 @@ impl NamedValidator {
             ss58::decode(address).is_err(),
             "--validator takes the hotkey first: pass {address}@{hotkey}"
         );
+        anyhow::ensure!(!hotkey.is_empty(), "--validator has no hotkey before the @; {HOTKEY_SOURCE}");
         let url = address.contains("://").then(|| network_url(address));
         let (ip, port) = match &url {
             Some(url) => host_and_port(url)
@@ -77,6 +78,7 @@ mod tests {
             ("gpu:4443", "pass HOTKEY@gpu:4443, and get the validator's hotkey from its operator"),
             ("abc@gpu:4443", "not a valid SS58 address; get the validator's hotkey"),
             (&format!("gpu:4443@{hotkey}"), "takes the hotkey first"),
+            ("@gpu:4443", "has no hotkey before the @"),
             (hotkey.as_str(), "needs the validator's host and port"),
         ] {
             assert!(NamedValidator::parse(text).unwrap_err().to_string().contains(words), "{text}");

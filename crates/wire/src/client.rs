@@ -293,6 +293,10 @@ fn explained(text: &str, error: &serde_json::Error) -> String {
         format!("{error}: the shell has probably taken or changed the quotes; {IN_A_FILE}")
     } else if text.starts_with("{\\\"") {
         format!("{error}: the shell has probably left the backslashes in; {IN_A_FILE}")
+    } else if error.to_string().starts_with("control character") {
+        format!(
+            r"{error}: a string contains a line break or a tab; replace it with a space, or escape it as \n or \t"
+        )
     } else if error.is_syntax() && text.starts_with(char::is_alphabetic) {
         format!(r#"{error}: the body is not JSON; send an object such as {{"prompt": "a red robot"}}"#)
     } else {

@@ -21,6 +21,16 @@ fn a_missing_input_file_gets_a_remedy() {
 }
 
 #[test]
+fn a_file_in_place_of_a_prompt_gets_a_remedy() {
+    let user = new_user();
+    for name in ["photo.png", "chair.glb"] {
+        std::fs::write(user.path(name), "").unwrap();
+    }
+    user.is_told("score missing.spz --prompt photo.png", 1, &["use --image photo.png"]);
+    user.is_told("make chair.glb -o chair.stl", 1, &["run `sn17 spz mesh INPUT OUTPUT`"]);
+}
+
+#[test]
 fn a_text_file_in_place_of_an_object_gets_a_remedy() {
     let user = new_user();
     std::fs::write(user.path("notes.txt"), "hi\n").unwrap();

@@ -77,6 +77,11 @@ pub(crate) fn list_named_by(words: &str) -> anyhow::Result<Option<PathBuf>> {
 /// Each line of any other text would be paid for as a prompt.
 pub(crate) fn check_is_list(path: &Path) -> anyhow::Result<()> {
     anyhow::ensure!(
+        !is_object_file(path),
+        "{} is already a 3D object: to convert the file, run `sn17 spz mesh INPUT OUTPUT`",
+        path.display()
+    );
+    anyhow::ensure!(
         path.is_dir() || path.extension().is_none() || has_extension(path, &LISTS),
         "{} is neither a list nor an image: save a list as .csv, .xlsx or .txt",
         path.display()

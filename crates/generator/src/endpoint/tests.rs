@@ -113,9 +113,10 @@ async fn only_a_successful_answer_without_a_body_is_a_pass() {
         let generator = at(&server.url());
         assert_eq!(generator.make(&text()).await.unwrap(), None, "{status}");
     }
-    let cases: [(u16, &'static [u8], &str); 6] = [
+    let cases: [(u16, &'static [u8], &str); 7] = [
         (302, b"", "status 302"),
         (404, b"", "status 404"),
+        (404, b"", "has the generator's own URL"),
         (422, b"prompt too long", "prompt too long"),
         (500, b"", "status 500"),
         (503, b"CUDA out\nof memory", "CUDA out of memory"),

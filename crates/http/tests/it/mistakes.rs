@@ -60,6 +60,7 @@ async fn a_wrong_task_is_told_the_remedy() {
     let world = present(1).await;
     for (body, status, advice) in [
         (r#"{"seed":"42"}"#, 400, "without quotes"),
+        ("{\"prompt\":\"a\nchair\"}", 400, "contains a line break"),
         (r#"{"results":"2"}"#, 422, "without quotes"),
         (r#"{"prompt":["a","b"]}"#, 422, "`POST /v1/tasks/batch`"),
         (r#"{"format":"glb"}"#, 422, "when you download"),
