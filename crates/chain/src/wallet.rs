@@ -25,6 +25,8 @@ pub enum HotkeyError {
     /// The file cannot be read.
     #[error("cannot read {}", .file.display())]
     Unreadable { file: PathBuf, source: io::Error },
+    #[error("{} is a folder: pass a hotkey file, which a Bittensor wallet keeps in its folder `hotkeys`", .file.display())]
+    Folder { file: PathBuf },
     /// Its content gives no key that can sign, or its password is missing or wrong.
     #[error("{} cannot be used as a hotkey", .file.display())]
     Unusable { file: PathBuf, source: KeyfileError },
@@ -36,6 +38,9 @@ pub enum HotkeyError {
 /// # Errors
 /// [`HotkeyError`]; its message names the file, and its source says what to do. Neither contains a secret.
 pub fn hotkey(file: &Path) -> Result<Keypair, HotkeyError> {
+    if file.is_dir() {
+        return Err(HotkeyError::Folder { file: file.to_owned() });
+    }
     let mut content = Vec::new();
     File::open(file)
         .and_then(|opened| opened.take(FILE_BYTES_MAX + 1).read_to_end(&mut content))
@@ -127,6 +132,7 @@ mod tests {
         let file = folder.path().join("hotkey");
         let error = hotkey(&file).unwrap_err();
         assert_eq!(error.to_string(), format!("cannot read {}", file.display()));
+        assert!(hotkey(folder.path()).unwrap_err().to_string().contains("is a folder: pass a hotkey file"));
 
         std::fs::write(&file, "gAAAAABh").unwrap();
         let error = hotkey(&file).unwrap_err();

@@ -29,6 +29,7 @@ const POSITIONAL_INPUT: &str = "pass the file without an option, such as: sn17 m
 const POSITIONAL_OUTPUT: &str = "pass the output as the last argument, without an option";
 const POSITIONAL_BACKUP: &str =
     "pass the backup's folder without an option; --data names the network's folder";
+const LOCAL_BACKUP: &str = "run this command on the network's machine, with --data; on AWS, use `sn17-aws backup` and `sn17-aws restore`";
 const FORMAT: &str = "the extension of --out selects the format, such as: --out chair.stl";
 const GENERATORS: &str =
     "`sn17 generators` lists the generators; to add one, run `sn17 serve --generator NAME`";
@@ -190,6 +191,7 @@ impl<'a> Call<'a> {
             "--output" | "--out" | "-o" | "--dir" | "--folder" if self.has_backup_argument() => {
                 Some(POSITIONAL_BACKUP.to_owned())
             }
+            "--url" if self.has_backup_argument() => Some(LOCAL_BACKUP.to_owned()),
             // clap suggests `--models`.
             "--model" if self.option("--models").is_some() && !self.is_make() => None,
             "--list" | "--file" | "--input" | "--csv" if self.is_make() => Some(POSITIONAL_INPUT.to_owned()),
@@ -373,6 +375,7 @@ mod tests {
             ("sn17 keys add --team props ann", "--owner 'ann'"),
             ("sn17 keys add --owner Ann Lee", VALUE_QUOTES),
             ("sn17 backup --out monday", POSITIONAL_BACKUP),
+            ("sn17 backup monday --url u", LOCAL_BACKUP),
             ("sn17 serve --model open", "'--models'"),
             ("sn17 spz convert a.spz --output a.ply", POSITIONAL_OUTPUT),
             ("sn17 objects name a Desk light", "with spaces in quotes"),

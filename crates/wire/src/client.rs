@@ -253,6 +253,9 @@ impl AddTaskJson {
 /// # Errors
 /// [`ClientError::InvalidJson`], with what has probably led to it.
 pub fn read_json<T: DeserializeOwned>(body: &[u8]) -> Result<T, ClientError> {
+    if body.starts_with(b"--") {
+        return Err(invalid_json(body, "the body is a form: with curl's `-F`, omit the Content-Type header"));
+    }
     let text = text::decode(body).map_err(|error| invalid_json(body, &error.to_string()))?;
     serde_json::from_str(&text).map_err(|error| invalid_json(body, &explained(&text, &error)))
 }
@@ -289,6 +292,8 @@ fn explained(text: &str, error: &serde_json::Error) -> String {
         )
     } else if inside.starts_with(['“', '”', '„', '‘', '’']) {
         format!("{error}: the quotes are typographic; JSON needs plain quotes, \"")
+    } else if text.strip_prefix('{').is_some_and(|rest| rest.trim_start().starts_with('\'')) {
+        format!(r#"{error}: JSON needs double quotes, as in '{{"prompt": "a red robot"}}'"#)
     } else if text.starts_with('\'') || text.starts_with('{') && inside.starts_with(char::is_alphabetic) {
         format!("{error}: the shell has probably taken or changed the quotes; {IN_A_FILE}")
     } else if text.starts_with("{\\\"") {

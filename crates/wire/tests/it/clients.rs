@@ -123,7 +123,8 @@ fn json_is_read_in_every_encoding_and_explained_if_it_is_none() {
     for (body, cause, beginning) in [
         (&b"'{prompt: a red robot}'"[..], by_shell, "'{prompt: a red robot}'"),
         (b"{prompt:a red robot}", by_shell, "{prompt:a red robot}"),
-        (b"{'prompt': 'a red robot'}", by_shell, "{'prompt': 'a red robot'}"),
+        (b"{'prompt': 'a red robot'}", "JSON needs double quotes", "{'prompt': 'a red robot'}"),
+        (b"------5def59c2", "omit the Content-Type header", "------5def59c2"),
         (br#"{\"prompt\": \"x\"}"#, "left the backslashes in", r#"{\"prompt\": \"x\"}"#),
         (b"@task.json", "a file name", "@task.json"),
         ("{“prompt”: “x”}".as_bytes(), "the quotes are typographic", "{“prompt”: “x”}"),

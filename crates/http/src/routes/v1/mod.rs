@@ -216,7 +216,7 @@ async fn problem(Path(name): Path<String>) -> Result<Response, Refusal> {
 
 /// The task's id in a path.
 fn read_id(text: &str) -> Result<TaskId, Refusal> {
-    let message = "there is no such task: the path does not contain a valid task id; use the `id` that `POST /v1/tasks` returned, and check that this request succeeded";
+    let message = "there is no such task: the path does not contain a valid task id; use the `id` that `POST /v1/tasks` returned, without its quotes, and check that this request succeeded";
     text.parse().map_err(|_| Refusal::not_found("unknown_task", message))
 }
 
