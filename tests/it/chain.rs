@@ -55,6 +55,14 @@ async fn until_block(server: &Server, block: u64) -> Value {
     }
 }
 
+/// As [`until_block`], for a test whose miners then pull. A roster is saved before its new miners are registered, and the next
+/// refresh starts only after both.
+async fn until_registered(server: &Server, node: &FakeNode, block: u64) -> Value {
+    let roster = until_block(server, block).await;
+    until_asked_again(node, 1).await;
+    roster
+}
+
 /// Waits until the node has been asked anew, and once more: what it said the first time has had its effect by then.
 async fn until_asked(node: &FakeNode) {
     until_asked_again(node, 3).await;
@@ -74,7 +82,7 @@ async fn who_is_on_the_chain_is_served_and_nobody_else() {
     let miners = [0, 1, 2, 3].map(Miner::new);
     let node = FakeNode::truthful(chain_of(&[&miners[0], &miners[1]])).await;
     let server = following(&node.endpoint.to_string()).await;
-    let known = until_block(&server, 4_000_123).await;
+    let known = until_registered(&server, &node, 4_000_123).await;
     assert_eq!(hotkeys(&known), [miners[0].address(), miners[1].address()]);
     assert_eq!(known["neurons"][1]["stake"], 1_001.0, "as consensus counts it, in tokens");
 
@@ -87,7 +95,7 @@ async fn who_is_on_the_chain_is_served_and_nobody_else() {
     // The second place gets a new owner, and there is a third.
     let next = Chain { number: 4_000_124, ..chain_of(&[&miners[0], &miners[3], &miners[2]]) };
     node.change(|chain| *chain = next);
-    let known = until_block(&server, 4_000_124).await;
+    let known = until_registered(&server, &node, 4_000_124).await;
     assert_eq!(hotkeys(&known), [miners[0].address(), miners[3].address(), miners[2].address()]);
     assert_eq!(miners[1].pull(&server).await.task(), None, "it is a stranger by now");
     assert!(miners[2].pull(&server).await.task().is_some());
@@ -205,8 +213,8 @@ async fn a_node_may_be_down_at_the_start() {
     let address = tokio::net::TcpListener::bind(any_port).await.unwrap().local_addr().unwrap();
     let server = following(&format!("http://{address}")).await;
     assert_eq!(hotkeys(&roster(&server).await), [""; 0]);
-    let _node = FakeNode::listen(address, chain_of(&[&miner])).await.unwrap();
-    until_block(&server, 4_000_123).await;
+    let node = FakeNode::listen(address, chain_of(&[&miner])).await.unwrap();
+    until_registered(&server, &node, 4_000_123).await;
     assert!(miner.pull(&server).await.task().is_some());
 }
 
