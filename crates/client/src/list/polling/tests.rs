@@ -184,7 +184,7 @@ async fn a_run_that_skips_open_tasks_waits_briefly_for_a_source_mesh() {
             tokio::task::yield_now().await;
         }
         network.set(0..1, with_source_mesh(true));
-        std::future::pending().await
+        std::future::pending::<()>().await;
     };
     tokio::select! {
         outcome = run.run_rounds() => outcome.unwrap(),
