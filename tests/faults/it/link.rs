@@ -123,6 +123,7 @@ impl Link {
 #[async_trait]
 impl Records for Link {
     async fn read_record(&self, now: UnixMs, kind: &str, id: &str) -> PortResult<Option<Versioned<String>>> {
+        self.world.observer.lock().digest.add(&(now, kind, id));
         self.call(Reads, async { self.store()?.read_record(now, kind, id).await }).await
     }
 
@@ -155,9 +156,11 @@ impl Ledger for Link {
         load: LoadSpec,
         mut decide: Decide,
     ) -> PortResult<()> {
+        self.world.observer.lock().digest.add(&(id, now, &load));
         let world = Arc::clone(&self.world);
         let observed: Decide = Box::new(move |view| {
             let step = decide(view);
+            world.observer.lock().digest.add(&(world.now(), &step));
             if let Step::Commit { writes, reply: records } = &step {
                 world.observer.lock().stage(Commit {
                     id,
@@ -172,6 +175,7 @@ impl Ledger for Link {
     }
 
     async fn read(&self, now: UnixMs, load: LoadSpec) -> PortResult<View> {
+        self.world.observer.lock().digest.add(&(now, &load));
         self.call(Reads, async { self.store()?.read(now, load).await }).await
     }
 

@@ -7,6 +7,7 @@
 #![expect(clippy::unwrap_used, reason = "all of it is a test")]
 
 mod clients;
+mod digest;
 mod guests;
 mod hosts;
 mod link;
@@ -14,6 +15,8 @@ mod load;
 mod miners;
 mod observer;
 mod plan;
+mod rare_cases;
+mod recorder;
 mod run;
 mod studio;
 mod workers;
@@ -105,7 +108,8 @@ fn od_5_od_6_a_studio_loses_no_task_and_pays_for_nothing_in_vain() {
 
 #[test]
 fn a_night_delivers_200_objects_with_their_originals_and_pays_for_no_other() {
-    let Outcome { broken, tally, .. } = play(&Plan::of_night(), Rows::Memory);
+    let Outcome { broken, digest, tally } = play(&Plan::of_night(), Rows::Memory);
+    digest::report("night", digest);
     eprintln!("{tally:#?}");
     assert_eq!(broken, None);
     assert_eq!(
@@ -124,6 +128,8 @@ fn play_seeds(usual: Range<u64>, plan_of: fn(u64) -> Plan, must_happen: &[&str])
     let failed = Vec::from_iter(seeds.clone()).into_par_iter().by_uniform_blocks(16).find_map_first(|seed| {
         let plan = plan_of(seed);
         let Outcome { broken, digest, tally } = play(&plan, Rows::Memory);
+        let kind = if plan.studio.is_some() { "studio" } else { "network" };
+        digest::report(&format!("{kind} {seed}"), digest);
         tally.into_iter().for_each(|(what, count)| *total.lock().entry(what).or_default() += count);
         if broken.is_none() && seed % FOLDER_EVERY == 0 {
             let in_folder = play(&plan, Rows::Folder);

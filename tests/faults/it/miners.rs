@@ -4,6 +4,7 @@ use bytes::Bytes;
 use futures_util::future::join;
 use futures_util::stream;
 use sn17_app::{App, AssignedTask, PullAnswer, Sender, SubmitError, SubmitNotes, SubmitOutcome};
+use sn17_core::UnixMs;
 use sn17_wire::dendrite::{DendriteHeaders, NonceWindow, VerifiedDendrite};
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::synapse::{self, Axon, DendriteRequest, Signing, Submission};
@@ -51,7 +52,27 @@ pub(crate) async fn submit_once(
     miner.submit(world.dice(21).index(3), &miner.submission(task, &task.prompt, file), 0).await.is_some()
 }
 
-pub(crate) fn axon() -> Axon {
+/// An honest submission, signed at `now`.
+pub(crate) fn signed_submission(
+    key: &Keypair,
+    task: &AssignedTask,
+    file: &[u8],
+    now: UnixMs,
+) -> DendriteRequest {
+    let nonce = now.0 * 1_000_000;
+    let signing = Signing { keypair: key, ip: "192.0.2.2", nonce, uuid: "0c4b5f0e", randomness: [5; 32] };
+    let submission = Submission {
+        task_id: &task.id.to_string(),
+        prompt: &task.prompt,
+        results: file,
+        submit_time: nonce.cast_signed(),
+        timeout_secs: 30.0,
+        randomness: [3; 32],
+    };
+    synapse::submit_results(&axon(), &signing, &submission)
+}
+
+fn axon() -> Axon {
     Axon { ip: "192.0.2.1".to_owned(), port: 4443, hotkey: VALIDATOR.hotkey() }
 }
 

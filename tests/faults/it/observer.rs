@@ -9,7 +9,6 @@ mod commits;
 mod money;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use futures_util::FutureExt as _;
 use sn17_app::AssignedTask;
@@ -22,6 +21,7 @@ use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_model::{Broken, Committed, Laws, MapLedger};
 use sn17_store::Embedded;
 
+use crate::digest::Digest;
 use crate::plan::{Plan, SKEW_MS};
 use crate::run::Outcome;
 use crate::world::World;
@@ -72,7 +72,7 @@ pub(crate) struct Observer {
     nonces: BTreeSet<(Hotkey, u64)>,
     pub(crate) quotas: BTreeMap<KeyHash, u32>,
     broken: Option<Broken>,
-    digest: DefaultHasher,
+    pub(crate) digest: Digest,
     tally: BTreeMap<&'static str, u64>,
 }
 
@@ -142,7 +142,6 @@ impl Observer {
         if writes.is_empty() {
             return;
         }
-        (id.0, now.0, world.now().0).hash(&mut self.digest);
         self.count("commits");
         self.check_before(world, commit);
         let before: Vec<_> = writes.iter().map(|write| (write.key, self.item(&write.key).cloned())).collect();
@@ -202,7 +201,7 @@ impl Observer {
         );
         Outcome {
             broken: self.broken.take(),
-            digest: self.digest.finish(),
+            digest: self.digest.value(),
             tally: std::mem::take(&mut self.tally),
         }
     }

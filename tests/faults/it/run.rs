@@ -26,7 +26,7 @@ pub(crate) enum Rows {
 pub(crate) struct Outcome {
     /// The first invariant that did not hold.
     pub(crate) broken: Option<Broken>,
-    /// Of all commits and their times.
+    /// Of all loads, writes and records, and their times.
     pub(crate) digest: u64,
     pub(crate) tally: BTreeMap<&'static str, u64>,
 }

@@ -9,10 +9,9 @@ use sn17_app::{AssignedTask, PullAnswer, SubmitNotes};
 use sn17_core::UnixMs;
 use sn17_core::state::Neuron;
 use sn17_wire::sr25519::Keypair;
-use sn17_wire::synapse::{self, Signing, Submission};
 
 use super::network::Network;
-use crate::miners::{axon, verified};
+use crate::miners::{signed_submission, verified};
 use crate::plan::Make;
 use crate::world::pause;
 
@@ -108,18 +107,8 @@ impl Miner {
     async fn submit(&self, task: &AssignedTask) -> u64 {
         let app = &self.network.app;
         let make = if self.conduct == Conduct::Failing { Make::Invalid } else { Make::Measured(92) };
-        let nonce = app.now().0 * 1_000_000;
-        let signing =
-            Signing { keypair: &self.key, ip: "192.0.2.2", nonce, uuid: "0c4b5f0e", randomness: [5; 32] };
-        let submission = Submission {
-            task_id: &task.id.to_string(),
-            prompt: &task.prompt,
-            results: &make.file(self.network.random_below(u64::MAX)),
-            submit_time: nonce.cast_signed(),
-            timeout_secs: 30.0,
-            randomness: [3; 32],
-        };
-        let request = synapse::submit_results(&axon(), &signing, &submission);
+        let file = make.file(self.network.random_below(u64::MAX));
+        let request = signed_submission(&self.key, task, &file, app.now());
         let caller = verified(app, &request).unwrap();
         let body = stream::iter([Ok::<_, Infallible>(Bytes::from(request.body))]);
         let taken = app.submit(caller, &SubmitNotes::default(), body, || Some(())).await.unwrap();

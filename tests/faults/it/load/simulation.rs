@@ -13,6 +13,7 @@ use super::miner::{Conduct, Miner};
 use super::network::Network;
 use super::report::Report;
 use super::scenario::{MINERS, Scenario};
+use crate::digest;
 use crate::workers::timers;
 use crate::world::pause;
 
@@ -50,6 +51,7 @@ async fn compete(network: &Arc<Network>, miners: Vec<Miner>) {
     while backlog(network).await > 0 {
         pause(10_000).await;
     }
+    digest::report(&format!("{:?}", network.scenario), network.digest.lock().value());
     for miner in miners.iter().filter(|miner| miner.conduct == Conduct::Obedient) {
         check_reward(network, miner).await;
     }
