@@ -1,7 +1,7 @@
 //! The rules of the network as pure functions: no async, no I/O, no clock, no randomness.
 //!
-//! Every decision is made in this crate; storage, networking and waiting are in others. Floating-point functions whose
-//! results must be identical on native and WASM hosts come from `libm`.
+//! This crate has the basic rules and the stored types. `sn17-domain` combines the rules into transactions; storage, networking and
+//! waiting are in other crates. Floating-point functions whose results must be identical on native and WASM hosts come from `libm`.
 //!
 //! "The original" in comments is the software that runs Bittensor subnet 17 (404-GEN) as of October 2025: its
 //! validator, gateway, validation service, prompt generators and prompt collector.
@@ -36,6 +36,11 @@ pub mod gateways;
 pub mod glicko;
 mod ids;
 pub mod index;
+#[cfg(feature = "internal")]
+pub mod internal;
+#[cfg(not(feature = "internal"))]
+#[allow(dead_code, unreachable_pub, reason = "the released functions use only the default options")]
+mod internal;
 pub mod judging;
 pub mod keeping;
 pub mod language;

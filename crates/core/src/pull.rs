@@ -8,6 +8,7 @@ use serde::Serialize;
 use crate::cooldown::is_on_cooldown;
 use crate::duel;
 use crate::index::{OpenPosition, OpenQueue};
+use crate::internal::{PullRule, Withheld};
 use crate::ledger::{LoadSpec, OpenPage, Step, Stored, View, Write};
 use crate::policy::{MinerRules, Policy};
 use crate::state::{Assignment, Item, Key, Prompt, Session, Task, TaskKind};
@@ -74,90 +75,127 @@ pub fn load(hotkey: Hotkey) -> LoadSpec {
 /// A miner that holds a task gets it even on cooldown: a penalty from the late verdict on an earlier submission must
 /// not affect the current task (SB-3).
 pub fn decide(view: &View, pull: &Pull, now: UnixMs, policy: &Policy) -> Step<PullReply> {
-    decide_among(view, pull, true, now, policy)
+    PullRule::default().decide(view, pull, now, policy)
 }
 
 /// As [`decide`], for a simulation that has scripted the miner's next prompt: that takes the place of a duel.
 pub fn decide_scripted(view: &View, pull: &Pull, now: UnixMs, policy: &Policy) -> Step<PullReply> {
-    decide_among(view, pull, false, now, policy)
+    PullRule { is_scripted: true, ..PullRule::default() }.decide(view, pull, now, policy)
 }
 
-fn decide_among(view: &View, pull: &Pull, has_duels: bool, now: UnixMs, policy: &Policy) -> Step<PullReply> {
-    let Some((stored, session)) = view.session(&pull.hotkey) else {
-        let until = now.plus_secs(policy.miners.unregistered_secs);
-        return Step::Reply(PullReply::Unregistered { cooldown_until: until.secs() });
-    };
-    let has_clients_tasks = policy.tasks.organic_route.has_miners();
-    let next_pages = || {
-        if has_clients_tasks { next_pages(view, &pull.hotkey, session, now, policy) } else { Vec::new() }
-    };
-    if let Some(assignment) = session.assignment.as_ref().filter(|held| pull.lost != Some(held.task)) {
-        // A miner that has submitted for an earlier task of the same id can submit nothing more for this one.
-        let earlier = Key::Submission(assignment.task, pull.hotkey);
-        if assignment.task.is_derived() && !view.has_loaded(&earlier) {
-            // The pages are for a miner that needs another task: a load of their own would be one too many.
-            return Step::Load(LoadSpec { keys: vec![earlier], open_tasks: next_pages() });
-        }
-        if view.get(&earlier).is_none() {
-            // AS-1: nothing is written, so the assignment time does not change.
-            let (id, prompt) = (assignment.task, assignment.prompt.clone());
-            return Step::Reply(PullReply::Task { id, prompt });
-        }
-    }
-    if is_on_cooldown(session.cooldown_until, now) {
-        return too_early(stored, session, pull.hotkey, now, &policy.miners);
-    }
-    let candidates = candidates(view, session.strong);
-    // The cursor never moves back, so it must not pass tasks that have not been loaded.
-    let seen_to = horizon(view, &OpenQueue::ALL).into_iter().chain(view.seen_to()).min();
-    let cursor = cursor_behind(&candidates, &pull.hotkey, seen_to, now).or(session.cursor);
-    let pages = next_pages();
-    // TK-2: a task with precedence may be on a page that has not been loaded yet.
-    let in_turn = horizon(view, &[OpenQueue::Anyone, OpenQueue::StrongOnly]);
-    let goes_first = |position: OpenPosition, task: &Task| {
-        pages.is_empty() || if task.is_surplus() { in_turn.is_none() } else { is_within(position, in_turn) }
-    };
-    let found = candidates
-        .iter()
-        .filter(|(_, _, task)| task.is_assignable(&pull.hotkey, session.strong, now))
-        .min_by_key(|(position, _, task)| (task.is_surplus(), *position))
-        .filter(|(position, _, task)| goes_first(*position, task));
-    if let Some((position, row, task)) = found {
-        let assigned = task::assign(task, pull.hotkey, session.strong, now);
-        let assignment = Assignment {
-            task: position.task,
-            assigned_at: now,
-            kind: TaskKind::Organic,
-            prompt: task.prompt.clone(),
+impl PullRule {
+    /// As [`decide`], with these options.
+    pub fn decide(self, view: &View, pull: &Pull, now: UnixMs, policy: &Policy) -> Step<PullReply> {
+        let Some((stored, session)) = view.session(&pull.hotkey) else {
+            let until = now.plus_secs(policy.miners.unregistered_secs);
+            return Step::Reply(PullReply::Unregistered { cooldown_until: until.secs() });
         };
-        let task_write = Write::replace(Key::Task(position.task), row, Item::Task(assigned));
-        let writes = vec![task_write];
-        return hand_out(stored, session, pull.hotkey, assignment, cursor, writes);
-    }
-    let pending = session.next_duel(now).filter(|_| has_duels).map(|pending| pending.nonce);
-    let duel = pending.map(Key::Duel).filter(|key| !view.has_loaded(key));
-    if !pages.is_empty() || duel.is_some() {
-        // The duel is loaded together with the first pages, in case they hold no task for the miner.
-        return Step::Load(LoadSpec { keys: duel.into_iter().collect(), open_tasks: pages });
-    }
-    let offer = pending.and_then(|nonce| Some((nonce, view.duel(nonce)?)));
-    if let Some((nonce, (row, duel))) = offer.filter(|(_, (_, duel))| duel.is_open_to(&pull.hotkey, now)) {
-        let assignment = Assignment {
-            task: duel.task,
-            assigned_at: now,
-            kind: TaskKind::Duel(nonce),
-            prompt: duel.prompt.clone(),
+        let has_clients_tasks = policy.tasks.organic_route.has_miners();
+        let next_pages = || {
+            if has_clients_tasks { next_pages(view, &pull.hotkey, session, now, policy) } else { Vec::new() }
         };
-        let writes = vec![duel::assign(nonce, row, duel, &pull.hotkey, now)];
-        return hand_out(stored, session, pull.hotkey, assignment, cursor, writes);
+        let lost = overdue(view, &pull.hotkey, now, policy).filter(|_| self.replaces_overdue).or(pull.lost);
+        if let Some(assignment) = session.assignment.as_ref().filter(|held| lost != Some(held.task)) {
+            // A miner that has submitted for an earlier task of the same id can submit nothing more for this one.
+            let earlier = Key::Submission(assignment.task, pull.hotkey);
+            if assignment.task.is_derived() && !view.has_loaded(&earlier) {
+                // The pages are for a miner that needs another task: a load of their own would be one too many.
+                return Step::Load(LoadSpec { keys: vec![earlier], open_tasks: next_pages() });
+            }
+            if view.get(&earlier).is_none() {
+                // AS-1: nothing is written, so the assignment time does not change.
+                let (id, prompt) = (assignment.task, assignment.prompt.clone());
+                return Step::Reply(PullReply::Task { id, prompt });
+            }
+        }
+        if is_on_cooldown(session.cooldown_until, now) {
+            return too_early(stored, session, pull.hotkey, now, &policy.miners);
+        }
+        let candidates = candidates(view, session.strong);
+        // The cursor never moves back, so it must not pass tasks that have not been loaded.
+        let seen_to = horizon(view, &OpenQueue::ALL).into_iter().chain(view.seen_to()).min();
+        let cursor = cursor_behind(&candidates, &pull.hotkey, seen_to, now).or(session.cursor);
+        let pages = next_pages();
+        // TK-2: a task with precedence may be on a page that has not been loaded yet.
+        let in_turn = horizon(view, &[OpenQueue::Anyone, OpenQueue::StrongOnly]);
+        let goes_first = |position: OpenPosition, task: &Task| {
+            pages.is_empty()
+                || if task.is_surplus() { in_turn.is_none() } else { is_within(position, in_turn) }
+        };
+        let found = candidates
+            .iter()
+            .filter(|(_, _, task)| task.is_assignable(&pull.hotkey, session.strong, now))
+            .min_by_key(|(position, _, task)| (task.is_surplus(), *position))
+            .filter(|(position, _, task)| goes_first(*position, task));
+        if let Some((position, row, task)) = found {
+            let assigned = task::assign(task, pull.hotkey, session.strong, now);
+            let assignment = Assignment {
+                task: position.task,
+                assigned_at: now,
+                kind: TaskKind::Organic,
+                prompt: task.prompt.clone(),
+            };
+            let task_write = Write::replace(Key::Task(position.task), row, Item::Task(assigned));
+            let writes = vec![task_write];
+            return self.hand_out(stored, session, pull.hotkey, assignment, cursor, writes);
+        }
+        let pending = session.next_duel(now).filter(|_| !self.is_scripted).map(|pending| pending.nonce);
+        let duel = pending.map(Key::Duel).filter(|key| !view.has_loaded(key));
+        if !pages.is_empty() || duel.is_some() {
+            // The duel is loaded together with the first pages, in case they hold no task for the miner.
+            return Step::Load(LoadSpec { keys: duel.into_iter().collect(), open_tasks: pages });
+        }
+        let offer = pending.and_then(|nonce| Some((nonce, view.duel(nonce)?)));
+        if let Some((nonce, (row, duel))) = offer.filter(|(_, (_, duel))| duel.is_open_to(&pull.hotkey, now))
+        {
+            let assignment = Assignment {
+                task: duel.task,
+                assigned_at: now,
+                kind: TaskKind::Duel(nonce),
+                prompt: duel.prompt.clone(),
+            };
+            let writes = vec![duel::assign(nonce, row, duel, &pull.hotkey, now)];
+            return self.hand_out(stored, session, pull.hotkey, assignment, cursor, writes);
+        }
+        let assignment = Assignment {
+            task: pull.synthetic_id,
+            assigned_at: now,
+            kind: TaskKind::Synthetic,
+            prompt: pull.synthetic.clone(),
+        };
+        self.hand_out(stored, session, pull.hotkey, assignment, cursor, Vec::new())
     }
-    let assignment = Assignment {
-        task: pull.synthetic_id,
-        assigned_at: now,
-        kind: TaskKind::Synthetic,
-        prompt: pull.synthetic.clone(),
-    };
-    hand_out(stored, session, pull.hotkey, assignment, cursor, Vec::new())
+
+    /// Assigns a task. CD-3: a withheld task gives a new cooldown instead, which is stored, so that polling faster gains nothing.
+    fn hand_out(
+        self,
+        stored: &Stored,
+        session: &Session,
+        hotkey: Hotkey,
+        assignment: Assignment,
+        cursor: Option<OpenPosition>,
+        mut writes: Vec<Write>,
+    ) -> Step<PullReply> {
+        let is_withheld = match self.withheld {
+            Withheld::Nothing => false,
+            Withheld::SyntheticTasks => assignment.kind != TaskKind::Organic,
+            Withheld::AllTasks => true,
+        };
+        if is_withheld {
+            let cooldown_until = self.retry_at.secs();
+            // Any assignment that the session still has was about to be replaced, because it is lost or overdue.
+            let deferred = Session { cooldown_until, assignment: None, ..session.clone() };
+            return Step::Commit {
+                writes: vec![Write::replace(Key::Session(hotkey), stored, Item::Session(deferred))],
+                reply: PullReply::OnCooldown { cooldown_until, violations: session.violations },
+            };
+        }
+        let now = assignment.assigned_at;
+        let reply = PullReply::Task { id: assignment.task, prompt: assignment.prompt.clone() };
+        let updated = session.clone().holding(assignment, cursor, now);
+        writes.push(Write::replace(Key::Session(hotkey), stored, Item::Session(updated)));
+        Step::Commit { writes, reply }
+    }
 }
 
 /// The task of a miner that has held it beyond a client's deadline, and for longer than a refused result would have cost. So
@@ -309,19 +347,4 @@ fn cursor_behind(
     };
     let leading = candidates.iter().take_while(is_behind);
     leading.last().map(|(position, _, _)| *position)
-}
-
-fn hand_out(
-    stored: &Stored,
-    session: &Session,
-    hotkey: Hotkey,
-    assignment: Assignment,
-    cursor: Option<OpenPosition>,
-    mut writes: Vec<Write>,
-) -> Step<PullReply> {
-    let now = assignment.assigned_at;
-    let reply = PullReply::Task { id: assignment.task, prompt: assignment.prompt.clone() };
-    let updated = session.clone().holding(assignment, cursor, now);
-    writes.push(Write::replace(Key::Session(hotkey), stored, Item::Session(updated)));
-    Step::Commit { writes, reply }
 }

@@ -1,6 +1,7 @@
 //! Runs the competition's rules of `sn17-core` that have a stage to report.
 
 use sn17_core::duel::{self, Ruled, Ruling};
+use sn17_core::internal::PullRule;
 use sn17_core::ledger::OpenPage;
 use sn17_core::lending::{self, ReturnReply, Returned};
 use sn17_core::matchmaking::{self, Draw, Pace};
@@ -28,13 +29,13 @@ pub struct PullMode {
 pub fn pull(tx: &mut Transaction<'_>, request: &Pull, mode: PullMode) -> Decision<Pulled> {
     let hotkey = request.hotkey;
     let view = tx.load(pull::load(hotkey))?;
-    let overdue = pull::overdue(view, &hotkey, tx.now, tx.policy).filter(|_| mode.replaces_overdue);
-    let replacing = overdue.map(|task| Pull { lost: Some(task), ..request.clone() });
-    let decide = if mode.is_scripted { pull::decide_scripted } else { pull::decide };
-    let mut step = decide(view, replacing.as_ref().unwrap_or(request), tx.now, tx.policy);
-    if let Some((slowdown, random)) = mode.slowdown {
-        step = slowdown.limit_pull(step, view, hotkey, retry_time(tx.now, random, tx.policy));
+    let PullMode { is_scripted, replaces_overdue, slowdown } = mode;
+    let mut rule = PullRule { is_scripted, replaces_overdue, ..PullRule::default() };
+    if let Some((slowdown, random)) = slowdown {
+        rule.withheld = slowdown.withheld;
+        rule.retry_at = retry_time(tx.now, random, tx.policy);
     }
+    let step = rule.decide(view, request, tx.now, tx.policy);
     let (reply, seed) = tx.apply(pull::with_seed(view, &hotkey, step))?;
     let PullReply::Task { id, .. } = reply else { return Ok(Pulled::without_task(reply)) };
     if let Some(Item::Session(Session { assignment: Some(new), .. })) = tx.staged(Key::Session(hotkey)) {

@@ -3,10 +3,11 @@
 //! The backlog is measured in results per miner, and time in cooldowns, so the constants suit any policy and any size of network.
 
 use sn17_core::UnixMs;
+use sn17_core::internal::Withheld;
 use sn17_core::policy::Policy;
 
 use crate::model::record::{ONLY, RecordKey};
-use crate::model::slowdown::{Slowdown, Withheld, ratio, rounds};
+use crate::model::slowdown::{Slowdown, ratio, rounds};
 use crate::transaction::{Decision, Transaction};
 
 /// Smaller networks count as a full subnet, so that a few waiting results never start a slowdown.

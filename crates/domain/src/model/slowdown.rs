@@ -2,11 +2,11 @@
 //! this file applies the result.
 
 use serde::{Deserialize, Serialize};
+use sn17_core::internal::Withheld;
 use sn17_core::ledger::{Change, Effect, Step, View, Write};
 use sn17_core::matchmaking::Pace;
 use sn17_core::policy::{DuelRules, Policy};
-use sn17_core::pull::PullReply;
-use sn17_core::state::{Item, Key, Session, Submission, SubmissionState, TaskKind};
+use sn17_core::state::{Item, Key, Session, Submission, SubmissionState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
 use crate::model::record::Record;
@@ -32,16 +32,6 @@ pub struct Slowdown {
     pub(crate) measured_at: UnixMs,
     /// The part of the factor's logarithm that past measurements contribute.
     pub(crate) integral: f64,
-}
-
-/// The tasks that miners do not get, because the backlog has reached a limit.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Withheld {
-    Nothing,
-    /// Includes duels.
-    SyntheticTasks,
-    AllTasks,
 }
 
 impl Record for Slowdown {
@@ -100,35 +90,6 @@ impl Slowdown {
         }
         let per_minute = scale(policy.duels.per_minute.into(), self.cooldown_factor.recip());
         Pace::fixed(&DuelRules { per_minute: per_minute.try_into().unwrap_or(u32::MAX), ..policy.duels })
-    }
-
-    /// Replaces the assignment of a withheld task with a new cooldown. The cooldown is stored, so polling faster gains nothing.
-    pub(crate) fn limit_pull(
-        &self,
-        mut step: Step<PullReply>,
-        view: &View,
-        hotkey: Hotkey,
-        retry_at: UnixMs,
-    ) -> Step<PullReply> {
-        let is_assignment = matches!(step, Step::Commit { reply: PullReply::Task { .. }, .. });
-        let assignment = written_session(&mut step).and_then(|session| session.assignment.as_ref());
-        let is_withheld = is_assignment && assignment.is_some_and(|new| self.withholds(new.kind));
-        let Some((row, session)) = view.session(&hotkey).filter(|_| is_withheld) else { return step };
-        let cooldown_until = retry_at.secs();
-        // Any assignment that the session still has was about to be replaced, because it is lost or overdue.
-        let deferred = Session { cooldown_until, assignment: None, ..session.clone() };
-        Step::Commit {
-            writes: vec![Write::replace(Key::Session(hotkey), row, Item::Session(deferred))],
-            reply: PullReply::OnCooldown { cooldown_until, violations: session.violations },
-        }
-    }
-
-    fn withholds(&self, kind: TaskKind) -> bool {
-        match self.withheld {
-            Withheld::Nothing => false,
-            Withheld::SyntheticTasks => kind != TaskKind::Organic,
-            Withheld::AllTasks => true,
-        }
     }
 }
 

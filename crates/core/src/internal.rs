@@ -1,0 +1,34 @@
+//! The options of the rules. This module is public only with the feature `internal`, and is **never released**.
+//!
+//! A released function cannot gain an argument. A rule that needs to know more is therefore a method `decide` of its options, in
+//! the rule's own file, and the released function calls that method with the default options.
+
+use serde::{Deserialize, Serialize};
+
+use crate::UnixMs;
+
+/// The options of [`crate::pull::decide`].
+#[derive(Clone, Copy, Debug, Default)]
+pub struct PullRule {
+    /// A simulation has scripted the miner's next prompt, which takes the place of a duel.
+    pub is_scripted: bool,
+    /// The host may have lost the miner's result, so an [overdue](crate::pull::overdue) task is replaced.
+    pub replaces_overdue: bool,
+    /// The tasks that the miner must not get (CD-3).
+    pub withheld: Withheld,
+    /// When a miner whose task is withheld may pull again.
+    pub retry_at: UnixMs,
+}
+
+/// The tasks that miners do not get, because the scoring backlog has reached a limit. The slowdown's record stores this value.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Withheld {
+    /// Miners get every kind of task.
+    #[default]
+    Nothing,
+    /// Includes duels.
+    SyntheticTasks,
+    /// Includes clients' tasks.
+    AllTasks,
+}
