@@ -32,3 +32,12 @@ pub enum Withheld {
     /// Includes clients' tasks.
     AllTasks,
 }
+
+/// The options of [`crate::submit::decide`].
+#[derive(Clone, Copy, Debug, Default)]
+pub struct SubmitRule {
+    /// Added to the cooldown, because scoring is behind (CD-3).
+    pub delay_secs: u64,
+    /// A clock that was set back during the work must not cost an object that is paid for.
+    pub tolerates_clock_rollback: bool,
+}

@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use crate::cooldown::cooldown_until;
 use crate::duel;
+use crate::internal::SubmitRule;
 use crate::ledger::{Effect, LoadSpec, Step, Stored, View, Write};
 use crate::policy::Policy;
 use crate::state::{Assignment, Entry, Item, Key, Session, Submission, SubmissionState, TaskKind};
@@ -98,49 +99,140 @@ impl View {
 /// Decides a submission (SB-1 to SB-5). One commit ends the assignment and sets the plain cooldown. A valid payload
 /// then waits for its verdict; anything else is final at once.
 pub fn decide(view: &View, submit: &Submit, now: UnixMs, policy: &Policy) -> Step<SubmitReply> {
-    let Some((session_row, session)) = view.session(&submit.hotkey) else {
-        return Step::Reply(SubmitReply::Unregistered);
-    };
-    if let Some((row, submission)) = view.submission(submit.task, &submit.hotkey) {
-        let reply = repeat(submit, submission, row.rev);
-        return match session.assignment.as_ref().filter(|held| held.task == submit.task) {
-            Some(held) => free(view, (session_row, session), held, submit.hotkey, reply, now, policy),
-            None => Step::Reply(reply),
+    SubmitRule::default().decide(view, submit, now, policy)
+}
+
+impl SubmitRule {
+    /// As [`decide`], with these options.
+    pub fn decide(self, view: &View, submit: &Submit, now: UnixMs, policy: &Policy) -> Step<SubmitReply> {
+        let Some((session_row, session)) = view.session(&submit.hotkey) else {
+            return Step::Reply(SubmitReply::Unregistered);
         };
-    }
-    let assignment = match &session.assignment {
-        None => return Step::Reply(SubmitReply::NoTask),
-        Some(held) if held.task != submit.task => {
-            return Step::Reply(SubmitReply::Ignored { reason: "another task is assigned" });
+        if let Some((row, submission)) = view.submission(submit.task, &submit.hotkey) {
+            let reply = repeat(submit, submission, row.rev);
+            return match session.assignment.as_ref().filter(|held| held.task == submit.task) {
+                Some(held) => {
+                    self.free(view, (session_row, session), held, submit.hotkey, reply, now, policy)
+                }
+                None => Step::Reply(reply),
+            };
         }
-        Some(held) => held,
-    };
-    if !is_time_plausible(submit.submit_time, assignment.assigned_at, now, policy) {
-        return Step::Reply(SubmitReply::Ignored { reason: "submit_time lies outside the assignment" });
+        let assignment = match &session.assignment {
+            None => return Step::Reply(SubmitReply::NoTask),
+            Some(held) if held.task != submit.task => {
+                return Step::Reply(SubmitReply::Ignored { reason: "another task is assigned" });
+            }
+            Some(held) => held,
+        };
+        if !self.is_time_plausible(submit.submit_time, assignment.assigned_at, now, policy) {
+            return Step::Reply(SubmitReply::Ignored { reason: "submit_time lies outside the assignment" });
+        }
+        let state = receive(submit, now, policy);
+        let is_final = !matches!(state, SubmissionState::Submitted { .. });
+        let mut writes = Vec::new();
+        if is_final {
+            match end_without_result(view, assignment, submit.hotkey, state.why_missing(), now, policy) {
+                Ok(write) => writes.extend(write),
+                Err(load) => return Step::Load(load),
+            }
+        }
+        let updated = self.after_receipt(session, assignment, submit, &state, now, policy);
+        writes.push(Write::replace(Key::Session(submit.hotkey), session_row, Item::Session(updated)));
+        let submission = record(submit, assignment, state, now, policy);
+        let expires = now.plus_secs(policy.submissions.lifetime_secs);
+        let key = Key::Submission(submit.task, submit.hotkey);
+        let write = Write::create(key, Item::Submission(submission.clone()), Some(expires));
+        writes.push(if is_final {
+            write
+        } else {
+            write.causing(Effect::Score { task: submit.task, hotkey: submit.hotkey })
+        });
+        Step::Commit {
+            writes,
+            reply: SubmitReply::Taken { submission: Box::new(submission), rev: 1, again: false },
+        }
     }
-    let state = receive(submit, now, policy);
-    let is_final = !matches!(state, SubmissionState::Submitted { .. });
-    let mut writes = Vec::new();
-    if is_final {
-        match end_without_result(view, assignment, submit.hotkey, state.why_missing(), now, policy) {
-            Ok(write) => writes.extend(write),
+
+    /// CD-2 and SB-2: the session after a submission. The cooldown is the plain one, with a penalty added for a refused
+    /// result or for too many empty ones. A valid signature removes one violation.
+    fn after_receipt(
+        self,
+        session: &Session,
+        assignment: &Assignment,
+        submit: &Submit,
+        state: &SubmissionState,
+        now: UnixMs,
+        policy: &Policy,
+    ) -> Session {
+        let (passes, passes_at) = session.passes_at(now, policy);
+        let (penalty_secs, passes) = match state {
+            SubmissionState::Rejected { .. } => (policy.miners.penalty_secs, passes),
+            SubmissionState::Empty if passes >= policy.fair_play.passes_allowed => {
+                (policy.fair_play.pass_penalty_secs, passes)
+            }
+            SubmissionState::Empty => (0, passes + 1),
+            SubmissionState::Submitted { .. }
+            | SubmissionState::Accepted(_)
+            | SubmissionState::Failed { .. } => (0, passes),
+        };
+        Session {
+            assignment: None,
+            cooldown_until: self.cooldown_after(session, assignment, penalty_secs, now, policy),
+            violations: session.violations.saturating_sub(u32::from(submit.signature_is_valid)),
+            passes,
+            passes_at,
+            ..session.clone()
+        }
+    }
+
+    /// CD-2 and CD-3: the end of the cooldown that a submission starts. A longer cooldown that is already running is not shortened.
+    fn cooldown_after(
+        self,
+        session: &Session,
+        assignment: &Assignment,
+        penalty_secs: u64,
+        now: UnixMs,
+        policy: &Policy,
+    ) -> u64 {
+        let cooldown = cooldown_until(assignment.assigned_at, now, &policy.miners, penalty_secs);
+        session.cooldown_until.max(cooldown).saturating_add(self.delay_secs)
+    }
+
+    /// Ends an assignment whose miner has submitted for the same task before, with the plain cooldown. No other submission of
+    /// the miner can count for it (SB-1), so it would keep the task for as long as the old submission is stored.
+    #[expect(clippy::too_many_arguments, reason = "the rule passes on its own arguments")]
+    fn free(
+        self,
+        view: &View,
+        (session_row, session): (&Stored, &Session),
+        assignment: &Assignment,
+        hotkey: Hotkey,
+        reply: SubmitReply,
+        now: UnixMs,
+        policy: &Policy,
+    ) -> Step<SubmitReply> {
+        let reason = "it had submitted for this task before".to_string();
+        let ended = match end_without_result(view, assignment, hotkey, reason, now, policy) {
+            Ok(write) => write,
             Err(load) => return Step::Load(load),
-        }
+        };
+        let cooldown_until = self.cooldown_after(session, assignment, 0, now, policy);
+        let updated = Session { assignment: None, cooldown_until, ..session.clone() };
+        let mut writes = Vec::from_iter(ended);
+        writes.push(Write::replace(Key::Session(hotkey), session_row, Item::Session(updated)));
+        Step::Commit { writes, reply }
     }
-    let updated = after_receipt(session, assignment, submit, &state, now, policy);
-    writes.push(Write::replace(Key::Session(submit.hotkey), session_row, Item::Session(updated)));
-    let submission = record(submit, assignment, state, now, policy);
-    let expires = now.plus_secs(policy.submissions.lifetime_secs);
-    let key = Key::Submission(submit.task, submit.hotkey);
-    let write = Write::create(key, Item::Submission(submission.clone()), Some(expires));
-    writes.push(if is_final {
-        write
-    } else {
-        write.causing(Effect::Score { task: submit.task, hotkey: submit.hotkey })
-    });
-    Step::Commit {
-        writes,
-        reply: SubmitReply::Taken { submission: Box::new(submission), rev: 1, again: false },
+
+    /// Whether the signed time lies between assignment and receipt, allowing for clock skew. This prevents the reuse of an
+    /// old signature over the same prompt.
+    fn is_time_plausible(self, submit_time: i64, assigned_at: UnixMs, now: UnixMs, policy: &Policy) -> bool {
+        let Ok(submit_ns) = u64::try_from(submit_time) else {
+            return false;
+        };
+        let submitted = UnixMs(submit_ns / 1_000_000);
+        let rollback_secs = if self.tolerates_clock_rollback { assigned_at.ms_since(now) / 1000 } else { 0 };
+        let skew_secs = policy.submissions.clock_skew_secs + rollback_secs;
+        submitted.plus_secs(skew_secs) >= assigned_at && submitted <= now.plus_secs(skew_secs)
     }
 }
 
@@ -169,30 +261,6 @@ fn end_without_result(
     })
 }
 
-/// Ends an assignment whose miner has submitted for the same task before, with the plain cooldown. No other submission of
-/// the miner can count for it (SB-1), so it would keep the task for as long as the old submission is stored.
-fn free(
-    view: &View,
-    (session_row, session): (&Stored, &Session),
-    assignment: &Assignment,
-    hotkey: Hotkey,
-    reply: SubmitReply,
-    now: UnixMs,
-    policy: &Policy,
-) -> Step<SubmitReply> {
-    let reason = "it had submitted for this task before".to_string();
-    let ended = match end_without_result(view, assignment, hotkey, reason, now, policy) {
-        Ok(write) => write,
-        Err(load) => return Step::Load(load),
-    };
-    let cooldown = cooldown_until(assignment.assigned_at, now, &policy.miners, 0);
-    let cooldown_until = session.cooldown_until.max(cooldown);
-    let updated = Session { assignment: None, cooldown_until, ..session.clone() };
-    let mut writes = Vec::from_iter(ended);
-    writes.push(Write::replace(Key::Session(hotkey), session_row, Item::Session(updated)));
-    Step::Commit { writes, reply }
-}
-
 /// Whether no verdict can be expected within `left_ms`, given that `ahead` submissions come first and each has recently
 /// taken `pace_ms`. Always false while the pace is unknown (0).
 pub const fn is_wait_hopeless(ahead: u64, pace_ms: u64, left_ms: u64) -> bool {
@@ -210,17 +278,6 @@ fn repeat(submit: &Submit, earlier: &Submission, rev: u64) -> SubmitReply {
     } else {
         SubmitReply::Closed
     }
-}
-
-/// Whether the signed time lies between assignment and receipt, allowing for clock skew. This prevents the reuse of an
-/// old signature over the same prompt.
-fn is_time_plausible(submit_time: i64, assigned_at: UnixMs, now: UnixMs, policy: &Policy) -> bool {
-    let Ok(submit_ns) = u64::try_from(submit_time) else {
-        return false;
-    };
-    let submitted = UnixMs(submit_ns / 1_000_000);
-    let skew_secs = policy.submissions.clock_skew_secs;
-    submitted.plus_secs(skew_secs) >= assigned_at && submitted <= now.plus_secs(skew_secs)
 }
 
 fn receive(submit: &Submit, now: UnixMs, policy: &Policy) -> SubmissionState {
@@ -248,39 +305,6 @@ impl Session {
             Some(passes) if passes > 0 => (passes, self.passes_at.plus_ms(worked_off * pass_ms)),
             _ => (0, now),
         }
-    }
-}
-
-/// CD-2 and SB-2: the session after a submission. The cooldown is the plain one, with a penalty added for a refused
-/// result or for too many empty ones. A valid signature removes one violation. A longer cooldown that is already
-/// running is not shortened.
-fn after_receipt(
-    session: &Session,
-    assignment: &Assignment,
-    submit: &Submit,
-    state: &SubmissionState,
-    now: UnixMs,
-    policy: &Policy,
-) -> Session {
-    let (passes, passes_at) = session.passes_at(now, policy);
-    let (penalty_secs, passes) = match state {
-        SubmissionState::Rejected { .. } => (policy.miners.penalty_secs, passes),
-        SubmissionState::Empty if passes >= policy.fair_play.passes_allowed => {
-            (policy.fair_play.pass_penalty_secs, passes)
-        }
-        SubmissionState::Empty => (0, passes + 1),
-        SubmissionState::Submitted { .. } | SubmissionState::Accepted(_) | SubmissionState::Failed { .. } => {
-            (0, passes)
-        }
-    };
-    let cooldown = cooldown_until(assignment.assigned_at, now, &policy.miners, penalty_secs);
-    Session {
-        assignment: None,
-        cooldown_until: session.cooldown_until.max(cooldown),
-        violations: session.violations.saturating_sub(u32::from(submit.signature_is_valid)),
-        passes,
-        passes_at,
-        ..session.clone()
     }
 }
 

@@ -1,5 +1,6 @@
 //! Receives and settles submissions, together with the records of the miner and the task.
 
+use sn17_core::internal::SubmitRule;
 use sn17_core::ledger::{Change, Step, View, Write};
 use sn17_core::on_demand::Performance;
 use sn17_core::on_demand::attendance::kind_of;
@@ -63,14 +64,9 @@ pub fn receive(tx: &mut Transaction<'_>, received: &ReceivedSubmission) -> Decis
     let load = submit::load(hotkey, id);
     let view = tx.load(if request.needs_scoring() { load } else { verdicts::load(load, hotkey) })?;
     let held = view.session(&hotkey).and_then(|(_, session)| session.assignment.as_ref());
-    let mut policy = *tx.policy;
-    if let Some(held) = held.filter(|_| rules.is_some()) {
-        // A clock that was set back during the work must not cost an object that is paid for.
-        policy.submissions.clock_skew_secs += held.assigned_at.ms_since(tx.now) / 1000;
-    }
-    let mut step = submit::decide(view, request, tx.now, &policy);
-    slowdown::add_delay(&mut step, received.delay_secs);
-    let step = verdicts::keeping(view, step, &received.note, tx.now, &policy);
+    let rule = SubmitRule { delay_secs: received.delay_secs, tolerates_clock_rollback: rules.is_some() };
+    let step = rule.decide(view, request, tx.now, tx.policy);
+    let step = verdicts::keeping(view, step, &received.note, tx.now, tx.policy);
     let ended_assignment = held.filter(|_| is_commit(&step));
     let reply = tx.apply(step)?;
 

@@ -98,13 +98,6 @@ pub(crate) fn retry_time(now: UnixMs, random: u128, policy: &Policy) -> UnixMs {
     now.plus_secs(1 + scale(round_secs(policy), unit_interval(random)))
 }
 
-/// Lengthens the cooldown that a submission starts.
-pub(crate) fn add_delay<R>(step: &mut Step<R>, delay_secs: u64) {
-    if let Some(session) = written_session(step) {
-        session.cooldown_until = session.cooldown_until.saturating_add(delay_secs);
-    }
-}
-
 /// Adds a verdict's penalty to the running cooldown. `sn17-core` keeps the longer of the two, so a delay would hide the penalty.
 pub(crate) fn stack_penalty(step: &mut Step<bool>, view: &View, hotkey: Hotkey, policy: &Policy) {
     if let (Some(penalised), Some((_, before))) = (written_session(step), view.session(&hotkey)) {
