@@ -41,3 +41,12 @@ pub struct SubmitRule {
     /// A clock that was set back during the work must not cost an object that is paid for.
     pub tolerates_clock_rollback: bool,
 }
+
+/// The options of [`crate::settle::decide_with`].
+#[derive(Clone, Copy, Debug, Default)]
+pub struct SettleRule {
+    /// Adds a penalty to the running cooldown. Otherwise the longer of the two applies, and a delay would hide the penalty (CD-3).
+    pub stacks_penalty: bool,
+    /// Accepts any score. The submission is stored with the threshold 0.
+    pub waives_threshold: bool,
+}

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::acceptance::Assessment;
 use crate::cooldown::cooldown_until;
 use crate::duel;
+use crate::internal::SettleRule;
 use crate::judging::Likeness;
 use crate::ledger::{Effect, LoadSpec, Step, Stored, View, Write};
 use crate::policy::Policy;
@@ -119,79 +120,115 @@ pub fn decide_with(
     now: UnixMs,
     policy: &Policy,
 ) -> Step<bool> {
-    let Some((row, submission)) = view.submission(task, &hotkey) else {
-        return Step::Reply(false);
-    };
-    if !matches!(submission.state, SubmissionState::Submitted { .. }) {
-        return Step::Reply(false);
-    }
-    let waits_for_it = match submission.kind {
-        TaskKind::Organic => Some(Key::Task(task)),
-        TaskKind::Duel(nonce) => Some(Key::Duel(nonce)),
-        TaskKind::Synthetic => None,
-    };
-    if let Some(key) = waits_for_it.filter(|key| !view.has_loaded(key)) {
-        return Step::Load(LoadSpec::keys([key]));
-    }
-    // A validator's result has the rating of the miner who made it, and neither pays nor punishes anybody here.
-    let loan = view.task(task).and_then(|(_, task)| task.loan(&hotkey));
-    let maker = loan.and_then(|loan| loan.miner).unwrap_or(hotkey);
-    if !view.has_loaded(&Key::Record(maker)) {
-        return Step::Load(LoadSpec::keys([Key::Session(maker), Key::Record(maker)]));
-    }
-    let mut writes = Vec::new();
-    // A miner that has left the subnet since has neither session nor record: only its result still counts.
-    let record = view.record(&maker);
-    let session = view.session(&maker);
-    let counted =
-        record.filter(|_| loan.is_none()).map_or(&[][..], |(_, record)| record.accepted.accepted_secs());
-    let mut state = state_after(finding, remarks, submission.threshold, policy);
-    let mut is_repeat = false;
-    if let SubmissionState::Accepted(verdict) = state
-        && remarks.repeated_secs.iter().any(|secs| counted.contains(secs))
-    {
-        is_repeat = true;
-        state = SubmissionState::Rejected { reason: repeats::REASON.to_string(), verdict: Some(verdict) };
-    }
-    match &state {
-        _ if loan.is_some() || is_repeat => {}
-        SubmissionState::Accepted(verdict) => {
-            writes.extend(
-                record.map(|(row, record)| credit(row, record, hotkey, submission, verdict, now, policy)),
-            );
+    SettleRule::default().decide(view, (task, hotkey), finding, remarks, now, policy)
+}
+
+impl SettleRule {
+    /// As [`decide_with`], with these options.
+    pub fn decide(
+        self,
+        view: &View,
+        (task, hotkey): (TaskId, Hotkey),
+        finding: &Finding,
+        remarks: &Remarks,
+        now: UnixMs,
+        policy: &Policy,
+    ) -> Step<bool> {
+        let Some((row, submission)) = view.submission(task, &hotkey) else {
+            return Step::Reply(false);
+        };
+        if !matches!(submission.state, SubmissionState::Submitted { .. }) {
+            return Step::Reply(false);
         }
-        SubmissionState::Rejected { .. } => {
-            writes.extend(session.map(|(row, session)| penalise(row, session, hotkey, submission, policy)));
+        let waits_for_it = match submission.kind {
+            TaskKind::Organic => Some(Key::Task(task)),
+            TaskKind::Duel(nonce) => Some(Key::Duel(nonce)),
+            TaskKind::Synthetic => None,
+        };
+        if let Some(key) = waits_for_it.filter(|key| !view.has_loaded(key)) {
+            return Step::Load(LoadSpec::keys([key]));
         }
-        SubmissionState::Submitted { .. } | SubmissionState::Empty | SubmissionState::Failed { .. } => {}
+        // A validator's result has the rating of the miner who made it, and neither pays nor punishes anybody here.
+        let loan = view.task(task).and_then(|(_, task)| task.loan(&hotkey));
+        let maker = loan.and_then(|loan| loan.miner).unwrap_or(hotkey);
+        if !view.has_loaded(&Key::Record(maker)) {
+            return Step::Load(LoadSpec::keys([Key::Session(maker), Key::Record(maker)]));
+        }
+        let mut writes = Vec::new();
+        // A miner that has left the subnet since has neither session nor record: only its result still counts.
+        let record = view.record(&maker);
+        let session = view.session(&maker);
+        let counted =
+            record.filter(|_| loan.is_none()).map_or(&[][..], |(_, record)| record.accepted.accepted_secs());
+        let threshold = if self.waives_threshold { 0.0 } else { submission.threshold };
+        let mut state = state_after(finding, remarks, threshold, policy);
+        let mut is_repeat = false;
+        if let SubmissionState::Accepted(verdict) = state
+            && remarks.repeated_secs.iter().any(|secs| counted.contains(secs))
+        {
+            is_repeat = true;
+            state = SubmissionState::Rejected { reason: repeats::REASON.to_string(), verdict: Some(verdict) };
+        }
+        match &state {
+            _ if loan.is_some() || is_repeat => {}
+            SubmissionState::Accepted(verdict) => {
+                writes.extend(
+                    record.map(|(row, record)| credit(row, record, hotkey, submission, verdict, now, policy)),
+                );
+            }
+            SubmissionState::Rejected { .. } => {
+                writes.extend(
+                    session.map(|(row, session)| self.penalise(row, session, hotkey, submission, policy)),
+                );
+            }
+            SubmissionState::Submitted { .. } | SubmissionState::Empty | SubmissionState::Failed { .. } => {}
+        }
+        match submission.kind {
+            TaskKind::Organic => {
+                let result = result_of(
+                    &state,
+                    submission,
+                    hotkey,
+                    record.map(|(_, r)| r),
+                    session.map(|(_, s)| s),
+                    policy,
+                );
+                writes.extend(task::finish_holder(view, task, hotkey, result, now, policy));
+            }
+            TaskKind::Duel(nonce) => {
+                writes.extend(match entry_of(&state, submission) {
+                    Ok(entry) => duel::enter(view, nonce, &hotkey, entry, now, policy),
+                    Err(reason) => duel::void(view, nonce, reason, now, policy),
+                });
+            }
+            TaskKind::Synthetic => {}
+        }
+        let likeness = match finding {
+            Finding::Measured { likeness, .. } => *likeness,
+            Finding::Invalid { .. } | Finding::Failed { .. } => None,
+        };
+        let settled = Submission { state, likeness, threshold, ..submission.clone() };
+        writes.push(Write::replace(Key::Submission(task, hotkey), row, Item::Submission(settled)));
+        Step::Commit { writes, reply: true }
     }
-    match submission.kind {
-        TaskKind::Organic => {
-            let result = result_of(
-                &state,
-                submission,
-                hotkey,
-                record.map(|(_, r)| r),
-                session.map(|(_, s)| s),
-                policy,
-            );
-            writes.extend(task::finish_holder(view, task, hotkey, result, now, policy));
-        }
-        TaskKind::Duel(nonce) => {
-            writes.extend(match entry_of(&state, submission) {
-                Ok(entry) => duel::enter(view, nonce, &hotkey, entry, now, policy),
-                Err(reason) => duel::void(view, nonce, reason, now, policy),
-            });
-        }
-        TaskKind::Synthetic => {}
+
+    /// The session is written even if its cooldown is longer already: by that write the miner's history knows of the penalty.
+    fn penalise(
+        self,
+        row: &Stored,
+        session: &Session,
+        hotkey: Hotkey,
+        submission: &Submission,
+        policy: &Policy,
+    ) -> Write {
+        let penalty_secs = policy.miners.penalty_secs;
+        let (assigned_at, received_at) = (submission.assigned_at, submission.submitted_at);
+        let penalised = cooldown_until(assigned_at, received_at, &policy.miners, penalty_secs);
+        let running =
+            session.cooldown_until.saturating_add(if self.stacks_penalty { penalty_secs } else { 0 });
+        let updated = Session { cooldown_until: running.max(penalised), ..session.clone() };
+        Write::replace(Key::Session(hotkey), row, Item::Session(updated))
     }
-    let likeness = match finding {
-        Finding::Measured { likeness, .. } => *likeness,
-        Finding::Invalid { .. } | Finding::Failed { .. } => None,
-    };
-    let settled = Submission { state, likeness, ..submission.clone() };
-    writes.push(Write::replace(Key::Submission(task, hotkey), row, Item::Submission(settled)));
-    Step::Commit { writes, reply: true }
 }
 
 /// Sends an overdue submission to scoring again, up to `resends_max` times. After that it is settled as a failure to
@@ -253,21 +290,6 @@ fn credit(
     updated.accepted.accept(submission.submitted_at, now, &policy.rewards);
     updated.average_score = policy.rewards.average_after(record.average_score, verdict.score.min(1.0));
     Write::replace(Key::Record(hotkey), row, Item::Record(updated))
-}
-
-/// The session is written even if its cooldown is longer already: by that write the miner's history knows of the penalty.
-fn penalise(
-    row: &Stored,
-    session: &Session,
-    hotkey: Hotkey,
-    submission: &Submission,
-    policy: &Policy,
-) -> Write {
-    let penalty_secs = policy.miners.penalty_secs;
-    let (assigned_at, received_at) = (submission.assigned_at, submission.submitted_at);
-    let penalised = cooldown_until(assigned_at, received_at, &policy.miners, penalty_secs);
-    let updated = Session { cooldown_until: session.cooldown_until.max(penalised), ..session.clone() };
-    Write::replace(Key::Session(hotkey), row, Item::Session(updated))
 }
 
 fn result_of(

@@ -1,6 +1,6 @@
 //! Receives and settles submissions, together with the records of the miner and the task.
 
-use sn17_core::internal::SubmitRule;
+use sn17_core::internal::{SettleRule, SubmitRule};
 use sn17_core::ledger::{Change, Step, View, Write};
 use sn17_core::on_demand::Performance;
 use sn17_core::on_demand::attendance::kind_of;
@@ -93,13 +93,11 @@ pub fn settle(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<boo
     let tracks_miners = tx.regime.presence_rules().is_some();
     tx.prefetch(tracks_miners.then(|| keys::performance(hotkey).name()))?;
     let view = tx.load(verdicts::load(settle::load(id, hotkey), hotkey))?;
-    let is_threshold_waived = remarks.is_placeholder && !tx.regime.rejects_by_placeholder_scores();
-    let waived = is_threshold_waived.then(|| without_threshold(view, id, hotkey));
-    let judged = waived.as_ref().unwrap_or(view);
-    let mut step = settle::decide_with(judged, id, hotkey, finding, remarks, tx.now, tx.policy);
-    if is_slowed {
-        slowdown::stack_penalty(&mut step, view, hotkey, tx.policy);
-    }
+    let rule = SettleRule {
+        stacks_penalty: is_slowed,
+        waives_threshold: remarks.is_placeholder && !tx.regime.rejects_by_placeholder_scores(),
+    };
+    let step = rule.decide(view, (id, hotkey), finding, remarks, tx.now, tx.policy);
     // The ranking is stored first, because the same step may end the task and pick its best result.
     if let Some(ranking) = ranking
         && tx.regime.judges_by_stored_metrics()
@@ -116,18 +114,6 @@ pub fn settle(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<boo
         tx.emit(Event::TaskNeedsReview(id));
     }
     Ok(is_first)
-}
-
-/// The released rule takes the threshold from the submission, which is then stored with the threshold that applied.
-fn without_threshold(view: &View, id: TaskId, hotkey: Hotkey) -> View {
-    let key = Key::Submission(id, hotkey);
-    let mut row = view.get(&key).cloned();
-    if let Some(Item::Submission(submission)) = row.as_mut().map(|row| &mut row.item) {
-        submission.threshold = 0.0;
-    }
-    let mut view = view.clone();
-    view.insert(key, row);
-    view
 }
 
 /// Whether a settling step accepts this miner's result for a client's task.

@@ -98,14 +98,6 @@ pub(crate) fn retry_time(now: UnixMs, random: u128, policy: &Policy) -> UnixMs {
     now.plus_secs(1 + scale(round_secs(policy), unit_interval(random)))
 }
 
-/// Adds a verdict's penalty to the running cooldown. `sn17-core` keeps the longer of the two, so a delay would hide the penalty.
-pub(crate) fn stack_penalty(step: &mut Step<bool>, view: &View, hotkey: Hotkey, policy: &Policy) {
-    if let (Some(penalised), Some((_, before))) = (written_session(step), view.session(&hotkey)) {
-        let stacked = before.cooldown_until.saturating_add(policy.miners.penalty_secs);
-        penalised.cooldown_until = penalised.cooldown_until.max(stacked);
-    }
-}
-
 /// Postpones the resending of an overdue submission, whose message is probably still queued. A copy would inflate the backlog.
 /// A submission that would have been given up by now is resent at doubling intervals, without using up its resends.
 pub(crate) fn postpone_resend(
