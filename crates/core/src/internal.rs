@@ -50,3 +50,12 @@ pub struct SettleRule {
     /// Accepts any score. The submission is stored with the threshold 0.
     pub waives_threshold: bool,
 }
+
+/// The options of [`crate::settle::resend`].
+#[derive(Clone, Copy, Debug, Default)]
+pub struct ResendRule {
+    /// While scoring is behind, resends are postponed and no submission is given up.
+    pub is_behind: bool,
+    /// Resends a submission as often as its counter allows, instead of the policy's `resends_max` times.
+    pub is_unlimited: bool,
+}

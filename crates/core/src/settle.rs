@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::acceptance::Assessment;
 use crate::cooldown::cooldown_until;
 use crate::duel;
-use crate::internal::SettleRule;
+use crate::internal::{ResendRule, SettleRule};
 use crate::judging::Likeness;
 use crate::ledger::{Effect, LoadSpec, Step, Stored, View, Write};
 use crate::policy::Policy;
@@ -234,27 +234,51 @@ impl SettleRule {
 /// Sends an overdue submission to scoring again, up to `resends_max` times. After that it is settled as a failure to
 /// score, so that its task can end (TK-1).
 pub fn resend(view: &View, task: TaskId, hotkey: Hotkey, now: UnixMs, policy: &Policy) -> Step<bool> {
-    if !view.has_loaded(&Key::Submission(task, hotkey)) {
-        return Step::Load(load(task, hotkey));
+    ResendRule::default().decide(view, task, hotkey, now, policy)
+}
+
+impl ResendRule {
+    /// As [`resend`], with these options. The reply is whether the submission was sent again or given up.
+    pub fn decide(
+        self,
+        view: &View,
+        task: TaskId,
+        hotkey: Hotkey,
+        now: UnixMs,
+        policy: &Policy,
+    ) -> Step<bool> {
+        if !view.has_loaded(&Key::Submission(task, hotkey)) {
+            return Step::Load(load(task, hotkey));
+        }
+        let Some((row, submission)) = view.submission(task, &hotkey) else {
+            return Step::Reply(false);
+        };
+        let SubmissionState::Submitted { resends, resend_at } = submission.state else {
+            return Step::Reply(false);
+        };
+        if now < resend_at {
+            return Step::Reply(false);
+        }
+        let rules = &policy.submissions;
+        let resends_max = if self.is_unlimited { u8::MAX } else { rules.resends_max };
+        let (resends, wait_secs, is_sent) = if self.is_behind {
+            // The message is probably still queued, and a copy would inflate the backlog. A submission that would have been
+            // given up by now is resent at doubling intervals, without using up its resends.
+            let age_secs = now.ms_since(submission.submitted_at) / 1000;
+            let may_be_lost = age_secs >= rules.resend_secs * (u64::from(rules.resends_max) + 1);
+            (resends, if may_be_lost { age_secs } else { rules.resend_secs }, may_be_lost)
+        } else if resends < resends_max {
+            (resends + 1, rules.resend_secs, true)
+        } else {
+            let reason = "it could not be scored in time".to_string();
+            return decide(view, task, hotkey, &Finding::Failed { reason }, now, policy);
+        };
+        let state = SubmissionState::Submitted { resends, resend_at: now.plus_secs(wait_secs) };
+        let item = Item::Submission(Submission { state, ..submission.clone() });
+        let mut write = Write::replace(Key::Submission(task, hotkey), row, item);
+        write.effects.extend(is_sent.then_some(Effect::Score { task, hotkey }));
+        Step::Commit { writes: vec![write], reply: is_sent }
     }
-    let Some((row, submission)) = view.submission(task, &hotkey) else {
-        return Step::Reply(false);
-    };
-    let SubmissionState::Submitted { resends, resend_at } = submission.state else {
-        return Step::Reply(false);
-    };
-    if now < resend_at {
-        return Step::Reply(false);
-    }
-    if resends >= policy.submissions.resends_max {
-        let reason = "it could not be scored in time".to_string();
-        return decide(view, task, hotkey, &Finding::Failed { reason }, now, policy);
-    }
-    let resend_at = now.plus_secs(policy.submissions.resend_secs);
-    let state = SubmissionState::Submitted { resends: resends + 1, resend_at };
-    let item = Item::Submission(Submission { state, ..submission.clone() });
-    let write = Write::replace(Key::Submission(task, hotkey), row, item);
-    Step::Commit { writes: vec![write.causing(Effect::Score { task, hotkey })], reply: true }
 }
 
 fn state_after(finding: &Finding, remarks: &Remarks, threshold: f64, policy: &Policy) -> SubmissionState {

@@ -1,6 +1,6 @@
 //! Receives and settles submissions, together with the records of the miner and the task.
 
-use sn17_core::internal::{SettleRule, SubmitRule};
+use sn17_core::internal::{ResendRule, SettleRule, SubmitRule};
 use sn17_core::ledger::{Change, Step, View, Write};
 use sn17_core::on_demand::Performance;
 use sn17_core::on_demand::attendance::kind_of;
@@ -20,7 +20,6 @@ use crate::decisions::source_meshes::{self, AnnouncedMesh};
 use crate::decisions::{ratings, warnings};
 use crate::model::event::{Event, Stage};
 use crate::model::ranking::Ranking;
-use crate::model::slowdown;
 use crate::model::stored::keys;
 use crate::model::task::metadata::MinerWarning;
 use crate::transaction::{Decision, Transaction, is_commit};
@@ -131,18 +130,10 @@ pub fn resend(
     note: &Note,
     is_behind: bool,
 ) -> Decision<bool> {
-    let mut policy = *tx.policy;
-    if !tx.regime.limits_wait_for_scores() {
-        policy.submissions.resends_max = u8::MAX;
-    }
     let view = tx.load(verdicts::load(settle::load(id, hotkey), hotkey))?;
-    if is_behind && let Some(write) = slowdown::postpone_resend(view, id, hotkey, tx.now, tx.policy) {
-        let is_resent = !write.effects.is_empty();
-        tx.write(write);
-        return Ok(is_resent);
-    }
-    let step = settle::resend(view, id, hotkey, tx.now, &policy);
-    let was_overdue = tx.apply(verdicts::keeping(view, step, note, tx.now, &policy))?;
+    let rule = ResendRule { is_behind, is_unlimited: !tx.regime.limits_wait_for_scores() };
+    let step = rule.decide(view, id, hotkey, tx.now, tx.policy);
+    let was_overdue = tx.apply(verdicts::keeping(view, step, note, tx.now, tx.policy))?;
     report_verdict(tx, view, id, hotkey, tx.now);
     Ok(was_overdue)
 }

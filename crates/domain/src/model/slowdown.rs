@@ -2,12 +2,12 @@
 //! this file applies the result.
 
 use serde::{Deserialize, Serialize};
+use sn17_core::UnixMs;
 use sn17_core::internal::Withheld;
-use sn17_core::ledger::{Change, Effect, Step, View, Write};
+use sn17_core::ledger::{Change, Step};
 use sn17_core::matchmaking::Pace;
 use sn17_core::policy::{DuelRules, Policy};
-use sn17_core::state::{Item, Key, Session, Submission, SubmissionState};
-use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_core::state::{Item, Session};
 
 use crate::model::record::Record;
 
@@ -96,30 +96,6 @@ impl Slowdown {
 /// When a miner that got no task returns. The returns are spread over one cooldown, so that clients' tasks keep finding miners.
 pub(crate) fn retry_time(now: UnixMs, random: u128, policy: &Policy) -> UnixMs {
     now.plus_secs(1 + scale(round_secs(policy), unit_interval(random)))
-}
-
-/// Postpones the resending of an overdue submission, whose message is probably still queued. A copy would inflate the backlog.
-/// A submission that would have been given up by now is resent at doubling intervals, without using up its resends.
-pub(crate) fn postpone_resend(
-    view: &View,
-    id: TaskId,
-    hotkey: Hotkey,
-    now: UnixMs,
-    policy: &Policy,
-) -> Option<Write> {
-    let (row, submission) = view.submission(id, &hotkey)?;
-    let SubmissionState::Submitted { resends, resend_at } = submission.state else { return None };
-    let rules = &policy.submissions;
-    if now < resend_at {
-        return None;
-    }
-    let age_secs = now.ms_since(submission.submitted_at) / 1000;
-    let may_be_lost = age_secs >= rules.resend_secs * (u64::from(rules.resends_max) + 1);
-    let resend_at = now.plus_secs(if may_be_lost { age_secs } else { rules.resend_secs });
-    let postponed =
-        Submission { state: SubmissionState::Submitted { resends, resend_at }, ..submission.clone() };
-    let write = Write::replace(Key::Submission(id, hotkey), row, Item::Submission(postponed));
-    Some(if may_be_lost { write.causing(Effect::Score { task: id, hotkey }) } else { write })
 }
 
 pub(crate) fn written_session<R>(step: &mut Step<R>) -> Option<&mut Session> {
