@@ -59,3 +59,11 @@ pub struct ResendRule {
     /// Resends a submission as often as its counter allows, instead of the policy's `resends_max` times.
     pub is_unlimited: bool,
 }
+
+/// The options of [`crate::on_demand::parking::resume`].
+#[derive(Clone, Copy, Debug, Default)]
+pub struct ResumeRule {
+    /// Whether the job has kept running while its task was parked. The assignment then keeps its first time, from which the
+    /// generator's speed is measured.
+    pub is_running: bool,
+}

@@ -105,7 +105,7 @@ impl Crowd {
         }
         let writes = vec![
             adding_holder((task_row, task), id, hotkey, now, policy),
-            assigning((session_row, session), hotkey, id, task, now),
+            assigning((session_row, session), hotkey, id, task, now, now),
         ];
         Step::Commit { writes, reply: () }
     }
@@ -117,10 +117,11 @@ pub(super) fn assigning(
     hotkey: Hotkey,
     id: TaskId,
     task: &Task,
+    assigned_at: UnixMs,
     now: UnixMs,
 ) -> Write {
     let assignment =
-        Assignment { task: id, assigned_at: now, kind: TaskKind::Organic, prompt: task.prompt.clone() };
+        Assignment { task: id, assigned_at, kind: TaskKind::Organic, prompt: task.prompt.clone() };
     Write::replace(Key::Session(hotkey), row, Item::Session(session.clone().holding(assignment, None, now)))
 }
 

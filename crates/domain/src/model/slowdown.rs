@@ -4,10 +4,9 @@
 use serde::{Deserialize, Serialize};
 use sn17_core::UnixMs;
 use sn17_core::internal::Withheld;
-use sn17_core::ledger::{Change, Step};
 use sn17_core::matchmaking::Pace;
 use sn17_core::policy::{DuelRules, Policy};
-use sn17_core::state::{Item, Session};
+use sn17_core::state::Session;
 
 use crate::model::record::Record;
 
@@ -96,16 +95,6 @@ impl Slowdown {
 /// When a miner that got no task returns. The returns are spread over one cooldown, so that clients' tasks keep finding miners.
 pub(crate) fn retry_time(now: UnixMs, random: u128, policy: &Policy) -> UnixMs {
     now.plus_secs(1 + scale(round_secs(policy), unit_interval(random)))
-}
-
-pub(crate) fn written_session<R>(step: &mut Step<R>) -> Option<&mut Session> {
-    let Step::Commit { writes, .. } = step else { return None };
-    for write in writes {
-        if let Change::Put(Item::Session(session), _) = &mut write.change {
-            return Some(session);
-        }
-    }
-    None
 }
 
 /// A round is the time in which every miner normally gets one task.

@@ -1,5 +1,6 @@
 //! Gives a free miner a new task or a parked task.
 
+use sn17_core::internal::ResumeRule;
 use sn17_core::on_demand::parking::{self, Resumption};
 use sn17_core::on_demand::{Crowd, is_wanted};
 use sn17_core::policy::OnDemandRules;
@@ -10,7 +11,6 @@ use crate::decisions::queue::check_in::status_of;
 use crate::model::event::Event;
 use crate::model::miner::MinerModel;
 use crate::model::miner::overtaking::Cursors;
-use crate::model::slowdown::written_session;
 use crate::model::stored::keys;
 use crate::transaction::{Decision, Transaction};
 
@@ -62,19 +62,12 @@ pub fn resume_parked(
 ) -> Decision<Resumption> {
     let status = status_of(tx, miner.hotkey)?;
     let view = tx.load(parking::load(id, miner.hotkey))?;
-    let mut step = parking::resume(view, id, miner.hotkey, tx.now, tx.policy);
-    let holder =
-        view.task(id).and_then(|(_, task)| task.holders.iter().find(|one| one.hotkey == miner.hotkey));
-    let running_since = holder.map(|holder| holder.assigned_at).filter(|_| status.running.contains(&id));
-    // The generator's speed is measured from the assignment, and a running job has taken all that time.
-    if let Some(assigned_at) = running_since
-        && let Some(assignment) = written_session(&mut step).and_then(|session| session.assignment.as_mut())
-    {
-        assignment.assigned_at = assigned_at;
-    }
-    let resumption = tx.apply(step)?;
+    let is_running = status.running.contains(&id);
+    let resumption = tx.apply(ResumeRule { is_running }.decide(view, id, miner.hotkey, tx.now, tx.policy))?;
     if resumption == Resumption::Assigned {
-        if running_since.is_none() {
+        let is_continued =
+            is_running && view.task(id).is_some_and(|(_, task)| task.has_holder(&miner.hotkey));
+        if !is_continued {
             tx.emit(Event::assigned(view, id, TaskKind::Organic, miner.hotkey, tx.now));
         }
         tx.put(&keys::miner_status(miner.hotkey), &status.working_on(id, &miner.performance, tx.now, rules))?;
