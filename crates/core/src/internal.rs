@@ -67,3 +67,22 @@ pub struct ResumeRule {
     /// generator's speed is measured.
     pub is_running: bool,
 }
+
+/// The options of [`crate::matchmaking::decide_at`].
+#[derive(Clone, Copy, Debug, Default)]
+pub struct DuelRule {
+    /// Set while cooldowns are this many times as long as the policy's (CD-3). Miners then have more time to stay active, and to
+    /// pull and finish their duels.
+    pub cooldown_factor: Option<f64>,
+}
+
+/// Multiplies a duration or a count, and rounds the product.
+#[expect(
+    clippy::cast_precision_loss,
+    clippy::cast_possible_truncation,
+    clippy::cast_sign_loss,
+    reason = "the values are small, and the cast saturates"
+)]
+pub fn scale(value: u64, factor: f64) -> u64 {
+    libm::round(value as f64 * factor) as u64
+}

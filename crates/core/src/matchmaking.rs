@@ -6,6 +6,7 @@ use alloc::vec;
 use alloc::vec::Vec;
 
 use crate::duel::{pair, published_prompt};
+use crate::internal::{DuelRule, scale};
 use crate::ledger::{LoadSpec, Step, Stored, View, Write};
 use crate::policy::{PairChoice, Policy};
 use crate::state::{
@@ -68,71 +69,120 @@ pub fn decide_at(
     now: UnixMs,
     policy: &Policy,
 ) -> Step<Option<DuelNonce>> {
-    let rules = &policy.duels;
-    if !policy.judge.enabled {
-        return Step::Reply(None);
+    DuelRule::default().decide(view, draw, pace, now, policy)
+}
+
+impl DuelRule {
+    /// As [`decide_at`], with these options.
+    pub fn decide(
+        self,
+        view: &View,
+        draw: &Draw,
+        pace: &Pace,
+        now: UnixMs,
+        policy: &Policy,
+    ) -> Step<Option<DuelNonce>> {
+        let rules = &policy.duels;
+        if !policy.judge.enabled {
+            return Step::Reply(None);
+        }
+        let Some((row, matchmaker)) = view.matchmaker() else {
+            let first = Matchmaker { since: now, last_nonce: DuelNonce(0), next_at: now };
+            let write = Write::create(Key::Matchmaker, Item::Matchmaker(first), None);
+            return Step::Commit { writes: vec![write], reply: None };
+        };
+        let is_early = now < matchmaker.since.plus_secs(pace.start_delay_secs) || now < matchmaker.next_at;
+        if is_early || draw.backlog >= policy.judge.backlog_max {
+            return Step::Reply(None);
+        }
+        let Some((_, roster)) = view.roster() else {
+            return Step::Reply(None);
+        };
+        let nonce = DuelNonce(now.secs().max(matchmaker.last_nonce.0.saturating_add(1)));
+        let slots = slots(roster, pace.slots);
+        let pairs = pairs(nonce, draw, slots, roster, pace, policy);
+        let unseen: Vec<Key> = pairs
+            .iter()
+            .flat_map(|pair| pair.keys(rules.choice))
+            .filter(|key| !view.has_loaded(key))
+            .collect();
+        if !unseen.is_empty() {
+            return Step::Load(LoadSpec::keys(unseen));
+        }
+        let is_ready = |neuron: &Neuron| {
+            let (row, session) = view.session(&neuron.hotkey)?;
+            let may_duel =
+                self.is_active(session, now, policy) && session.duels_waiting(now) < pace.pending_max;
+            may_duel.then_some((row, session))
+        };
+        let mut ready =
+            pairs.iter().filter_map(|pair| Some((pair, is_ready(pair.left)?, is_ready(pair.right)?)));
+        let gap =
+            |pair: &Pair<'_>| (rating(view, pair.left, policy) - rating(view, pair.right, policy)).abs();
+        let chosen = match rules.choice {
+            PairChoice::First => ready.next(),
+            PairChoice::Closest => ready.min_by(|(pair, ..), (other, ..)| gap(pair).total_cmp(&gap(other))),
+        };
+        let Some((pair, left, right)) = chosen else {
+            return Step::Reply(None);
+        };
+        let interval_ms = pace.interval_ms;
+        let not_before = now.plus_ms(interval_ms).0.saturating_sub(BURST_MS);
+        let next_at = UnixMs(matchmaker.next_at.plus_ms(interval_ms).0.max(not_before));
+        let matchmaker = Matchmaker { last_nonce: nonce, next_at, ..*matchmaker };
+        let (pull_secs, open_secs) = self.time_limits(policy);
+        let duel = Duel {
+            task: draw.task,
+            prompt: pair.prompt.clone(),
+            slots,
+            created: now,
+            pull_until: now.plus_secs(pull_secs),
+            closes: now.plus_secs(open_secs),
+            left: side(pair.left),
+            right: side(pair.right),
+            state: DuelState::Open,
+        };
+        let pending = PendingDuel { nonce, pull_until: duel.pull_until };
+        let invite = |neuron: &Neuron, (row, session): (&Stored, &Session)| {
+            let invited = session.clone().invited(pending, now);
+            Write::replace(Key::Session(neuron.hotkey), row, Item::Session(invited))
+        };
+        let writes = vec![
+            Write::replace(Key::Matchmaker, row, Item::Matchmaker(matchmaker)),
+            Write::create(Key::Duel(nonce), Item::Duel(duel), None),
+            invite(pair.left, left),
+            invite(pair.right, right),
+        ];
+        Step::Commit { writes, reply: Some(nonce) }
     }
-    let Some((row, matchmaker)) = view.matchmaker() else {
-        let first = Matchmaker { since: now, last_nonce: DuelNonce(0), next_at: now };
-        let write = Write::create(Key::Matchmaker, Item::Matchmaker(first), None);
-        return Step::Commit { writes: vec![write], reply: None };
-    };
-    let is_early = now < matchmaker.since.plus_secs(pace.start_delay_secs) || now < matchmaker.next_at;
-    if is_early || draw.backlog >= policy.judge.backlog_max {
-        return Step::Reply(None);
+
+    /// Whether the miner has recently pulled a new task.
+    pub fn is_active(self, session: &Session, now: UnixMs, policy: &Policy) -> bool {
+        let secs = policy.duels.inactive_secs;
+        let inactive_secs = self.cooldown_factor.map_or(secs, |factor| scale(secs, factor));
+        now.ms_since(session.last_pull) <= inactive_secs.saturating_mul(1000)
     }
-    let Some((_, roster)) = view.roster() else {
-        return Step::Reply(None);
-    };
-    let nonce = DuelNonce(now.secs().max(matchmaker.last_nonce.0.saturating_add(1)));
-    let slots = slots(roster, pace.slots);
-    let pairs = pairs(nonce, draw, slots, roster, pace, policy);
-    let unseen: Vec<Key> =
-        pairs.iter().flat_map(|pair| pair.keys(rules.choice)).filter(|key| !view.has_loaded(key)).collect();
-    if !unseen.is_empty() {
-        return Step::Load(LoadSpec::keys(unseen));
+
+    /// As [`Pace::among`]. A slowdown keeps the share of duels among the tasks constant. Few miners already get new duels only as
+    /// they finish earlier duels.
+    pub fn pace(self, active: &[Session], now: UnixMs, policy: &Policy) -> Pace {
+        match self.cooldown_factor {
+            Some(factor) if active.len() >= policy.duels.few_miners.below => {
+                let per_minute = scale(policy.duels.per_minute.into(), factor.recip());
+                Pace { interval_ms: 60_000 / per_minute.max(1), ..Pace::fixed(&policy.duels) }
+            }
+            Some(_) | None => Pace::among(active, now, policy),
+        }
     }
-    let is_ready = |neuron: &Neuron| {
-        let (row, session) = view.session(&neuron.hotkey)?;
-        let may_duel = session.is_active(now, policy) && session.duels_waiting(now) < pace.pending_max;
-        may_duel.then_some((row, session))
-    };
-    let mut ready = pairs.iter().filter_map(|pair| Some((pair, is_ready(pair.left)?, is_ready(pair.right)?)));
-    let gap = |pair: &Pair<'_>| (rating(view, pair.left, policy) - rating(view, pair.right, policy)).abs();
-    let chosen = match rules.choice {
-        PairChoice::First => ready.next(),
-        PairChoice::Closest => ready.min_by(|(pair, ..), (other, ..)| gap(pair).total_cmp(&gap(other))),
-    };
-    let Some((pair, left, right)) = chosen else {
-        return Step::Reply(None);
-    };
-    let interval_ms = pace.interval_ms;
-    let not_before = now.plus_ms(interval_ms).0.saturating_sub(BURST_MS);
-    let next_at = UnixMs(matchmaker.next_at.plus_ms(interval_ms).0.max(not_before));
-    let matchmaker = Matchmaker { last_nonce: nonce, next_at, ..*matchmaker };
-    let duel = Duel {
-        task: draw.task,
-        prompt: pair.prompt.clone(),
-        slots,
-        created: now,
-        pull_until: now.plus_secs(rules.pull_secs),
-        closes: now.plus_secs(rules.open_secs),
-        left: side(pair.left),
-        right: side(pair.right),
-        state: DuelState::Open,
-    };
-    let pending = PendingDuel { nonce, pull_until: duel.pull_until };
-    let invite = |neuron: &Neuron, (row, session): (&Stored, &Session)| {
-        let invited = session.clone().invited(pending, now);
-        Write::replace(Key::Session(neuron.hotkey), row, Item::Session(invited))
-    };
-    let writes = vec![
-        Write::replace(Key::Matchmaker, row, Item::Matchmaker(matchmaker)),
-        Write::create(Key::Duel(nonce), Item::Duel(duel), None),
-        invite(pair.left, left),
-        invite(pair.right, right),
-    ];
-    Step::Commit { writes, reply: Some(nonce) }
+
+    /// The seconds within which a miner must pull a duel, and must finish the duel.
+    fn time_limits(self, policy: &Policy) -> (u64, u64) {
+        let rules = &policy.duels;
+        let Some(factor) = self.cooldown_factor else { return (rules.pull_secs, rules.open_secs) };
+        // After `duel_secs_max`, a miner's history shows the duel's prompt and result to the opponent.
+        let open_secs = scale(rules.open_secs, factor).min(policy.duel_secs_max());
+        (scale(rules.pull_secs, factor).min(open_secs), open_secs)
+    }
 }
 
 struct Pair<'a> {
@@ -201,7 +251,7 @@ fn side(neuron: &Neuron) -> Side {
 impl Session {
     /// Whether the miner has recently pulled a new task.
     pub fn is_active(&self, now: UnixMs, policy: &Policy) -> bool {
-        now.ms_since(self.last_pull) <= policy.duels.inactive_secs.saturating_mul(1000)
+        DuelRule::default().is_active(self, now, policy)
     }
 
     fn duels_waiting(&self, now: UnixMs) -> usize {

@@ -1,10 +1,10 @@
 //! Makes and publishes duels, and computes the standings.
 
 use bytes::Bytes;
+use sn17_core::internal::DuelRule;
 use sn17_core::leaderboard::{self, Leaderboard};
 use sn17_core::ledger::{LoadSpec, QueueName, Stored, View};
 use sn17_core::matchmaking::{Draw, Pace};
-use sn17_core::policy::Policy;
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, History, Item, Key, Neuron};
 use sn17_core::{Hotkey, TaskId, duel};
 use sn17_domain::decisions::competition;
@@ -57,18 +57,17 @@ impl App {
         }
         let backlog = self.ports.queue.backlog(QueueName::Judging).await?;
         turn_page(self).await;
-        let slowdown = current_slowdown(self).await;
-        let (now, policy) =
-            (self.now(), &slowdown.map_or(self.policy, |slowdown| slowdown.stretch_duels(&self.policy)));
-        let active =
-            find_sessions(self, policy.duels.few_miners.below, &|_, session| session.is_active(now, policy))
-                .await?;
-        let pace = match slowdown {
-            Some(slowdown) => slowdown.duel_pace(&active, now, policy),
-            None => Pace::among(&active, now, policy),
+        let rule = DuelRule {
+            cooldown_factor: current_slowdown(self).await.map(|slowdown| slowdown.cooldown_factor),
         };
+        let (now, policy) = (self.now(), &self.policy);
+        let active = find_sessions(self, policy.duels.few_miners.below, &|_, session| {
+            rule.is_active(session, now, policy)
+        })
+        .await?;
+        let pace = rule.pace(&active, now, policy);
         for made in 0..DUELS_AT_ONCE {
-            if make_duel(self, backlog, pace.clone(), policy).await?.is_none() {
+            if make_duel(self, backlog, pace.clone(), rule).await?.is_none() {
                 return Ok(made);
             }
         }
@@ -151,13 +150,12 @@ impl App {
     }
 }
 
-async fn make_duel(app: &App, backlog: u64, pace: Pace, policy: &Policy) -> PortResult<Option<DuelNonce>> {
+async fn make_duel(app: &App, backlog: u64, pace: Pace, rule: DuelRule) -> PortResult<Option<DuelNonce>> {
     let now = app.now();
-    let policy = *policy;
-    let text_share = policy.miners.text_share;
+    let text_share = app.policy.miners.text_share;
     let prompts = (0..pace.draws).map(|_| app.prompts.draw_any(app.random(), text_share, &app.prompt_check));
     let draw = Draw { task: TaskId::new(now, app.random()), prompts: prompts.collect(), backlog };
-    transact_at(app, now, move |tx| competition::make_duel(tx, &draw, &pace, &policy)).await
+    transact_at(app, now, move |tx| competition::make_duel(tx, &draw, &pace, rule)).await
 }
 
 pub(crate) async fn look_after_duel(app: &App, nonce: DuelNonce) -> PortResult<()> {

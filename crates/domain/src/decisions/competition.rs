@@ -1,11 +1,10 @@
 //! Runs the competition's rules of `sn17-core` that have a stage to report.
 
 use sn17_core::duel::{self, Ruled, Ruling};
-use sn17_core::internal::PullRule;
+use sn17_core::internal::{DuelRule, PullRule};
 use sn17_core::ledger::OpenPage;
 use sn17_core::lending::{self, ReturnReply, Returned};
 use sn17_core::matchmaking::{self, Draw, Pace};
-use sn17_core::policy::Policy;
 use sn17_core::pull::{self, Pull, PullReply};
 use sn17_core::state::{BorrowedTask, DuelNonce, Item, Key, Prompt, Session, TaskKind};
 use sn17_core::{Hotkey, TaskId, borrowing};
@@ -44,15 +43,15 @@ pub fn pull(tx: &mut Transaction<'_>, request: &Pull, mode: PullMode) -> Decisio
     Ok(Pulled { seed, is_withdrawn: pull::is_withdrawn(view, id), ..Pulled::without_task(reply) })
 }
 
-/// Creates the next duel, if one is due (DU-2). During a slowdown, `policy` has longer time limits than the network's policy.
+/// Creates the next duel, if one is due (DU-2).
 pub fn make_duel(
     tx: &mut Transaction<'_>,
     draw: &Draw,
     pace: &Pace,
-    policy: &Policy,
+    rule: DuelRule,
 ) -> Decision<Option<DuelNonce>> {
     let view = tx.load(matchmaking::load())?;
-    let made = tx.apply(matchmaking::decide_at(view, draw, pace, tx.now, policy))?;
+    let made = tx.apply(rule.decide(view, draw, pace, tx.now, tx.policy))?;
     if let Some(nonce) = made {
         tx.emit(Event::Stage {
             task: draw.task,

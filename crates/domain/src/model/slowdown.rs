@@ -1,12 +1,10 @@
-//! Slows a competition down while scoring is behind (CD-3). `decisions::slowdown_controller` decides how much, and
-//! this file applies the result.
+//! Slows a competition down while scoring is behind (CD-3). `decisions::slowdown_controller` decides how much. The rules
+//! of `sn17-core` get the result as [options](sn17_core::internal).
 
 use serde::{Deserialize, Serialize};
 use sn17_core::UnixMs;
-use sn17_core::internal::Withheld;
-use sn17_core::matchmaking::Pace;
-use sn17_core::policy::{DuelRules, Policy};
-use sn17_core::state::Session;
+use sn17_core::internal::{Withheld, scale};
+use sn17_core::policy::Policy;
 
 use crate::model::record::Record;
 
@@ -68,28 +66,6 @@ impl Slowdown {
         let share = 1.0 + jitter * (2.0 * unit_interval(random) - 1.0);
         scale(policy.miners.cooldown_secs, (self.cooldown_factor - 1.0) * share)
     }
-
-    /// Gives slowed miners more time to stay active, and to pull and finish their duels.
-    pub fn stretch_duels(&self, policy: &Policy) -> Policy {
-        let mut stretched = *policy;
-        let DuelRules { inactive_secs, pull_secs, open_secs, .. } = &mut stretched.duels;
-        for secs in [inactive_secs, pull_secs, open_secs] {
-            *secs = scale(*secs, self.cooldown_factor);
-        }
-        // After this time, a miner's history shows the duel's prompt and result to the opponent.
-        stretched.duels.open_secs = stretched.duels.open_secs.min(policy.duel_secs_max());
-        stretched.duels.pull_secs = stretched.duels.pull_secs.min(stretched.duels.open_secs);
-        stretched
-    }
-
-    /// Keeps the share of duels among the tasks constant. Few miners already get new duels only as they finish earlier duels.
-    pub fn duel_pace(&self, active: &[Session], now: UnixMs, policy: &Policy) -> Pace {
-        if active.len() < policy.duels.few_miners.below {
-            return Pace::among(active, now, policy);
-        }
-        let per_minute = scale(policy.duels.per_minute.into(), self.cooldown_factor.recip());
-        Pace::fixed(&DuelRules { per_minute: per_minute.try_into().unwrap_or(u32::MAX), ..policy.duels })
-    }
 }
 
 /// When a miner that got no task returns. The returns are spread over one cooldown, so that clients' tasks keep finding miners.
@@ -114,14 +90,4 @@ fn unit_interval(random: u128) -> f64 {
 #[expect(clippy::cast_precision_loss, reason = "counts and durations are far below 2^53")]
 pub(crate) fn ratio(numerator: u64, denominator: u64) -> f64 {
     numerator as f64 / denominator as f64
-}
-
-#[expect(
-    clippy::cast_precision_loss,
-    clippy::cast_possible_truncation,
-    clippy::cast_sign_loss,
-    reason = "the values are small, and the cast saturates"
-)]
-fn scale(value: u64, factor: f64) -> u64 {
-    (value as f64 * factor).round() as u64
 }
