@@ -86,3 +86,10 @@ pub struct DuelRule {
 pub fn scale(value: u64, factor: f64) -> u64 {
     libm::round(value as f64 * factor) as u64
 }
+
+/// The options of [`Uptime::is_starting`](crate::on_demand::uptime::Uptime::is_starting).
+#[derive(Clone, Copy, Debug)]
+pub struct StartupRule {
+    /// How long the network counts as starting after a stop.
+    pub startup_secs: u64,
+}

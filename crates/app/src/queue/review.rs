@@ -1,6 +1,7 @@
 //! Reviews a task after a change, and ends the task if no miner can add a result.
 
 use futures_util::future::try_join;
+use sn17_core::internal::StartupRule;
 use sn17_core::ledger::{LoadSpec, View};
 use sn17_core::on_demand::chosen::ChosenMiners;
 use sn17_core::on_demand::uptime::Uptime;
@@ -73,12 +74,12 @@ pub(super) async fn miners_for_review(
     load_allowed_miners(app, owners, &mut allowed).await?;
     let crowd = crowd_at(app, &statuses, now, rules).await?.with_chosen(allowed.clone());
     let has_half_finished = tasks.iter().any(|(_, task)| is_half_finished(task));
-    let has_just_started = has_half_finished && has_just_started(app, now, *rules).await?;
+    let has_just_started = has_half_finished && has_just_started(app, now).await?;
     Ok(Miners { statuses, crowd, allowed, has_just_started })
 }
 
-async fn has_just_started(app: &App, now: UnixMs, mut rules: OnDemandRules) -> PortResult<bool> {
+async fn has_just_started(app: &App, now: UnixMs) -> PortResult<bool> {
     // A generator takes longer to start than its miner takes to pull.
-    rules.absent_secs = app.policy.tasks.first_result_secs;
-    Ok(app.record::<Uptime>(ONLY).await?.is_some_and(|uptime| uptime.is_starting(now, &rules)))
+    let rule = StartupRule { startup_secs: app.policy.tasks.first_result_secs };
+    Ok(app.record::<Uptime>(ONLY).await?.is_some_and(|uptime| rule.decide(&uptime, now)))
 }

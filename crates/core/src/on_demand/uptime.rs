@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::UnixMs;
 use crate::index::OpenPosition;
+use crate::internal::StartupRule;
 use crate::policy::OnDemandRules;
 
 /// A sweep leaves its time if the last one's is so old.
@@ -111,7 +112,7 @@ impl Uptime {
 
     /// Whether the miners have had no time to come back yet, so that none counts as gone.
     pub fn is_starting(&self, now: UnixMs, rules: &OnDemandRules) -> bool {
-        self.has_gap(now) || now < self.started.plus_secs(rules.absent_secs)
+        StartupRule { startup_secs: rules.absent_secs }.decide(self, now)
     }
 
     /// Whether some tasks have not got the time of a stop back yet. None may end for its time until then.
@@ -126,5 +127,12 @@ impl Uptime {
 
     fn has_gap(&self, now: UnixMs) -> bool {
         now > self.seen.plus_secs(GAP_SECS_MAX)
+    }
+}
+
+impl StartupRule {
+    /// As [`Uptime::is_starting`], with these options.
+    pub fn decide(self, uptime: &Uptime, now: UnixMs) -> bool {
+        uptime.has_gap(now) || now < uptime.started.plus_secs(self.startup_secs)
     }
 }
