@@ -7,8 +7,9 @@ use sn17_domain::decisions::pending::{self, PendingWork, Work};
 use sn17_domain::model::asset::Asset;
 use sn17_domain::model::batch::BatchListing;
 use sn17_domain::model::id::{AssetId, BatchId};
+use sn17_domain::model::keys;
 use sn17_domain::model::record::{self, RecordKey};
-use sn17_domain::model::stored::keys;
+use sn17_domain::model::task::metadata::assets_of;
 
 use crate::App;
 use crate::ports::PortResult;
@@ -32,8 +33,7 @@ pub(crate) async fn refresh_versions(app: &App, task: TaskId, assets: &[AssetId]
 /// Does the pending work of a task that a client has changed, if there is any.
 pub(crate) async fn update_assets(app: &App, task: TaskId) -> PortResult<()> {
     let Some(seen) = pending_work(app, &Work::Task(task).key()).await? else { return Ok(()) };
-    let assets =
-        transact(app, move |tx| Ok(tx.task(task)?.map(|task| versions::assets_of(&task.metadata)))).await?;
+    let assets = transact(app, move |tx| Ok(tx.task(task)?.map(|task| assets_of(&task.metadata)))).await?;
     refresh_versions(app, task, &assets.unwrap_or_default()).await?;
     finish_work(app, seen, None).await
 }

@@ -10,7 +10,7 @@ use sn17_domain::decisions::billing::{self, PaidCalls};
 use sn17_domain::decisions::members::MemberRejection;
 use sn17_domain::decisions::queue::allowed_miners::find_miner;
 use sn17_domain::model::bill::Bill;
-use sn17_domain::model::stored::keys;
+use sn17_domain::model::keys;
 use sn17_wire::v1::Cost;
 
 use crate::assets::refresh_versions;

@@ -96,7 +96,7 @@ pub use sn17_domain::decisions::slowdown_controller::OverloadResponse;
 pub use sn17_domain::decisions::source_meshes::SourceMeshOffer;
 pub use sn17_domain::decisions::teams::LoginError;
 pub use sn17_domain::model::access::{Caller, KeyLimits, OPERATOR_OWNER};
-pub use sn17_domain::model::pull::PullOptions;
+pub use sn17_domain::model::miner::pull::PullOptions;
 pub use sn17_domain::model::ranking;
 pub use teams::api_keys::{AddKeyError, CheckedCaller, KeyRow, KeySecret, NewKey, OWNER_CHARS_MAX};
 pub use teams::error::KeyError;

@@ -15,6 +15,7 @@ pub mod members;
 pub mod notification;
 pub mod pending;
 pub mod queue;
+pub mod quota;
 pub mod ratings;
 pub mod results;
 pub mod retry;

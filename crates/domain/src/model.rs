@@ -12,6 +12,7 @@ pub mod event;
 pub mod failure_reason;
 pub mod file_name;
 pub mod id;
+pub mod keys;
 pub mod list_prices;
 pub mod mesh_export;
 pub mod miner;

@@ -123,10 +123,7 @@ impl<'a> Transaction<'a> {
 
     /// The new value of an item, if this decision has written the item.
     pub fn staged(&self, key: Key) -> Option<&Item> {
-        match &self.changes.items.iter().find(|write| write.key == key)?.change {
-            Change::Put(item, _) => Some(item),
-            Change::Delete => None,
-        }
+        written(&self.changes.items, key)
     }
 
     /// Whether this decision writes an item that did not exist.
@@ -215,6 +212,19 @@ impl<'a> Transaction<'a> {
 /// Whether a rule of `sn17-core` takes effect.
 pub const fn is_commit<R>(step: &Step<R>) -> bool {
     matches!(step, Step::Commit { .. })
+}
+
+/// The new value of an item, if a rule's step writes the item.
+pub(crate) fn written_by<R>(step: &Step<R>, key: Key) -> Option<&Item> {
+    let Step::Commit { writes, .. } = step else { return None };
+    written(writes, key)
+}
+
+fn written(writes: &[Write], key: Key) -> Option<&Item> {
+    match &writes.iter().find(|write| write.key == key)?.change {
+        Change::Put(item, _) => Some(item),
+        Change::Delete => None,
+    }
 }
 
 /// The argument for a rule of `sn17-core` that extends another step. The rule then returns only its own writes.

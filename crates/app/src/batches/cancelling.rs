@@ -10,7 +10,7 @@ use sn17_domain::model::asset::{Asset, Status};
 use sn17_domain::model::batch::Batch;
 use sn17_domain::model::batch::responses::CancelResponse;
 use sn17_domain::model::id::{AssetId, BatchId};
-use sn17_domain::model::stored::keys;
+use sn17_domain::model::keys;
 
 use super::error::BatchError;
 use super::reading::load_batch;

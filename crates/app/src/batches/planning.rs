@@ -18,7 +18,7 @@ use sn17_domain::model::batch::responses::{DroppedRow, PlanResponse, PlannedRow,
 use sn17_domain::model::batch::row::{self, ValidRow};
 use sn17_domain::model::batch::{Batch, OrderedRow};
 use sn17_domain::model::id::BatchId;
-use sn17_domain::model::stored::keys;
+use sn17_domain::model::keys;
 use sn17_domain::transaction::Transaction;
 use sn17_wire::v1::GeneratorList;
 

@@ -7,9 +7,11 @@ use sn17_core::{Hotkey, TaskId, task};
 use sn17_domain::decisions::asset::versions;
 use sn17_domain::decisions::deletion;
 use sn17_domain::decisions::pending::{self, PendingWork, Work};
+use sn17_domain::decisions::queue::messages;
 use sn17_domain::model::access::Caller;
 use sn17_domain::model::id::AssetId;
 use sn17_domain::model::task::Retention;
+use sn17_domain::model::task::metadata::assets_of;
 use sn17_domain::transaction::{Decision, Transaction};
 
 use crate::App;
@@ -103,7 +105,7 @@ async fn delete_with_files(app: &App, id: TaskId) -> PortResult<bool> {
     if Retention::of(&task).is_library() {
         // Read after the submissions, because concurrent archiving moves these blob names from the submissions to the metadata.
         let metadata = metadata_of(app, id, &task).await?;
-        assets = versions::assets_of(&metadata);
+        assets = assets_of(&metadata);
         blobs.extend(metadata.uploads.into_iter().map(BlobKey));
     }
     blobs.extend(blobs_of(&task));
@@ -136,7 +138,7 @@ async fn forget_messages(app: &App, id: TaskId, task: &Task) -> PortResult<()> {
     let mut has_more = true;
     while has_more {
         let task = task.clone();
-        has_more = transact(app, move |tx| deletion::forget_messages(tx, id, &task)).await?;
+        has_more = transact(app, move |tx| messages::forget_messages(tx, id, &task)).await?;
     }
     Ok(())
 }

@@ -1,10 +1,11 @@
 //! Lets the tasks of a changed asset follow the asset: stops the unwanted tasks, and updates names, tags and links.
 
 use sn17_core::TaskId;
-use sn17_domain::decisions::asset::{links, store, versions, wishes};
+use sn17_domain::decisions::asset::{links, store, wishes};
 use sn17_domain::decisions::pending::{self, NewLabels, Work};
 use sn17_domain::model::asset::Status;
 use sn17_domain::model::id::AssetId;
+use sn17_domain::model::task::metadata::assets_of;
 
 use crate::App;
 use crate::assets::{finish_work, pending_work, refresh_versions};
@@ -27,8 +28,7 @@ pub(crate) async fn update_tasks(app: &App, id: AssetId) -> PortResult<()> {
 
 /// Does the pending work of the assets that have a task as a version.
 pub(crate) async fn update_tasks_beside(app: &App, task: TaskId) -> PortResult<()> {
-    let assets =
-        transact(app, move |tx| Ok(tx.task(task)?.map(|task| versions::assets_of(&task.metadata)))).await?;
+    let assets = transact(app, move |tx| Ok(tx.task(task)?.map(|task| assets_of(&task.metadata)))).await?;
     for asset in assets.unwrap_or_default() {
         update_tasks(app, asset).await?;
     }

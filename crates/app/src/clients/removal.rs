@@ -5,9 +5,9 @@ use std::ops::AddAssign;
 use serde::{Deserialize, Serialize};
 use sn17_core::index::OpenPosition;
 use sn17_core::state::{Item, KeyHash, Task, TaskState};
-use sn17_domain::decisions::asset::{versions, wishes};
+use sn17_domain::decisions::asset::wishes;
 use sn17_domain::decisions::teams::removal;
-use sn17_domain::model::task::metadata::TaskMetadata;
+use sn17_domain::model::task::metadata::{TaskMetadata, assets_of};
 
 use crate::App;
 use crate::assets::refresh_versions;
@@ -96,7 +96,7 @@ impl App {
             removed.counts.add_own(task);
             if !request.dry_run && (is_public || task.state == TaskState::Open) {
                 transact_and_follow_up(self, move |tx| removal::wind_up(tx, id)).await?;
-                refresh_versions(self, id, &versions::assets_of(&metadata)).await?;
+                refresh_versions(self, id, &assets_of(&metadata)).await?;
             }
         }
         removed.next = match page.get(PAGE_TASKS - 1) {

@@ -4,9 +4,9 @@ use sn17_core::ledger::LoadSpec;
 use sn17_core::library::filing::{self, Filed, LooseObject, Plan};
 use sn17_core::state::{Key, Task};
 use sn17_core::{TaskId, UnixMs};
-use sn17_domain::decisions::asset::versions;
 use sn17_domain::decisions::library::archive::{self, ArchivedCopies};
 use sn17_domain::model::task::Retention;
+use sn17_domain::model::task::metadata::assets_of;
 use sn17_domain::model::task::source_mesh::{MeshStage, SourceMesh};
 use sn17_wire::v1::LibraryState;
 
@@ -53,7 +53,7 @@ async fn try_to_archive(app: &App, id: TaskId) -> PortResult<Attempt<()>> {
         return Ok(Attempt::Done(()));
     };
     // Before the commit below, after which no sweep would repeat a refresh that a crash has interrupted (BT-2).
-    refresh_versions(app, id, &versions::assets_of(&task.metadata)).await?;
+    refresh_versions(app, id, &assets_of(&task.metadata)).await?;
     // Data that expired during a long outage is still stored, so it is read as of the task's end.
     let plan = apply_rule(app, ended, LoadSpec::keys([Key::Task(id)]), move |view| Plan::of(view, id));
     let Some(plan) = plan.await? else { return Ok(Attempt::Done(())) };

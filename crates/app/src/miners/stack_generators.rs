@@ -11,9 +11,9 @@ use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_domain::decisions::members;
 use sn17_domain::decisions::queue::check_in;
 use sn17_domain::decisions::stack_generator::schedule;
+use sn17_domain::model::keys;
 use sn17_domain::model::miner::status::MinerStatus;
 use sn17_domain::model::stack_generator::{GeneratorState, Phase};
-use sn17_domain::model::stored::keys;
 
 use crate::files::input_images::prompt_text;
 use crate::files::upload::SplatUpload;

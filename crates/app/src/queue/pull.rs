@@ -15,7 +15,8 @@ use sn17_domain::decisions::queue::{check_in, held_task};
 use sn17_domain::decisions::ratings;
 use sn17_domain::model::audience::Audience;
 use sn17_domain::model::miner::MinerModel;
-use sn17_domain::model::pull::{PullOptions, Pulled};
+use sn17_domain::model::miner::pull::PullOptions;
+use sn17_domain::model::pull::Pulled;
 use sn17_domain::transaction::{Decision, Transaction};
 
 use super::arrivals::{Arrival, Arrivals};

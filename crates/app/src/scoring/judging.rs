@@ -13,7 +13,7 @@ use sn17_core::ledger::{Contest, Effect, LoadSpec};
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, Key, Prompt, TaskState, Verdict};
 use sn17_core::task::Comparison;
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::decisions::{competition, judge_wait, ratings};
+use sn17_domain::decisions::{competition, judge_wait, knockout, ratings};
 use sn17_domain::model::event::Judging;
 use sn17_domain::model::ranking::{self, Ranking, Rankings};
 
@@ -136,8 +136,14 @@ impl App {
                 publish_duel(self, nonce).await
             }
             Case::Task { task, pair, comparison, is_awaited } => {
-                transact_and_follow_up(self, move |tx| ratings::compare(tx, task, pair, comparison, judging))
-                    .await?;
+                transact_and_follow_up(self, move |tx| {
+                    if tx.regime.rates_by_clients_tasks() {
+                        ratings::compare(tx, task, pair, comparison, judging)
+                    } else {
+                        knockout::compare(tx, task, pair, comparison, judging).map(drop)
+                    }
+                })
+                .await?;
                 if is_awaited {
                     transact_and_follow_up(self, move |tx| judge_wait::await_next(tx, task)).await?;
                 }

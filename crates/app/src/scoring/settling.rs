@@ -5,6 +5,7 @@ use sn17_core::settle::{Finding, Remarks};
 use sn17_core::state::{Key, Prompt, SubmissionState, TaskKind};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_domain::decisions::judge_wait;
+use sn17_domain::decisions::queue::submissions as on_demand;
 use sn17_domain::decisions::submissions::{self, Settlement};
 
 use crate::files::blobs::fetch;
@@ -141,7 +142,11 @@ impl App {
 async fn commit_settlement(app: &App, settlement: Settlement) -> PortResult<bool> {
     let id = settlement.task;
     let (is_first, needs_judge) = transact_and_follow_up(app, move |tx| {
-        Ok((submissions::settle(tx, &settlement)?, judge_wait::has_queued_comparison(tx, id)?))
+        let is_first = match tx.regime.presence_rules() {
+            Some(_) => on_demand::settle(tx, &settlement)?,
+            None => submissions::settle(tx, &settlement)?,
+        };
+        Ok((is_first, judge_wait::has_queued_comparison(tx, id)?))
     })
     .await?;
     if needs_judge

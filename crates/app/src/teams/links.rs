@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use serde::{Deserialize, Serialize};
 use sn17_domain::decisions::teams::{self, LoginError};
 use sn17_domain::model::access::LoginLink;
-use sn17_domain::model::stored::keys;
+use sn17_domain::model::keys;
 
 use super::error::KeyError;
 use crate::ports::PortResult;

@@ -10,9 +10,10 @@ use crate::decisions::asset::versions;
 use crate::model::bill::Bill;
 use crate::model::cost;
 use crate::model::id::AssetId;
+use crate::model::keys;
 use crate::model::list_prices::ListPrices;
-use crate::model::stored::keys;
 use crate::model::task::TaskModel;
+use crate::model::task::metadata::assets_of;
 use crate::transaction::{Decision, Transaction};
 
 /// A miner's paid calls for one task.
@@ -47,7 +48,7 @@ pub fn charge(tx: &mut Transaction<'_>, calls: PaidCalls) -> Decision<Vec<AssetI
             if let Some(new) = priced(kind_of(&task.prompt)).count(&mut bill, &mut task.metadata.charges) {
                 task.metadata.unpriced_calls = cost::sum([before, new.cost()]).unpriced_calls;
                 charge_requester(tx, &task, new)?;
-                assets = versions::assets_of(&task.metadata);
+                assets = assets_of(&task.metadata);
                 tx.put_task(task)?;
             }
         }

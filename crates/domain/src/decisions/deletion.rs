@@ -4,13 +4,11 @@ use sn17_core::library::filing;
 use sn17_core::state::{Key, Task};
 use sn17_core::{Hotkey, TaskId, task};
 
-use crate::decisions::asset::versions;
-use crate::decisions::library::quota;
-use crate::model::miner::status::MinerStatus;
+use crate::decisions::quota;
 use crate::model::stored::{self, keys};
-use crate::model::task::metadata::DeletedTask;
+use crate::model::task::Retention;
+use crate::model::task::metadata::{DeletedTask, assets_of};
 use crate::model::task::source_mesh::Expiry;
-use crate::model::task::{Retention, Schedule};
 use crate::transaction::{Decision, Transaction};
 
 /// How long a miner has to report its paid calls for a deleted task: a day.
@@ -22,7 +20,7 @@ pub fn delete(tx: &mut Transaction<'_>, id: TaskId) -> Decision<Option<Task>> {
     let Some(deleted) = tx.apply(task::delete(view, id, tx.now))? else { return Ok(None) };
     if stored::may_have_metadata(&deleted, tx.regime) {
         let key = keys::metadata(deleted.owner, id);
-        let assets = tx.get(&key)?.as_ref().map(versions::assets_of).unwrap_or_default();
+        let assets = tx.get(&key)?.as_ref().map(assets_of).unwrap_or_default();
         if !assets.is_empty() && deleted.holders.iter().any(|holder| !holder.finished) {
             let until = tx.now.plus_secs(LAST_REPORT_SECS);
             tx.put(&keys::deleted_task(id), &DeletedTask { assets, until })?;
@@ -44,33 +42,6 @@ pub fn forget_submission(tx: &mut Transaction<'_>, id: TaskId, hotkey: Hotkey) -
     let view = tx.load_keys([Key::Submission(id, hotkey)])?;
     let expires = tx.now.plus_secs(tx.policy.submissions.lifetime_secs);
     tx.apply(filing::released(task::forget_submission(view, id, hotkey), expires))
-}
-
-/// Removes generators' messages about a task. One commit cleans one miner's status, so repeat this while it returns true.
-pub fn forget_messages(tx: &mut Transaction<'_>, id: TaskId, task: &Task) -> Decision<bool> {
-    if tx.regime.presence_rules().is_none() && !Schedule::of(task).is_queued() {
-        return Ok(false);
-    }
-    let has_errors = tx.get(&keys::generator_errors(id))?.is_some();
-    if !has_errors && task.holders.iter().all(|holder| holder.finished) {
-        return Ok(false);
-    }
-    // An offline miner's last pause is never overwritten.
-    let mut quoting = tx
-        .list::<MinerStatus>()?
-        .into_values()
-        .filter(|status| status.without_message_of(id).is_some_and(|clean| clean != *status));
-    if let Some(listed) = quoting.next() {
-        let key = keys::miner_status(listed.presence.hotkey);
-        if let Some(clean) = tx.get(&key)?.and_then(|status| status.without_message_of(id)) {
-            tx.put(&key, &clean)?;
-        }
-    }
-    let has_more = quoting.next().is_some();
-    if !has_more {
-        tx.delete(&keys::generator_errors(id))?;
-    }
-    Ok(has_more)
 }
 
 /// Lets the record of the source meshes expire. Until then, a miner that presents its ticket learns that the task is deleted.

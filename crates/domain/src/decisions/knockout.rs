@@ -10,10 +10,26 @@ use sn17_core::state::{Item, Key, Task, TaskRank};
 use sn17_core::task::{self, Comparison};
 use sn17_core::{Hotkey, TaskId};
 
+use crate::model::event::{Event, Judging, Stage};
 use crate::transaction::{Decision, Transaction};
 
-/// Records a verdict on two results. Returns false if the verdict no longer counts.
-pub(crate) fn record_verdict(
+/// Records how two results of a task compare. Returns false if the verdict no longer counts.
+pub fn compare(
+    tx: &mut Transaction<'_>,
+    id: TaskId,
+    pair: [Hotkey; 2],
+    comparison: Comparison,
+    judging: Judging,
+) -> Decision<bool> {
+    tx.emit(Event::TaskNeedsReview(id));
+    let counts = record_verdict(tx, id, pair, comparison)?;
+    if counts {
+        tx.emit(Event::stage(id, Stage::Judged(judging)));
+    }
+    Ok(counts)
+}
+
+fn record_verdict(
     tx: &mut Transaction<'_>,
     id: TaskId,
     pair: [Hotkey; 2],

@@ -2,15 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use sn17_core::ledger::{Step, View};
+use sn17_core::ledger::View;
 use sn17_core::state::Key;
 use sn17_core::{Hotkey, TaskId, members, miner};
 use sn17_wire::metagraph::NEURONS_MAX;
 use sn17_wire::ss58;
 
 use crate::model::event::Event;
+use crate::model::keys;
 use crate::model::miner::member::{JoinedMember, Member, NewLink};
-use crate::model::stored::{keys, sessions};
+use crate::model::stored::sessions;
 use crate::transaction::{Decision, Transaction};
 
 #[derive(Debug, thiserror::Error)]
@@ -265,11 +266,8 @@ fn register(tx: &mut Transaction<'_>, name: &str, member: JoinedMember) -> Decis
     tx.put(&keys::member(name), &Member::Joined(member))?;
     let view = tx.load_keys([Key::Roster])?;
     let revision = view.get(&Key::Roster).map(|roster| roster.rev);
-    let mut step = members::admit(view, hotkey, revision, tx.policy);
-    if let Step::Commit { writes, .. } = &mut step {
-        sessions::set_key_replaced(writes, view, hotkey, is_key_replaced);
-    }
-    tx.apply(step).map(drop)
+    let step = members::admit(view, hotkey, revision, tx.policy);
+    tx.apply(sessions::set_key_replaced(step, view, hotkey, is_key_replaced)).map(drop)
 }
 
 fn is_in_roster(view: &View, hotkey: Hotkey) -> bool {

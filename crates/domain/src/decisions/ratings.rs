@@ -15,15 +15,15 @@ use sn17_core::{Hotkey, TaskId, UnixMs};
 
 use crate::decisions::knockout;
 use crate::decisions::results::as_judged;
-use crate::model::event::{Event, Judging, Stage};
+use crate::model::event::{Event, Judging};
+use crate::model::keys;
 use crate::model::miner::status::MinerStatus;
-use crate::model::stored::keys;
 use crate::transaction::{Decision, Transaction, empty_commit};
 
 /// How often an ended task is checked for a late result.
 const LATE_CHECK_SECS: u64 = 600;
 
-/// Records how two results of a task compare.
+/// Records how two results of a task compare, and rates their miners.
 pub fn compare(
     tx: &mut Transaction<'_>,
     id: TaskId,
@@ -31,15 +31,13 @@ pub fn compare(
     comparison: Comparison,
     judging: Judging,
 ) -> Decision<()> {
-    let view = tx.load_keys([Key::Task(id)])?;
-    tx.emit(Event::TaskNeedsReview(id));
-    if !knockout::record_verdict(tx, id, pair, comparison)? {
+    if !knockout::compare(tx, id, pair, comparison, judging)? {
         return Ok(());
     }
-    tx.emit(Event::stage(id, Stage::Judged(judging)));
+    let view = tx.load_keys([Key::Task(id)])?;
     // A copy, a failed judge and a validator's result say nothing about these miners.
     let is_lent = view.task(id).is_some_and(|(_, task)| pair.iter().any(|hotkey| task.has_loan(hotkey)));
-    let is_rated = tx.regime.rates_by_clients_tasks() && comparison != Comparison::Same && !is_lent;
+    let is_rated = comparison != Comparison::Same && !is_lent;
     match judging.outcome {
         Some(outcome) if is_rated => rate(tx, view, pair, outcome),
         Some(_) | None => Ok(()),

@@ -10,7 +10,7 @@ use sn17_core::teams::{KeyChange, Membership, Revocation, Team, hand_over};
 use crate::model::access::{KeyLimits, LoginLink, SMOKE_OWNER};
 use crate::model::batch::BatchListing;
 use crate::model::id::BatchId;
-use crate::model::stored::keys;
+use crate::model::keys;
 use crate::transaction::{Decision, Transaction};
 
 /// The parts of a new API key that are stored.

@@ -5,6 +5,7 @@ pub mod capabilities;
 pub mod failures;
 pub mod member;
 pub mod overtaking;
+pub mod pull;
 pub mod signers;
 pub mod staged_splat;
 pub mod status;

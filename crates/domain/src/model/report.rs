@@ -3,7 +3,6 @@
 //! The JSON is a superset of the frozen [`sn17_wire::report::Report`].
 
 use std::collections::BTreeSet;
-use std::fmt::Write as _;
 
 use serde::{Deserialize, Serialize};
 use sn17_core::TaskId;
@@ -14,6 +13,7 @@ use sn17_wire::v1::Warning;
 
 use crate::model::list_prices::ListPrices;
 use crate::model::pause::Pause;
+use crate::model::task::inputs::ascii_json;
 
 /// A miner takes no new task while this many of its jobs are slow or failing. Release 0.7.0 remembers no more parked tasks.
 pub const PARKED_MAX: usize = 16;
@@ -134,19 +134,6 @@ impl Report {
             *text = shorten(text, SHORTENED_CHARS_MIN.max(text.chars().count() * 3 / 4));
         }
     }
-}
-
-pub(crate) fn ascii_json(value: &impl Serialize) -> String {
-    let json = serde_json::to_string(value).expect("the maps in a header have text keys");
-    let mut ascii = String::with_capacity(json.len());
-    for unit in json.encode_utf16() {
-        match u8::try_from(unit) {
-            Ok(byte) if byte.is_ascii() => ascii.push(byte.into()),
-            // Writing to a string cannot fail.
-            Ok(_) | Err(_) => drop(write!(ascii, "\\u{unit:04x}")),
-        }
-    }
-    ascii
 }
 
 /// Drops the hotkey, which the server sets. Repeated spaces stay, because they may be part of a file path.

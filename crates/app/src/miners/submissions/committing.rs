@@ -4,6 +4,7 @@ use sn17_core::UnixMs;
 use sn17_core::spending::Spent;
 use sn17_core::submit::{Submit, SubmitReply};
 use sn17_domain::decisions::billing::PaidCalls;
+use sn17_domain::decisions::queue::submissions::{self as on_demand, SubmissionReport};
 use sn17_domain::decisions::submissions::{self, ReceivedSubmission};
 use sn17_wire::v1::Warning;
 
@@ -43,15 +44,18 @@ pub(crate) async fn commit_submission(
         charge_calls(app, PaidCalls { hotkey, task, reported }).await;
     }
     let slowdown = current_slowdown(app).await;
-    let received = ReceivedSubmission {
-        submit,
+    let delay_secs = slowdown.map_or(0, |slowdown| slowdown.delay_secs(app.random(), &app.policy));
+    let received = ReceivedSubmission { submit, delay_secs, note: verdict_note(app, None) };
+    let report = SubmissionReport {
         source_mesh: notes.source_mesh.as_ref().map(Announcement::hashed),
         error: notes.error.clone(),
         warnings: notes.warnings.clone(),
-        delay_secs: slowdown.map_or(0, |slowdown| slowdown.delay_secs(app.random(), &app.policy)),
-        note: verdict_note(app, None),
     };
-    let Committed { reply, events } = commit(app, now, move |tx| submissions::receive(tx, &received)).await?;
+    let Committed { reply, events } = commit(app, now, move |tx| match tx.regime.presence_rules() {
+        Some(rules) => on_demand::receive(tx, &received, &report, rules),
+        None => submissions::receive(tx, &received),
+    })
+    .await?;
     Box::pin(follow_up(app, events)).await;
     Ok(reply)
 }

@@ -8,7 +8,7 @@ use crate::decisions::asset::store;
 use crate::decisions::pending::{self, NewLabels, Work};
 use crate::model::asset::{Asset, Status, Version};
 use crate::model::id::AssetId;
-use crate::model::stored::keys;
+use crate::model::keys;
 use crate::model::task::metadata::VersionLink;
 use crate::transaction::{Decision, Transaction};
 

@@ -12,8 +12,9 @@ use crate::model::asset::Asset;
 use crate::model::asset::request::{GeneratorSettings, Request};
 use crate::model::batch::OrderedRow;
 use crate::model::id::{AssetId, Fingerprint};
+use crate::model::keys;
 use crate::model::record::RecordKey;
-use crate::model::stored::{self, keys};
+use crate::model::stored;
 use crate::model::task::TaskModel;
 use crate::transaction::{Decision, Transaction};
 

@@ -4,7 +4,7 @@ use crate::model::access::Caller;
 use crate::model::asset::Asset;
 use crate::model::batch::Batch;
 use crate::model::id::{AssetId, BatchId};
-use crate::model::stored::keys;
+use crate::model::keys;
 use crate::transaction::{Decision, Transaction};
 
 pub fn visible_batch(tx: &Transaction<'_>, caller: &Caller, id: BatchId) -> Decision<Option<Batch>> {

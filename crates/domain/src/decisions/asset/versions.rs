@@ -12,10 +12,11 @@ use crate::model::access::Caller;
 use crate::model::asset::request::GeneratorSettings;
 use crate::model::asset::{Asset, Order, Status, Version};
 use crate::model::id::{AssetId, Fingerprint, short_hash};
-use crate::model::stored::{self, keys};
+use crate::model::keys;
+use crate::model::stored;
 use crate::model::task::TaskModel;
 use crate::model::task::call_limit::CallLimit;
-use crate::model::task::metadata::{TaskMetadata, VersionLink};
+use crate::model::task::metadata::{TaskMetadata, VersionLink, assets_of};
 use crate::model::{cost, file_name};
 use crate::transaction::{Decision, Transaction};
 
@@ -241,10 +242,6 @@ pub fn forget(tx: &mut Transaction<'_>, asset: AssetId, task: TaskId) -> Decisio
 }
 
 /// The assets in which a task is a version.
-pub fn assets_of(metadata: &TaskMetadata) -> Vec<AssetId> {
-    metadata.versions.iter().map(|link| link.asset).collect()
-}
-
 fn forget_task(asset: &mut Asset, task: TaskId) {
     for version in asset.versions.iter_mut().filter(|version| version.task == task) {
         *version = Version {

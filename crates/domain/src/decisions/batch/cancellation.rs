@@ -9,7 +9,7 @@ use crate::model::access::Caller;
 use crate::model::asset::{Asset, Status, Version};
 use crate::model::batch::{Batch, DeletedBatch};
 use crate::model::id::{AssetId, BatchId};
-use crate::model::stored::keys;
+use crate::model::keys;
 use crate::transaction::{Decision, Transaction};
 
 /// The versions of one commit. Each version writes an asset and at most a task's metadata, and all write the batch.

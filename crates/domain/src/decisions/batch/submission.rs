@@ -15,7 +15,7 @@ use crate::model::batch::patch::{self, Change, Reverts};
 use crate::model::batch::row::ValidRow;
 use crate::model::batch::{Batch, BatchListing};
 use crate::model::id::{AssetId, BatchId, Fingerprint};
-use crate::model::stored::keys;
+use crate::model::keys;
 use crate::model::task::TaskModel;
 use crate::model::task::call_limit::CallLimit;
 use crate::transaction::{Decision, Transaction};

@@ -6,8 +6,8 @@ use sn17_core::state::Task;
 use sn17_core::{Hotkey, UnixMs};
 use sn17_wire::ss58;
 
-use crate::decisions::library::quota;
 use crate::decisions::members::names_by_hotkey;
+use crate::decisions::quota;
 use crate::model::stored::keys;
 use crate::model::task::source_mesh::{Expiry, MeshStage, SourceMesh};
 use crate::transaction::{Decision, Transaction};

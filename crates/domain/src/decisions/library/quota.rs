@@ -1,4 +1,4 @@
-//! The library's settings, and its size against the storage quota.
+//! The library's settings, which include the storage quota.
 
 use serde::{Deserialize, Serialize};
 use sn17_core::library::Library;
@@ -25,14 +25,4 @@ pub fn configure(tx: &mut Transaction<'_>, change: LibraryChange, initial: Libra
         tx.put(&keys::library(), &library)?;
     }
     Ok(library)
-}
-
-pub(crate) fn resize(tx: &mut Transaction<'_>, added_bytes: u64, freed_bytes: u64) -> Decision<()> {
-    // All teams share this record, so tasks without files must not contend for it.
-    if added_bytes == freed_bytes {
-        return Ok(());
-    }
-    let mut library = tx.get(&keys::library())?.unwrap_or(Library::new(true));
-    library.used_bytes = (library.used_bytes + added_bytes).saturating_sub(freed_bytes);
-    tx.put(&keys::library(), &library)
 }

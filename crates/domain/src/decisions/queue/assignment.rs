@@ -9,9 +9,9 @@ use sn17_core::{Hotkey, TaskId};
 
 use crate::decisions::queue::check_in::status_of;
 use crate::model::event::Event;
+use crate::model::keys;
 use crate::model::miner::MinerModel;
 use crate::model::miner::overtaking::Cursors;
-use crate::model::stored::keys;
 use crate::transaction::{Decision, Transaction};
 
 /// The task that a search has selected for a miner.

@@ -7,10 +7,10 @@ use sn17_core::state::Key;
 use sn17_core::{Hotkey, UnixMs};
 
 use crate::model::concurrency::OPEN_JOBS_MAX;
+use crate::model::keys;
 use crate::model::miner::MinerModel;
+use crate::model::miner::pull::PullOptions;
 use crate::model::miner::status::MinerStatus;
-use crate::model::pull::PullOptions;
-use crate::model::stored::keys;
 use crate::transaction::{Decision, Transaction};
 
 /// Marks a miner as online. Returns `None` if the miner is not registered.

@@ -14,11 +14,12 @@ use crate::decisions::queue::paid_calls;
 use crate::decisions::ratings;
 use crate::model::audience::Audience;
 use crate::model::event::Event;
+use crate::model::keys;
 use crate::model::miner::MinerModel;
 use crate::model::miner::failures::{Blame, Failure};
+use crate::model::miner::pull::PullOptions;
 use crate::model::miner::status::crowd_of;
-use crate::model::pull::{PullOptions, Pulled};
-use crate::model::stored::keys;
+use crate::model::pull::Pulled;
 use crate::model::task::inputs::TaskInputs;
 use crate::transaction::{Decision, Transaction};
 

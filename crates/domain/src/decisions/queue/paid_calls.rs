@@ -4,8 +4,8 @@ use sn17_core::Hotkey;
 use sn17_core::spending::{self, Charge};
 use sn17_core::state::Prompt;
 
+use crate::model::keys;
 use crate::model::report::Report;
-use crate::model::stored::keys;
 use crate::model::task::TaskModel;
 use crate::model::task::call_limit::{CallLimit, RetryAllowance};
 use crate::transaction::{Decision, Transaction};

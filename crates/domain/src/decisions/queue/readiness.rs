@@ -7,7 +7,8 @@ use sn17_core::{TaskId, on_demand};
 
 use crate::decisions::queue::{assignment, held_task};
 use crate::model::miner::MinerModel;
-use crate::model::pull::{PullOptions, Pulled};
+use crate::model::miner::pull::PullOptions;
+use crate::model::pull::Pulled;
 use crate::transaction::{Decision, Transaction};
 
 #[derive(Debug)]

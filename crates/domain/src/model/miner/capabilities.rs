@@ -7,7 +7,7 @@ use serde_json::Value;
 use sn17_wire::names::{Name, meant};
 use sn17_wire::v1::{Generator, GeneratorOption, WrongField};
 
-use crate::model::report::ascii_json;
+use crate::model::task::inputs::ascii_json;
 use crate::model::task::inputs::{OptionValues, TaskInputs, View};
 
 /// In a pull: the miner's [`Capabilities`] as JSON. Absent if the generator has none.

@@ -3,7 +3,7 @@
 //! Every signed request already reads the session, so the check costs no read. The frozen `Session` has no field for the flag.
 //! Sessions never expire, and all rules preserve an item's expiry, so an expiry in the year 9999 stands for the flag.
 
-use sn17_core::ledger::{Change, View, Write};
+use sn17_core::ledger::{Change, Step, View, Write};
 use sn17_core::state::Key;
 use sn17_core::{Hotkey, UnixMs};
 
@@ -28,7 +28,8 @@ impl Registration {
 }
 
 /// Sets or clears the flag in the commit that registers a miner. `view` must contain the session.
-pub fn set_key_replaced(writes: &mut Vec<Write>, view: &View, identity: Hotkey, is_replaced: bool) {
+pub fn set_key_replaced<R>(mut step: Step<R>, view: &View, identity: Hotkey, is_replaced: bool) -> Step<R> {
+    let Step::Commit { writes, .. } = &mut step else { return step };
     let key = Key::Session(identity);
     let flag = is_replaced.then_some(KEY_REPLACED);
     if writes.iter().all(|write| write.key != key)
@@ -41,4 +42,5 @@ pub fn set_key_replaced(writes: &mut Vec<Write>, view: &View, identity: Hotkey, 
             *expires = flag;
         }
     }
+    step
 }

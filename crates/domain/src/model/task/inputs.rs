@@ -1,13 +1,11 @@
-//! A task's further views and generator options. [`crate::model::miner::capabilities`] decides which generators support them.
+//! A task's further views and generator options. `sn17_teams::model::miner::capabilities` decides which generators support them.
 
 use std::collections::BTreeMap;
-use std::fmt;
+use std::fmt::{self, Write as _};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sn17_wire::names::{Name, meant};
-
-use crate::model::report::ascii_json;
 
 /// In the response to a pull: the task's [`TaskInputs`] as JSON. Absent if the task has none.
 pub const INPUTS_HEADER: &str = "x-sn17-inputs";
@@ -107,6 +105,19 @@ impl TaskInputs {
     pub fn to_header(&self) -> Option<String> {
         (!self.is_empty()).then(|| ascii_json(self))
     }
+}
+
+pub(crate) fn ascii_json(value: &impl Serialize) -> String {
+    let json = serde_json::to_string(value).expect("the maps in a header have text keys");
+    let mut ascii = String::with_capacity(json.len());
+    for unit in json.encode_utf16() {
+        match u8::try_from(unit) {
+            Ok(byte) if byte.is_ascii() => ascii.push(byte.into()),
+            // Writing to a string cannot fail.
+            Ok(_) | Err(_) => drop(write!(ascii, "\\u{unit:04x}")),
+        }
+    }
+    ascii
 }
 
 fn hash_of(image: &[u8]) -> String {

@@ -173,6 +173,10 @@ impl TaskMetadata {
     }
 }
 
+pub fn assets_of(metadata: &TaskMetadata) -> Vec<AssetId> {
+    metadata.versions.iter().map(|link| link.asset).collect()
+}
+
 /// Marks a task that an upstream plug-in requested in a mesh mode. The plug-ins fetch a result by the task id alone.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct MeshMode {
