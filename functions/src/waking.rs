@@ -9,7 +9,7 @@ use sn17_app::App;
 use sn17_app::ports::PortResult;
 use sn17_aws::queue::generators::GeneratorQueue;
 use sn17_aws::schema;
-use sn17_domain::decisions::stack_generator::schedule::Message;
+use sn17_teams::decisions::stack_generator::schedule::Message;
 
 /// Tells the generators if a batch of the table's stream has a new task. After a failure, the next sweep wakes them.
 pub async fn announce_new_tasks(queue: &GeneratorQueue, event: &Event) {

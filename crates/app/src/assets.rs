@@ -2,14 +2,14 @@
 
 use sn17_core::TaskId;
 use sn17_core::state::KeyHash;
-use sn17_domain::decisions::asset::versions;
-use sn17_domain::decisions::pending::{self, PendingWork, Work};
-use sn17_domain::model::asset::Asset;
-use sn17_domain::model::batch::BatchListing;
 use sn17_domain::model::id::{AssetId, BatchId};
-use sn17_domain::model::keys;
 use sn17_domain::model::record::{self, RecordKey};
 use sn17_domain::model::task::metadata::assets_of;
+use sn17_teams::decisions::asset::versions;
+use sn17_teams::decisions::pending::{self, PendingWork, Work};
+use sn17_teams::model::asset::Asset;
+use sn17_teams::model::batch::BatchListing;
+use sn17_teams::model::keys;
 
 use crate::App;
 use crate::ports::PortResult;

@@ -1,4 +1,4 @@
-//! The use cases of batches and assets. `sn17_domain::decisions::batch` and `sn17_domain::decisions::asset` have the decisions.
+//! The use cases of batches and assets. `sn17_teams::decisions::batch` and `sn17_teams::decisions::asset` have the decisions.
 
 pub(crate) mod cancelling;
 pub(crate) mod error;

@@ -1,4 +1,4 @@
-//! Sets miners' prices, charges paid calls, and reads the costs of tasks, miners and API keys. `sn17_domain::decisions::billing` has
+//! Sets miners' prices, charges paid calls, and reads the costs of tasks, miners and API keys. `sn17_teams::decisions::billing` has
 //! the decisions.
 
 use std::collections::BTreeMap;
@@ -6,11 +6,11 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use sn17_core::spending::{MicroUsd, MinerBill, Spending};
 use sn17_core::state::KeyHash;
-use sn17_domain::decisions::billing::{self, PaidCalls};
-use sn17_domain::decisions::members::MemberRejection;
-use sn17_domain::decisions::queue::allowed_miners::find_miner;
-use sn17_domain::model::bill::Bill;
-use sn17_domain::model::keys;
+use sn17_teams::decisions::billing::{self, PaidCalls};
+use sn17_teams::decisions::members::MemberRejection;
+use sn17_teams::decisions::queue::allowed_miners::find_miner;
+use sn17_teams::model::bill::Bill;
+use sn17_teams::model::keys;
 use sn17_wire::v1::Cost;
 
 use crate::assets::refresh_versions;

@@ -1,4 +1,4 @@
-//! Stores ended tasks: in the library until they are deleted, or as kept tasks until a date. `sn17_domain::decisions::library` has
+//! Stores ended tasks: in the library until they are deleted, or as kept tasks until a date. `sn17_teams::decisions::library` has
 //! the decisions.
 
 pub(crate) mod adoption;

@@ -7,10 +7,10 @@ use sn17_core::Hotkey;
 use sn17_core::ledger::LoadSpec;
 use sn17_core::library::Maker;
 use sn17_core::state::{Key, Neuron, Roster, Session};
-use sn17_domain::decisions::members::{MemberRejection, names_by_hotkey};
-use sn17_domain::model::miner::member::Member;
-use sn17_domain::model::miner::signers::Signers;
 use sn17_domain::model::stored::sessions::Registration;
+use sn17_teams::decisions::members::{MemberRejection, names_by_hotkey};
+use sn17_teams::model::miner::member::Member;
+use sn17_teams::model::miner::signers::Signers;
 use sn17_wire::ss58;
 
 use crate::ports::{PortError, PortResult};

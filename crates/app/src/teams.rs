@@ -1,4 +1,4 @@
-//! API keys, teams and login links. `sn17_domain::decisions::teams` has the decisions.
+//! API keys, teams and login links. `sn17_teams::decisions::teams` has the decisions.
 
 pub(crate) mod api_keys;
 pub(crate) mod error;

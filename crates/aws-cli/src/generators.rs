@@ -6,8 +6,8 @@ use sn17_app::records::Record as _;
 use sn17_deploy::generators::records::{Record, Records};
 use sn17_deploy::parameters::GENERATORS;
 use sn17_deploy::stack::Stack;
-use sn17_domain::model::stack_generator::{Definition, GeneratorState};
 use sn17_store::transfer::Entry;
+use sn17_teams::model::stack_generator::{Definition, GeneratorState};
 
 use crate::folder::{BLOBS, entries};
 
@@ -73,11 +73,11 @@ fn unfinished_generators(backup: &Path) -> anyhow::Result<Records> {
 #[cfg(test)]
 mod tests {
     use sn17_core::{TaskId, UnixMs};
-    use sn17_domain::model::stack_generator::{Phase, StoredFile};
+    use sn17_teams::model::stack_generator::{Phase, StoredFile};
 
     use super::*;
 
-    /// `sn17-deploy` cannot depend on `sn17-domain`, and has its own type for the record.
+    /// `sn17-deploy` cannot depend on `sn17-teams`, and has its own type for the record.
     fn as_deploy_reads(state: &GeneratorState) -> Record {
         Record::parse(&serde_json::to_string(state).unwrap()).unwrap()
     }

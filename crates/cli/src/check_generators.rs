@@ -4,9 +4,9 @@
 use anyhow::Context as _;
 use clap::Args;
 use serde::Serialize;
-use sn17_domain::model::stack_generator::Definition;
 use sn17_generator::{GeneratorArgs, StateFolder, hosted};
 use sn17_program::terminal::print_json;
+use sn17_teams::model::stack_generator::Definition;
 use sn17_wire::synapse::PromptKind;
 
 /// Stands for a key that only Secrets Manager has. No request is sent with it.

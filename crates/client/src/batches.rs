@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use serde_json::json;
 use sn17_core::library::labels::read_tags;
-use sn17_domain::model::asset::Status;
-use sn17_domain::model::batch::responses::{AssetBody, BatchSummary, CancelResponse, RetryResponse};
 use sn17_program::runtime;
 use sn17_program::terminal::{print, print_json, printable};
+use sn17_teams::model::asset::Status;
+use sn17_teams::model::batch::responses::{AssetBody, BatchSummary, CancelResponse, RetryResponse};
 
 use crate::api::Api;
 use crate::api::error::CallError;

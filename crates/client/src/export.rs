@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use sn17_domain::model::mesh_export::MESH_REBUILT;
 use sn17_export::{Export, HasNoHeight, Outcome, Rebuild, Request};
 use sn17_splat::{MeshFormat, Splats};
+use sn17_teams::model::mesh_export::MESH_REBUILT;
 use sn17_wire::v1::Warning;
 
 use crate::mesh::{Files, MeshArgs};

@@ -5,7 +5,7 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 use anyhow::Context as _;
-use sn17_domain::model::file_name::folded;
+use sn17_teams::model::file_name::folded;
 
 /// What is added to an object's file name for the files beside it: an OBJ's material and texture, and a picture.
 const COMPANIONS: [&str; 3] = [".mtl", ".jpg", ".png"];

@@ -6,11 +6,11 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use clap::ValueEnum as _;
 use clap::builder::{EnumValueParser, PossibleValue, PossibleValuesParser, TypedValueParser};
-use sn17_domain::model::mesh_export::{self, ExportOptions, Scale, TEXTURE_SIZES, TRIANGLES, TextureFormat};
 use sn17_list_file::measures;
 use sn17_mesh::Options;
 use sn17_program::output::Output;
 use sn17_splat::MeshFormat;
+use sn17_teams::model::mesh_export::{self, ExportOptions, Scale, TEXTURE_SIZES, TRIANGLES, TextureFormat};
 use sn17_wire::v1::Warning;
 
 use crate::warnings;

@@ -7,11 +7,11 @@ mod search;
 use std::path::Path;
 
 use anyhow::Context as _;
-use sn17_domain::model::asset::MeshSettings;
-use sn17_domain::model::batch::responses::AssetBody;
-use sn17_domain::model::file_name::folded;
 use sn17_domain::model::id::AssetId;
 use sn17_program::terminal::printable;
+use sn17_teams::model::asset::MeshSettings;
+use sn17_teams::model::batch::responses::AssetBody;
+use sn17_teams::model::file_name::folded;
 
 use crate::api::new_task::TaskRequest;
 use crate::api::{Api, task_id};

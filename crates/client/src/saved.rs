@@ -4,9 +4,9 @@ use std::path::Path;
 
 use clap::ValueEnum as _;
 use serde_json::{Value, json};
-use sn17_domain::model::asset::MeshSettings;
-use sn17_domain::model::mesh_export::Scale;
 use sn17_splat::{Export, MeshFormat};
+use sn17_teams::model::asset::MeshSettings;
+use sn17_teams::model::mesh_export::Scale;
 
 use crate::mesh::{MeshArgs, Origin, by_ending, mesh_format_of};
 use crate::spz::{Target, format_of};

@@ -1,7 +1,7 @@
 //! What was substituted, thinned or dropped, by the network or by this client.
 
-use sn17_domain::decisions::warnings::{SEED_IGNORED, SEED_UNSUPPORTED, SOURCE_MESH_MISSING};
 use sn17_program::terminal::printable;
+use sn17_teams::decisions::warnings::{SEED_IGNORED, SEED_UNSUPPORTED, SOURCE_MESH_MISSING};
 use sn17_wire::v1::{Original, TaskReply, Warning};
 
 use crate::api::Api;

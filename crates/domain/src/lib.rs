@@ -1,5 +1,5 @@
-//! The model of tasks and miners, and the decisions that change them. This crate is pure and internal: it does no I/O, and
-//! unlike `sn17-core` it is free to change.
+//! The transaction, the model of tasks, and the competition's decisions. `sn17-teams` adds on-demand networks. This crate is pure and
+//! internal: it does no I/O, and unlike `sn17-core` it is free to change.
 //!
 //! The crate has three layers. Each layer uses only the layers before it, which `cargo xtask check-deps` checks:
 //!

@@ -127,7 +127,7 @@ impl<'a> Transaction<'a> {
     }
 
     /// Whether this decision writes an item that did not exist.
-    pub(crate) fn creates(&self, key: Key) -> bool {
+    pub fn creates(&self, key: Key) -> bool {
         self.staged(key).is_some() && self.items.get(&key).is_none()
     }
 
@@ -151,7 +151,7 @@ impl<'a> Transaction<'a> {
     }
 
     /// A record as this decision has written it, or else as it was before.
-    pub(crate) fn get_latest<T: Record>(&self, key: &RecordKey<T>) -> Decision<Option<T>> {
+    pub fn get_latest<T: Record>(&self, key: &RecordKey<T>) -> Decision<Option<T>> {
         match self.changes.records.iter().find(|write| write.kind == T::KIND && write.id == key.id) {
             Some(write) => {
                 let parsed = write.json.as_ref().map(|json| record::parse(&key.id, json));
@@ -228,6 +228,6 @@ fn written(writes: &[Write], key: Key) -> Option<&Item> {
 }
 
 /// The argument for a rule of `sn17-core` that extends another step. The rule then returns only its own writes.
-pub(crate) const fn empty_commit() -> Step<()> {
+pub const fn empty_commit() -> Step<()> {
     Step::Commit { writes: Vec::new(), reply: () }
 }

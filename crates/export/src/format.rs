@@ -9,9 +9,9 @@ mod usdz;
 
 use anyhow::bail;
 use glam::Vec3;
-use sn17_domain::model::mesh_export::MESH_INCOMPLETE;
 use sn17_glb::Document;
 use sn17_splat::MeshFormat;
+use sn17_teams::model::mesh_export::MESH_INCOMPLETE;
 use sn17_wire::v1::Warning;
 
 use crate::parts::Parts;

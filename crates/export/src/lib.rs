@@ -27,10 +27,10 @@ pub mod stored;
 mod textures;
 
 use anyhow::Context as _;
-use sn17_domain::model::mesh_export::{ExportOptions, MESH_INCOMPLETE, TEXTURES_STRETCHED, TextureFormat};
 use sn17_glb::Document;
 use sn17_source_mesh::open;
 use sn17_splat::{MeshFormat, Splats};
+use sn17_teams::model::mesh_export::{ExportOptions, MESH_INCOMPLETE, TEXTURES_STRETCHED, TextureFormat};
 use sn17_wire::v1::Warning;
 
 use format::printing::is_printed;

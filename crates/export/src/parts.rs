@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context as _, ensure};
 use glam::{Vec2, Vec3};
-use sn17_domain::model::mesh_export::{MESH_INCOMPLETE, TextureFormat};
 use sn17_glb::{Document, index_of};
+use sn17_teams::model::mesh_export::{MESH_INCOMPLETE, TextureFormat};
 use sn17_wire::v1::Warning;
 
 use crate::geometry::{Primitive, primitives};

@@ -3,9 +3,9 @@
 use anyhow::ensure;
 use glam::DVec3;
 use serde_json::{Value, json};
-use sn17_domain::model::mesh_export::{ExportOptions, Origin, Scale};
 use sn17_glb::{Document, index_of, items};
 use sn17_splat::{MeshFormat, MeshOptions};
+use sn17_teams::model::mesh_export::{ExportOptions, Origin, Scale};
 
 use crate::scene::{Bounds, roots};
 

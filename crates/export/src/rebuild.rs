@@ -1,9 +1,9 @@
 //! The fallback: a closed mesh that `sn17-mesh` rebuilds from the result's splats.
 
 use glam::Vec3;
-use sn17_domain::model::mesh_export::{ExportOptions, MESH_REBUILT, Origin, Scale, TextureFormat};
 use sn17_mesh::{Mesh, MeshError};
 use sn17_splat::{MeshFormat, MeshOptions, Splats};
+use sn17_teams::model::mesh_export::{ExportOptions, MESH_REBUILT, Origin, Scale, TextureFormat};
 use sn17_wire::v1::Warning;
 
 use crate::format::printing::is_printed;

@@ -2,8 +2,8 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use sn17_domain::model::mesh_export::ExportOptions;
 use sn17_splat::{Limits, MeshFormat, MeshOptions};
+use sn17_teams::model::mesh_export::ExportOptions;
 use sn17_wire::v1::Warning;
 
 use crate::{Outcome, Request, from_source, from_splats};

@@ -7,9 +7,9 @@ use anyhow::{Context as _, ensure};
 use image::codecs::jpeg::JpegEncoder;
 use image::{DynamicImage, ImageFormat};
 use serde_json::Value;
-use sn17_domain::model::mesh_export::{TEXTURES_ENLARGED, TextureFormat};
 use sn17_glb::{DECODED_BYTES_MAX, Document, Target, index_of};
 use sn17_picture::Picture;
+use sn17_teams::model::mesh_export::{TEXTURES_ENLARGED, TextureFormat};
 use sn17_wire::v1::Warning;
 
 const WEBP: &str = "EXT_texture_webp";

@@ -2,7 +2,7 @@
 
 use anyhow::Context as _;
 use serde_json::{Value, json};
-use sn17_domain::model::miner::capabilities::Capabilities;
+use sn17_teams::model::miner::capabilities::Capabilities;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use crate::answer::Answer;

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::bail;
 use clap::Args;
-use sn17_domain::model::concurrency::CONCURRENCY_MAX;
 use sn17_splat_file::{Turn, Up, UpAxes};
+use sn17_teams::model::concurrency::CONCURRENCY_MAX;
 
 use crate::key::Environment;
 use crate::preset::TIMEOUT_SECS_MAX;

@@ -7,10 +7,10 @@ use base64::Engine as _;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use reqwest::{Client, Url};
 use serde_json::Value;
-use sn17_domain::decisions::failure::Failure;
-use sn17_domain::model::category::Category;
 use sn17_program::proxy::Proxy;
 use sn17_splat_file::EmbeddedFile;
+use sn17_teams::decisions::failure::Failure;
+use sn17_teams::model::category::Category;
 
 use crate::failure::{Diagnosis, is_permanent, permanent};
 use crate::formats::{EXTENSIONS, rank_by_extension};

@@ -9,12 +9,12 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use reqwest::{Client, StatusCode, Url};
-use sn17_domain::decisions::failure::Failure;
-use sn17_domain::model::category::Category;
 use sn17_outbound::address;
 use sn17_program::asked_pause::AskedPause;
 use sn17_program::proxy::Proxy;
 use sn17_program::{host, proxy};
+use sn17_teams::decisions::failure::Failure;
+use sn17_teams::model::category::Category;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use super::answer::shown;

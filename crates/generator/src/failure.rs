@@ -1,11 +1,11 @@
-//! Attaches to an adapter's error what is known about its cause. `sn17_domain::decisions::failure` decides what follows.
+//! Attaches to an adapter's error what is known about its cause. `sn17_teams::decisions::failure` decides what follows.
 
 use std::fmt;
 use std::time::Duration;
 
 use reqwest::StatusCode;
-use sn17_domain::decisions::failure::{Failure, classify_status};
-use sn17_domain::model::category::Category;
+use sn17_teams::decisions::failure::{Failure, classify_status};
+use sn17_teams::model::category::Category;
 use sn17_wire::synapse::PromptKind;
 
 /// The generator takes no prompts of this kind.

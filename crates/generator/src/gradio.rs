@@ -9,8 +9,8 @@ use anyhow::{Context as _, ensure};
 use reqwest::StatusCode;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use sn17_domain::model::category::Category;
 use sn17_program::host;
+use sn17_teams::model::category::Category;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use crate::cancel::CancelOnDrop;

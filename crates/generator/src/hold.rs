@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use sn17_domain::model::category::Category;
-use sn17_domain::model::pause::Pause;
 use sn17_program::host::SystemClock;
+use sn17_teams::model::category::Category;
+use sn17_teams::model::pause::Pause;
 
 use crate::failure::not_started;
 

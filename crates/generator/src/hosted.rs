@@ -2,9 +2,9 @@
 
 use anyhow::{Context as _, anyhow, ensure};
 use sn17_core::spending::MicroUsd;
-use sn17_domain::model::concurrency::CONCURRENCY_MAX;
-use sn17_domain::model::stack_generator::Definition;
 use sn17_splat_file::Turn;
+use sn17_teams::model::concurrency::CONCURRENCY_MAX;
+use sn17_teams::model::stack_generator::Definition;
 use sn17_wire::members::read_name;
 
 use crate::args::GeneratorArgs;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use sn17_core::on_demand::paid_job::JobState;
 use sn17_core::spending::CallsPerTask;
-use sn17_domain::model::list_prices::ListPrices;
+use sn17_teams::model::list_prices::ListPrices;
 use sn17_wire::synapse::PromptKind;
 
 use crate::Generator;

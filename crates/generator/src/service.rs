@@ -9,10 +9,10 @@ use reqwest::header::{COOKIE, HeaderValue};
 use reqwest::multipart::{Form, Part};
 use reqwest::{Client, ClientBuilder, RequestBuilder, Response, StatusCode, Url, redirect};
 use serde_json::Value;
-use sn17_domain::decisions::failure::Failure;
-use sn17_domain::model::category::Category;
 use sn17_outbound::address;
 use sn17_program::proxy::{self, Proxy};
+use sn17_teams::decisions::failure::Failure;
+use sn17_teams::model::category::Category;
 
 use crate::answer::shown;
 use crate::failure::{Diagnosis, Unreachable, permanent};

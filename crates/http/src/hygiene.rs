@@ -12,7 +12,7 @@ use axum::http::header::{
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
-use sn17_domain::model::miner::IDENTITY_HEADER;
+use sn17_teams::model::miner::IDENTITY_HEADER;
 use tracing::Instrument as _;
 
 use crate::body::check_announced;

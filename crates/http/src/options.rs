@@ -7,7 +7,7 @@ use futures_util::future::BoxFuture;
 use subtle::ConstantTimeEq as _;
 
 use sn17_app::{GatewayName, NetworkInfo, PublicUrl};
-use sn17_domain::model::batch::list_file::ParsedList;
+use sn17_teams::model::batch::list_file::ParsedList;
 
 use crate::{Blocking, Observer, Upstream};
 

@@ -3,9 +3,9 @@
 use std::cmp::Reverse;
 
 use anyhow::Context as _;
-use sn17_domain::model::batch::api::LIST_ROWS_MAX;
-use sn17_domain::model::batch::list_file::ParsedList;
 use sn17_input_file::columns::{Header, Row};
+use sn17_teams::model::batch::api::LIST_ROWS_MAX;
+use sn17_teams::model::batch::list_file::ParsedList;
 
 use crate::appearance::Appearance;
 use crate::cell::{has_article, is_separator, without_placeholder};

@@ -25,7 +25,7 @@ mod workbook;
 use std::path::Path;
 
 use anyhow::Context as _;
-use sn17_domain::model::batch::list_file::ParsedList;
+use sn17_teams::model::batch::list_file::ParsedList;
 
 use crate::appearance::Appearance;
 use crate::header::Format;

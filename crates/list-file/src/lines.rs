@@ -1,8 +1,8 @@
 //! Reads a list that has one prompt on each line, with or without bullets, check boxes and section titles.
 
-use sn17_domain::model::batch::api::LIST_ROWS_MAX;
-use sn17_domain::model::batch::list_file::ParsedList;
 use sn17_input_file::table;
+use sn17_teams::model::batch::api::LIST_ROWS_MAX;
+use sn17_teams::model::batch::list_file::ParsedList;
 
 use crate::appearance::Appearance;
 use crate::cell::{has_article, is_separator, is_spreadsheet_error, is_title};

@@ -3,8 +3,8 @@
 //! An unusable value gets a note, and the row is still generated: a list may have a `Size` or `Origin` column with another
 //! meaning, and these settings can be corrected later at no cost.
 
-use sn17_domain::model::asset::MeshSettings;
-use sn17_domain::model::mesh_export::{Origin, SIZES_MM, TRIANGLES};
+use sn17_teams::model::asset::MeshSettings;
+use sn17_teams::model::mesh_export::{Origin, SIZES_MM, TRIANGLES};
 
 use crate::notes::NotedRows;
 

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use sn17_domain::model::batch::list_file::ParsedList;
+use sn17_teams::model::batch::list_file::ParsedList;
 
 use crate::appearance::{Appearance, Strike};
 use crate::cell::{UNCALCULATED, is_certain_error, is_spreadsheet_error};

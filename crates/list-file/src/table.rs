@@ -1,10 +1,10 @@
 //! Reads the rows of a table.
 
-use sn17_domain::model::asset::MeshSettings;
-use sn17_domain::model::asset::field::Field;
-use sn17_domain::model::batch::api::LIST_ROWS_MAX;
-use sn17_domain::model::batch::list_file::ParsedList;
 use sn17_input_file::columns::{Header, Row};
+use sn17_teams::model::asset::MeshSettings;
+use sn17_teams::model::asset::field::Field;
+use sn17_teams::model::batch::api::LIST_ROWS_MAX;
+use sn17_teams::model::batch::list_file::ParsedList;
 
 use crate::appearance::Appearance;
 use crate::cell::{has_article, is_separator, is_title, without_placeholder};

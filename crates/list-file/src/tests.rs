@@ -6,7 +6,7 @@ mod tables;
 mod texts;
 mod workbooks;
 
-use sn17_domain::model::batch::list_file::ParsedList;
+use sn17_teams::model::batch::list_file::ParsedList;
 
 fn list_of(file: &str, text: &str) -> ParsedList {
     crate::read(text.as_bytes(), file, None).unwrap()

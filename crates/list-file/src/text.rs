@@ -1,7 +1,7 @@
 //! Decides whether a text is a table with a header, a table without a header, or one prompt on each line.
 
-use sn17_domain::model::batch::list_file::ParsedList;
 use sn17_input_file::{WRITTEN_BYTES_MAX, columns, decode_text};
+use sn17_teams::model::batch::list_file::ParsedList;
 
 use crate::appearance::Appearance;
 use crate::header::{self, Format};

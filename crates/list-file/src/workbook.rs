@@ -11,7 +11,7 @@ pub(crate) mod xml;
 
 use anyhow::Context as _;
 use calamine::{Reader as _, SheetType, SheetVisible};
-use sn17_domain::model::batch::list_file::ParsedList;
+use sn17_teams::model::batch::list_file::ParsedList;
 
 use self::package::{UNPACKED_BYTES_MAX, Workbook};
 use self::sheet::Sheet;

@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 
 use anyhow::Context as _;
-use sn17_domain::decisions::members::MemberRejection;
 use sn17_program::settings_folder::settings_folder;
 use sn17_program::trust::is_untrusted;
+use sn17_teams::decisions::members::MemberRejection;
 use sn17_wire::members::JoinLink;
 
 use crate::link::{Link, LinkError};

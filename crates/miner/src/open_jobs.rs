@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use sn17_core::TaskId;
-use sn17_domain::decisions::retry::parked_delay;
-use sn17_domain::model::report::Report;
+use sn17_teams::decisions::retry::parked_delay;
+use sn17_teams::model::report::Report;
 
 use crate::moment::Moment;
 

@@ -4,8 +4,8 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
 
 use sn17_core::policy::SubmissionRules;
-use sn17_domain::model::report::Report;
 use sn17_generator::Generator;
+use sn17_teams::model::report::Report;
 use sn17_wire::synapse::{AnswerError, ProtocolTask};
 use tokio::sync::{Semaphore, SemaphorePermit};
 

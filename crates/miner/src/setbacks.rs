@@ -1,13 +1,13 @@
-//! An on-demand miner's pause after its generator has failed. `sn17_domain::decisions::retry` decides how long it lasts.
+//! An on-demand miner's pause after its generator has failed. `sn17_teams::decisions::retry` decides how long it lasts.
 
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use sn17_core::TaskId;
-use sn17_domain::decisions::failure::Failure;
-use sn17_domain::decisions::retry::{Backoff, FailureStreak, UNUSABLE_FILES_MAX};
-use sn17_domain::model::category::Category;
-use sn17_domain::model::pause::Pause;
+use sn17_teams::decisions::failure::Failure;
+use sn17_teams::decisions::retry::{Backoff, FailureStreak, UNUSABLE_FILES_MAX};
+use sn17_teams::model::category::Category;
+use sn17_teams::model::pause::Pause;
 use sn17_wire::synapse::PromptKind;
 
 use crate::moment::Moment;

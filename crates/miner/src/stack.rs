@@ -18,9 +18,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sn17_app::{App, Mode, records};
-use sn17_domain::decisions::stack_generator::schedule::{Admission, Message, admit};
-use sn17_domain::model::stack_generator::{Definition, GeneratorState, Phase};
 use sn17_generator::hosted;
+use sn17_teams::decisions::stack_generator::schedule::{Admission, Message, admit};
+use sn17_teams::model::stack_generator::{Definition, GeneratorState, Phase};
 
 use lease::{Claim, Lease};
 use step::Step;

@@ -1,4 +1,4 @@
-// File names that are safe on every system. The rules are those of `sn17_domain::model::file_name`, for tasks without an asset.
+// File names that are safe on every system. The rules are those of `sn17_teams::model::file_name`, for tasks without an asset.
 
 const STEM_BYTES_MAX = 200;
 const SLUG_BYTES_MAX = 100;

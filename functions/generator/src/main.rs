@@ -11,9 +11,9 @@ use aws_lambda_events::event::sqs::{SqsBatchResponse, SqsEvent};
 use lambda_runtime::{Error, LambdaEvent, service_fn};
 use sn17_aws::queue::generators::GeneratorQueue;
 use sn17_aws::settings::Role;
-use sn17_domain::decisions::stack_generator::schedule::Message;
 use sn17_functions::{Started, init_telemetry};
 use sn17_miner::stack::{Outgoing, StackGenerators};
+use sn17_teams::decisions::stack_generator::schedule::Message;
 
 use keys::KeyCache;
 

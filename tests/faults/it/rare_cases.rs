@@ -15,7 +15,7 @@ use sn17_core::ledger::{LoadSpec, QueueName};
 use sn17_core::policy::FullPolicy;
 use sn17_core::state::{Key, Origin, Prompt, Submission, SubmissionState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::model::report::Report;
+use sn17_teams::model::report::Report;
 
 use crate::digest::{self, Digest};
 use crate::miners::{signed_submission, verified};

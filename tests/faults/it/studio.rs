@@ -12,8 +12,8 @@ use parking_lot::Mutex;
 use sn17_app::{Announcement, AssignedTask, PullAnswer, PullOptions, SourceMeshError, SubmitNotes};
 use sn17_core::on_demand::paid_job::{Action, Demand, JobState, Remaining, next};
 use sn17_core::{TaskId, UnixMs};
-use sn17_domain::model::pause::Pause;
-use sn17_domain::model::report::Report;
+use sn17_teams::model::pause::Pause;
+use sn17_teams::model::report::Report;
 use sn17_wire::originals::Next;
 use tokio::sync::Notify;
 

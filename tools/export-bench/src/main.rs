@@ -17,9 +17,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
 use clap::Parser;
-use sn17_domain::model::mesh_export::ExportOptions;
 use sn17_export::{Outcome, Request};
 use sn17_splat::MeshFormat;
+use sn17_teams::model::mesh_export::ExportOptions;
 
 use contender::{Contender, Job};
 use model::Model;

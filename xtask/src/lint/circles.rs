@@ -1,8 +1,8 @@
 //! No files of a crate import each other in a circle. A module may use its parents.
 //!
 //! It reads the `use` lines at the top of each file, as the formatter leaves them. In `sn17-app` it also reads calls, and no two folders
-//! may depend on each other. In `sn17-domain` the model, the transaction and the decisions are layers, and no two folders of a layer may
-//! depend on each other.
+//! may depend on each other. In `sn17-domain` and `sn17-teams` the model, the transaction and the decisions are layers, and no two
+//! folders of a layer may depend on each other.
 
 mod calls;
 
@@ -17,7 +17,7 @@ use crate::workspace::Workspace;
 /// A path within a crate, without `crate`.
 type Module = Vec<String>;
 
-/// The top-level modules of `sn17-domain`. A layer may use only the layers before it.
+/// The top-level modules of `sn17-domain` and `sn17-teams`. A layer may use only the layers before it.
 const DOMAIN_LAYERS: [&str; 3] = ["model", "transaction", "decisions"];
 
 /// One line for each circle.
@@ -45,7 +45,7 @@ pub(crate) fn check(workspace: &Workspace) -> anyhow::Result<Vec<String>> {
                 }),
             );
         }
-        if package.name == "sn17-domain" {
+        if ["sn17-domain", "sn17-teams"].contains(&package.name.as_str()) {
             faults
                 .extend(layer_faults(&sources).into_iter().map(|fault| format!("{}: {fault}", package.name)));
         }

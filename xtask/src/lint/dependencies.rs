@@ -1,4 +1,4 @@
-//! `check-deps`: entry points -> adapters -> app -> (wire, splat) -> core, and nothing points back up.
+//! `check-deps`: entry points -> adapters -> app -> teams -> domain -> (wire, splat) -> core, and nothing points back up.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -16,6 +16,7 @@ enum Layer {
     Rules,
     Formats,
     Domain,
+    Teams,
     UseCases,
     /// Every other library of the product.
     Adapters,
@@ -67,6 +68,7 @@ const SERVERS: &[&str] = &["axum", "aws-*", "openssl"];
 const BANS: &[(&str, &[&str])] = &[
     ("sn17-core", IMPURE),
     ("sn17-domain", RUNTIMES),
+    ("sn17-teams", RUNTIMES),
     ("sn17-splat", IMPURE),
     ("sn17-picture", IMPURE),
     ("sn17-page", IMPURE),
@@ -146,6 +148,7 @@ fn layer_of(workspace: &Workspace, package: &Package) -> Layer {
         "sn17-core" => Layer::Rules,
         "sn17-splat" | "sn17-wire" => Layer::Formats,
         "sn17-domain" => Layer::Domain,
+        "sn17-teams" => Layer::Teams,
         "sn17-app" => Layer::UseCases,
         "sn17-aws-cli" | "sn17-cli" => Layer::EntryPoints,
         _ if is_in(&["crates"]) => Layer::Adapters,

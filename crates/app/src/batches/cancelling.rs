@@ -3,14 +3,14 @@
 use futures_util::future::try_join_all;
 use sn17_core::state::KeyHash;
 use sn17_core::{TaskId, UnixMs};
-use sn17_domain::decisions::batch::cancellation::{self, VERSIONS_PER_COMMIT};
-use sn17_domain::decisions::batch::submission::RowRejection;
-use sn17_domain::decisions::pending::{Ending, NewLabels, PendingWork, Work, batch_key};
-use sn17_domain::model::asset::{Asset, Status};
-use sn17_domain::model::batch::Batch;
-use sn17_domain::model::batch::responses::CancelResponse;
 use sn17_domain::model::id::{AssetId, BatchId};
-use sn17_domain::model::keys;
+use sn17_teams::decisions::batch::cancellation::{self, VERSIONS_PER_COMMIT};
+use sn17_teams::decisions::batch::submission::RowRejection;
+use sn17_teams::decisions::pending::{Ending, NewLabels, PendingWork, Work, batch_key};
+use sn17_teams::model::asset::{Asset, Status};
+use sn17_teams::model::batch::Batch;
+use sn17_teams::model::batch::responses::CancelResponse;
+use sn17_teams::model::keys;
 
 use super::error::BatchError;
 use super::reading::load_batch;

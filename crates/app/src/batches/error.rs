@@ -1,6 +1,6 @@
 //! Why a request about a batch is rejected.
 
-use sn17_domain::decisions::batch::submission::RowRejection;
+use sn17_teams::decisions::batch::submission::RowRejection;
 
 use crate::clients::again::AgainError;
 use crate::clients::requests::AddTaskError;

@@ -4,22 +4,22 @@ use std::collections::BTreeSet;
 
 use futures_util::future::try_join_all;
 use sn17_core::library::labels::{NAME_CHARS_MAX, read_name};
-use sn17_domain::decisions::asset::orders;
-use sn17_domain::decisions::batch::pairing::{Comparison, List, is_same_list_name};
-use sn17_domain::decisions::batch::plan::{self, RowPlan};
-use sn17_domain::decisions::batch::{matching, submission};
-use sn17_domain::model::asset::Asset;
-use sn17_domain::model::asset::request::GeneratorSettings;
-use sn17_domain::model::batch::api::{
+use sn17_domain::model::id::BatchId;
+use sn17_domain::transaction::Transaction;
+use sn17_teams::decisions::asset::orders;
+use sn17_teams::decisions::batch::pairing::{Comparison, List, is_same_list_name};
+use sn17_teams::decisions::batch::plan::{self, RowPlan};
+use sn17_teams::decisions::batch::{matching, submission};
+use sn17_teams::model::asset::Asset;
+use sn17_teams::model::asset::request::GeneratorSettings;
+use sn17_teams::model::batch::api::{
     FOLDER_BATCHES_MAX, LIST_ROWS_MAX, Limit, ListRow, PlanRequest, RowDefaults,
 };
-use sn17_domain::model::batch::estimate::{self, Estimate, Estimator};
-use sn17_domain::model::batch::responses::{DroppedRow, PlanResponse, PlannedRow, RowAction};
-use sn17_domain::model::batch::row::{self, ValidRow};
-use sn17_domain::model::batch::{Batch, OrderedRow};
-use sn17_domain::model::id::BatchId;
-use sn17_domain::model::keys;
-use sn17_domain::transaction::Transaction;
+use sn17_teams::model::batch::estimate::{self, Estimate, Estimator};
+use sn17_teams::model::batch::responses::{DroppedRow, PlanResponse, PlannedRow, RowAction};
+use sn17_teams::model::batch::row::{self, ValidRow};
+use sn17_teams::model::batch::{Batch, OrderedRow};
+use sn17_teams::model::keys;
 use sn17_wire::v1::GeneratorList;
 
 use super::error::BatchError;

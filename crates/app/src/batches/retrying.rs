@@ -1,13 +1,13 @@
 //! Retries the failed and cancelled assets of a batch, a few in each request.
 
-use sn17_domain::decisions::asset::versions::{BatchRetry, Predecessor};
-use sn17_domain::decisions::batch::submission::RowRejection;
-use sn17_domain::model::asset::{Asset, Version};
-use sn17_domain::model::batch::Batch;
-use sn17_domain::model::batch::api::{Limit, RetryRequest, SUBMITTED_ROWS_MAX};
-use sn17_domain::model::batch::estimate::{Estimate, Estimator};
-use sn17_domain::model::batch::responses::AssetBody;
 use sn17_domain::model::id::BatchId;
+use sn17_teams::decisions::asset::versions::{BatchRetry, Predecessor};
+use sn17_teams::decisions::batch::submission::RowRejection;
+use sn17_teams::model::asset::{Asset, Version};
+use sn17_teams::model::batch::Batch;
+use sn17_teams::model::batch::api::{Limit, RetryRequest, SUBMITTED_ROWS_MAX};
+use sn17_teams::model::batch::estimate::{Estimate, Estimator};
+use sn17_teams::model::batch::responses::AssetBody;
 
 use super::cancelling::finish_cancellation;
 use super::error::BatchError;

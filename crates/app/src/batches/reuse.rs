@@ -1,10 +1,10 @@
 //! Finds the tasks that a team already has for the rows of a plan (BT-1).
 
-use sn17_domain::decisions::asset::wishes;
-use sn17_domain::decisions::batch::loans::{self, Offers};
-use sn17_domain::decisions::batch::plan::{Loan, RowPlan};
-use sn17_domain::decisions::batch::submission;
 use sn17_domain::transaction::Transaction;
+use sn17_teams::decisions::asset::wishes;
+use sn17_teams::decisions::batch::loans::{self, Offers};
+use sn17_teams::decisions::batch::plan::{Loan, RowPlan};
+use sn17_teams::decisions::batch::submission;
 
 use crate::ports::PortResult;
 use crate::transaction::look_up;

@@ -3,14 +3,14 @@
 use serde_json::Value;
 use sn17_core::library::Labels;
 use sn17_core::library::labels::TAG_CHARS_MAX;
-use sn17_domain::decisions::asset::links::add_tags;
-use sn17_domain::decisions::batch::submission::{self, Applied, RowRejection, SubmittedRow};
-use sn17_domain::model::asset::Asset;
-use sn17_domain::model::asset::request::Request;
-use sn17_domain::model::batch::api::{ListRow, RowSubmission, SubmitRequest};
-use sn17_domain::model::batch::responses::AssetBody;
-use sn17_domain::model::batch::row;
 use sn17_domain::model::id::BatchId;
+use sn17_teams::decisions::asset::links::add_tags;
+use sn17_teams::decisions::batch::submission::{self, Applied, RowRejection, SubmittedRow};
+use sn17_teams::model::asset::Asset;
+use sn17_teams::model::asset::request::Request;
+use sn17_teams::model::batch::api::{ListRow, RowSubmission, SubmitRequest};
+use sn17_teams::model::batch::responses::AssetBody;
+use sn17_teams::model::batch::row;
 
 use super::error::BatchError;
 use super::planning::require_library;

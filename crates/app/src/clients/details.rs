@@ -7,12 +7,12 @@ use sn17_core::ledger::{LoadSpec, Stored};
 use sn17_core::library::Maker;
 use sn17_core::state::{Item, Key, KeyHash, Task, TaskResult, TaskState, Verdict};
 use sn17_core::{Hotkey, TaskId, UnixMs, index};
-use sn17_domain::decisions::queue::allowed_miners::find_miner;
 use sn17_domain::decisions::results::RejectedResult;
-use sn17_domain::decisions::source_meshes::SourceMeshOffer;
-use sn17_domain::decisions::warnings::used_seed;
 use sn17_domain::model::task::Retention;
 use sn17_domain::model::task::metadata::TaskMetadata;
+use sn17_teams::decisions::queue::allowed_miners::find_miner;
+use sn17_teams::decisions::source_meshes::SourceMeshOffer;
+use sn17_teams::decisions::warnings::used_seed;
 use sn17_wire::ss58;
 use sn17_wire::v1::{Waiting, Warning};
 

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use sn17_core::ledger::LoadSpec;
 use sn17_core::state::{Key, ModelSet, Origin, Task, TaskState};
 use sn17_core::{Hotkey, TaskId, UnixMs, task};
-use sn17_domain::model::access::Caller;
 use sn17_domain::model::failure_reason;
 use sn17_domain::model::stored::keys;
 use sn17_domain::model::task::metadata::MeshMode;
+use sn17_teams::model::access::Caller;
 
 use crate::App;
 use crate::files::blobs::later;

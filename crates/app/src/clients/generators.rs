@@ -3,8 +3,8 @@
 use futures_util::future::try_join;
 use sn17_core::scoring::PromptKind;
 use sn17_core::spending::{MicroUsd, MinerBill};
-use sn17_domain::model::audience::Audience;
-use sn17_domain::model::bill::Bill;
+use sn17_teams::model::audience::Audience;
+use sn17_teams::model::bill::Bill;
 use sn17_wire::ss58;
 use sn17_wire::v1::{Generator, GeneratorList};
 

@@ -2,9 +2,9 @@
 
 use sn17_core::TaskId;
 use sn17_core::library::LabelError;
-use sn17_domain::decisions::asset::changes;
-use sn17_domain::decisions::library::labels::{self, LabelChange};
 use sn17_domain::model::id::AssetId;
+use sn17_teams::decisions::asset::changes;
+use sn17_teams::decisions::library::labels::{self, LabelChange};
 
 use crate::assets::all_assets;
 use crate::clients::following::update_tasks;

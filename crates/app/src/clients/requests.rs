@@ -12,12 +12,12 @@ use sn17_core::scoring::PromptKind;
 use sn17_core::state::{Extras, Origin, Prompt, RequestName, Task, Webhook};
 use sn17_core::task::NewTask;
 use sn17_core::{TaskId, UnixMs, request};
-use sn17_domain::decisions::asset::versions::{self, Predecessor};
 use sn17_domain::decisions::creation::{self, AcceptedRequest};
-use sn17_domain::decisions::queue::allowed_miners;
 use sn17_domain::model::task::Priority;
 use sn17_domain::model::task::inputs::{OptionValues, TaskInputs, View};
 use sn17_domain::model::task::metadata::TaskMetadata;
+use sn17_teams::decisions::asset::versions::{self, Predecessor};
+use sn17_teams::decisions::queue::allowed_miners;
 use sn17_wire::v1::{LibraryState, TaskOptions, WrongField};
 
 use crate::clients::following::update_tasks_beside;

@@ -9,10 +9,10 @@ use sn17_core::ledger::{LoadSpec, Stored};
 use sn17_core::library::{MinerFilter, Shelving, fold};
 use sn17_core::state::{Item, Key, KeyHash};
 use sn17_core::{TaskId, UnixMs};
-use sn17_domain::decisions::library::search::{TaskFilter, VoteFilter};
 use sn17_domain::model::record;
 use sn17_domain::model::stored::{keys, may_have_metadata};
 use sn17_domain::model::task::metadata::TaskMetadata;
+use sn17_teams::decisions::library::search::{TaskFilter, VoteFilter};
 use sn17_wire::ss58;
 
 use crate::clients::details::{details_of, name_miners};

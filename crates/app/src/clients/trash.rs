@@ -1,10 +1,10 @@
-//! Moves tasks into and out of the trash, and deletes them from it. `sn17_domain::decisions::library::trash` has the decisions.
+//! Moves tasks into and out of the trash, and deletes them from it. `sn17_teams::decisions::library::trash` has the decisions.
 
 use futures_util::{StreamExt as _, stream};
 use sn17_core::TaskId;
-use sn17_domain::decisions::asset::wishes;
-use sn17_domain::decisions::library::trash::{self, TrashEntry, TrashRejection};
 use sn17_domain::model::record;
+use sn17_teams::decisions::asset::wishes;
+use sn17_teams::decisions::library::trash::{self, TrashEntry, TrashRejection};
 
 use crate::assets::update_assets;
 use crate::clients::deletion::{delete_any_task, log_change};

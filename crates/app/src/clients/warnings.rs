@@ -3,9 +3,9 @@
 use sn17_core::TaskId;
 use sn17_core::on_demand::GeneratorErrors;
 use sn17_core::state::Task;
-use sn17_domain::decisions::warnings::{self, TaskWarning};
 use sn17_domain::model::stored::keys;
 use sn17_domain::model::task::metadata::TaskMetadata;
+use sn17_teams::decisions::warnings::{self, TaskWarning};
 use sn17_wire::ss58;
 use sn17_wire::v1::Warning;
 

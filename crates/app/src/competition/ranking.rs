@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 use sn17_core::leaderboard::Leaderboard;
 use sn17_core::on_demand::Performance;
 use sn17_core::on_demand::precedence::Precedence;
-use sn17_domain::model::audience::Audience;
-use sn17_domain::model::miner::attempts::FailedAttempts;
-use sn17_domain::model::miner::member::Member;
-use sn17_domain::model::miner::status::MinerStatus;
+use sn17_teams::model::audience::Audience;
+use sn17_teams::model::miner::attempts::FailedAttempts;
+use sn17_teams::model::miner::member::Member;
+use sn17_teams::model::miner::status::MinerStatus;
 use sn17_wire::leaderboard::{LeaderboardReply, LeaderboardRow};
 use sn17_wire::v1::{MinerState, PeoplesChoices, PeoplesRating};
 

@@ -2,8 +2,8 @@
 
 use sn17_core::library::Library;
 use sn17_core::on_demand::Performance;
-use sn17_domain::decisions::library::quota::{self, LibraryChange};
-use sn17_domain::model::access::SMOKE_OWNER;
+use sn17_teams::decisions::library::quota::{self, LibraryChange};
+use sn17_teams::model::access::SMOKE_OWNER;
 
 use crate::ports::PortResult;
 use crate::records::{ONLY, Record};

@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::decisions::members::{self, Applicant, MemberRejection};
-use sn17_domain::model::miner::member::Member;
-use sn17_domain::model::stack_generator::GeneratorState;
+use sn17_teams::decisions::members::{self, Applicant, MemberRejection};
+use sn17_teams::model::miner::member::Member;
+use sn17_teams::model::stack_generator::GeneratorState;
 use sn17_wire::members::{JoinRequest, read_name};
 use sn17_wire::ss58;
 

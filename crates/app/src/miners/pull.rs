@@ -4,9 +4,9 @@ use sn17_core::pull::{Pull, PullReply};
 use sn17_core::state::Prompt;
 use sn17_core::{Hotkey, TaskId};
 use sn17_domain::decisions::competition::{self, PullMode};
-use sn17_domain::model::miner::pull::PullOptions;
 use sn17_domain::model::pull::Pulled;
 use sn17_domain::model::task::inputs::TaskInputs;
+use sn17_teams::model::miner::pull::PullOptions;
 use sn17_wire::dendrite::VerifiedDendrite;
 
 use crate::App;

@@ -132,5 +132,5 @@ async fn register(app: &App, neuron: Neuron, is_strong: bool, is_member: bool) -
 }
 
 async fn deregister(app: &App, hotkey: Hotkey) -> PortResult<()> {
-    transact_and_follow_up(app, move |tx| sn17_domain::decisions::members::deregister(tx, hotkey)).await
+    transact_and_follow_up(app, move |tx| sn17_teams::decisions::members::deregister(tx, hotkey)).await
 }

@@ -8,9 +8,9 @@ use sn17_core::originals::WITHIN_SECS;
 use sn17_core::state::{Key, Task, TaskState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_domain::decisions::results;
-use sn17_domain::decisions::source_meshes::{self, AnnouncedMesh, UploadStep};
 use sn17_domain::model::task::Retention;
 use sn17_domain::model::task::source_mesh::{MeshStage, SourceMesh};
+use sn17_teams::decisions::source_meshes::{self, AnnouncedMesh, UploadStep};
 use sn17_wire::originals::Next;
 
 use crate::files::blobs::{blob_if_any, delete_blobs};

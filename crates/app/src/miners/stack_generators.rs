@@ -8,12 +8,12 @@ use sn17_core::spending::has_paid;
 use sn17_core::state::{Key, Prompt, Task, TaskState};
 use sn17_core::submit::{Submit, SubmitReply};
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::decisions::members;
-use sn17_domain::decisions::queue::check_in;
-use sn17_domain::decisions::stack_generator::schedule;
-use sn17_domain::model::keys;
-use sn17_domain::model::miner::status::MinerStatus;
-use sn17_domain::model::stack_generator::{GeneratorState, Phase};
+use sn17_teams::decisions::members;
+use sn17_teams::decisions::queue::check_in;
+use sn17_teams::decisions::stack_generator::schedule;
+use sn17_teams::model::keys;
+use sn17_teams::model::miner::status::MinerStatus;
+use sn17_teams::model::stack_generator::{GeneratorState, Phase};
 
 use crate::files::input_images::prompt_text;
 use crate::files::upload::SplatUpload;

@@ -12,7 +12,7 @@ use sn17_core::miner::Figures;
 use sn17_core::state::{Item, Key, Submission, SubmissionState, TaskKind};
 use sn17_core::submit::{self, SubmitReply};
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::model::miner::staged_splat::{self, StagedSplat};
+use sn17_domain::model::staged_splat::{self, StagedSplat};
 use sn17_wire::dendrite::{HeaderError, VerifiedDendrite};
 use sn17_wire::submission::{ScanError, SubmissionFields};
 

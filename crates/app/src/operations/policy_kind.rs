@@ -8,7 +8,7 @@ use sn17_core::UnixMs;
 use sn17_core::on_demand::Performance;
 use sn17_core::policy::FullPolicy;
 use sn17_core::state::{Item, TaskKind};
-use sn17_domain::model::miner::status::MinerStatus;
+use sn17_teams::model::miner::status::MinerStatus;
 
 use crate::records::Record as _;
 

@@ -6,9 +6,9 @@ use futures_util::future::try_join_all;
 use sn17_core::TaskId;
 use sn17_core::on_demand::chosen::ChosenMiners;
 use sn17_core::state::KeyHash;
-use sn17_domain::decisions::queue::allowed_miners;
 use sn17_domain::model::stored::keys;
 use sn17_domain::model::task::metadata::TaskMetadata;
+use sn17_teams::decisions::queue::allowed_miners;
 
 use crate::App;
 use crate::library::metadata::metadata_of_tasks;

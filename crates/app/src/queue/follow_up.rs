@@ -4,11 +4,11 @@
 
 use sn17_core::state::{Key, Task};
 use sn17_core::{Hotkey, TaskId, task};
-use sn17_domain::decisions::asset::wishes;
-use sn17_domain::decisions::ratings;
 use sn17_domain::model::event::Event;
 use sn17_domain::model::task::Retention;
 use sn17_domain::transaction::{Decision, Transaction};
+use sn17_teams::decisions::asset::wishes;
+use sn17_teams::decisions::ratings;
 
 use crate::App;
 use crate::ports::PortResult;

@@ -10,13 +10,13 @@ use sn17_core::on_demand::{Crowd, GeneratorErrors, Presence};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::state::{Task, TaskState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::decisions::queue::allowed_miners;
-use sn17_domain::decisions::queue::waiting::Explainer;
-use sn17_domain::model::audience::Audience;
-use sn17_domain::model::miner::status::{MinerStatus, crowd_of};
 use sn17_domain::model::stored::keys;
 use sn17_domain::model::task::Schedule;
 use sn17_domain::model::task::metadata::TaskMetadata;
+use sn17_teams::decisions::queue::allowed_miners;
+use sn17_teams::decisions::queue::waiting::Explainer;
+use sn17_teams::model::audience::Audience;
+use sn17_teams::model::miner::status::{MinerStatus, crowd_of};
 use sn17_wire::ss58;
 use sn17_wire::v1::{MinerState, Waiting};
 

@@ -13,9 +13,10 @@ use sn17_core::ledger::{Contest, Effect, LoadSpec};
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, Key, Prompt, TaskState, Verdict};
 use sn17_core::task::Comparison;
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::decisions::{competition, judge_wait, knockout, ratings};
+use sn17_domain::decisions::{competition, judge_wait, knockout};
 use sn17_domain::model::event::Judging;
 use sn17_domain::model::ranking::{self, Ranking, Rankings};
+use sn17_teams::decisions::ratings;
 
 use crate::competition::duels::publish_duel;
 use crate::files::pictures::{Picture, whole_picture};

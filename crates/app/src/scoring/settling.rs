@@ -5,8 +5,8 @@ use sn17_core::settle::{Finding, Remarks};
 use sn17_core::state::{Key, Prompt, SubmissionState, TaskKind};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_domain::decisions::judge_wait;
-use sn17_domain::decisions::queue::submissions as on_demand;
 use sn17_domain::decisions::submissions::{self, Settlement};
+use sn17_teams::decisions::queue::submissions as on_demand;
 
 use crate::files::blobs::fetch;
 use crate::files::input_images::input_image;

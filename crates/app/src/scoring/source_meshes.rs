@@ -5,8 +5,8 @@ use sn17_core::ledger::LoadSpec;
 use sn17_core::originals::BYTES_MAX;
 use sn17_core::state::Key;
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::decisions::source_meshes;
 use sn17_domain::model::task::source_mesh::MeshStage;
+use sn17_teams::decisions::source_meshes;
 
 use crate::App;
 use crate::files::blobs::{fetch, put};

@@ -10,9 +10,9 @@ use sn17_core::state::{ApiKey, Item, Key, KeyHash, RequestName};
 use sn17_core::teams::{Membership, Team};
 use sn17_core::typed::is_control;
 use sn17_core::{TaskId, UnixMs};
-use sn17_domain::decisions::teams::{self, KeyIdentity};
-use sn17_domain::model::access::{Caller, KeyLimits};
 use sn17_domain::model::stored::keys;
+use sn17_teams::decisions::teams::{self, KeyIdentity};
+use sn17_teams::model::access::{Caller, KeyLimits};
 use sn17_wire::v1::{Limit, Usage, UsedKey};
 
 use crate::App;

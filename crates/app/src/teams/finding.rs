@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sn17_core::state::KeyHash;
 use sn17_core::teams::{Membership, Revocation};
-use sn17_domain::decisions::teams::{self, FoundKey};
+use sn17_teams::decisions::teams::{self, FoundKey};
 
 use super::error::KeyError;
 use crate::ports::PortResult;

@@ -3,9 +3,9 @@
 use std::net::SocketAddr;
 
 use serde::{Deserialize, Serialize};
-use sn17_domain::decisions::teams::{self, LoginError};
-use sn17_domain::model::access::LoginLink;
-use sn17_domain::model::keys;
+use sn17_teams::decisions::teams::{self, LoginError};
+use sn17_teams::model::access::LoginLink;
+use sn17_teams::model::keys;
 
 use super::error::KeyError;
 use crate::ports::PortResult;

@@ -9,10 +9,10 @@ use serde::{Deserialize, Serialize};
 use sn17_core::index::OpenPosition;
 use sn17_core::state::KeyHash;
 use sn17_core::teams::Membership;
-use sn17_domain::decisions::asset::orders;
-use sn17_domain::decisions::teams::{self, FoundKey};
 use sn17_domain::model::id::BatchId;
 use sn17_domain::model::stored::keys;
+use sn17_teams::decisions::asset::orders;
+use sn17_teams::decisions::teams::{self, FoundKey};
 
 use super::error::KeyError;
 use super::names::read_team_name;

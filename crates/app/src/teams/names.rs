@@ -2,8 +2,8 @@
 
 use sn17_core::state::KeyHash;
 use sn17_core::teams::Team;
-use sn17_domain::decisions::teams;
 use sn17_domain::model::stored::keys;
+use sn17_teams::decisions::teams;
 use sn17_wire::members::{NAME_CHARS_MAX, read_name};
 
 use super::error::KeyError;

@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 use sn17_core::teams::{Membership, Team};
-use sn17_domain::decisions::teams::{self, FoundKey};
-use sn17_domain::model::access::{OPERATOR_OWNER, SMOKE_OWNER};
+use sn17_teams::decisions::teams::{self, FoundKey};
+use sn17_teams::model::access::{OPERATOR_OWNER, SMOKE_OWNER};
 
 use super::error::KeyError;
 use super::links::LINK_ID_START;

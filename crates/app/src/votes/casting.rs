@@ -2,7 +2,7 @@
 
 use sn17_core::TaskId;
 use sn17_core::choices::Opinion;
-use sn17_domain::decisions::votes::{self, Ballot, VoteRejection};
+use sn17_teams::decisions::votes::{self, Ballot, VoteRejection};
 
 use crate::assets::update_assets;
 use crate::ports::PortResult;

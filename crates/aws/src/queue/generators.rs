@@ -2,7 +2,7 @@
 
 use aws_sdk_sqs::Client;
 use sn17_app::ports::PortResult;
-use sn17_domain::decisions::stack_generator::schedule::Message;
+use sn17_teams::decisions::stack_generator::schedule::Message;
 
 use crate::clients::Clients;
 use crate::error::port_error;

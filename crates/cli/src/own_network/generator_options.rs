@@ -2,7 +2,7 @@
 
 use clap::Args;
 use sn17_console::price::Price;
-use sn17_domain::model::concurrency::CONCURRENCY_MAX;
+use sn17_teams::model::concurrency::CONCURRENCY_MAX;
 
 // These options have no environment variables here. A variable is read when a generator starts, and is no error otherwise.
 #[derive(Args, Debug)]

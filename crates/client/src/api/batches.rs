@@ -4,17 +4,17 @@ use std::time::Duration;
 
 use reqwest::{Method, Url};
 use serde_json::json;
-use sn17_domain::decisions::asset::changes::AssetChange;
-use sn17_domain::decisions::batch::cancellation::UNFINISHED_RETRY_SECS;
-use sn17_domain::model::batch::api::{CancelRequest, Limit, PlanRequest, RetryRequest, SubmitRequest};
-use sn17_domain::model::batch::responses::{
-    AssetBody, AssetPage, BatchPage, BatchSummary, CancelResponse, PlanResponse, RetryResponse, RowOutcome,
-    SubmitResponse,
-};
-use sn17_domain::model::file_name::folded;
 use sn17_domain::model::id::{AssetId, BatchId};
 use sn17_program::host;
 use sn17_program::terminal::printable;
+use sn17_teams::decisions::asset::changes::AssetChange;
+use sn17_teams::decisions::batch::cancellation::UNFINISHED_RETRY_SECS;
+use sn17_teams::model::batch::api::{CancelRequest, Limit, PlanRequest, RetryRequest, SubmitRequest};
+use sn17_teams::model::batch::responses::{
+    AssetBody, AssetPage, BatchPage, BatchSummary, CancelResponse, PlanResponse, RetryResponse, RowOutcome,
+    SubmitResponse,
+};
+use sn17_teams::model::file_name::folded;
 use sn17_wire::v1::TaskReply;
 
 use super::Api;

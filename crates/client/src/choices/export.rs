@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use clap::{Args, ValueHint};
 use serde_json::{Value, json};
-use sn17_domain::model::file_name::stem_of_prompt;
 use sn17_program::output::{Output, check_file, check_folder};
 use sn17_program::terminal::{printable, printable_json};
 use sn17_program::whole_file::write_whole;
+use sn17_teams::model::file_name::stem_of_prompt;
 use sn17_wire::v1::ChoiceBody;
 
 use super::dataset::{Candidate, Dataset, DecidedTask, INDEX};

@@ -7,7 +7,7 @@ use std::path::{Component, Path};
 
 use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
-use sn17_domain::model::file_name::folded;
+use sn17_teams::model::file_name::folded;
 
 use super::manifest::TaskRecord;
 

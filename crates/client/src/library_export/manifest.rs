@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use sn17_domain::model::batch::responses::{AssetBody, BatchSummary};
+use sn17_teams::model::batch::responses::{AssetBody, BatchSummary};
 use sn17_wire::v1::{ChoiceBody, Cost, Status, TaskReply, Warning};
 
 use super::catalogue::Catalogue;

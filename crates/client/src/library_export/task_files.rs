@@ -2,8 +2,8 @@
 //!
 //! A file is named after its generator instead of its rank, so a later vote changes the manifest but no file.
 
-use sn17_domain::model::file_name::{stem_of_name, stem_of_prompt};
 use sn17_splat::Export;
+use sn17_teams::model::file_name::{stem_of_name, stem_of_prompt};
 use sn17_wire::v1::{Original, RefusedResult, TaskReply, TaskResult};
 
 use super::catalogue::Catalogue;

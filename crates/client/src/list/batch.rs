@@ -11,8 +11,8 @@ mod submitting;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use sn17_domain::model::batch::responses::{AssetBody, BatchSummary};
 use sn17_domain::model::id::BatchId;
+use sn17_teams::model::batch::responses::{AssetBody, BatchSummary};
 
 use super::batch_state::{AssetLink, Batch};
 use super::item::{Item, inherit_files};

@@ -3,9 +3,9 @@
 use std::io::{IsTerminal as _, stdin};
 use std::path::PathBuf;
 
-use sn17_domain::model::file_name::stem_of_prompt;
 use sn17_program::stop_signal;
 use sn17_program::terminal::{print, print_json, printable};
+use sn17_teams::model::file_name::stem_of_prompt;
 
 use super::run::ListRun;
 use crate::wording::counted;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use sn17_domain::model::file_name::{folded, numbered};
 use sn17_program::terminal::printable;
+use sn17_teams::model::file_name::{folded, numbered};
 
 use super::folder::Folder;
 use super::item::{Item, State};

@@ -5,8 +5,8 @@ use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use sn17_domain::model::file_name::numbered;
 use sn17_program::output::check_folder;
+use sn17_teams::model::file_name::numbered;
 
 /// The folder within it for the journal, the lock and the contact sheet's pictures.
 const OWN: &str = ".sn17";

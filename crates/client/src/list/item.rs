@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use sn17_core::library::Labels;
-use sn17_domain::model::batch::responses::AssetBody;
-use sn17_domain::model::file_name::{stem_of_name, stem_of_prompt};
+use sn17_teams::model::batch::responses::AssetBody;
+use sn17_teams::model::file_name::{stem_of_name, stem_of_prompt};
 use sn17_wire::v1::{Cost, Status, TaskReply, Warning};
 use tokio::time::Instant;
 

@@ -4,7 +4,7 @@ use std::fs;
 use std::io::ErrorKind;
 
 use anyhow::Context as _;
-use sn17_domain::model::file_name::numbered;
+use sn17_teams::model::file_name::numbered;
 use sn17_wire::v1::Warning;
 
 use super::folder::Folder;

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use sn17_domain::model::mesh_export::MESH_INCOMPLETE;
 use sn17_picture::Picture;
 use sn17_program::terminal::printable;
+use sn17_teams::model::mesh_export::MESH_INCOMPLETE;
 use sn17_wire::v1::{Original, Pictures, TaskReply, Warning};
 use tokio::time::Instant;
 

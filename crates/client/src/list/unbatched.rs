@@ -1,10 +1,10 @@
 //! Plans and orders a list on a network without batches, where only the journal knows each row's task.
 
 use sn17_core::policy::TaskRules;
-use sn17_domain::decisions::warnings::RESULT_PENDING;
-use sn17_domain::model::asset;
-use sn17_domain::model::batch::estimate::{self, Estimator};
 use sn17_program::terminal::printable;
+use sn17_teams::decisions::warnings::RESULT_PENDING;
+use sn17_teams::model::asset;
+use sn17_teams::model::batch::estimate::{self, Estimator};
 use sn17_wire::v1::{GeneratorList, Status};
 
 use super::item::{Seen, State};

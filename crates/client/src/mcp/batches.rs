@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use anyhow::Context as _;
 use serde::Deserialize;
-use sn17_domain::model::batch::responses::RetryResponse;
 use sn17_program::terminal::printable;
+use sn17_teams::model::batch::responses::RetryResponse;
 use tokio::time::Instant;
 
 use super::folder::Folder;

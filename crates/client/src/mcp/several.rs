@@ -8,9 +8,9 @@ use std::time::Duration;
 use anyhow::Context as _;
 use serde::Deserialize;
 use serde_json::Value;
-use sn17_domain::model::asset::MeshSettings;
-use sn17_domain::model::asset::field::Field;
-use sn17_domain::model::batch::api::ListRow;
+use sn17_teams::model::asset::MeshSettings;
+use sn17_teams::model::asset::field::Field;
+use sn17_teams::model::batch::api::ListRow;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 

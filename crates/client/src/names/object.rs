@@ -1,8 +1,8 @@
 //! An object that a name can stand for.
 
-use sn17_domain::model::asset::{MeshSettings, Status};
-use sn17_domain::model::batch::responses::{AssetBody, VersionBody};
-use sn17_domain::model::file_name::{stem_of_name, stem_of_prompt};
+use sn17_teams::model::asset::{MeshSettings, Status};
+use sn17_teams::model::batch::responses::{AssetBody, VersionBody};
+use sn17_teams::model::file_name::{stem_of_name, stem_of_prompt};
 use sn17_wire::v1::TaskReply;
 
 /// What a command needs of an object. Two matches count as one if they do not differ in that.

@@ -4,7 +4,7 @@
 //! task in line. A failure counts against its task only if the generator has made another object since the task's last
 //! failure, or has failed on nothing else.
 //!
-//! This is the rule of release 0.6.0, kept for programs that call it. The network uses `sn17_domain::model::miner::failures`.
+//! This is the rule of release 0.6.0, kept for programs that call it. The network uses `sn17_teams::model::miner::failures`.
 
 use alloc::vec::Vec;
 

@@ -6,7 +6,7 @@ use anyhow::{bail, ensure};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-/// The JSON of `sn17_domain::model::stack_generator::Definition`. xtask uses this crate and must not wait for `domain` to compile,
+/// The JSON of `sn17_teams::model::stack_generator::Definition`. xtask uses this crate and must not wait for `teams` to compile,
 /// so `sn17 check-generators` checks the options.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Definition {

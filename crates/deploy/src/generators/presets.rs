@@ -12,7 +12,7 @@ use crate::account::Account;
 use crate::models::sha256;
 use crate::stack::Stack;
 
-/// Equals `sn17_domain::model::stack_generator::PRESETS_FOLDER`.
+/// Equals `sn17_teams::model::stack_generator::PRESETS_FOLDER`.
 const FOLDER: &str = "generator-presets";
 const PREFIX: &str = "preset:";
 /// With `preset-`, the start of a file's name fits into a miner's name.

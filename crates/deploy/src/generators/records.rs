@@ -11,7 +11,7 @@ use crate::account::Account;
 use crate::sdk::{self, rows};
 use crate::stack::Stack;
 
-/// The fields of `sn17_domain::model::stack_generator::GeneratorState` that the operator's commands need.
+/// The fields of `sn17_teams::model::stack_generator::GeneratorState` that the operator's commands need.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct Record {

@@ -115,7 +115,7 @@ fn copies_for(requested: Option<u8>, policy: &Policy) -> u8 {
 }
 
 /// Compares images by content, because each request stores its image in a separate blob.
-pub(crate) fn is_same_prompt(one: &Prompt, other: &Prompt) -> bool {
+pub fn is_same_prompt(one: &Prompt, other: &Prompt) -> bool {
     match (one, other) {
         (Prompt::Image { sha256: one, .. }, Prompt::Image { sha256: other, .. }) => one == other,
         (_, _) => one == other,

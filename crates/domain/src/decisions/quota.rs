@@ -5,7 +5,7 @@ use sn17_core::library::Library;
 use crate::model::stored::keys;
 use crate::transaction::{Decision, Transaction};
 
-pub(crate) fn resize(tx: &mut Transaction<'_>, added_bytes: u64, freed_bytes: u64) -> Decision<()> {
+pub fn resize(tx: &mut Transaction<'_>, added_bytes: u64, freed_bytes: u64) -> Decision<()> {
     // All teams share this record, so tasks without files must not contend for it.
     if added_bytes == freed_bytes {
         return Ok(());

@@ -27,7 +27,7 @@ pub struct RejectedResult {
 
 impl RejectedResult {
     /// The result that a vote adds to the task. `None` if the splat could not be rendered, because only the scorer may open such a file.
-    pub(crate) fn overruled(&self) -> Option<TaskResult> {
+    pub fn overruled(&self) -> Option<TaskResult> {
         self.verdict.map(|_| TaskResult { rating: OVERRULED_RATING, ..self.result.clone() })
     }
 }

@@ -46,7 +46,7 @@ pub const fn calls_without_price(cost: Cost) -> u64 {
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
-pub(crate) const fn is_zero(count: &u64) -> bool {
+pub const fn is_zero(count: &u64) -> bool {
     *count == 0
 }
 

@@ -73,7 +73,7 @@ impl Event {
     }
 
     /// A miner or a validator got a task. `view` contains the task or the duel.
-    pub(crate) fn assigned(view: &View, task: TaskId, kind: TaskKind, to: Hotkey, now: UnixMs) -> Self {
+    pub fn assigned(view: &View, task: TaskId, kind: TaskKind, to: Hotkey, now: UnixMs) -> Self {
         let created = match kind {
             TaskKind::Organic => view.task(task).map(|(_, task)| task.created),
             TaskKind::Duel(nonce) => view.duel(nonce).map(|(_, duel)| duel.created),

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::string_conversions::impl_string_conversions;
+use crate::impl_string_conversions;
 
 /// Never 0, which an [`AssetId`] uses for an asset outside any batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

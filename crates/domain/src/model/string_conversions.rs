@@ -1,6 +1,7 @@
 //! The conversions that `#[serde(into = "String", try_from = "String")]` needs.
 
 /// Converts a type to a `String` with its `Display`, and back with its `FromStr`.
+#[macro_export]
 macro_rules! impl_string_conversions {
     ($name:ty) => {
         impl From<$name> for String {
@@ -18,5 +19,3 @@ macro_rules! impl_string_conversions {
         }
     };
 }
-
-pub(crate) use impl_string_conversions;

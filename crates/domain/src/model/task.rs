@@ -3,7 +3,6 @@
 pub mod call_limit;
 pub mod depths;
 pub mod inputs;
-pub mod mesh_variants;
 pub mod metadata;
 pub mod source_mesh;
 

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use anyhow::Context as _;
 use glam::Vec3;
 use image::{DynamicImage, GrayImage};
-use sn17_domain::model::mesh_export::ExportOptions;
 use sn17_glb::Document;
+use sn17_teams::model::mesh_export::ExportOptions;
 use sn17_wire::v1::Warning;
 
 use crate::material::{to_linear, to_srgb};

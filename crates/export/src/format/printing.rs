@@ -9,9 +9,9 @@ mod shells;
 use std::collections::HashMap;
 
 use glam::Vec3;
-use sn17_domain::model::mesh_export::{MESH_HOLLOW, MESH_REPAIRED};
 use sn17_glb::Document;
 use sn17_splat::MeshFormat;
+use sn17_teams::model::mesh_export::{MESH_HOLLOW, MESH_REPAIRED};
 use sn17_wire::v1::Warning;
 
 use crate::geometry::is_too_tangled;

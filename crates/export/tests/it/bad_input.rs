@@ -2,10 +2,10 @@
 
 use image::{ImageFormat, RgbImage};
 use serde_json::{Value, json};
-use sn17_domain::model::mesh_export::{ExportOptions, Origin};
 use sn17_export::{Request, from_source};
 use sn17_glb::Document;
 use sn17_splat::MeshFormat::{self, Glb, Obj};
+use sn17_teams::model::mesh_export::{ExportOptions, Origin};
 
 use crate::meshes::{PLAIN, Shape, Source, cuboid, encoded, sphere};
 

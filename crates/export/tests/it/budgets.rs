@@ -3,10 +3,10 @@
 use glam::Vec3;
 use image::{ImageFormat, RgbImage};
 use serde_json::json;
-use sn17_domain::model::mesh_export::ExportOptions;
 use sn17_export::{Outcome, preview};
 use sn17_glb::Document;
 use sn17_splat::MeshFormat::{Glb, Usdz};
+use sn17_teams::model::mesh_export::ExportOptions;
 
 use crate::meshes::{
     PLAIN, Shape, Source, assert_bounds, cuboid, encoded, on_sphere, sphere, triangles_per_mesh, values,

@@ -5,8 +5,8 @@ use std::io::Cursor;
 use glam::Vec3;
 use image::{ImageFormat, Rgba, RgbaImage};
 use serde_json::json;
-use sn17_domain::model::mesh_export::{ExportOptions, Scale};
 use sn17_splat::MeshFormat::{Obj, ObjZip, Stl, ThreeMf, Usdz};
+use sn17_teams::model::mesh_export::{ExportOptions, Scale};
 
 use crate::meshes::{PLAIN, Source, cuboid, encoded, obj_values, sphere, unzip, warning_codes};
 

@@ -7,17 +7,17 @@ use std::io::{Cursor, Read as _};
 use glam::Vec3;
 use image::{DynamicImage, ImageFormat};
 use serde_json::{Value, json};
-use sn17_domain::model::mesh_export::ExportOptions;
 use sn17_export::{Export, Outcome, Rebuild, Request, from_source};
 use sn17_glb::{Document, Target, items};
 use sn17_splat::MeshFormat;
+use sn17_teams::model::mesh_export::ExportOptions;
 
 pub(crate) const PLAIN: ExportOptions = ExportOptions {
     triangles: None,
     scale: None,
     origin: None,
     texture_size: None,
-    texture_format: sn17_domain::model::mesh_export::TextureFormat::Auto,
+    texture_format: sn17_teams::model::mesh_export::TextureFormat::Auto,
     rebuild: false,
 };
 

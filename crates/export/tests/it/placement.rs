@@ -1,11 +1,11 @@
 //! Size, height and origin are transforms, and the rebuild keeps the source's scale.
 
 use serde_json::json;
-use sn17_domain::model::mesh_export::{ExportOptions, Origin, Scale};
 use sn17_export::{Outcome, Request, from_splats};
 use sn17_glb::Document;
 use sn17_splat::MeshFormat::Glb;
 use sn17_splat::procedural::{Quality, object};
+use sn17_teams::model::mesh_export::{ExportOptions, Origin, Scale};
 
 use crate::meshes::{PLAIN, Source, assert_bounds, cuboid, sphere, triangles_per_mesh, values};
 

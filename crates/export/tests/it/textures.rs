@@ -2,10 +2,10 @@
 
 use image::{DynamicImage, ImageFormat, Rgb, RgbImage, Rgba, RgbaImage};
 use serde_json::json;
-use sn17_domain::model::mesh_export::{ExportOptions, Origin, TextureFormat};
 use sn17_export::Outcome;
 use sn17_glb::Document;
 use sn17_splat::MeshFormat::{Glb, Obj, ObjZip, Usdz};
+use sn17_teams::model::mesh_export::{ExportOptions, Origin, TextureFormat};
 
 use crate::meshes::{PLAIN, Source, encoded, sphere, unzip, warning_codes};
 

@@ -4,8 +4,8 @@ use std::time::SystemTime;
 
 use serde::{Deserialize, Serialize};
 use sn17_core::UnixMs;
-use sn17_domain::model::category::Category;
-use sn17_domain::model::pause::Pause;
+use sn17_teams::model::category::Category;
+use sn17_teams::model::pause::Pause;
 
 pub(super) const DAY_SECS: u64 = 86_400;
 

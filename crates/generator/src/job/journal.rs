@@ -11,8 +11,8 @@ use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use sn17_core::on_demand::paid_job::JobState;
 use sn17_core::policy::OnDemandRules;
-use sn17_domain::model::category::Category;
-use sn17_domain::model::pause::Pause;
+use sn17_teams::model::category::Category;
+use sn17_teams::model::pause::Pause;
 
 use super::calls::Calls;
 use super::progress::Progress;

@@ -5,10 +5,10 @@ use std::time::{Duration, SystemTime};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::{Value, json};
-use sn17_domain::decisions::failure::Failure;
 use sn17_domain::model::task::inputs::View;
 use sn17_generator::{Diagnosis, Generator, GeneratorArgs, Inputs, Order, preset_text};
 use sn17_splat::procedural::{Quality, object};
+use sn17_teams::decisions::failure::Failure;
 use sn17_test_support::services::common::{Cause, INPUT_ERROR};
 use sn17_test_support::services::{
     Fault, KEY, MockService, Role, Route, Status, fal, image, meshy, replicate,

@@ -3,9 +3,9 @@
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::json;
-use sn17_domain::decisions::failure::Failure;
 use sn17_generator::{Diagnosis, Generator, GeneratorArgs, Order};
 use sn17_splat::procedural::{Quality, object};
+use sn17_teams::decisions::failure::Failure;
 use sn17_test_support::services::{KEY, MockService, Received, Status, fal, gradio, image, trellis_cpp};
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 use tokio::time::Instant;

@@ -3,8 +3,8 @@
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::{Value, json};
-use sn17_domain::decisions::failure::{BAD_DOWNLOADS_MAX, Failure};
 use sn17_generator::{Diagnosis, Generator, GeneratorArgs, Order};
+use sn17_teams::decisions::failure::{BAD_DOWNLOADS_MAX, Failure};
 use sn17_test_support::mock_server::answer;
 use sn17_wire::v1::Warning;
 use tokio::time::Instant;

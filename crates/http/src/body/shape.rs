@@ -142,7 +142,7 @@ fn skip_string(bytes: &mut impl Iterator<Item = (usize, u8)>) -> Option<usize> {
 
 #[cfg(test)]
 mod tests {
-    use sn17_domain::model::batch::api::PlanRequest;
+    use sn17_teams::model::batch::api::PlanRequest;
 
     use super::{NAME_CHARS_MAX, describe, path_at_end};
 

@@ -3,8 +3,8 @@
 use axum::http::StatusCode;
 use sn17_app::ports::{PortError, PortErrorKind};
 use sn17_app::{AddKeyError, AddTaskError, AgainError, BatchError, PromptRefusal};
-use sn17_domain::decisions::batch::cancellation::UNFINISHED_RETRY_SECS;
-use sn17_domain::decisions::batch::submission::RowRejection;
+use sn17_teams::decisions::batch::cancellation::UNFINISHED_RETRY_SECS;
+use sn17_teams::decisions::batch::submission::RowRejection;
 use sn17_wire::client::ClientError;
 use sn17_wire::dendrite::HeaderError;
 use sn17_wire::dendrite::btauth::BtauthError;

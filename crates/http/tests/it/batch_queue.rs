@@ -3,8 +3,8 @@
 use axum::http::Method;
 use serde_json::{Value, json};
 use sn17_app::KeyLimits;
-use sn17_domain::model::miner::status::MinerStatus;
 use sn17_domain::model::stored::queued_due_time;
+use sn17_teams::model::miner::status::MinerStatus;
 
 use crate::choice::{address, pull_saying, rated_pair};
 use crate::on_demand::{PROMPT, ask, deliver, present, pull, task};

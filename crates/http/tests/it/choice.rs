@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use sn17_app::KeyLimits;
-use sn17_domain::model::miner::status::MinerStatus;
+use sn17_teams::model::miner::status::MinerStatus;
 use sn17_wire::report::REPORT_HEADER;
 use sn17_wire::ss58;
 

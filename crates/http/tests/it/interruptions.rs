@@ -12,8 +12,8 @@ use sn17_core::UnixMs;
 use sn17_core::index::OpenPosition;
 use sn17_core::ledger::{DecisionId, LoadSpec, Stored, View};
 use sn17_core::state::{DuelNonce, Key, KeyHash};
-use sn17_domain::decisions::pending::REQUEST_SECS;
 use sn17_store::Embedded;
+use sn17_teams::decisions::pending::REQUEST_SECS;
 
 use crate::on_demand::{pull, task};
 use crate::teams::{add_key, text};

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use sn17_app::ports::BlobKey;
 use sn17_core::ledger::LoadSpec;
 use sn17_core::state::{Key, Prompt};
-use sn17_domain::model::concurrency::OPEN_JOBS_MAX;
+use sn17_teams::model::concurrency::OPEN_JOBS_MAX;
 use sn17_wire::report::{LATE_HEADER, REPORT_HEADER};
 
 use crate::blame::ask_with_image;

@@ -2,7 +2,7 @@
 
 use axum::http::Method;
 use serde_json::{Value, json};
-use sn17_domain::model::concurrency::{OPEN_JOBS_HEADER, OPEN_JOBS_MAX, WITHDRAWN_JOBS_HEADER};
+use sn17_teams::model::concurrency::{OPEN_JOBS_HEADER, OPEN_JOBS_MAX, WITHDRAWN_JOBS_HEADER};
 
 use crate::on_demand::{deliver, present, pull, task};
 use crate::world::World;

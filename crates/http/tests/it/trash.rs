@@ -8,7 +8,7 @@ use sn17_app::records::Records as _;
 use sn17_core::UnixMs;
 use sn17_core::library::filing;
 use sn17_core::library::labels::TAGS_MAX;
-use sn17_domain::decisions::library::trash::TRASH_SECS;
+use sn17_teams::decisions::library::trash::TRASH_SECS;
 
 use crate::on_demand::{ask, deliver, present, pull, task};
 use crate::peoples_choices::made;

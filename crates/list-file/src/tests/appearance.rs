@@ -1,5 +1,5 @@
-use sn17_domain::model::asset::MeshSettings;
-use sn17_domain::model::batch::list_file::ParsedList;
+use sn17_teams::model::asset::MeshSettings;
+use sn17_teams::model::batch::list_file::ParsedList;
 
 use super::workbooks::{archive, list_in, parts_around, sheet};
 use super::{assert_note, error_of, problem_lines, rows};

@@ -1,6 +1,6 @@
-use sn17_domain::model::asset::MeshSettings;
-use sn17_domain::model::asset::field::Field;
-use sn17_domain::model::mesh_export::Origin;
+use sn17_teams::model::asset::MeshSettings;
+use sn17_teams::model::asset::field::Field;
+use sn17_teams::model::mesh_export::Origin;
 
 use super::{assert_note, list_of};
 

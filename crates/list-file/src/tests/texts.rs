@@ -1,4 +1,4 @@
-use sn17_domain::model::batch::api::LIST_ROWS_MAX;
+use sn17_teams::model::batch::api::LIST_ROWS_MAX;
 
 use super::{assert_note, error_of, list_of, problem_lines, rows};
 

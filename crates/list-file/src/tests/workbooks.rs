@@ -1,7 +1,7 @@
 use std::fmt::Write as _;
 use std::io::{Cursor, Write as _};
 
-use sn17_domain::model::batch::list_file::ParsedList;
+use sn17_teams::model::batch::list_file::ParsedList;
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 

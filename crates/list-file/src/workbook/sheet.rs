@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Context as _;
 use calamine::{DataRef, Dimensions};
-use sn17_domain::model::batch::api::LIST_ROWS_MAX;
+use sn17_teams::model::batch::api::LIST_ROWS_MAX;
 
 use super::package::{Workbook, damaged};
 use crate::cell::{LINE_BREAK, UNCALCULATED};

@@ -3,9 +3,9 @@
 use reqwest::header::HeaderValue;
 use sn17_core::TaskId;
 use sn17_core::spending::Spent;
-use sn17_domain::model::miner::staged_splat::{NO_UPLOAD, STAGED_SPLAT_HEADER, UPLOAD_HEADER};
-use sn17_domain::model::report::Report;
+use sn17_domain::model::staged_splat::{NO_UPLOAD, STAGED_SPLAT_HEADER, UPLOAD_HEADER};
 use sn17_program::host;
+use sn17_teams::model::report::Report;
 use sn17_wire::originals::{BYTES_HEADER, TICKET_HEADER};
 use sn17_wire::report::REPORT_HEADER;
 use sn17_wire::synapse::{self, Feedback, Signing, Submission};

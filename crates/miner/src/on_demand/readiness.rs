@@ -3,11 +3,11 @@
 use sn17_core::TaskId;
 use sn17_core::alerts::{Alert, IN_A_ROW};
 use sn17_core::scoring::PromptKind as Kind;
-use sn17_domain::decisions::failure::Failure;
-use sn17_domain::model::category::Category;
-use sn17_domain::model::pause::Pause;
-use sn17_domain::model::report::{PARKED_MAX, Report};
 use sn17_generator::{Diagnosis, Order, without_public_addresses};
+use sn17_teams::decisions::failure::Failure;
+use sn17_teams::model::category::Category;
+use sn17_teams::model::pause::Pause;
+use sn17_teams::model::report::{PARKED_MAX, Report};
 use sn17_wire::synapse::PromptKind;
 use tokio::time::Instant;
 

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use sn17_core::TaskId;
-use sn17_domain::decisions::stack_generator::schedule::poll_delay;
-use sn17_domain::model::concurrency::{self, FAILURES_IN_A_ROW_MAX, THROTTLED_FOR};
 use sn17_generator::Probe;
+use sn17_teams::decisions::stack_generator::schedule::poll_delay;
+use sn17_teams::model::concurrency::{self, FAILURES_IN_A_ROW_MAX, THROTTLED_FOR};
 use tokio::time::Instant;
 
 use super::network::Network;

@@ -9,9 +9,9 @@ use sn17_core::TaskId;
 use sn17_core::alerts::Watch;
 use sn17_core::on_demand::paid_job::Demand;
 use sn17_core::spending::Spent;
-use sn17_domain::model::pause::Pause;
-use sn17_domain::model::report::Report;
 use sn17_generator::Generator;
+use sn17_teams::model::pause::Pause;
+use sn17_teams::model::report::Report;
 use tokio::sync::Semaphore;
 
 use super::network::{Network, Reporter};

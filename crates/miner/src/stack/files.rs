@@ -10,8 +10,8 @@ use bytes::Bytes;
 use futures_util::TryStreamExt as _;
 use sn17_app::App;
 use sn17_app::ports::{BlobKey, PortErrorKind, PortResult};
-use sn17_domain::model::stack_generator::{FILES_FOLDER, StoredFile};
 use sn17_generator::{KEPT_FOLDER, StateFolder, Storage};
+use sn17_teams::model::stack_generator::{FILES_FOLDER, StoredFile};
 
 use super::lease::Lease;
 use crate::outbox::REFUSED;

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sn17_app::App;
-use sn17_domain::decisions::stack_generator::schedule::Message;
-use sn17_domain::model::stack_generator::{GeneratorState, Phase};
 use sn17_generator::{Generator, JobOwner, StateFolder};
+use sn17_teams::decisions::stack_generator::schedule::Message;
+use sn17_teams::model::stack_generator::{GeneratorState, Phase};
 
 use super::lease::{Claim, Lease};
 use super::{TASK_PREFIX, files};

@@ -8,9 +8,9 @@ use parking_lot::Mutex;
 use sn17_app::App;
 use sn17_app::ports::PortResult;
 use sn17_app::records::{self, Versioned};
-use sn17_domain::decisions::stack_generator::schedule::{Admission, Message, admit};
-use sn17_domain::model::stack_generator::LEASE_SECS;
-use sn17_domain::model::stack_generator::{GeneratorState, Phase};
+use sn17_teams::decisions::stack_generator::schedule::{Admission, Message, admit};
+use sn17_teams::model::stack_generator::LEASE_SECS;
+use sn17_teams::model::stack_generator::{GeneratorState, Phase};
 
 const RENEW_EVERY: Duration = Duration::from_secs(LEASE_SECS / 6);
 /// The delays between the tries of a write. A write after a paid request holds the job's ID, so it is worth a long wait.

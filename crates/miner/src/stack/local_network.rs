@@ -9,9 +9,9 @@ use sn17_app::{App, AssignedTask, Mode, PullAnswer, PullOptions};
 use sn17_core::on_demand::Abilities;
 use sn17_core::submit::SubmitReply;
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::model::report::Report;
 use sn17_domain::model::task::inputs::{TaskInputs, View};
 use sn17_generator::Generator;
+use sn17_teams::model::report::Report;
 use sn17_wire::synapse::{AnswerError, PromptKind, ProtocolTask, PullTaskReply, SUCCESS};
 use tokio::sync::{Semaphore, SemaphorePermit};
 

@@ -2,7 +2,7 @@
 
 use sn17_app::App;
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::model::miner::member::Member;
+use sn17_teams::model::miner::member::Member;
 
 pub(super) enum Registration {
     /// The generator runs the miner with this identity.

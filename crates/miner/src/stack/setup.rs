@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use anyhow::Context as _;
 use sn17_app::ports::BlobKey;
 use sn17_app::{App, sha256};
-use sn17_domain::model::category::Category;
-use sn17_domain::model::pause::Pause;
-use sn17_domain::model::stack_generator::{Definition, PRESETS_FOLDER};
 use sn17_generator::{Generator, StateFolder, hosted};
+use sn17_teams::model::category::Category;
+use sn17_teams::model::pause::Pause;
+use sn17_teams::model::stack_generator::{Definition, PRESETS_FOLDER};
 use tempfile::NamedTempFile;
 
 use super::Keys;

@@ -15,7 +15,7 @@ const REMEDY: &str = "Read the old name beside the new one: `#[serde(alias = \"o
                       `#[serde(default)]`. Write the old member as well as the new one.";
 
 /// Modules of bodies that go over the line, in either direction. With them go the types of their members.
-const BODIES: [&str; 4] = ["cli::client::mcp", "domain::model::report", "http", "wire"];
+const BODIES: [&str; 4] = ["cli::client::mcp", "http", "teams::model::report", "wire"];
 /// Modules of files that people write or keep. What we write of those, we read again.
 const FILES: [&str; 8] = [
     "cli::bench",

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use sn17_core::UnixMs;
-use sn17_domain::decisions::stack_generator::schedule::{Outlook, next_phase, poll_delay};
-use sn17_domain::model::stack_generator::Phase;
+use sn17_teams::decisions::stack_generator::schedule::{Outlook, next_phase, poll_delay};
+use sn17_teams::model::stack_generator::Phase;
 
 use super::month::{DAYS, INVOCATION_LINES_GB, LINE_GB};
 use super::stack::Stack;

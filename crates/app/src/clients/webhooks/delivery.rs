@@ -4,8 +4,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use sn17_core::TaskId;
 use sn17_core::state::{Delivery, Task, TaskResult};
-use sn17_domain::model::mesh_export::ExportOptions;
 use sn17_splat::{Export, MeshFormat};
+use sn17_teams::model::mesh_export::ExportOptions;
 
 use super::{WebhookOutcome, Webhooks};
 use crate::files::blobs::{blob_if_any, whole};

@@ -6,7 +6,7 @@ use sha2::{Digest as _, Sha256};
 use sn17_core::state::Prompt;
 use sn17_core::submit::{self, Payload, Submit, SubmitReply};
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::model::miner::staged_splat::StagedSplat;
+use sn17_domain::model::staged_splat::StagedSplat;
 use sn17_wire::consent;
 use sn17_wire::dendrite::VerifiedDendrite;
 use sn17_wire::submission::{ScanLimits, SubmissionFields, SubmissionScanner};

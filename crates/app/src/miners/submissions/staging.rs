@@ -5,7 +5,7 @@
 
 use futures_util::TryStreamExt as _;
 use sn17_core::Hotkey;
-use sn17_domain::model::miner::staged_splat::StagedSplat;
+use sn17_domain::model::staged_splat::StagedSplat;
 use sn17_wire::ss58;
 
 use crate::App;

@@ -10,10 +10,10 @@ use std::time::{Duration, Instant};
 use parking_lot::{Mutex, MutexGuard};
 use serde_json::Value;
 use sn17_app::{App, KeySecret, Mode, PromptBook, Switches, records};
-use sn17_domain::decisions::stack_generator::schedule::Message;
-use sn17_domain::model::stack_generator::GeneratorState;
 use sn17_miner::stack::{Outgoing, StackGenerators};
 use sn17_program::host::{SystemClock, host};
+use sn17_teams::decisions::stack_generator::schedule::Message;
+use sn17_teams::model::stack_generator::GeneratorState;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 

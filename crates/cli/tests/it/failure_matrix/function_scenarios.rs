@@ -3,8 +3,8 @@
 use anyhow::{Result, ensure};
 use serde_json::json;
 use sn17_app::Mode;
-use sn17_domain::decisions::retry::FAILED_JOBS_MAX;
-use sn17_domain::model::stack_generator::Phase;
+use sn17_teams::decisions::retry::FAILED_JOBS_MAX;
+use sn17_teams::model::stack_generator::Phase;
 use sn17_test_support::services::{Fault, KEY, Role};
 
 use super::adapters::MESHY;

@@ -11,7 +11,7 @@ use base64::prelude::BASE64_STANDARD;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use sn17_app::ports::BlobKey;
-use sn17_domain::model::stack_generator::{FILES_FOLDER, PRESETS_FOLDER};
+use sn17_teams::model::stack_generator::{FILES_FOLDER, PRESETS_FOLDER};
 use sn17_test_support::harness::{Process, User};
 use sn17_test_support::services::{Fault, KEY, MockService, Received, Status};
 use tokio::runtime::Runtime;

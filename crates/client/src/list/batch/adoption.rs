@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use anyhow::Context as _;
-use sn17_domain::model::batch::api::{ListRow, RowSubmission, SubmitRequest};
 use sn17_domain::model::id::BatchId;
+use sn17_teams::model::batch::api::{ListRow, RowSubmission, SubmitRequest};
 
 use crate::list::item::State;
 use crate::list::journal::Job;

@@ -1,7 +1,7 @@
 //! Says which batch a list continues, and everything that the list changes.
 
-use sn17_domain::model::batch::patch::Change;
-use sn17_domain::model::batch::responses::{BatchSummary, RowAction};
+use sn17_teams::model::batch::patch::Change;
+use sn17_teams::model::batch::responses::{BatchSummary, RowAction};
 
 use crate::list::batch_state::Batch;
 use crate::list::item::{Item, State};

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use sn17_domain::model::asset::Status;
-use sn17_domain::model::batch::responses::{AssetBody, BatchSummary, RowAction};
+use sn17_teams::model::asset::Status;
+use sn17_teams::model::batch::responses::{AssetBody, BatchSummary, RowAction};
 use sn17_wire::v1::{ChoiceRequest, ChoiceVerdict, Warning};
 use tokio::time::Instant;
 

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use sn17_domain::model::batch::api::{LIST_BYTES_MAX, ListRow, PlanRequest};
-use sn17_domain::model::batch::responses::{PlannedRow, RowAction};
-use sn17_domain::model::batch::row::title_of;
-use sn17_domain::model::file_name::folded;
+use sn17_teams::model::batch::api::{LIST_BYTES_MAX, ListRow, PlanRequest};
+use sn17_teams::model::batch::responses::{PlannedRow, RowAction};
+use sn17_teams::model::batch::row::title_of;
+use sn17_teams::model::file_name::folded;
 use sn17_wire::v1::Warning;
 
 use crate::api::batches::TOO_LARGE;

@@ -1,8 +1,8 @@
 //! Decides what a row needs next, from its asset and the folder's files.
 
-use sn17_domain::model::asset::Status;
-use sn17_domain::model::batch::patch::Change;
-use sn17_domain::model::batch::responses::{AssetBody, RowAction, VersionBody};
+use sn17_teams::model::asset::Status;
+use sn17_teams::model::batch::patch::Change;
+use sn17_teams::model::batch::responses::{AssetBody, RowAction, VersionBody};
 use sn17_wire::v1::Warning;
 
 use crate::list::batch_state::AssetLink;

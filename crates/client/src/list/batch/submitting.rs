@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use anyhow::Context as _;
-use sn17_domain::decisions::asset::changes::AssetChange;
-use sn17_domain::model::batch::api::{RowSubmission, SUBMITTED_ROWS_MAX, SubmitRequest};
-use sn17_domain::model::batch::receipt::Receipt;
-use sn17_domain::model::batch::responses::{AssetBody, RowAction, RowOutcome};
 use sn17_program::terminal::printable;
+use sn17_teams::decisions::asset::changes::AssetChange;
+use sn17_teams::model::batch::api::{RowSubmission, SUBMITTED_ROWS_MAX, SubmitRequest};
+use sn17_teams::model::batch::receipt::Receipt;
+use sn17_teams::model::batch::responses::{AssetBody, RowAction, RowOutcome};
 use sn17_wire::v1::Problem;
 
 use crate::api::error::CallError;
@@ -305,8 +305,8 @@ fn note_asset(Item { link, job, wish, .. }: &mut Item) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use sn17_domain::model::batch::api::ListRow;
     use sn17_domain::model::id::AssetId;
+    use sn17_teams::model::batch::api::ListRow;
 
     use super::*;
 

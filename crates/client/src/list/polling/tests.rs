@@ -6,9 +6,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use serde_json::{Value, json};
-use sn17_domain::model::batch::api::ListRow;
 use sn17_program::trust::Trust;
 use sn17_splat::MeshFormat;
+use sn17_teams::model::batch::api::ListRow;
 use sn17_test_support::mock_server::{Mock, answer};
 
 use super::*;

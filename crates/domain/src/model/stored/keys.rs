@@ -73,7 +73,7 @@ impl Record for MeshMode {
     }
 }
 
-pub(crate) fn deleted_task(id: TaskId) -> RecordKey<DeletedTask> {
+pub fn deleted_task(id: TaskId) -> RecordKey<DeletedTask> {
     RecordKey::new(id.to_string())
 }
 
@@ -85,7 +85,7 @@ impl Record for DeletedTask {
     }
 }
 
-pub(crate) fn retry_allowance(limit: &CallLimit) -> RecordKey<RetryAllowance> {
+pub fn retry_allowance(limit: &CallLimit) -> RecordKey<RetryAllowance> {
     RecordKey::new(format!("{}/{:08x}", limit.batch, limit.plan))
 }
 

@@ -107,7 +107,7 @@ impl TaskInputs {
     }
 }
 
-pub(crate) fn ascii_json(value: &impl Serialize) -> String {
+pub fn ascii_json(value: &impl Serialize) -> String {
     let json = serde_json::to_string(value).expect("the maps in a header have text keys");
     let mut ascii = String::with_capacity(json.len());
     for unit in json.encode_utf16() {

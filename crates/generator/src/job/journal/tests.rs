@@ -1,7 +1,7 @@
 use std::fs;
 
 use serde_json::json;
-use sn17_domain::decisions::failure::Failure;
+use sn17_teams::decisions::failure::Failure;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use super::*;

@@ -7,7 +7,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use sn17_app::{Caller, TaskDetails};
 use sn17_core::choices::{NotChosen, Opinion};
-use sn17_domain::decisions::votes::VoteRejection;
+use sn17_teams::decisions::votes::VoteRejection;
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::TaskBody;
 use sn17_wire::v1::{ChoiceRequest, ChoiceVerdict, WrongField};

@@ -10,7 +10,7 @@ use sn17_app::Caller;
 use sn17_core::UnixMs;
 use sn17_core::index::OpenPosition;
 use sn17_core::library::{Filter, Progress, fold, labels};
-use sn17_domain::decisions::library::search::{TaskFilter, VoteFilter};
+use sn17_teams::decisions::library::search::{TaskFilter, VoteFilter};
 use sn17_wire::names::{Name, meant};
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::TaskPage;

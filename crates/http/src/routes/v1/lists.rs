@@ -7,9 +7,9 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use sn17_app::Caller;
 use sn17_core::policy::TaskRules;
-use sn17_domain::model::batch::api::ListRow;
-use sn17_domain::model::batch::list_file::{ParsedList, RowProblem};
-use sn17_domain::model::batch::row::title_of;
+use sn17_teams::model::batch::api::ListRow;
+use sn17_teams::model::batch::list_file::{ParsedList, RowProblem};
+use sn17_teams::model::batch::row::title_of;
 use sn17_wire::client::check_prompt;
 
 use crate::access::Known;

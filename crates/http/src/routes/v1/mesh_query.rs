@@ -5,8 +5,8 @@ use std::ops::RangeInclusive;
 use std::str::FromStr;
 
 use axum::http::request::Parts;
-use sn17_domain::model::mesh_export::{ExportOptions, Scale, TEXTURE_SIZES, TRIANGLES};
 use sn17_splat::MeshOptions;
+use sn17_teams::model::mesh_export::{ExportOptions, Scale, TEXTURE_SIZES, TRIANGLES};
 use sn17_wire::v1::WrongField;
 
 use crate::refusal::Refusal;

@@ -7,8 +7,8 @@ use sn17_app::ports::{BlobKey, BlobRead};
 use sn17_app::{ExportKind, ExportRequest, ExportedMesh, MeshRequest, NoExport, NoMesh};
 use sn17_core::TaskId;
 use sn17_core::state::{Task, TaskResult};
-use sn17_domain::model::mesh_export::{MESH_REBUILT, Scale};
 use sn17_splat::{MeshFormat, MeshOptions};
+use sn17_teams::model::mesh_export::{MESH_REBUILT, Scale};
 use sn17_wire::v1::Warning;
 
 use super::mesh_query::{export_options, has_export_options, rebuild_options};

@@ -39,7 +39,7 @@ use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::response::Response;
 use sn17_core::TaskId;
 use sn17_core::policy::Policy;
-use sn17_domain::model::batch::api::LIST_BYTES_MAX;
+use sn17_teams::model::batch::api::LIST_BYTES_MAX;
 use sn17_wire::names::{Name, meant};
 use sn17_wire::v1::{ProblemKind, TaskReply, WrongField};
 

@@ -1,11 +1,11 @@
 //! Builds the response for a task. [`TaskReply`] defines its JSON and its `OpenAPI` schema.
 
 use sn17_app::TaskDetails;
-use sn17_domain::decisions::library::trash::purge_time;
 use sn17_domain::decisions::results::as_judged;
 use sn17_domain::model::task::Retention;
 use sn17_domain::model::task::inputs::View;
 use sn17_domain::model::task::metadata::TaskMetadata;
+use sn17_teams::decisions::library::trash::purge_time;
 use sn17_wire::ss58;
 use sn17_wire::v1::{ChoiceBody, Original, TaskBody, TaskReply};
 

@@ -6,7 +6,7 @@ use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use sn17_app::Caller;
-use sn17_domain::decisions::library::trash::TrashRejection;
+use sn17_teams::decisions::library::trash::TrashRejection;
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::TaskBody;
 

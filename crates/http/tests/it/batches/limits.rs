@@ -2,9 +2,9 @@
 
 use axum::http::Method;
 use serde_json::json;
-use sn17_domain::decisions::asset::orders::CONCURRENT_ORDERS_MAX;
-use sn17_domain::decisions::batch::submission::SHEETS_MAX;
-use sn17_domain::model::batch::api::FOLDER_BATCHES_MAX;
+use sn17_teams::decisions::asset::orders::CONCURRENT_ORDERS_MAX;
+use sn17_teams::decisions::batch::submission::SHEETS_MAX;
+use sn17_teams::model::batch::api::FOLDER_BATCHES_MAX;
 
 use super::steps::{DAY_1, Folder, list_of, studio};
 

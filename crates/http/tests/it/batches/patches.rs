@@ -2,7 +2,7 @@
 
 use axum::http::Method;
 use serde_json::{Value, json};
-use sn17_domain::decisions::asset::orders::ORDERS_MAX;
+use sn17_teams::decisions::asset::orders::ORDERS_MAX;
 
 use super::steps::{DAY_1, Folder, actions, list_of, studio, submissions};
 use crate::teams::{found, text};

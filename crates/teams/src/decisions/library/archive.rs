@@ -1,0 +1,89 @@
+//! Records that the files of an ended task are copied into the library. `sn17-core` calls this "filing".
+
+use sn17_core::library::filing::{self, Filed, Plan};
+use sn17_core::library::{Maker, Progress, Shelving};
+use sn17_core::state::Task;
+use sn17_core::{Hotkey, UnixMs};
+use sn17_domain::decisions::quota;
+use sn17_domain::model::stored::keys;
+use sn17_domain::model::task::source_mesh::{Expiry, MeshStage, SourceMesh};
+use sn17_domain::transaction::{Decision, Transaction};
+use sn17_wire::ss58;
+
+use crate::decisions::members::names_by_hotkey;
+
+/// What the host has copied for a [`Plan`].
+#[derive(Clone, Debug, Default)]
+pub struct ArchivedCopies {
+    pub bytes: u64,
+    /// The miners whose source meshes were copied.
+    pub source_meshes: Vec<Hotkey>,
+    /// The miners whose checked source meshes expired before the copy.
+    pub lost_source_meshes: Vec<Hotkey>,
+}
+
+/// Points a task at its copies, and adds their size to the library.
+///
+/// The transaction runs as of the task's end, so that it sees what has expired during an outage. `now` is the real time.
+pub fn commit(
+    tx: &mut Transaction<'_>,
+    plan: &Plan,
+    copies: &ArchivedCopies,
+    now: UnixMs,
+) -> Decision<Filed> {
+    let metadata_key = keys::metadata(plan.task.owner, plan.id);
+    let meshes_key = keys::source_meshes(plan.id);
+    tx.prefetch([metadata_key.name(), meshes_key.name()])?;
+    let stored_meshes = tx.get(&meshes_key)?.unwrap_or_default();
+    let meshes: Vec<_> = stored_meshes.iter().cloned().map(|mesh| archived(mesh, copies)).collect();
+    let stored_metadata = tx.get(&metadata_key)?;
+    let mut metadata = stored_metadata.clone().unwrap_or_default();
+
+    let has_pending_mesh =
+        meshes.iter().any(|mesh| !matches!(mesh.stage, MeshStage::Kept | MeshStage::Refused(_)));
+    let expects_more = plan.has_more || has_pending_mesh || plan.expects_late_object(now);
+    metadata.archival = if expects_more { Shelving::Unfiled } else { Shelving::Filed };
+    metadata.final_status = Some(Progress::of(&plan.task));
+    metadata.update_mesh_gaps(&meshes);
+    metadata.index(&plan.task.prompt);
+    // An ended task gets no further holder.
+    if metadata.makers.is_empty() && !plan.task.holders.is_empty() {
+        metadata.makers = named_holders(tx, &plan.task)?;
+    }
+    let has_new_files =
+        plan.picture.is_some() || !plan.objects.is_empty() || !copies.source_meshes.is_empty();
+    if !has_new_files && meshes == stored_meshes && stored_metadata.as_ref() == Some(&metadata) {
+        return Ok(Filed::Done);
+    }
+
+    tx.prefetch((copies.bytes > 0).then(|| keys::library().name()))?;
+    let view = tx.load(plan.load())?;
+    let outcome = tx.apply(filing::file(view, plan, copies.bytes))?;
+    if outcome == Filed::Done {
+        let submissions = plan.objects.iter().filter_map(|object| view.submission(plan.id, &object.hotkey));
+        metadata.uploads.extend(submissions.filter_map(|(_, submission)| submission.blob.clone()));
+        tx.put(&metadata_key, &metadata)?;
+        tx.put_if_changed(&meshes_key, &meshes)?;
+        quota::resize(tx, copies.bytes, 0)?;
+    }
+    Ok(outcome)
+}
+
+/// No ticket expires in the library (LB-3), and a lost mesh is requested again.
+fn archived(mut mesh: SourceMesh, copies: &ArchivedCopies) -> SourceMesh {
+    mesh.expiry = Expiry::Never;
+    if copies.source_meshes.contains(&mesh.hotkey) {
+        mesh.stage = MeshStage::Kept;
+    } else if copies.lost_source_meshes.contains(&mesh.hotkey) && mesh.stage == MeshStage::Checked {
+        mesh.stage = MeshStage::Announced;
+    }
+    mesh
+}
+
+fn named_holders(tx: &Transaction<'_>, task: &Task) -> Decision<Vec<Maker>> {
+    let mut names = names_by_hotkey(tx.list()?);
+    let hotkeys = task.holders.iter().map(|holder| holder.hotkey);
+    Ok(hotkeys
+        .map(|hotkey| Maker { hotkey, name: names.remove(&hotkey).unwrap_or_else(|| ss58::encode(&hotkey)) })
+        .collect())
+}

@@ -1,0 +1,104 @@
+//! Changes the [`Retention`] of an existing task.
+
+use std::collections::BTreeMap;
+
+use sn17_core::keeping::{self, NotKept};
+use sn17_core::ledger::View;
+use sn17_core::library::{Shelving, filing};
+use sn17_core::policy::TaskRules;
+use sn17_core::state::{Key, Task};
+use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_domain::model::stored::{self, keys};
+use sn17_domain::model::task::Retention;
+use sn17_domain::model::task::metadata::TaskMetadata;
+use sn17_domain::model::task::source_mesh::MeshStage;
+use sn17_domain::transaction::{Decision, Transaction};
+
+use crate::decisions::source_meshes::SourceMeshOffer;
+
+/// The files that the host has copied to the folder of kept tasks.
+#[derive(Clone, Debug)]
+pub struct KeptCopies {
+    /// The task as it was before the copy.
+    pub task: Task,
+    pub bytes: u64,
+    /// The miners whose source meshes were copied.
+    pub source_meshes: Vec<Hotkey>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub enum KeepOutcome {
+    Kept,
+    /// A result arrived during the copy, so the host must start again.
+    Outdated,
+    /// The host must delete the copies, unless the task was kept before and so refers to the same blobs.
+    Rejected {
+        reason: NotKept,
+        was_kept: bool,
+    },
+}
+
+/// The miners whose source meshes must be copied with a task's other files. Returns `None` if everything was already kept today.
+///
+/// `view` contains the task and its owner's storage.
+pub fn plan_keeping(
+    view: &View,
+    id: TaskId,
+    mut offers: BTreeMap<Hotkey, SourceMeshOffer>,
+    now: UnixMs,
+    rules: &TaskRules,
+) -> Result<Option<Vec<Hotkey>>, NotKept> {
+    let (row, task) = view.task(id).ok_or(NotKept::NoResult)?;
+    offers
+        .retain(|hotkey, offer| offer.is_ready && task.results.iter().any(|result| result.hotkey == *hotkey));
+    let splat_bytes: u64 = task.results.iter().map(|result| result.bytes).sum();
+    let mesh_bytes: u64 = offers.values().map(|offer| offer.bytes).sum();
+    keeping::check(view, task, splat_bytes + mesh_bytes, now, rules)?;
+    let is_kept_today = row.expires >= Some(keeping::until(now, rules))
+        && task.results.iter().all(|result| result.blob.starts_with(keeping::FOLDER))
+        && offers.values().all(|offer| offer.is_kept);
+    Ok((!is_kept_today).then(|| offers.into_keys().collect()))
+}
+
+/// Keeps a task, its metadata and its source meshes for the policy's `kept_days`.
+pub fn keep(tx: &mut Transaction<'_>, id: TaskId, copies: &KeptCopies) -> Decision<KeepOutcome> {
+    let metadata_key = keys::metadata(copies.task.owner, id);
+    let metadata =
+        if stored::may_have_metadata(&copies.task, tx.regime) { tx.get(&metadata_key)? } else { None };
+    let meshes = if copies.source_meshes.is_empty() { None } else { tx.get(&keys::source_meshes(id))? };
+    let task = tx.task_item(id)?;
+    if task.is_some_and(|task| task.results.len() != copies.task.results.len()) {
+        return Ok(KeepOutcome::Outdated);
+    }
+    let view = tx.load_keys([Key::Task(id)])?;
+    if let Err(reason) = tx.apply(keeping::keep(view, id, copies.bytes, tx.now, &tx.policy.tasks))? {
+        let was_kept = task.is_some_and(|task| Retention::of(task) != Retention::Expires);
+        return Ok(KeepOutcome::Rejected { reason, was_kept });
+    }
+
+    let until = keeping::until(tx.now, &tx.policy.tasks);
+    if let Some(metadata) =
+        metadata.filter(|metadata| metadata.expires().is_some_and(|expires| expires < until))
+    {
+        tx.put(&metadata_key, &TaskMetadata { archival: Shelving::Expiring(until), ..metadata })?;
+    }
+    if let Some(mut meshes) = meshes {
+        for mesh in &mut meshes {
+            if copies.source_meshes.contains(&mesh.hotkey) && mesh.gap().is_none() {
+                mesh.stage = MeshStage::Kept;
+                mesh.extend_to(until);
+            }
+        }
+        tx.put(&keys::source_meshes(id), &meshes)?;
+    }
+    Ok(KeepOutcome::Kept)
+}
+
+/// Adds a task to the library. If the task has ended, a timer starts the archiving of its files.
+pub fn adopt(tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
+    let Some(mut task) = tx.task(id)?.filter(|task| !task.retention.is_library()) else { return Ok(()) };
+    task.metadata.archival = Shelving::Unfiled;
+    task.metadata.index(&task.prompt);
+    tx.put_metadata(&task)?;
+    tx.apply(filing::adopt(tx.load_keys([Key::Task(id)])?, id, tx.now))
+}

@@ -1,0 +1,88 @@
+//! Ends a task to which no miner can add a result (OD-3).
+
+use sn17_core::TaskId;
+use sn17_core::on_demand::{Crowd, clockless};
+use sn17_core::state::{Key, Task};
+use sn17_domain::model::stored::keys;
+use sn17_domain::model::task::Schedule;
+use sn17_domain::transaction::{Decision, Transaction};
+
+use crate::decisions::queue::missing_results::{Miners, is_half_finished};
+use crate::decisions::warnings;
+
+/// The longest interval between two reviews of a batch's task that waits for further miners. Each review costs a write.
+pub const POSTPONED_SECS_MAX: u64 = 3600;
+
+/// What a review means for the other tasks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reviewed {
+    Ordinary,
+    /// A batch's task has stopped waiting for a miner. The batch's postponed tasks probably wait for the same miner.
+    GaveUpOnMiner,
+}
+
+/// Reviews a task that the host has read as `seen`. Most tasks need no change, and then nothing more is read.
+pub fn review(tx: &mut Transaction<'_>, miners: &Miners, id: TaskId, seen: &Task) -> Decision<Reviewed> {
+    if miners.will_reach(id, seen, tx.policy) {
+        postpone_review(tx, id, seen)?;
+        return Ok(Reviewed::Ordinary);
+    }
+    if miners.crowd.is_done_with(id, seen, tx.policy) {
+        return end(tx, miners, id, seen);
+    }
+    let has_progress = matches!(Schedule::of(seen), Schedule::Queued { last_progress: Some(_), .. });
+    if has_progress && clockless::needs_a_miner(seen) {
+        tx.apply(Crowd::shelve(tx.load_keys([Key::Task(id)])?, id))?;
+    }
+    Ok(Reviewed::Ordinary)
+}
+
+/// Like [`review`], but moves a task that still has a deadline into the queue.
+pub fn adopt_or_review(
+    tx: &mut Transaction<'_>,
+    miners: &Miners,
+    id: TaskId,
+    seen: &Task,
+) -> Decision<Reviewed> {
+    let Some(secs) = tx.regime.queue_secs(tx.policy).filter(|_| clockless::is_adoptable(seen, tx.now)) else {
+        return review(tx, miners, id, seen);
+    };
+    tx.apply(clockless::adopt(tx.load_keys([Key::Task(id)])?, id, secs, tx.now))?;
+    Ok(Reviewed::Ordinary)
+}
+
+fn end(tx: &mut Transaction<'_>, miners: &Miners, id: TaskId, seen: &Task) -> Decision<Reviewed> {
+    // Only a failure reason quotes the generators.
+    let errors = if seen.results.is_empty() { tx.get(&keys::generator_errors(id))? } else { None };
+    let view = tx.load_keys([Key::Task(id)])?;
+    let has_ended = tx.applies(miners.crowd.end_with(view, id, &errors.unwrap_or_default(), tx.policy))?;
+    let Some((_, item)) = view.task(id).filter(|_| has_ended) else { return Ok(Reviewed::Ordinary) };
+
+    let has_some_results = (1..usize::from(item.copies)).contains(&item.results.len());
+    let missing = if has_some_results { miners.missing(id, item) } else { Vec::new() };
+    if missing.is_empty() {
+        return Ok(Reviewed::Ordinary);
+    }
+    if let Some(mut task) = tx.task(id)? {
+        warnings::record_missing_results(&mut task, missing, tx.policy);
+        tx.put_metadata(&task)?;
+    }
+    Ok(if is_half_finished(item) { Reviewed::GaveUpOnMiner } else { Reviewed::Ordinary })
+}
+
+/// Takes a task off the list that each sweep reads, for longer as the task gets older.
+fn postpone_review(tx: &mut Transaction<'_>, id: TaskId, seen: &Task) -> Decision<()> {
+    let Schedule::Queued { timeout, last_progress: Some(due) } = Schedule::of(seen) else { return Ok(()) };
+    // The decision that changes a task also causes a new review.
+    if due > tx.now || tx.task_item(id)? != Some(seen) {
+        return Ok(());
+    }
+    let Some(mut task) = tx.task(id)? else { return Ok(()) };
+    let grace_secs = tx.policy.tasks.first_result_secs;
+    let age_secs = tx.now.ms_since(task.created) / 1000;
+    let next = tx.now.plus_secs((age_secs / 4).max(grace_secs).min(POSTPONED_SECS_MAX));
+    // The rules of `sn17-core` wait for `first_result_secs` after this time, even beyond the timeout.
+    let last_progress = (next.plus_secs(grace_secs) < timeout).then_some(next);
+    task.schedule = Schedule::Queued { timeout, last_progress };
+    tx.put_task(task)
+}

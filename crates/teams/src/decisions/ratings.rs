@@ -1,0 +1,127 @@
+//! Rates the miners of an on-demand network by clients' tasks (OD-4, OD-7).
+//!
+//! A *forfeit* is a finished attempt without a result. A *pending loss* is a working generator's failure on a task that ended
+//! before the miner's last retry. Both are listed in a record of the miner. Each commit rates one and removes it from the list,
+//! so that none is rated twice.
+
+use sn17_core::glicko::Outcome;
+use sn17_core::ledger::View;
+use sn17_core::library::filing::LATE_SECS_MAX;
+use sn17_core::on_demand::parking::{is_unfinished_holder, takes_late_object};
+use sn17_core::on_demand::{Performance, rated};
+use sn17_core::state::{Item, Key, TaskState};
+use sn17_core::task::Comparison;
+use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_domain::decisions::knockout;
+use sn17_domain::decisions::results::as_judged;
+use sn17_domain::model::event::{Event, Judging};
+use sn17_domain::transaction::{Decision, Transaction, empty_commit};
+
+use crate::model::keys;
+use crate::model::miner::status::MinerStatus;
+
+/// How often an ended task is checked for a late result.
+const LATE_CHECK_SECS: u64 = 600;
+
+/// Records how two results of a task compare, and rates their miners.
+pub fn compare(
+    tx: &mut Transaction<'_>,
+    id: TaskId,
+    pair: [Hotkey; 2],
+    comparison: Comparison,
+    judging: Judging,
+) -> Decision<()> {
+    if !knockout::compare(tx, id, pair, comparison, judging)? {
+        return Ok(());
+    }
+    let view = tx.load_keys([Key::Task(id)])?;
+    // A copy, a failed judge and a validator's result say nothing about these miners.
+    let is_lent = view.task(id).is_some_and(|(_, task)| pair.iter().any(|hotkey| task.has_loan(hotkey)));
+    let is_rated = comparison != Comparison::Same && !is_lent;
+    match judging.outcome {
+        Some(outcome) if is_rated => rate(tx, view, pair, outcome),
+        Some(_) | None => Ok(()),
+    }
+}
+
+/// Stores a miner's performance after this decision has finished its attempt at a task, with the forfeits that follow.
+pub(crate) fn finish_attempt(
+    tx: &mut Transaction<'_>,
+    id: TaskId,
+    hotkey: Hotkey,
+    mut performance: Performance,
+) -> Decision<()> {
+    if let Some(Item::Task(task)) = tx.staged(Key::Task(id)) {
+        performance.note_forfeits(&as_judged(task), id, hotkey);
+    }
+    if performance.has_forfeits() {
+        tx.emit(Event::ForfeitsPending(hotkey));
+    }
+    tx.put(&keys::performance(hotkey), &performance)
+}
+
+/// Rates at most one forfeit. Returns whether more forfeits are left.
+pub fn rate_next_forfeit(tx: &mut Transaction<'_>, hotkey: Hotkey) -> Decision<bool> {
+    let mut performance = tx.get(&keys::performance(hotkey))?.unwrap_or_default();
+    let Some(forfeit) = performance.take_forfeit() else { return Ok(false) };
+    let errors = tx.get(&keys::generator_errors(forfeit.task))?.unwrap_or_default();
+    tx.apply(forfeit.rate(tx.load(forfeit.load())?, &errors, tx.now, tx.policy))?;
+    tx.put(&keys::performance(hotkey), &performance)?;
+    Ok(performance.has_forfeits())
+}
+
+/// The tasks of the pending losses that are due for a check.
+pub fn due_losses(status: &MinerStatus, now: UnixMs) -> impl Iterator<Item = TaskId> {
+    status.failures.pending_losses.iter().filter(move |loss| loss.check_at <= now).map(|loss| loss.task)
+}
+
+/// Rates at most one pending loss. Returns whether anything changed.
+pub fn rate_next_loss(tx: &mut Transaction<'_>, hotkey: Hotkey) -> Decision<bool> {
+    let Some(mut status) = tx.get(&keys::miner_status(hotkey))? else { return Ok(false) };
+    let view = tx.load_keys(due_losses(&status, tx.now).map(Key::Task))?;
+    let before = status.failures.clone();
+    if let Some(winner) = take_next_winner(view, &mut status, tx.now) {
+        rate(tx, view, [winner, hotkey], Outcome::Left)?;
+    }
+    let has_changed = status.failures != before;
+    if has_changed {
+        tx.put(&keys::miner_status(hotkey), &status)?;
+    }
+    Ok(has_changed)
+}
+
+fn rate(tx: &mut Transaction<'_>, view: &View, pair: [Hotkey; 2], outcome: Outcome) -> Decision<()> {
+    tx.apply(rated(view, empty_commit(), pair, outcome, tx.now, tx.policy))
+}
+
+/// Also drops the tasks that can bring no further loss.
+fn take_next_winner(view: &View, miner: &mut MinerStatus, now: UnixMs) -> Option<Hotkey> {
+    let loser = miner.presence.hotkey;
+    let mut winner = None;
+    miner.failures.pending_losses.retain_mut(|loss| {
+        if winner.is_some() || now < loss.check_at {
+            return true;
+        }
+        let Some((_, task)) = view.task(loss.task) else { return false };
+        let task = &*as_judged(task);
+        let ended = match task.state {
+            TaskState::Open => return true,
+            TaskState::Cancelled { .. } => return false,
+            TaskState::Success { ended, .. } | TaskState::Failure { ended, .. } => ended,
+        };
+        if task.results.iter().any(|result| result.hotkey == loser) {
+            return false;
+        }
+        let takes_more = takes_late_object(task) && now < ended.plus_secs(LATE_SECS_MAX);
+        let may_still_deliver = takes_more && is_unfinished_holder(task, loser);
+        if !may_still_deliver && let Some(result) = task.results.get(loss.rated_results) {
+            loss.rated_results += 1;
+            // A validator's result was made by somebody else.
+            winner = Some(result.hotkey).filter(|hotkey| !task.has_loan(hotkey));
+            return true;
+        }
+        loss.check_at = now.plus_secs(LATE_CHECK_SECS);
+        takes_more && task.holders.iter().any(|holder| !holder.finished)
+    });
+    winner
+}

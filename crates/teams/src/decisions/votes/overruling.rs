@@ -1,0 +1,103 @@
+//! Lets a vote overrule the scorer's rejection of a result.
+//!
+//! The rejected result is added to the task's results, so that every download finds it. Its submission stays rejected, and the
+//! ratings read the task [without the result](sn17_domain::decisions::results::as_judged).
+
+use sn17_core::Hotkey;
+use sn17_core::choices::Choices;
+use sn17_core::ledger::Write;
+use sn17_core::library::Progress;
+use sn17_core::state::{Key, Task, TaskState};
+use sn17_domain::decisions::results::{self, is_overruled};
+use sn17_domain::model::task::TaskModel;
+use sn17_domain::model::task::metadata::MinerWarning;
+use sn17_domain::transaction::{Decision, Transaction};
+
+/// The code of the warning that an overruled result has.
+const REJECTION_OVERRULED: &str = "rejection_overruled";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum NotOverruled {
+    #[error("that generator has not delivered a result for this task: prefer another result")]
+    NoResult,
+    #[error(
+        "that generator's result could not be rendered, so it cannot be preferred: download its file from the task's `refused`"
+    )]
+    NotRendered,
+}
+
+/// Adds a miner's rejected result to the task's results.
+pub(super) fn add_result(
+    tx: &Transaction<'_>,
+    item: &Task,
+    task: &mut TaskModel,
+    miner: Hotkey,
+) -> Decision<Result<(), NotOverruled>> {
+    let view = tx.load(results::load_rejected(task.id, item, tx.regime))?;
+    let all = results::rejected(view, task.id, item);
+    let Some(rejected) = all.iter().find(|rejected| rejected.result.hotkey == miner) else {
+        return Ok(Err(NotOverruled::NoResult));
+    };
+    let Some(result) = rejected.overruled() else { return Ok(Err(NotOverruled::NotRendered)) };
+    task.work.results.push(result);
+    task.metadata.warnings.push(MinerWarning {
+        hotkey: miner,
+        code: REJECTION_OVERRULED.to_owned(),
+        message: format!("a vote has overruled the scorer, which rejected this result: {}", rejected.reason),
+    });
+    Ok(Ok(()))
+}
+
+/// Removes the overruled results once no vote prefers any of them. Removing them one by one would give the number of the result
+/// that somebody has just downloaded to the result that they prefer next.
+pub(super) fn remove_unwanted_results(
+    tx: &mut Transaction<'_>,
+    task: &mut TaskModel,
+    votes: &Choices,
+) -> Decision<()> {
+    let results = &mut task.work.results;
+    let overruled: Vec<Hotkey> =
+        results.iter().filter(|result| is_overruled(result)).map(|result| result.hotkey).collect();
+    let mut preferred = votes.made.iter().filter_map(|vote| vote.opinion.preferred());
+    if overruled.is_empty() || preferred.any(|miner| overruled.contains(&miner)) {
+        return Ok(());
+    }
+    let public_miner =
+        task.shared.and_then(|shared| results.get(usize::from(shared.result))).map(|result| result.hotkey);
+    results.retain(|result| !is_overruled(result));
+    task.metadata.warnings.retain(|warning| warning.code != REJECTION_OVERRULED);
+
+    // A public link names its result by index, and must never show another result.
+    let Some(shared) = &mut task.shared else { return Ok(()) };
+    if let Some((index, _)) =
+        (0..).zip(results.iter()).find(|(_, result)| Some(result.hotkey) == public_miner)
+    {
+        shared.result = index;
+        return Ok(());
+    }
+    let key = Key::Share(shared.name);
+    if let Some(row) = tx.load_keys([key])?.get(&key) {
+        tx.write(Write::delete(key, row));
+    }
+    task.shared = None;
+    Ok(())
+}
+
+/// Makes the preferred result the best one. A failed task counts as succeeded for as long as a vote prefers one of its results.
+pub(super) fn update_state(task: &mut TaskModel, votes: &Choices) {
+    let metadata = &mut task.metadata;
+    let (ended, failure) = match &task.state {
+        TaskState::Open | TaskState::Cancelled { .. } => return,
+        TaskState::Success { ended, .. } => (*ended, metadata.overruled_failure.take()),
+        TaskState::Failure { ended, reason } => (*ended, Some(reason.clone())),
+    };
+    let (state, status) = match (votes.preferred(), failure) {
+        (None, Some(reason)) => (TaskState::Failure { ended, reason }, Progress::Failed),
+        (preferred, failure) => {
+            metadata.overruled_failure = failure;
+            (TaskState::Success { ended, best: preferred.unwrap_or(votes.judges_best) }, Progress::Succeeded)
+        }
+    };
+    task.state = state;
+    metadata.final_status = metadata.final_status.map(|_| status);
+}

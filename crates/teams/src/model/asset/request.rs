@@ -1,0 +1,112 @@
+//! What a row asks a generator for, and which tasks fulfil that request (rule 3 of ADR 62).
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use sn17_domain::model::id::{Fingerprint, hex_hash};
+use sn17_domain::model::task::TaskModel;
+use sn17_wire::client::chosen_seed_of;
+use sn17_wire::ss58;
+
+use crate::model::file_name::folded;
+
+/// The seed, generators and options that a row, a flag or a task asks for. What is not asked for matches anything.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct GeneratorSettings {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub seed: Option<i64>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub generators: Vec<String>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub options: BTreeMap<String, Value>,
+}
+
+/// What a row asks for.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Request {
+    /// The hash of the prompt or the image.
+    pub content: String,
+    /// The asset's own settings, which take precedence over the flags.
+    pub own: GeneratorSettings,
+    /// The settings for all rows of a list.
+    pub flags: GeneratorSettings,
+}
+
+impl GeneratorSettings {
+    pub fn of_task(task: &TaskModel) -> Self {
+        Self {
+            seed: task.seed.map(i64::from),
+            generators: task.metadata.requested_miners().iter().map(|miner| miner.name.clone()).collect(),
+            options: task.metadata.inputs.options.clone(),
+        }
+    }
+
+    /// These settings, completed with `defaults`.
+    #[must_use]
+    pub fn or(&self, defaults: &Self) -> Self {
+        let generators = if self.generators.is_empty() { &defaults.generators } else { &self.generators };
+        Self {
+            seed: self.seed.or(defaults.seed),
+            generators: generators.clone(),
+            options: defaults.options.clone().into_iter().chain(self.options.clone()).collect(),
+        }
+    }
+
+    pub(crate) fn are_fulfilled_by(&self, used: &Self) -> bool {
+        self.chosen_seed().is_none_or(|seed| used.chosen_seed() == Some(seed))
+            && (self.generators.is_empty() || self.generator_names() == used.generator_names())
+            && self.options.iter().all(|(name, value)| used.options.get(name) == Some(value))
+    }
+
+    /// Unlike [`Self::are_fulfilled_by`], also recognises a generator that is named by its address.
+    pub fn are_fulfilled_by_task(&self, task: &TaskModel) -> bool {
+        let mut asked = self.clone();
+        for name in &mut asked.generators {
+            let mut miners = task.metadata.requested_miners().iter();
+            if let Some(miner) = miners.find(|miner| ss58::encode(&miner.hotkey) == *name) {
+                name.clone_from(&miner.name);
+            }
+        }
+        asked.are_fulfilled_by(&Self::of_task(task))
+    }
+
+    /// The settings' part of a [`Fingerprint`].
+    pub fn hash(&self) -> String {
+        let seed = self.chosen_seed();
+        let generators = self.generator_names();
+        if seed.is_none() && generators.is_empty() && self.options.is_empty() {
+            return String::new();
+        }
+        hex_hash(&[json!([seed, generators, self.options]).to_string().as_bytes()])
+    }
+
+    /// The same for any order and case of the names.
+    pub(crate) fn generator_names(&self) -> Vec<String> {
+        let mut names: Vec<String> = self.generators.iter().map(|name| folded(name.trim())).collect();
+        names.sort();
+        names.dedup();
+        names
+    }
+
+    /// The seed that a generator gets. `None` for -1, which asks for a random seed.
+    pub(crate) fn chosen_seed(&self) -> Option<u32> {
+        chosen_seed_of(&self.seed?.into()).ok().flatten()
+    }
+}
+
+impl Request {
+    pub fn settings(&self) -> GeneratorSettings {
+        self.own.or(&self.flags)
+    }
+
+    #[must_use]
+    pub(crate) fn without_flags(&self) -> Self {
+        Self { flags: GeneratorSettings::default(), ..self.clone() }
+    }
+
+    pub fn fingerprint(&self) -> Fingerprint {
+        Fingerprint { content: self.content.clone(), settings: self.own.hash() }
+    }
+}
