@@ -4,6 +4,7 @@
 
 mod commit;
 mod forfeits;
+mod slowdown;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,6 +21,7 @@ use sn17_core::{Hotkey, TaskId, UnixMs};
 use crate::ledger::MapLedger;
 use commit::Commit;
 use forfeits::Forfeits;
+use slowdown::SlowdownLaws;
 
 /// What is overdue is found by a sweep within so many milliseconds.
 pub(crate) const SWEEP_MS: u64 = 60_000;
@@ -47,6 +49,7 @@ pub struct Laws {
     /// OD-7: losses of failed answers.
     pub forfeited: u64,
     forfeits: Forfeits,
+    pub(crate) slowdown: SlowdownLaws,
     /// RW-1: the seconds in which each registered miner's accepted results were received.
     accepted: BTreeMap<Hotkey, Vec<u64>>,
     /// DU-1: duels that ended with a verdict.
@@ -114,6 +117,7 @@ impl Laws {
                 (Key::Session(hotkey), Some(Item::Session(old)), Some(Item::Session(new))) => {
                     commit.session(*hotkey, old, new)?;
                     self.assignment(&commit, *hotkey, old, new)?;
+                    self.slowdown.session(&commit, old, new)?;
                 }
                 (Key::Submission(task, hotkey), old, Some(Item::Submission(new))) => {
                     let old = match old {
@@ -191,6 +195,18 @@ impl Laws {
         }
     }
 
+    /// AS-1: a task may be replaced once its deadline has passed, and once a rejected result would have cost less time.
+    pub(crate) fn note_overdue(&mut self, ledger: &MapLedger, now: UnixMs, policy: &Policy, hotkey: Hotkey) {
+        let item = ledger.live(now, &Key::Session(hotkey)).map(|stored| &stored.item);
+        let Some(Item::Session(Session { assignment: Some(held), .. })) = item else { return };
+        let held_secs = now.ms_since(held.assigned_at) / 1000;
+        if held_secs >= policy.tasks.deadline_secs
+            && held_secs >= policy.miners.cooldown_secs + policy.miners.penalty_secs
+        {
+            self.lost.insert((held.task, hotkey));
+        }
+    }
+
     /// AS-1 and CD-1: what a miner is told is what it holds, and it is sent away only when it must wait.
     pub(crate) fn check_pull(
         &self,
@@ -205,7 +221,9 @@ impl Laws {
         let must_wait = session.is_some_and(|session| now.0 < session.cooldown_until * 1000);
         let (law, holds) = match reply {
             PullReply::Task { id, .. } => ("AS-1", holds == Some(*id)),
-            PullReply::OnCooldown { .. } => ("CD-1", holds.is_none() && must_wait),
+            PullReply::OnCooldown { .. } => {
+                ("CD-1", holds.is_none_or(|task| self.lost.contains(&(task, hotkey))) && must_wait)
+            }
             PullReply::Unregistered { .. } => ("AU-1", session.is_none()),
         };
         if holds { Ok(()) } else { broken(law, format!("{hotkey:?} was told {reply:?}")) }
@@ -268,9 +286,10 @@ impl Laws {
         }
         if old.is_none() {
             self.cooldowns += 1;
-            commit.receipt(task, hotkey, new)?;
+            commit.receipt(task, hotkey, new, self.slowdown.delay(commit)?)?;
         } else if !matches!(new.state, SubmissionState::Submitted { .. }) {
             self.verdicts += 1;
+            self.slowdown.verdict(commit, hotkey, new)?;
         }
         match new.state {
             SubmissionState::Accepted(_) if commit.writes_key(&Key::Record(hotkey)) => {

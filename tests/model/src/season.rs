@@ -1,9 +1,11 @@
 //! A season as it runs.
 
+mod backlog;
 mod clients;
 mod competition;
 mod decisions;
 mod miners;
+mod transactions;
 mod workers;
 
 use std::collections::BTreeMap;
@@ -15,7 +17,10 @@ use sn17_core::ledger::{Contest, DecisionId, Effect, LoadSpec, Step, View, Write
 use sn17_core::policy::Policy;
 use sn17_core::state::{Item, Key, Prompt, Record};
 use sn17_core::submit::Submit;
+use sn17_core::verdicts::Note;
 use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_domain::model::record::{RecordName, RecordWrite};
+use sn17_domain::transaction::{Decision, Interrupt, Transaction};
 
 use crate::digest::StateDigest;
 use crate::judge::ModelJudge;
@@ -26,6 +31,7 @@ use crate::random::Random;
 use crate::setup::Setup;
 
 use decisions::{Answer, Decisions};
+use transactions::Decided;
 
 pub use competition::{Played, Point};
 pub use decisions::Hour;
@@ -43,6 +49,8 @@ const ROSTER_MS: u64 = 600_000;
 const SWEEP_MAX: usize = 1000;
 /// A decision that loses so many races in a row is a fault of the simulation.
 const ATTEMPTS_MAX: u8 = 3;
+/// What a miner's history keeps with each verdict.
+const NOTE: Note = Note { rules: 1, thumbnail: None };
 
 /// Why a season cannot go on.
 #[derive(Debug, thiserror::Error)]
@@ -63,6 +71,9 @@ pub enum Fault {
     /// A decision is no pure function of what it sees.
     #[error("a decision answered differently when it was made again")]
     Impure,
+    /// A decision needs a list of records, which no decision of a competition may, or cannot parse a record.
+    #[error("a decision cannot finish: {0:?}")]
+    Interrupted(Interrupt),
     /// An item cannot be encoded.
     #[error("cannot hash the state: {0}")]
     Encoding(#[from] postcard::Error),
@@ -91,6 +102,12 @@ pub struct Tally {
     pub verdicts: u64,
     /// Cooldowns recomputed (CD-2).
     pub cooldowns: u64,
+    /// Cooldowns that a slowdown has lengthened (CD-3).
+    pub delays: u64,
+    /// Penalties that were added to a running cooldown (CD-3).
+    pub stacked_penalties: u64,
+    /// Pulls that got a cooldown instead of a task (CD-3).
+    pub withheld_tasks: u64,
     /// Pairs recomputed (DU-2).
     pub pairs: u64,
     /// Clients' tasks seen to end in time (TK-1).
@@ -116,6 +133,9 @@ impl std::ops::Add for Tally {
             newcomers: self.newcomers + more.newcomers,
             verdicts: self.verdicts + more.verdicts,
             cooldowns: self.cooldowns + more.cooldowns,
+            delays: self.delays + more.delays,
+            stacked_penalties: self.stacked_penalties + more.stacked_penalties,
+            withheld_tasks: self.withheld_tasks + more.withheld_tasks,
             pairs: self.pairs + more.pairs,
             client_tasks: self.client_tasks + more.client_tasks,
             client_results: self.client_results + more.client_results,
@@ -150,6 +170,7 @@ enum Event {
     /// Another host asks for duels too.
     SecondMatchmaker,
     Sweep,
+    Backlog,
     Roster,
     Hour,
 }
@@ -159,6 +180,8 @@ enum Event {
 pub struct Season {
     setup: Setup,
     ledger: MapLedger,
+    /// The last write of each record.
+    records: BTreeMap<RecordName, RecordWrite>,
     laws: Laws,
     digest: StateDigest,
     judge: ModelJudge,
@@ -211,6 +234,9 @@ impl Season {
         self.note_point();
         self.tally.verdicts = self.laws.verdicts;
         self.tally.cooldowns = self.laws.cooldowns;
+        self.tally.delays = self.laws.slowdown.delays;
+        self.tally.stacked_penalties = self.laws.slowdown.stacked_penalties;
+        self.tally.withheld_tasks = self.laws.slowdown.withheld_tasks;
         self.tally.pairs = self.laws.pairs;
         self.tally.client_tasks = self.laws.tasks;
         self.tally.client_results = self.laws.results;
@@ -227,6 +253,8 @@ impl Season {
         let longest_secs = self.setup.policy.duel_secs_max().max(scoring_secs).max(tasks.deadline_secs);
         // Each time a sweep comes up to its interval late.
         let end = self.now.plus_secs(longest_secs).plus_ms(10 * SWEEP_MS);
+        // A slowdown postpones a resend by at most the submission's age.
+        let end = end.plus_ms(if self.setup.is_eventful { self.now.ms_since(START) } else { 0 });
         while self.now < end {
             self.events.clear();
             self.now = self.now.plus_ms(SWEEP_MS);
@@ -298,6 +326,7 @@ impl Season {
         let mut season = Self {
             setup,
             ledger: MapLedger::default(),
+            records: BTreeMap::new(),
             laws: Laws::default(),
             digest: StateDigest::default(),
             judge: ModelJudge { accuracy: setup.accuracy, seed: random.next() },
@@ -330,6 +359,9 @@ impl Season {
         season.plan(SWEEP_MS, Event::Sweep);
         season.plan(MINUTE_MS, Event::Client);
         season.plan(HOUR_MS, Event::Hour);
+        if setup.is_eventful {
+            season.plan(MINUTE_MS, Event::Backlog);
+        }
         season
     }
 
@@ -360,6 +392,7 @@ impl Season {
             }
             Event::SecondMatchmaker => self.make_duels(),
             Event::Sweep => self.sweep(),
+            Event::Backlog => self.publish_backlog(),
             Event::Roster => self.change_roster(),
             Event::Hour => self.close_hour(),
         }
@@ -395,17 +428,26 @@ impl Season {
         self.setup.is_eventful && self.random.per_mille(per_mille)
     }
 
-    /// Makes a decision; now and then another host makes the same.
+    /// Makes a decision that consists of one rule of `sn17-core`.
     fn decide<R: Answer>(
         &mut self,
         kind: &'static str,
         first: &LoadSpec,
         decide: &impl Fn(&View) -> Step<R>,
     ) -> Result<R, Fault> {
+        self.transact(kind, &|tx| tx.apply(decide(tx.load(first.clone())?)))
+    }
+
+    /// Makes a decision; now and then another host makes the same.
+    fn transact<R: Answer>(
+        &mut self,
+        kind: &'static str,
+        decide: &impl Fn(&mut Transaction<'_>) -> Decision<R>,
+    ) -> Result<R, Fault> {
         let id = DecisionId(self.random.wide());
         let races = if self.setup.is_eventful { 80 } else { 5 };
         let is_race = self.random.per_mille(races);
-        self.decide_as(id, kind, first, decide, is_race)
+        self.decide_as(id, kind, decide, is_race)
     }
 
     /// Makes a decision; now and then its host dies before the answer, and it is made again as it was.
@@ -413,16 +455,15 @@ impl Season {
         &mut self,
         id: DecisionId,
         kind: &'static str,
-        first: &LoadSpec,
-        decide: &impl Fn(&View) -> Step<R>,
+        decide: &impl Fn(&mut Transaction<'_>) -> Decision<R>,
         is_race: bool,
     ) -> Result<R, Fault> {
-        let reply = self.attempt(id, kind, first, decide, is_race)?;
+        let reply = self.attempt(id, kind, decide, is_race)?;
         if !self.random.per_mille(5) {
             return Ok(reply);
         }
         self.tally.hosts_died += 1;
-        self.attempt(id, kind, first, decide, false)
+        self.attempt(id, kind, decide, false)
     }
 
     /// Commits a decision. In a race the same request is decided on another host between this one's look and its commit.
@@ -430,34 +471,31 @@ impl Season {
         &mut self,
         id: DecisionId,
         kind: &'static str,
-        first: &LoadSpec,
-        decide: &impl Fn(&View) -> Step<R>,
+        decide: &impl Fn(&mut Transaction<'_>) -> Decision<R>,
         mut is_race: bool,
     ) -> Result<R, Fault> {
         for _ in 0..ATTEMPTS_MAX {
             self.tally.decisions += 1;
-            let (writes, reply) = self.ledger.decide(self.now, first.clone(), decide)?;
+            let decided = self.run_decision(decide)?;
             let is_raced = std::mem::take(&mut is_race);
-            if is_raced {
-                let (writes_again, reply_again) = self.ledger.decide(self.now, first.clone(), decide)?;
-                if writes_again != writes || reply_again != reply {
-                    return Err(Fault::Impure);
-                }
+            if is_raced && self.run_decision(decide)? != decided {
+                return Err(Fault::Impure);
             }
+            let Decided { asked, writes, records, reply } = decided;
             if let Some(event) = self.meanwhile.take() {
                 self.happen(event)?;
             }
             if is_raced {
                 let rival = DecisionId(self.random.wide());
-                self.attempt(rival, kind, first, decide, false)?;
-                if self.commit(id, &writes)? == Committed::Conflict {
+                self.attempt(rival, kind, decide, false)?;
+                if self.commit_with(id, &writes, records)? == Committed::Conflict {
                     self.tally.conflicts += 1;
                 }
                 // Whatever became of it, the host asks again, as after a lost answer.
                 continue;
             }
-            if writes.is_empty() || self.commit(id, &writes)? != Committed::Conflict {
-                self.note(kind, first, &writes, &reply)?;
+            if self.commit_with(id, &writes, records)? != Committed::Conflict {
+                self.note(kind, &asked, &writes, &reply)?;
                 return Ok(reply);
             }
             self.tally.conflicts += 1;
@@ -491,6 +529,23 @@ impl Season {
         Ok(reply)
     }
 
+    /// Commits items and records together.
+    fn commit_with(
+        &mut self,
+        id: DecisionId,
+        writes: &[Write],
+        records: Vec<RecordWrite>,
+    ) -> Result<Committed, Fault> {
+        if !records.iter().all(|record| self.is_current(record)) {
+            return Ok(Committed::Conflict);
+        }
+        let committed = if writes.is_empty() { Committed::Now } else { self.commit(id, writes)? };
+        if committed == Committed::Now {
+            self.records.extend(records.into_iter().map(|record| ((record.kind, record.id.clone()), record)));
+        }
+        Ok(committed)
+    }
+
     /// Commits, checks the laws and sends what follows from it.
     fn commit(&mut self, id: DecisionId, writes: &[Write]) -> Result<Committed, Fault> {
         let item = |write: &Write| {
@@ -504,6 +559,7 @@ impl Season {
         if committed != Committed::Now {
             return Ok(committed);
         }
+        self.laws.slowdown.published = self.slowdown();
         let checked = self.laws.check_commit(&self.ledger, self.now, &self.setup.policy, &before, writes);
         self.lawful(checked)?;
         for write in writes {

@@ -73,7 +73,7 @@ const BANS: &[(&str, &[&str])] = &[
     ("sn17-picture", IMPURE),
     ("sn17-page", IMPURE),
     // Simulations run on every host that the rules run on.
-    ("sn17-model", IMPURE),
+    ("sn17-model", RUNTIMES),
     ("sn17-app", RUNTIMES),
     ("sn17-aws-emulator", RUNTIMES),
     ("sn17-cleanup", RUNTIMES),

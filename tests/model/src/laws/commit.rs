@@ -86,7 +86,13 @@ impl Commit<'_> {
         throttled.max(submission.assigned_at.0 + cooldown_ms) / 1000
     }
 
-    pub(super) fn receipt(&self, task: TaskId, hotkey: Hotkey, submission: &Submission) -> Checked {
+    pub(super) fn receipt(
+        &self,
+        task: TaskId,
+        hotkey: Hotkey,
+        submission: &Submission,
+        delay_secs: u64,
+    ) -> Checked {
         let (Some(Item::Session(old)), Some(new)) =
             (self.before(&Key::Session(hotkey)), self.session_of(hotkey))
         else {
@@ -104,7 +110,7 @@ impl Commit<'_> {
             | SubmissionState::Accepted(_)
             | SubmissionState::Failed { .. } => 0,
         };
-        let expected = old.cooldown_until.max(self.cooldown(submission, penalty_secs));
+        let expected = old.cooldown_until.max(self.cooldown(submission, penalty_secs)) + delay_secs;
         if new.cooldown_until == expected && submission.submitted_at == self.now {
             return Ok(());
         }

@@ -3,7 +3,10 @@
 use sn17_core::TaskId;
 use sn17_core::ledger::{LoadSpec, View};
 use sn17_core::state::{Key, KeyHash, Origin};
-use sn17_core::task::{self, NewTask};
+use sn17_core::task::NewTask;
+use sn17_domain::decisions::creation::{self, AcceptedRequest};
+use sn17_domain::model::task::Priority;
+use sn17_domain::model::task::metadata::TaskMetadata;
 
 use super::{Event, Fault, HOUR_MS, MINUTE_MS, SWEEP_MS, Season};
 
@@ -27,8 +30,19 @@ impl Season {
                 origin: origins[usize::from(id.0.to_le_bytes()[1]) % origins.len()],
                 webhook: None,
             };
-            let load = LoadSpec::keys([Key::Task(id)]);
-            self.decide("add", &load, &|view: &View| task::add(view, &new, now, &rules))?;
+            let request = AcceptedRequest {
+                task: new,
+                idempotency_key: None,
+                results: None,
+                queue_secs: None,
+                priority: Priority::Normal,
+                is_for_library: false,
+                seed: None,
+                deliveries: Vec::new(),
+                has_mesh_mode: false,
+                metadata: TaskMetadata::default(),
+            };
+            self.transact("add", &|tx| creation::create(tx, &request).map(drop))?;
             self.plan(rules.deadline_secs * 1000 + SWEEP_MS + 1, Event::Deadline(id));
             for mins in LOOKS_MINS {
                 self.plan(mins * MINUTE_MS, Event::Look(id));

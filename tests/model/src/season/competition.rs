@@ -1,17 +1,21 @@
 //! Duels as hosts make them, and how well ranks and truth agree.
 
+use sn17_core::internal::DuelRule;
 use sn17_core::leaderboard::{self, Leaderboard};
 use sn17_core::ledger::{Change, DecisionId, Expect, LoadSpec, View, Write};
-use sn17_core::matchmaking::{self, Draw, Pace};
+use sn17_core::matchmaking::{Draw, Pace};
 use sn17_core::state::{Duel, DuelNonce, DuelState, Item, Key};
 use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_domain::decisions::competition::make_duel;
+use sn17_domain::transaction::Transaction;
 
 use serde::Serialize;
 
 use super::{Event, Fault, Season};
 use crate::rank::kendall_tau_b;
 
-/// Up to this many miners are a small network. A season with more stands for the whole subnet, and keeps its pace.
+/// Up to this many miners are a small network. A season with more stands for the whole subnet, and keeps its pace unless
+/// scoring is behind.
 const SMALL_NETWORK_MAX: u16 = 10;
 
 /// How well ranks and truth agree at an instant, by Kendall's tau-b over all registered miners.
@@ -50,8 +54,8 @@ impl Season {
     /// Makes the duels that are due, as every host does.
     pub(super) fn make_duels(&mut self) -> Result<(), Fault> {
         loop {
-            let policy = self.policy();
-            let pace = self.pace();
+            let rule = DuelRule { cooldown_factor: self.slowdown().map(|slowdown| slowdown.cooldown_factor) };
+            let pace = self.pace(rule);
             let prompts =
                 (0..pace.draws).map(|_| self.prompts[self.random.index(self.prompts.len())].clone());
             let prompts = prompts.collect();
@@ -62,14 +66,13 @@ impl Season {
                 self.meanwhile = Some(Event::SecondMatchmaker);
             }
             let draw = Draw { task, prompts, backlog };
-            let now = self.now;
-            let decide = |view: &View| matchmaking::decide_at(view, &draw, &pace, now, &policy);
+            let decide = |tx: &mut Transaction<'_>| make_duel(tx, &draw, &pace, rule);
             let made = if self.setup.is_eventful {
                 // No two hosts draw the same id. It does no harm unless the same miner is drawn twice with it.
                 let id = DecisionId(self.random.wide());
-                self.decide_as(id, "make duel", &matchmaking::load(), &decide, false)?
+                self.decide_as(id, "make duel", &decide, false)?
             } else {
-                self.decide("make duel", &matchmaking::load(), &decide)?
+                self.transact("make duel", &decide)?
             };
             if made.is_none() {
                 break;
@@ -78,19 +81,19 @@ impl Season {
         Ok(())
     }
 
-    fn pace(&self) -> Pace {
+    fn pace(&self, rule: DuelRule) -> Pace {
         let policy = self.policy();
-        if self.setup.miners > SMALL_NETWORK_MAX {
+        if self.setup.miners > SMALL_NETWORK_MAX && rule.cooldown_factor.is_none() {
             return Pace::fixed(&policy.duels);
         }
         let active = |hotkey| {
             let Item::Session(session) = &self.ledger.live(self.now, &Key::Session(hotkey))?.item else {
                 return None;
             };
-            session.is_active(self.now, &policy).then(|| session.clone())
+            rule.is_active(session, self.now, &policy).then(|| session.clone())
         };
         let active: Vec<_> = self.neurons().iter().filter_map(|neuron| active(neuron.hotkey)).collect();
-        Pace::among(&active, self.now, &policy)
+        rule.pace(&active, self.now, &policy)
     }
 
     /// Notes the standings, as a host does now and then.

@@ -86,7 +86,7 @@ impl Answer for bool {
             let Item::Submission(submission) = item else { return None };
             Some(submission_name(&submission.state))
         });
-        submission.filter(|_| *self).unwrap_or("nothing to do")
+        submission.map_or("nothing to do", |name| if *self { name } else { "postponed" })
     }
 }
 
@@ -114,7 +114,7 @@ impl Answer for PullReply {
         match self {
             Self::Unregistered { .. } => "unregistered",
             Self::OnCooldown { .. } if writes.is_empty() => "on cooldown",
-            Self::OnCooldown { .. } => "violation",
+            Self::OnCooldown { .. } => "violation or withheld task",
             Self::Task { .. } => match writes.len() {
                 0 => "the same task",
                 1 => "a synthetic task",

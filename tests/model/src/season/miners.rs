@@ -2,12 +2,14 @@
 
 use sn17_core::ledger::{LoadSpec, View};
 use sn17_core::miner::{self, Figures};
-use sn17_core::pull::{self, Pull, PullReply};
+use sn17_core::pull::{Pull, PullReply};
 use sn17_core::state::{Item, Key, Neuron, Roster};
-use sn17_core::submit::{self, Payload, Submit, SubmitReply};
+use sn17_core::submit::{Payload, Submit, SubmitReply};
 use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_domain::decisions::competition::{self, PullMode};
+use sn17_domain::decisions::submissions::{self, ReceivedSubmission};
 
-use super::{Event, Fault, HOUR_MS, MINUTE_MS, Miner, ROSTER_MS, START, Season};
+use super::{Event, Fault, HOUR_MS, MINUTE_MS, Miner, NOTE, ROSTER_MS, START, Season};
 
 /// In so many of a thousand looks at the metagraph, and for each place, another miner holds the place: a tenth of all
 /// miners in four days.
@@ -55,8 +57,14 @@ impl Season {
             lost,
         };
         self.laws.lost.extend(lost.map(|task| (task, hotkey)));
-        let decide = |view: &View| pull::decide(view, &request, now, &policy);
-        let reply = self.decide("pull", &pull::load(hotkey), &decide)?;
+        // Some pulls reach a host that may have lost the miner's result.
+        let replaces_overdue = self.has(300);
+        if replaces_overdue {
+            self.laws.note_overdue(&self.ledger, now, &policy, hotkey);
+        }
+        let slowdown = self.slowdown().map(|slowdown| (slowdown, self.random.wide()));
+        let mode = PullMode { is_scripted: false, replaces_overdue, slowdown };
+        let reply = self.transact("pull", &|tx| Ok(competition::pull(tx, &request, mode)?.reply))?;
         let checked = self.laws.check_pull(&self.ledger, now, hotkey, &reply);
         self.lawful(checked)?;
         match reply {
@@ -166,9 +174,11 @@ impl Season {
     }
 
     pub(super) fn submit(&mut self, request: &Submit) -> Result<SubmitReply, Fault> {
-        let (now, policy) = (self.now, self.policy());
-        let decide = |view: &View| submit::decide(view, request, now, &policy);
-        let reply = self.decide("submit", &submit::load(request.hotkey, request.task), &decide)?;
+        let delay_secs =
+            self.slowdown().map_or(0, |slowdown| slowdown.delay_secs(self.random.wide(), &self.setup.policy));
+        self.laws.slowdown.delay_secs = delay_secs;
+        let received = ReceivedSubmission { submit: request.clone(), delay_secs, note: NOTE };
+        let reply = self.transact("submit", &|tx| submissions::receive(tx, &received))?;
         self.tell_figures(request.hotkey)?;
         Ok(reply)
     }

@@ -2,6 +2,7 @@
 
 use sn17_core::ledger::Change;
 use sn17_core::policy::{DuelRules, MinerRules};
+use sn17_core::settle::{self, Finding};
 use sn17_core::state::{DuelState, Entry, Side, SubmissionState, TaskState};
 
 use super::*;
@@ -41,6 +42,44 @@ fn much_goes_wrong_in_a_season_and_yet_everything_ends() {
         assert!(setup.is_eventful || season.judged() > 500, "{} duels", season.judged());
         season.wind_down().expect("everything ends");
     }
+}
+
+#[test]
+fn cd_3_an_eventful_season_slows_down_and_recovers() {
+    let season = play(Setup::eventful(1, 96, 24, 4));
+    let Tally { delays, stacked_penalties, withheld_tasks, .. } = *season.tally();
+    assert!(delays > 10 && stacked_penalties > 10 && withheld_tasks > 10, "{:?}", season.tally());
+    assert_eq!(season.slowdown(), None);
+}
+
+/// Whether a miner waits for longer than a whole cooldown during a slowdown.
+fn is_delayed(season: &Season, hotkey: Hotkey) -> bool {
+    let Some(Item::Session(session)) = season.item(&Key::Session(hotkey)) else { return false };
+    season.slowdown().is_some()
+        && session.cooldown_until > season.now.secs() + season.policy().miners.cooldown_secs
+}
+
+#[test]
+fn cd_3_a_delay_hides_a_penalty() {
+    let mut season = Season::new(Setup::eventful(1, 24, 24, 2));
+    let (task, hotkey) = loop {
+        let ((at, _), event) = season.events.pop_first().expect("a result waits during the slowdown");
+        season.now = at;
+        match event {
+            Event::Conclude(task, hotkey)
+                if is_delayed(&season, hotkey) && season.is_pending(task, hotkey) =>
+            {
+                break (task, hotkey);
+            }
+            other => season.happen(other).expect("no law is broken"),
+        }
+    };
+    // The released function has the default options, with which penalties do not stack.
+    let (now, policy) = (season.now, season.policy());
+    let finding = Finding::Invalid { reason: "not a splat".to_owned() };
+    let rule = |view: &View| settle::decide(view, task, hotkey, &finding, now, &policy);
+    let settled = season.decide("settle", &settle::load(task, hotkey), &rule);
+    assert!(matches!(settled, Err(Fault::Broken { broken: Broken { law: "CD-3", .. }, .. })), "{settled:?}");
 }
 
 /// How many of a hundred clients' tasks end with a result, and how many duels are judged, in a day with these rules.

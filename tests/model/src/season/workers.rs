@@ -3,12 +3,15 @@
 use sn17_core::duel::{self, Ruling};
 use sn17_core::ledger::{Contest, LoadSpec, View};
 use sn17_core::scoring::{Metrics, PromptKind, RawViews};
-use sn17_core::settle::{self, Finding};
+use sn17_core::settle::{Finding, Remarks};
 use sn17_core::state::{DuelState, Entry, Item, Key, ModelSet, SubmissionState};
 use sn17_core::task::{self, Comparison};
 use sn17_core::{Hotkey, TaskId};
+use sn17_domain::decisions::submissions::{self, Settlement};
+use sn17_domain::decisions::{competition, knockout};
+use sn17_domain::model::event::Judging;
 
-use super::{Event, Fault, MINUTE_MS, SWEEP_MAX, SWEEP_MS, Season};
+use super::{Event, Fault, MINUTE_MS, NOTE, SWEEP_MAX, SWEEP_MS, Season};
 use crate::miners::draw_score;
 use crate::random::Random;
 
@@ -31,21 +34,28 @@ impl Season {
     }
 
     pub(super) fn conclude(&mut self, task: TaskId, hotkey: Hotkey) -> Result<(), Fault> {
-        let (now, policy) = (self.now, self.policy());
         if self.has(20) {
             // Another worker finds out something else; whoever is first counts.
             self.meanwhile = Some(Event::Conclude(task, hotkey));
         }
-        let finding = self.finding(task, hotkey);
-        let decide = |view: &View| settle::decide(view, task, hotkey, &finding, now, &policy);
+        let settlement = Settlement {
+            task,
+            hotkey,
+            began: self.now,
+            is_slowed: self.slowdown().is_some_and(|slowdown| slowdown.delays_miners()),
+            finding: self.finding(task, hotkey),
+            remarks: Remarks::default(),
+            ranking: None,
+            note: NOTE,
+        };
         let was_pending = self.is_pending(task, hotkey);
-        let had_effect = self.decide("settle", &settle::load(task, hotkey), &decide)?;
+        let had_effect = self.transact("settle", &|tx| submissions::settle(tx, &settlement))?;
         let checked = self.laws.check_settled(was_pending, had_effect, self.is_pending(task, hotkey));
         self.lawful(checked)?;
         self.tell_figures(hotkey)
     }
 
-    fn is_pending(&self, task: TaskId, hotkey: Hotkey) -> bool {
+    pub(super) fn is_pending(&self, task: TaskId, hotkey: Hotkey) -> bool {
         let submission = self.item(&Key::Submission(task, hotkey));
         matches!(submission, Some(Item::Submission(found)) if matches!(found.state, SubmissionState::Submitted { .. }))
     }
@@ -105,7 +115,7 @@ impl Season {
     }
 
     fn rule(&mut self, nonce: sn17_core::state::DuelNonce, is_silent: bool) -> Result<(), Fault> {
-        let (now, policy) = (self.now, self.policy());
+        let policy = self.policy();
         let Some(Item::Duel(duel)) = self.item(&Key::Duel(nonce)) else { return Ok(()) };
         if !matches!(duel.state, DuelState::Awaiting { .. }) {
             return Ok(());
@@ -122,8 +132,8 @@ impl Season {
                 Ruling::Decided { outcome, explanation: "rough edges".to_owned() }
             }
         };
-        let decide = |view: &View| duel::rule(view, nonce, &ruling, now, &policy);
-        self.decide("rule", &LoadSpec::keys([Key::Duel(nonce)]), &decide)?;
+        let judging = self.judging();
+        self.transact("rule", &|tx| competition::rule_duel(tx, nonce, &ruling, judging))?;
         if self.is_point_due {
             self.note_point();
         }
@@ -131,7 +141,7 @@ impl Season {
     }
 
     fn compare_results(&mut self, id: TaskId) -> Result<(), Fault> {
-        let (now, policy) = (self.now, self.policy());
+        let policy = self.policy();
         let Some(Item::Task(task)) = self.item(&Key::Task(id)) else { return Ok(()) };
         let Some(results) = task.contest() else { return Ok(()) };
         let pair = results.map(|result| result.hotkey);
@@ -139,8 +149,13 @@ impl Season {
         let seed = task.created.secs();
         let (outcome, _) = self.judge.compare(&policy.judge, seed, self.qualities(pair), scores);
         let comparison = if self.has(50) { Comparison::Same } else { Comparison::Judged(outcome) };
-        let decide = |view: &View| task::compared(view, id, pair, comparison, now, &policy);
-        self.decide("compare", &LoadSpec::keys([Key::Task(id)]), &decide)
+        let judging = self.judging();
+        self.transact("compare", &|tx| knockout::compare(tx, id, pair, comparison, judging).map(drop))
+    }
+
+    /// In a competition, only a task's trace reads these values.
+    const fn judging(&self) -> Judging {
+        Judging { began: self.now, reason: "model", outcome: None }
     }
 
     pub(super) fn finalise(&mut self, id: TaskId) -> Result<(), Fault> {
@@ -157,8 +172,8 @@ impl Season {
             if let Key::Task(id) = key {
                 self.finalise(id)?;
             } else if let Key::Submission(task, hotkey) = key {
-                let decide = |view: &View| settle::resend(view, task, hotkey, now, &policy);
-                self.decide("resend", &settle::load(task, hotkey), &decide)?;
+                let is_behind = self.slowdown().is_some();
+                self.transact("resend", &|tx| submissions::resend(tx, task, hotkey, &NOTE, is_behind))?;
             } else if let Key::Duel(nonce) = key {
                 let decide = |view: &View| duel::look_after(view, nonce, now, &policy);
                 self.decide("look after", &LoadSpec::keys([Key::Duel(nonce)]), &decide)?;

@@ -13,7 +13,7 @@ const SMALL: [u64; 3] = [24, 24, 8];
 const WHOLE: [u64; 3] = [200, 400, 24];
 
 /// What must happen in a season for it to be worth comparing.
-const EXPECTED: [(&str, &str); 50] = [
+const EXPECTED: [(&str, &str); 51] = [
     ("add", "done"),
     ("add", "nothing to do"),
     ("compare", "done"),
@@ -39,11 +39,12 @@ const EXPECTED: [(&str, &str); 50] = [
     ("pull", "on cooldown"),
     ("pull", "the same task"),
     ("pull", "unregistered"),
-    ("pull", "violation"),
+    ("pull", "violation or withheld task"),
     ("register", "done"),
     ("register", "nothing to do"),
     ("resend", "failed"),
     ("resend", "nothing to do"),
+    ("resend", "postponed"),
     ("resend", "to be scored"),
     ("results", "absent"),
     ("results", "failure"),
