@@ -40,3 +40,12 @@ submissions() {
 plan = json.load(sys.stdin)
 json.dump({"run": plan["batch"]["run"], "rows": [row["submit"] for row in plan["rows"] if row["submit"]]}, sys.stdout)'
 }
+
+# Turns lines of the form `LABEL  VALUE` into a JSON object without the values, so that a command may gain labels.
+labels() {
+    python3 -c 'import json, sys
+json.dump({line.split("  ")[0]: None for line in sys.stdin if "  " in line and not line.startswith(" ")}, sys.stdout)'
+}
+
+# header WORD: prints the header of each table whose first column is WORD.
+header() { grep -- "^ *$1  "; }
