@@ -5,10 +5,12 @@
 //! and from the copy that it keeps.
 
 mod batches;
+mod competitions;
 mod library;
 mod lists;
 mod on_demand;
 mod paid_job;
+mod team;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -145,8 +147,19 @@ async fn stopped_over(release: &Release) -> Server {
 
 /// A user whose home folder has the release's files.
 fn unpacked(release: &Release) -> User {
+    user_with(release.commit)
+}
+
+fn user_with(released_folder: &str) -> User {
     let user = User::new(programs::sn17());
-    sn17_test_support::fixtures::unpack_released(release.commit, &user.path(""));
+    sn17_test_support::fixtures::unpack_released(released_folder, &user.path(""));
+    user
+}
+
+/// A user whose data folder has been restored from the backup in `released_folder`.
+fn user_with_restored(released_folder: &str) -> User {
+    let user = user_with(released_folder);
+    restore_backup(&user.path("data"));
     user
 }
 

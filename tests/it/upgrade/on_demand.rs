@@ -155,10 +155,22 @@ fn assert_has_the_released_miners(miners: &Value, data: &Path, fields: &[&str]) 
 
 /// Serves the folder until the test ends, with a clock that stands at `now`; its URL.
 pub(super) async fn serve_at(data: &Path, now: UnixMs) -> String {
+    open_at(data, now).await.url
+}
+
+/// This version's routes over a data folder. Nothing runs in the background.
+pub(super) struct Opened {
+    pub(super) url: String,
+    pub(super) app: Arc<App>,
+    pub(super) store: Embedded,
+}
+
+pub(super) async fn open_at(data: &Path, now: UnixMs) -> Opened {
     let store = Embedded::open(&data.join("ledger"), Clock::new(move || now), Options::default()).unwrap();
     store.verify().await.unwrap();
     let blobs = FolderBlobs::open(&data.join("blobs"), FolderOptions::default()).unwrap();
-    let ports = Ports { ledger: Arc::new(store.clone()), blobs: Arc::new(blobs), queue: Arc::new(store) };
+    let ports =
+        Ports { ledger: Arc::new(store.clone()), blobs: Arc::new(blobs), queue: Arc::new(store.clone()) };
     let drawn = AtomicU64::new(17);
     let random = Arc::new(move || u128::from(drawn.fetch_add(1, Ordering::Relaxed)));
     let host = Host { now: Arc::new(move || now), random };
@@ -167,14 +179,16 @@ pub(super) async fn serve_at(data: &Path, now: UnixMs) -> String {
     let secret = hex::decode(read(&data.join("api-key-secret"))).unwrap();
     let secret = KeySecret(secret.try_into().unwrap());
     let app = App::new(ports, host, policy.base, validator(data), secret, PromptBook::default())
-        .with_on_demand(policy.on_demand);
+        .with_on_demand(policy.on_demand)
+        .with_slowdown();
+    let app = Arc::new(app);
 
     let admin_key = AdminKey::new(read(&data.join("admin-key")));
-    let router = sn17_http::router(Arc::new(app), HttpOptions { admin_key, ..HttpOptions::default() });
+    let router = sn17_http::router(Arc::clone(&app), HttpOptions { admin_key, ..HttpOptions::default() });
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     tokio::spawn(axum::serve(listener, router).into_future());
-    url
+    Opened { url, app, store }
 }
 
 pub(super) fn guest(data: &Path, hotkey_file: &str) -> Miner {

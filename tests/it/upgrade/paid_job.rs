@@ -1,4 +1,4 @@
-//! The paid job that 89c9da34 (0.7.0) left open is finished without another payment.
+//! The paid jobs that 89c9da34 (0.7.0) and cc9e435f (0.8.0) left open are finished without another payment.
 
 use std::collections::BTreeSet;
 use std::ffi::OsString;
@@ -10,7 +10,7 @@ use sn17_test_support::services::{KEY, MockService, meshy};
 use tokio::net::{TcpListener, TcpStream};
 
 use super::batches::{PAID, RELEASE};
-use super::{restore_backup, unpacked};
+use super::{restore_backup, team, unpacked, user_with, user_with_restored};
 
 /// The name of the journal's folder is derived from the generator's URL, so the port cannot be chosen freely.
 const SERVICE_ADDRESS: &str = "127.0.0.1:23996";
@@ -35,9 +35,7 @@ async fn the_paid_job_of_89c9da34_resumes_from_its_backup() {
 async fn assert_job_resumes(mut user: User, job: &str) {
     let service = MockService::start(meshy::API, user.read("chair.glb"));
     service.add_job(job);
-    let bind = async || TcpListener::bind(SERVICE_ADDRESS).await.ok();
-    let listener = until_async(&format!("{SERVICE_ADDRESS} is free"), bind).await;
-    tokio::spawn(forward_connections(listener, service.url()));
+    expose(&service, SERVICE_ADDRESS).await;
     user.set_variable("MESHY_API_KEY", KEY);
     let earlier = submissions(&user);
 
@@ -52,6 +50,45 @@ async fn assert_job_resumes(mut user: User, job: &str) {
     let job = &service.jobs()[0];
     assert!(job.polls > 0 && job.downloads > 0 && !job.is_deleted, "{job:?}");
     assert_eq!(task["cost"], json!({ "calls": 1, "usd": 0.4 }));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_concurrent_jobs_of_cc9e435f_resume_from_their_journals() {
+    assert_concurrent_jobs_resume(user_with(team::FOLDER)).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_concurrent_jobs_of_cc9e435f_resume_from_their_backup() {
+    let user = user_with_restored(team::FOLDER);
+    fs::remove_dir_all(user.path("paid-jobs")).unwrap();
+    assert_concurrent_jobs_resume(user).await;
+}
+
+async fn assert_concurrent_jobs_resume(mut user: User) {
+    const ADDRESS: &str = "127.0.0.1:26996";
+    let service = MockService::start(meshy::API, user.read("gem.glb"));
+    for job in ["job-7", "job-8", "job-9"] {
+        service.add_job(job);
+    }
+    expose(&service, ADDRESS).await;
+    user.set_variable("MESHY_API_KEY", KEY);
+
+    let generator = format!("--generator meshy@http://{ADDRESS} --name meshy");
+    let mut network =
+        user.serve(&format!("--no-worker --policy policy.json --paid-jobs paid-jobs {generator}"));
+    until(|| service.jobs().iter().all(|job| job.downloads > 0) || !service.paid_requests().is_empty());
+    let batch = network.client(team::API_KEY).get(team::OPEN_BATCH).unwrap();
+    network.process.kill();
+
+    assert!(service.paid_requests().is_empty(), "{:?}", service.paid_requests());
+    assert_eq!(batch["cost"]["calls"], 3);
+}
+
+/// Makes the mock reachable at the address that the release used.
+async fn expose(service: &MockService, address: &str) {
+    let bind = async || TcpListener::bind(address).await.ok();
+    let listener = until_async(&format!("{address} is free"), bind).await;
+    tokio::spawn(forward_connections(listener, service.url()));
 }
 
 /// A count would not show a new submission, because the server may empty the trash at the same time.

@@ -18,6 +18,7 @@ use sn17_aws::settings::key_secret;
 use sn17_core::ledger::LoadSpec;
 use sn17_core::state::Key;
 use sn17_core::{TaskId, UnixMs};
+use sn17_domain::model::slowdown::Slowdown;
 use sn17_domain::model::stored;
 use sn17_domain::model::task::metadata::TaskMetadata;
 use sn17_http::{AdminKey, HttpOptions};
@@ -234,10 +235,80 @@ async fn the_table_of_89c9da34_keeps_its_open_paid_job() {
     assert_eq!(stack.order_again("released-aws-6", &order).await["id"], PAID);
 }
 
+/// The same network with a retry, an interrupted vote, cancellations, deletions and two concurrent paid jobs.
+const WITH_PENDING_WORK: Release =
+    Release { folder: "cc9e435f-aws", now: UnixMs(1_799_070_940_689), ..WITH_BATCHES };
+
+#[tokio::test]
+async fn the_table_of_cc9e435f_opens_whole() {
+    const RETRIED: &str = "01a2e0f2-0253-747b-9252-34109a5c4117";
+    let stack = Stack::load(WITH_PENDING_WORK).await;
+
+    for (path, file, pointer) in [
+        ("/v1/tasks/01a2d5ce-408d-7a87-83cb-41c5a514e01d", "warned-task", ""),
+        ("/v1/tasks/01a2d5cf-39a7-7a00-8d4a-e064999998a1", "chosen-task", ""),
+        ("/v1/tasks/01a2d5ce-a90b-7562-ac98-acb43a4f9b58", "views-task", ""),
+        ("/v1/tasks/01a2d5cd-65d7-7d53-a54f-0f0d7bd6c1f6", "trashed-task", ""),
+        ("/v1/tasks/01a2e0f2-0527-7cc9-88a4-18408c96a5f0", "voted-task", ""),
+        ("/v1/tasks", "tasks", ""),
+        ("/v1/batches", "batches", ""),
+        ("/v1/batches/77a5718b40fee018/assets", "assets", ""),
+        ("/v1/batches/3b8b65185bcb2781/assets", "garden-assets", ""),
+        ("/v1/generators", "generators", ""),
+        ("/v1/usage", "usage", "/cost"),
+        ("/admin/library", "library", ""),
+        ("/admin/teams", "teams", "/teams"),
+        ("/admin/miners", "miners", "/people"),
+        ("/admin/miners", "miners", "/costs"),
+    ] {
+        stack.assert_answers_as_released(path, file, pointer).await;
+    }
+    let result = stack.sha256_of(&format!("/get_result?id={RETRIED}")).await;
+    assert_eq!(result, "04cfd9015899b8735c7bd47d21950447a8043da62e1991beefc7d643f7802375");
+    let source_mesh = stack.sha256_of(&format!("/v1/tasks/{RETRIED}/results/1/original.glb")).await;
+    assert_eq!(source_mesh, "b099e2bf553e5b1e113c0732363d5db6a5d57cfc8d1178761da4aa227472587c");
+}
+
+#[tokio::test]
+async fn the_table_of_cc9e435f_keeps_its_open_paid_jobs() {
+    const PAID: [&str; 2] = ["01a2e0f4-7b45-7cd0-87c4-265d6dd2c999", "01a2e0f4-8403-77f8-b694-3ddba8aed071"];
+    let stack = Stack::load(WITH_PENDING_WORK).await;
+
+    let generator = stack.app.record::<GeneratorState>("meshy").await.unwrap().unwrap();
+    let open_jobs: BTreeSet<String> = generator.open_jobs.iter().map(TaskId::to_string).collect();
+    assert_eq!(open_jobs, BTreeSet::from(PAID.map(str::to_owned)));
+    let journals = json!(generator.files).to_string();
+    assert!(journals.contains("job-7") && journals.contains("job-8"), "a journal is lost");
+
+    let order = json!({ "prompt": "a green folding chair", "name": "Open job one", "miners": ["meshy"], "results": 1 });
+    assert_eq!(stack.order_again("released-aws-7-one", &order).await["id"], PAID[0]);
+}
+
+#[tokio::test]
+async fn the_sweep_finishes_the_interrupted_vote_of_cc9e435f() {
+    let now = WITH_PENDING_WORK.now.plus_secs(60);
+    let stack = Stack::load(Release { now, ..WITH_PENDING_WORK }).await;
+    assert_eq!(stack.ledger.list_records(now, "pending-work").await.unwrap().len(), 1);
+
+    stack.app.sweep().await.unwrap();
+    assert!(stack.ledger.list_records(now, "pending-work").await.unwrap().is_empty());
+}
+
+#[tokio::test]
+async fn the_slowdown_of_cc9e435f_is_read() {
+    let release = Release { now: UnixMs(1_799_070_875_424), ..WITH_PENDING_WORK };
+    let stack = Stack::load_rows(release, &["table.jsonl", "competition-rows.jsonl"]).await;
+
+    let slowdown = stack.app.record::<Slowdown>("only").await.unwrap().unwrap();
+    assert_eq!(slowdown.backlog, 42);
+    assert!((slowdown.cooldown_factor - 1.039_835).abs() < 1e-6, "{slowdown:?}");
+}
+
 /// This version's routes over a release's table and bucket.
 struct Stack {
     release: Release,
     app: Arc<App>,
+    ledger: Arc<dyn Ledger>,
     router: Router,
     files: TempDir,
     _s3: Strict,
@@ -245,6 +316,10 @@ struct Stack {
 
 impl Stack {
     async fn load(release: Release) -> Self {
+        Self::load_rows(release, &["table.jsonl"]).await
+    }
+
+    async fn load_rows(release: Release, row_files: &[&str]) -> Self {
         let files = tempfile::tempdir().unwrap();
         let root = files.path();
         sn17_test_support::fixtures::unpack_released(release.folder, root);
@@ -252,7 +327,9 @@ impl Stack {
         let client = Engine::dynoxide().await.client(dynamo::http());
         let table = dynamo::table_name();
         dynamo::create_table(&client, &table).await;
-        for line in fs::read_to_string(root.join("table.jsonl")).unwrap().lines() {
+        let rows: Vec<_> =
+            row_files.iter().map(|file| fs::read_to_string(root.join(file)).unwrap()).collect();
+        for line in rows.iter().flat_map(|rows| rows.lines()) {
             let item = parsed(line.as_bytes());
             let item = item["Item"]
                 .as_object()
@@ -279,7 +356,8 @@ impl Stack {
                 Embedded::memory(ManualClock::starting_at(now).clock(), Options::default()).unwrap(),
             ),
         };
-        assert_tasks_round_trip(&*ports.ledger, root).await;
+        let ledger = Arc::clone(&ports.ledger);
+        assert_tasks_round_trip(&*ledger, root).await;
         let policy = full_from_json(&fs::read_to_string(root.join("policy.json")).unwrap()).unwrap();
         let secret = key_secret(read(root, "stack.json")["ApiKeySecret"].as_str().unwrap());
         let validator = ss58::decode(release.validator).unwrap();
@@ -291,7 +369,7 @@ impl Stack {
             HttpOptions { admin_key: AdminKey::new(ADMIN_KEY.to_owned()), ..HttpOptions::default() };
         let app = Arc::new(app);
         let router = sn17_http::router(Arc::clone(&app), options);
-        Self { release, app, router, files, _s3: s3 }
+        Self { release, app, ledger, router, files, _s3: s3 }
     }
 
     /// Compares the part of an answer that a JSON `pointer` names with the same part of `expected/{file}.json`.
