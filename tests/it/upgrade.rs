@@ -8,6 +8,7 @@ mod batches;
 mod competitions;
 mod library;
 mod lists;
+mod newer_version;
 mod on_demand;
 mod paid_job;
 mod team;

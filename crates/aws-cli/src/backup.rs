@@ -19,7 +19,7 @@ use sn17_deploy::sn17::Sn17;
 use sn17_deploy::source::Source;
 use sn17_deploy::stack::Stack;
 use sn17_deploy::target::Target;
-use sn17_deploy::{edition, models, plan};
+use sn17_deploy::{edition, models, plan, table_format};
 use sn17_store::transfer::DumpWriter;
 use sn17_store::{Clock, Embedded, Options};
 use tempfile::NamedTempFile;
@@ -29,7 +29,7 @@ use crate::bucket::Bucket;
 use crate::cloud::Cloud;
 use crate::folder::{
     self, ADMIN_KEY, BLOBS, Checked, DUMP, HOTKEY, JUDGED_BY, POLICY, SCORED_BY, SECRET, SECRET_HASH,
-    STARTED_WITH, SUMS,
+    STARTED_WITH, SUMS, WRITTEN_BY,
 };
 use crate::generators;
 use crate::table::Table;
@@ -187,13 +187,16 @@ impl<'a> Network<'a> {
         })?;
         draft.write(DUMP, |file| Ok(dump.finish(file)?))?;
         sorting.close()?;
-        for (name, text) in &self.small_files {
+        let mut small_files = self.small_files.clone();
+        let writer = table_format::writer(&self.cloud.account, &self.table.name)?;
+        small_files.extend(writer.map(|version| (WRITTEN_BY, version)));
+        for (name, text) in &small_files {
             draft.write(name, |file| Ok(writeln!(file, "{text}")?))?;
         }
         let blobs = self.bucket.download(&draft.root.join(BLOBS), &draft.scratch, self.with_deleted)?;
         let items = progress.during("check", "opening the store as `serve` does", |_| draft.count_items())?;
         progress.during("check", "computing the checksums", |_| {
-            draft.seal(self.small_files.keys().copied(), &blobs)
+            draft.seal(small_files.keys().copied(), &blobs)
         })?;
         let checked =
             folder::check(sn17, &draft.root, progress).or_else(|error| draft.unseal().and(Err(error)))?;

@@ -22,6 +22,7 @@ pub(crate) const SECRET: &str = "api-key-secret";
 pub(crate) const SECRET_HASH: &str = "api-key-secret-hash";
 pub(crate) const STARTED_WITH: &str = "started-with";
 pub(crate) const SUMS: &str = "SHA256SUMS";
+pub(crate) const WRITTEN_BY: &str = "written-by";
 
 /// What the check says of a backup that can be restored.
 pub(crate) struct Checked {

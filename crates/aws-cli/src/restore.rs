@@ -21,13 +21,15 @@ use sn17_deploy::release::Release;
 use sn17_deploy::sn17::{FIRST_OWNER, SMOKE_OWNER};
 use sn17_deploy::source::Source;
 use sn17_deploy::stack::Stack;
-use sn17_deploy::{models, plan, policy};
+use sn17_deploy::{models, plan, policy, table_format};
 use sn17_domain::model::task::Retention;
 use sn17_store::transfer::Entry;
 
 use crate::bucket::Bucket;
 use crate::cloud::Cloud;
-use crate::folder::{self, ADMIN_KEY, BLOBS, HOTKEY, POLICY, POLICY_KIND, SCORED_BY, SECRET, SUMS, entries};
+use crate::folder::{
+    self, ADMIN_KEY, BLOBS, HOTKEY, POLICY, POLICY_KIND, SCORED_BY, SECRET, SUMS, WRITTEN_BY, entries,
+};
 use crate::table::Table;
 use crate::{generators, pause};
 
@@ -98,6 +100,7 @@ pub(crate) fn run(release: &Release, RestoreArgs { backup, mut deploy }: Restore
         let earlier =
             earlier.filter(|earlier| (&earlier.backup, earlier.shards) == (&start.backup, start.shards));
         Bucket::new(cloud, stack.output("BucketName")?).upload(&backup.join(BLOBS), &blobs(&backup)?)?;
+        note_writer(cloud, table, &backup)?;
         fill(table, &backup, earlier.unwrap_or(start), progress)?;
         progress
             .during("queues", "sending the pending messages", |_| send_messages(cloud, &stack, &backup))?;
@@ -113,6 +116,13 @@ pub(crate) fn run(release: &Release, RestoreArgs { backup, mut deploy }: Restore
     );
     generators::advise_after_restore(&backup, &deployed.stack)?;
     deployed.conclude(account, progress)
+}
+
+/// Carries the backup's version into the table, so that the warning about newer data outlasts the restore.
+fn note_writer(cloud: &Cloud, table: &Table<'_>, backup: &Path) -> anyhow::Result<()> {
+    // Backups of releases up to 0.8.0 name no version.
+    let Ok(version) = fs::read_to_string(backup.join(WRITTEN_BY)) else { return Ok(()) };
+    table_format::note_writer(&cloud.account, &table.name, version.trim())
 }
 
 /// Stops all writes to a stack that is empty.

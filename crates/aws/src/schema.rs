@@ -28,7 +28,7 @@
 //! | backlog of the scoring queue, for hosts that cannot ask it | `X#backlog` | `X` | none |
 //! | workers that read the clients' queues | `X#backlog-consumers` | their kind | none |
 //! | the stack's settings, for the edges | `X#settings` | `X` | none |
-//! | store format, which only `sn17-aws` writes and reads | `X#format` | `X` | none |
+//! | store format · newest version that wrote the table; only for `sn17-aws` | `X#format` | `X` · `written-by` | none |
 //!
 //! Attributes: `v` the value as JSON, `rev` its revision, `did` the decision that wrote it, `exp` when it counts as
 //! absent (milliseconds), `ttl` when DynamoDB may delete it (seconds, rounded up), `fx` the effects of that write

@@ -91,7 +91,7 @@ impl<'a> Plan<'a> {
         }
         let present = find_stack()?;
         match &present {
-            Some(present) => table_format::check(account, present)?,
+            Some(present) => table_format::check(account, present, progress)?,
             None => target::check_new_stack_name(stack, &account.region)?,
         }
         progress.say(
@@ -177,6 +177,7 @@ impl<'a> Plan<'a> {
         sam::deploy(account, Change { stack, template, parameters: &parameters, bucket }, progress)?;
         let stack = Stack::get(account, stack)?;
         table_format::write(account, &stack, table_format::FORMAT)?;
+        table_format::note_writer(account, &stack.output("TableName")?, table_format::OWN_VERSION)?;
         if is_prod(&self.parameters) || self.parameters.before().as_ref().is_some_and(is_prod) {
             stack.protect(account, is_prod(&self.parameters))?;
         }

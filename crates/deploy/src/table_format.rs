@@ -1,19 +1,24 @@
-//! The row that records the store format of a stack's table.
+//! The rows that record the store format of a stack's table, and the newest sn17 version that has written to the table.
 //!
-//! Only the operator's commands read the row, so functions and edges of two releases can share a table during an update.
-//! The row is deliberately neither an item nor a record: `sn17-aws` 0.5.0 and 0.6.0 refuse to back up a table with an unknown
+//! Only the operator's commands read the rows, so functions and edges of two releases can share a table during an update.
+//! The rows are deliberately neither items nor records: `sn17-aws` 0.5.0 and 0.6.0 refuse to back up a table with an unknown
 //! kind of row, and would otherwise label newer data with their own format.
 
 use anyhow::Context;
-use serde_json::json;
+use semver::Version;
+use serde_json::{Value, json};
 
 use crate::account::Account;
+use crate::progress::Progress;
 use crate::stack::Stack;
 
 /// Equals `sn17_store::FORMAT`, which `sn17-aws` asserts. xtask uses this crate and must not wait for the store to compile.
 pub const FORMAT: u8 = 7;
 pub const PARTITION: &str = "X#format";
 const SORT: &str = "X";
+/// The version has its own row, because releases up to 0.8.0 replace the format's row at each deployment.
+const WRITER_SORT: &str = "written-by";
+pub(crate) const OWN_VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// Fails unless this release can read a table whose row has the value `format`.
 pub fn ensure_supported(table: &str, format: &str) -> anyhow::Result<()> {
@@ -26,16 +31,70 @@ pub fn ensure_supported(table: &str, format: &str) -> anyhow::Result<()> {
 }
 
 /// Fails if a release with a later format has deployed the stack. Tables up to format 6 have no row.
-pub(crate) fn check(account: &Account, stack: &Stack) -> anyhow::Result<()> {
+/// Warns if a newer version with the same format has written to the table.
+pub(crate) fn check(account: &Account, stack: &Stack, progress: Progress) -> anyhow::Result<()> {
     // A stack whose creation did not finish has no outputs, and no data.
     let Ok(table) = stack.output("TableName") else { return Ok(()) };
-    let key = json!({ "pk": { "S": PARTITION }, "sk": { "S": SORT } });
-    let request = json!({ "TableName": table, "Key": key, "ConsistentRead": true });
+    if let Some(format) = read_row(account, &table, SORT)?["v"]["S"].as_str() {
+        ensure_supported(&table, format)?;
+    }
+    if let Some(writer) = writer(account, &table)?.filter(|writer| is_newer(writer, OWN_VERSION)) {
+        progress.say("warning", &downgrade_warning(&table, &writer));
+    }
+    Ok(())
+}
+
+/// The newest version that has written to the table. Releases up to 0.8.0 record none.
+pub fn writer(account: &Account, table: &str) -> anyhow::Result<Option<String>> {
+    Ok(read_row(account, table, WRITER_SORT)?["version"]["S"].as_str().map(str::to_owned))
+}
+
+/// Records that `version` has written to the table. The recorded version never decreases, so that the warning repeats.
+pub fn note_writer(account: &Account, table: &str, version: &str) -> anyhow::Result<()> {
+    if !replaces_writer(version, writer(account, table)?.as_deref()) {
+        return Ok(());
+    }
+    let mut item = key(WRITER_SORT);
+    // Released versions of `sn17-aws` expect the format in every row of this partition.
+    item["v"] = json!({ "S": FORMAT.to_string() });
+    item["version"] = json!({ "S": version });
+    account
+        .sdk
+        .call("dynamodb", "put_item", json!({ "TableName": table, "Item": item }))
+        .with_context(|| format!("cannot record the version in the table {table}: run the command again"))?;
+    Ok(())
+}
+
+fn replaces_writer(version: &str, recorded: Option<&str>) -> bool {
+    Version::parse(version).is_ok() && !recorded.is_some_and(|recorded| is_newer(recorded, version))
+}
+
+fn is_newer(version: &str, other: &str) -> bool {
+    matches!((Version::parse(version), Version::parse(other)), (Ok(version), Ok(other)) if version > other)
+}
+
+fn downgrade_warning(table: &str, writer: &str) -> String {
+    format!(
+        "sn17 {writer} has written to the table {table}, and this is the older sn17 {OWN_VERSION}, which may ignore or \
+         misread newer data, such as an unfinished cancellation or a cost: deploy sn17 {writer} or later, or restore a \
+         backup from before the upgrade into a new stack. To accept the risk and end this warning, run `aws dynamodb \
+         delete-item --table-name {table} --key '{}'`",
+        key(WRITER_SORT)
+    )
+}
+
+fn key(sort: &str) -> Value {
+    json!({ "pk": { "S": PARTITION }, "sk": { "S": sort } })
+}
+
+/// Returns null if the table has no such row.
+fn read_row(account: &Account, table: &str, sort: &str) -> anyhow::Result<Value> {
+    let request = json!({ "TableName": table, "Key": key(sort), "ConsistentRead": true });
     let response = account
         .sdk
         .call("dynamodb", "get_item", request)
         .with_context(|| format!("cannot read the format of the table {table}"))?;
-    response["Item"]["v"]["S"].as_str().map_or(Ok(()), |format| ensure_supported(&table, format))
+    Ok(response["Item"].clone())
 }
 
 pub fn write(account: &Account, stack: &Stack, format: u8) -> anyhow::Result<()> {
@@ -51,6 +110,21 @@ pub fn write(account: &Account, stack: &Stack, format: u8) -> anyhow::Result<()>
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_recorded_version_only_rises() {
+        assert!(replaces_writer("0.9.0", None));
+        assert!(replaces_writer("0.9.0", Some("damaged")));
+        assert!(replaces_writer("0.10.0", Some("0.9.0")));
+        assert!(!replaces_writer("0.9.0", Some("0.10.0")));
+        assert!(!replaces_writer("damaged", Some("0.9.0")));
+    }
+
+    #[test]
+    fn the_warning_names_the_row_to_delete() {
+        let command = r#"--table-name tasks --key '{"pk":{"S":"X#format"},"sk":{"S":"written-by"}}'"#;
+        assert!(downgrade_warning("tasks", "99.0.0").contains(command));
+    }
 
     #[test]
     fn later_and_unreadable_formats_are_refused() {

@@ -6,6 +6,7 @@ mod judge_choice;
 mod kind;
 mod owner;
 mod small_files;
+mod writer;
 
 use std::ffi::OsString;
 use std::io::ErrorKind;
@@ -33,6 +34,7 @@ use kind::{BEGIN_ANEW, Kind};
 pub use kind::{DUMP, RESTORING, inside};
 pub use owner::Leftovers;
 use small_files::STARTED_WITH;
+use writer::WRITTEN_BY;
 
 pub const LEDGER: &str = "ledger";
 pub const BLOBS: &str = "blobs";
@@ -48,7 +50,7 @@ const SECRET: &str = "api-key-secret";
 const SECRET_HASH: &str = "api-key-secret-hash";
 const TLS: &str = "tls";
 /// What a backup has of a data folder besides the store, as far as it is there.
-pub const COPIED: [&str; 12] = [
+pub const COPIED: [&str; 13] = [
     ADMIN_KEY,
     SECRET,
     SECRET_HASH,
@@ -60,6 +62,7 @@ pub const COPIED: [&str; 12] = [
     STARTED_WITH,
     TLS,
     HOTKEY,
+    WRITTEN_BY,
     BLOBS,
 ];
 const RUNBOOK: &str = "docs/runbooks/damaged-store.md";
@@ -68,7 +71,7 @@ const RUNBOOK: &str = "docs/runbooks/damaged-store.md";
 #[derive(Clone, Debug)]
 pub struct DataFolder {
     root: PathBuf,
-    /// Whether a secret or a hotkey that is missing is written.
+    /// Whether a missing secret or hotkey, and the note of this version, are written.
     makes_secrets: bool,
 }
 

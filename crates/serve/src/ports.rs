@@ -34,7 +34,9 @@ pub(crate) fn open_store(
     clock: sn17_store::Clock,
     options: Options,
 ) -> anyhow::Result<Embedded> {
-    Embedded::open(&folder.ledger(), clock, options).context("cannot open the store")
+    let store = Embedded::open(&folder.ledger(), clock, options).context("cannot open the store")?;
+    folder.note_writer();
+    Ok(store)
 }
 
 pub(crate) fn open_ports(folder: &DataFolder, store: &Embedded, policy: &Policy) -> anyhow::Result<Opened> {

@@ -39,8 +39,21 @@ fn a_released_network_stays_on_demand_until_a_competition_is_named() {
     operator.succeeds("sn17-aws deploy --no-smoke --competition --policy limit.json", "a competition");
     assert_eq!(policy(&operator).get("on_demand"), None);
 
+    assert_newer_writer_is_remembered(&operator);
+
     // A backup would label a later release's rows with this release's format.
     let later = table_format::FORMAT + 1;
     table_format::write(&operator.account, &operator.stack(), later).unwrap();
     operator.fails("sn17-aws backup later", &format!("has format {later}"));
+}
+
+fn assert_newer_writer_is_remembered(operator: &Operator) {
+    const WARNING: &str = "sn17 99.0.0 has written to the table";
+    let table = operator.stack().output("TableName").unwrap();
+    assert_eq!(operator.read("back/written-by").trim(), env!("CARGO_PKG_VERSION"));
+
+    table_format::note_writer(&operator.account, &table, "99.0.0").unwrap();
+    operator.succeeds("sn17-aws deploy --no-smoke", WARNING);
+    assert_eq!(table_format::writer(&operator.account, &table).unwrap().as_deref(), Some("99.0.0"));
+    operator.succeeds("sn17-aws backup newer", "sn17 99.0.0 has written to the store in newer");
 }

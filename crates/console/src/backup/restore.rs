@@ -49,6 +49,9 @@ pub fn restore(args: &RestoreArgs) -> anyhow::Result<()> {
     let stop = Stop::listen(&runtime);
     let left = "nothing is restored";
     let (sums, mut contents, findings) = stop.explain(examine(backup, &stop), left)?;
+    if let Some(warning) = DataFolder::at(backup).newer_backup_warning() {
+        eprintln!("warning: {warning}");
+    }
     let (backup_shown, data_shown) = (backup.display(), data.display());
     if args.dry_run {
         let sentences = [format!("{backup_shown} is complete"), format!("{backup_shown} can be restored")];
