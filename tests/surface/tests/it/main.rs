@@ -14,4 +14,5 @@ mod serde_types;
 mod source;
 mod templates;
 mod variables;
+mod version;
 mod words;
