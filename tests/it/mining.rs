@@ -180,7 +180,9 @@ async fn sb_2_sb_4_an_empty_result_is_free_and_a_false_consent_is_not(host: Host
         server.synapse(request).await
     });
     let other_format = other_format.await;
-    succeeded(&other_format, "Rejected: compression must be 2 (SPZ)");
+    let remedy =
+        "convert a PLY, GLB or standard SPZ file with `sn17 spz convert INPUT result.spz --to network`";
+    succeeded(&other_format, &format!("Rejected: compression must be 2 (SPZ); {remedy}"));
     assert_eq!(other_format.json()["feedback"]["validation_failed"], true);
 }
 

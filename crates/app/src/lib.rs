@@ -67,7 +67,7 @@ pub use miners::pull::{AssignedTask, PullAnswer, Sender};
 pub use miners::registration::{RefreshError, Refreshed};
 pub use miners::source_meshes::{Announcement, SourceMeshError};
 pub use miners::submissions::committing::SubmitNotes;
-pub use miners::submissions::{SubmitAnswer, SubmitError, SubmitOutcome, TakenSubmission};
+pub use miners::submissions::{CONVERSION_ADVICE, SubmitAnswer, SubmitError, SubmitOutcome, TakenSubmission};
 pub use operations::network_info::NetworkInfo;
 pub use operations::policy_kind::{PolicyKind, PolicyTraces};
 pub use operations::public_url::PublicUrl;

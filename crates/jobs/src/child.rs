@@ -317,9 +317,30 @@ impl Answers {
 
 /// Accepts only the network's own container, since clients are served the file unchanged.
 fn check_container(splat: &[u8]) -> Result<(), String> {
-    let info = sn17_splat::inspect(splat).map_err(|error| error.to_string())?;
-    if info.format == Format::Spz(Container::Network) {
-        return Ok(());
+    if !matches!(Format::detect(splat), Ok(Format::Spz(Container::Network))) {
+        return Err(format!(
+            "it is not SPZ in one zstd frame (compression 2); {}",
+            sn17_app::CONVERSION_ADVICE
+        ));
     }
-    Err("it is not SPZ in one zstd frame (compression 2)".to_owned())
+    sn17_splat::inspect(splat).map(drop).map_err(|error| error.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use sn17_splat::Export;
+    use sn17_splat::procedural::{Quality, object};
+
+    use super::*;
+
+    #[test]
+    fn a_result_in_another_format_is_rejected_with_the_command_that_converts_it() {
+        let robot = object("a red robot", Quality::Noisy, 17);
+        assert_eq!(check_container(&Export::Network.encode(&robot).unwrap()), Ok(()));
+        for format in [Export::SpzV2, Export::SpzV4, Export::Ply, Export::Glb] {
+            let reason = check_container(&format.encode(&robot).unwrap()).unwrap_err();
+            assert!(reason.ends_with("`sn17 spz convert INPUT result.spz --to network`"), "{reason}");
+            assert!(reason.len() <= sn17_core::verdicts::TEXT_BYTES_MAX, "history would cut off {reason}");
+        }
+    }
 }

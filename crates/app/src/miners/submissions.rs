@@ -26,6 +26,10 @@ use crate::process::pace::{note_hopeless, note_wait, pace_ms};
 use crate::roster::identity_of;
 use intake::{Intake, Received};
 
+/// Ends each reason for rejecting a result in the wrong format.
+pub const CONVERSION_ADVICE: &str =
+    "convert a PLY, GLB or standard SPZ file with `sn17 spz convert INPUT result.spz --to network`";
+
 /// Why a submission is refused without feedback.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum SubmitError {

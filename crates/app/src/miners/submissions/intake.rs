@@ -11,8 +11,8 @@ use sn17_wire::consent;
 use sn17_wire::dendrite::VerifiedDendrite;
 use sn17_wire::submission::{ScanLimits, SubmissionFields, SubmissionScanner};
 
-use super::SubmitError;
 use super::staging::Stage;
+use super::{CONVERSION_ADVICE, SubmitError};
 use crate::App;
 use crate::files::input_images::prompt_text;
 use crate::files::upload::SplatUpload;
@@ -205,10 +205,12 @@ impl<'a> Intake<'a> {
 /// Why a payload is refused without being read: an unsupported format or compression. None if both are supported.
 fn refusal(fields: &SubmissionFields) -> Option<String> {
     if fields.data_format != DATA_FORMAT {
-        return Some(format!("data_format must be {DATA_FORMAT}"));
+        return Some(format!(
+            "data_format must be {DATA_FORMAT}, although the file is SPZ; {CONVERSION_ADVICE}"
+        ));
     }
     if fields.compression != COMPRESSION {
-        return Some(format!("compression must be {COMPRESSION} (SPZ)"));
+        return Some(format!("compression must be {COMPRESSION} (SPZ); {CONVERSION_ADVICE}"));
     }
     None
 }
