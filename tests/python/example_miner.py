@@ -15,6 +15,7 @@ from bittensor.sp_core import Keypair
 
 sys.path.insert(0, str(Path(__file__).parents[2] / "docs/miners/python-miner"))
 
+import mining_page
 import sn17_miner
 from deployment import Deployment
 from runner import Runner
@@ -94,13 +95,15 @@ def main(folder: str) -> int:
         server = Deployment(Path(outputs), worker, redirector, Path(folder), [address])
     else:
         server = Server(os.environ["SN17_BIN"], Path(folder), VALIDATOR, [address], {}, simulate=True)
-    print(f"\nrunning {1 if outputs else 3} tests", flush=True)
+    print(f"\nrunning {1 if outputs else 3 + len(mining_page.TESTS)} tests", flush=True)
     with server:
         server.script_verdict(hotkey=address, score=0.9)
         runner.run(example_miner_submits_a_result, server, folder, server=server)
         if not outputs:
             runner.run(example_miner_obeys_its_cooldown_after_a_restart, server, folder, server=server)
             runner.run(example_miner_survives_failures, wallet)
+    if not outputs:
+        mining_page.run(runner, os.environ["SN17_BIN"], Path(folder) / "page", VALIDATOR)
     return runner.finish()
 
 

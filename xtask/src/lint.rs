@@ -142,6 +142,7 @@ fn check_python(workspace: &Workspace) -> anyhow::Result<()> {
             "../../tests/clients/meshes.py",
             "../../tests/cloudflare",
             "../../tests/generators",
+            "../../tests/python/mining_page.py",
             "../bench/hosted_speed.py",
         ]);
         command.current_dir(workspace.root.join("tools/aws-emulator"));

@@ -32,7 +32,10 @@ class Task:
 
 
 def generate(task: Task) -> bytes:
-    """REPLACE THIS FUNCTION. Returns an SPZ file for the task, or no bytes to skip the task."""
+    """REPLACE THIS FUNCTION. Returns an SPZ file for the task, or no bytes to skip the task.
+
+    The file must be in the network's variant of SPZ: `sn17 spz convert INPUT result.spz --to network`.
+    """
     return Path("result.spz").read_bytes()
 
 
