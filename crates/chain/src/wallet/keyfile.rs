@@ -59,9 +59,12 @@ pub enum KeyfileError {
     /// Neither UTF-8 nor marked as UTF-16.
     #[error("it is not a text file")]
     NotText,
-    /// Not JSON, or not an object with the expected members.
-    #[error("it is not a Bittensor hotkey file")]
-    NotJson(#[from] serde_json::Error),
+    /// Not JSON, or not an object with the expected members. Serde's error is left out, because it may quote the secret.
+    #[error(
+        "it is not a Bittensor hotkey file (line {line}, column {column}); pass a JSON file with a secretSeed, privateKey \
+         or secretPhrase field"
+    )]
+    NotJson { line: usize, column: usize },
     /// An export of polkadot-js or of a browser wallet.
     #[error(
         "it is an export of a browser wallet; create a hotkey file from its mnemonic with: BT_WALLET=WALLET btcli wallet \
@@ -126,7 +129,8 @@ pub(crate) fn parse(content: &[u8]) -> Result<Keypair, KeyfileError> {
     if let Some((_, format)) = OLD_FORMATS.iter().find(|(start, _)| text.starts_with(start)) {
         return Err(KeyfileError::OldFormat(format));
     }
-    let file: Keyfile = serde_json::from_str(text)?;
+    let file: Keyfile = serde_json::from_str(text)
+        .map_err(|error| KeyfileError::NotJson { line: error.line(), column: error.column() })?;
     if let Some(kind) = file.crypto_type.filter(|kind| *kind != SR25519) {
         return Err(KeyfileError::ForeignKind(kind));
     }
@@ -171,7 +175,7 @@ impl Keyfile {
     fn owner(&self) -> Result<Option<Hotkey>, KeyfileError> {
         if let Some(address) = written(&self.ss58_address) {
             let owner = ss58::decode(address);
-            let trouble = |error| KeyfileError::Unusable(format!("its ss58Address {address}: {error}"));
+            let trouble = |error| KeyfileError::Unusable(format!("its ss58Address is invalid: {error}"));
             return owner.map(Some).map_err(trouble);
         }
         let Some(digits) = written(&self.public_key) else { return Ok(None) };
@@ -306,7 +310,10 @@ mod tests {
                 json!({ "secretSeed": PHRASE_SEED, "ss58Address": ALICE }).to_string(),
                 "does not belong to its secretSeed",
             ),
-            (json!({ "secretSeed": PHRASE_SEED, "ss58Address": "5Grw" }).to_string(), "ss58Address 5Grw"),
+            (
+                json!({ "secretSeed": PHRASE_SEED, "ss58Address": "5Grw" }).to_string(),
+                "ss58Address is invalid",
+            ),
             (json!({ "secretSeed": "0x12" }).to_string(), "secretSeed is not 64 hex digits"),
             (
                 json!({ "privateKey": format!("0x{}", "ff".repeat(64)) }).to_string(),
