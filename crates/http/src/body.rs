@@ -142,6 +142,11 @@ pub(crate) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Refusal> {
     serde_json::from_str(&text).map_err(|error| malformed(&shape::describe(&error, &text)))
 }
 
+/// The refusal of a body that a parser outside this module has failed on. Like [`parse`], it repeats no value of the wrong type.
+pub(crate) fn malformed_json(error: &serde_json::Error, body: &[u8]) -> Refusal {
+    malformed(&shape::describe(error, &String::from_utf8_lossy(body)))
+}
+
 fn malformed(cause: &str) -> Refusal {
     Refusal::bad_request("malformed_body", format!("malformed JSON: {cause}"))
 }

@@ -280,6 +280,10 @@ fn invalid_json(body: &[u8], cause: &str) -> ClientError {
 /// The parser's error, and what has probably led to it.
 fn explained(text: &str, error: &serde_json::Error) -> String {
     const IN_A_FILE: &str = "write the JSON to a file and send it with `--data-binary @FILE`";
+    // Such an error repeats the value.
+    if error.to_string().starts_with("invalid type: ") && text::may_begin_with_key(text.as_bytes()) {
+        return format!("a value has the wrong type at line {} column {}", error.line(), error.column());
+    }
     let text = text.trim_start();
     let inside = text.trim_start_matches(['\'', '{', ' ', '\r', '\n', '\t']);
     if text.starts_with('@') {

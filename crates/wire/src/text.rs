@@ -1,9 +1,19 @@
 //! Text that people write on their machines: with or without a byte-order mark, in UTF-8 or UTF-16.
 
 use std::borrow::Cow;
+use std::ops::RangeInclusive;
 
 /// Maximum number of characters, or bytes if it is no text, that [`beginning`] shows.
 const SHOWN_MAX: usize = 40;
+/// Number of bytes that are searched for a key. They hold a whole mnemonic that starts in the shown part, even in UTF-16.
+const SEARCHED_BYTES: usize = 512;
+/// Parts of the names that files give their keys, and the first bytes of an encrypted wallet, in lower case.
+const KEY_MARKS: [&str; 6] = ["key", "mnemonic", "password", "secret", "token", "$nacl"];
+/// Minimum length of a word with a digit that may be a key.
+const KEY_CHARS_MIN: usize = 16;
+/// Minimum number of words in a mnemonic, and the number of letters in each.
+const MNEMONIC_WORDS_MIN: usize = 12;
+const MNEMONIC_LETTERS: RangeInclusive<usize> = 3..=8;
 
 /// The bytes are neither UTF-8 nor UTF-16.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -50,9 +60,12 @@ fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16, mark_bytes: usize) -> Result<Co
 }
 
 /// How a text or other data begins, on one line, for an error message. Control characters and other invisible ones are
-/// escaped.
+/// escaped. Data that may begin with a key or a password is replaced by a note.
 #[must_use]
 pub fn beginning(bytes: &[u8]) -> String {
+    if may_begin_with_key(bytes) {
+        return "(not shown, because it may contain a key)".to_owned();
+    }
     let mut shown = String::new();
     let is_cut = match decode(bytes) {
         Ok(text) => {
@@ -81,9 +94,50 @@ pub fn beginning(bytes: &[u8]) -> String {
     shown
 }
 
+/// Errs towards yes, which only costs an error its excerpt.
+pub(crate) fn may_begin_with_key(bytes: &[u8]) -> bool {
+    // Without the zero bytes, UTF-16 reads as ASCII.
+    let start: Vec<u8> = bytes.iter().copied().take(SEARCHED_BYTES).filter(|byte| *byte != 0).collect();
+    let start = String::from_utf8_lossy(&start).to_ascii_lowercase();
+    let mut tokens =
+        start.split(|character: char| !character.is_ascii_alphanumeric() && !"+/-_".contains(character));
+    let words: Vec<&str> = start
+        .split(|character: char| !character.is_ascii_alphabetic())
+        .filter(|word| !word.is_empty())
+        .collect();
+    KEY_MARKS.iter().any(|mark| start.contains(mark))
+        || tokens.any(may_be_key)
+        || words.windows(MNEMONIC_WORDS_MIN).any(may_be_mnemonic)
+}
+
+fn may_be_key(token: &str) -> bool {
+    token.len() >= KEY_CHARS_MIN && token.contains(|character: char| character.is_ascii_digit())
+}
+
+fn may_be_mnemonic(words: &[&str]) -> bool {
+    words.iter().all(|word| MNEMONIC_LETTERS.contains(&word.len()))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn what_may_be_a_key_is_not_shown() {
+        let eleven = "bottom drive obey lake curtain smoke basket hold race lonely fit";
+        for (text, is_shown) in [
+            (eleven, true),
+            (&format!("{eleven} walk"), false),
+            (&format!("{eleven} on"), true),
+            ("fac7959dbfe72f0", true),
+            ("fac7959dbfe72f05", false),
+            ("PASSWORD=tulip", false),
+        ] {
+            for bytes in [text.as_bytes().to_vec(), utf16_of(text, u16::to_le_bytes)] {
+                assert_eq!(beginning(&bytes).starts_with(&text[..10]), is_shown, "{text}");
+            }
+        }
+    }
 
     fn utf16_of(text: &str, bytes: fn(u16) -> [u8; 2]) -> Vec<u8> {
         text.encode_utf16().flat_map(bytes).collect()

@@ -108,6 +108,7 @@ async fn the_roster_is_shown_and_replaced() {
 
     for (body, words) in [
         ("{\"miners\":[]}".to_owned(), "malformed JSON: missing field `neurons`"),
+        ("\"a mnemonic\"".to_owned(), "malformed JSON: the body must be an object"),
         (body.replace(&address(9), &address(2)), "uid 7 or its hotkey occurs twice"),
         (" ".repeat((256 << 10) + 1), "body is larger than 262144 bytes"),
     ] {

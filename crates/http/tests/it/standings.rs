@@ -119,9 +119,14 @@ async fn malformed_standings_are_refused_and_change_nothing() {
     });
     let miners: Vec<Value> = miners.collect();
     for (path, body, status, words) in [
-        (PATH, String::new(), 400, "malformed JSON: EOF"),
+        (PATH, String::new(), 400, "malformed JSON: the body is empty"),
         (PATH, with(&|all| all["version"] = json!(2)), 400, "version 2 of the standings is not supported"),
-        (PATH, with(&|all| all["miners"][0]["wins"] = json!(-1)), 400, "malformed JSON: invalid value"),
+        (
+            PATH,
+            with(&|all| all["miners"][0]["wins"] = json!(-1)),
+            400,
+            "malformed JSON: `miners[0].wins` must be",
+        ),
         (PATH, with(&|all| all["miners"][1] = all["miners"][0].clone()), 400, "uid 1 or its hotkey occurs"),
         (PATH, with(&|all| all["miners"] = json!(miners)), 400, "more than 32 miners in one request"),
         (PATH, " ".repeat((4 << 20) + 1), 413, "body is larger than 4194304 bytes"),

@@ -6,7 +6,7 @@ use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
-use sn17_wire::metagraph::{Metagraph, NEURONS_MAX};
+use sn17_wire::metagraph::{Metagraph, MetagraphError, NEURONS_MAX};
 use sn17_wire::ss58;
 
 use crate::refusal::Refusal;
@@ -62,8 +62,13 @@ async fn replace(State(server): State<Arc<Server>>, request: Request) -> Result<
         }
     }
     let body = body::read(&parts, body, &server.bodies, holder(&parts.extensions)).await?;
-    let neurons = Metagraph::read(&body.bytes)
-        .map_err(|error| Refusal::bad_request("malformed_body", error.to_string()))?;
+    let neurons = Metagraph::read(&body.bytes).map_err(|error| {
+        if let MetagraphError::Malformed(json) = &error {
+            body::malformed_json(json, &body.bytes)
+        } else {
+            Refusal::bad_request("malformed_body", error.to_string())
+        }
+    })?;
     let miners = neurons.len();
     server.app.apply_roster(neurons).await?;
     tracing::info!(miners, "metagraph applied");

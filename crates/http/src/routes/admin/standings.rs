@@ -6,7 +6,7 @@ use axum::extract::{Request, State};
 use axum::http::request::Parts;
 use axum::response::Response;
 use sn17_app::{RestoreMode, STANDINGS_PAGE_MAX};
-use sn17_wire::standings::{RestoreReply, RestoreRow, Standings};
+use sn17_wire::standings::{RestoreReply, RestoreRow, Standings, StandingsError};
 
 use crate::refusal::Refusal;
 use crate::reply::{json, parameter};
@@ -44,8 +44,13 @@ async fn restore(State(server): State<Arc<Server>>, request: Request) -> Result<
     let (parts, body) = request.into_parts();
     let mode = mode(&parts)?;
     let body = body::read(&parts, body, &server.bodies, holder(&parts.extensions)).await?;
-    let standings = Standings::read(&body.bytes)
-        .map_err(|error| Refusal::bad_request("malformed_body", error.to_string()))?;
+    let standings = Standings::read(&body.bytes).map_err(|error| {
+        if let StandingsError::Malformed(json) = &error {
+            body::malformed_json(json, &body.bytes)
+        } else {
+            Refusal::bad_request("malformed_body", error.to_string())
+        }
+    })?;
     if standings.miners.len() > STANDINGS_PAGE_MAX {
         let message = format!("more than {STANDINGS_PAGE_MAX} miners in one request: send them in parts");
         return Err(Refusal::bad_request("malformed_body", message));
