@@ -7,6 +7,7 @@
 extern crate sn17_program;
 
 mod check_generators;
+mod check_prompts;
 mod demo;
 mod help;
 mod hints;
@@ -115,6 +116,9 @@ enum Command {
     /// Check the hosted generators of an AWS stack, for `sn17-aws deploy`.
     #[command(hide = true)]
     CheckGenerators(check_generators::CheckGeneratorsArgs),
+    /// Check that a file of prompts is not a key file, for `sn17-aws deploy`.
+    #[command(hide = true)]
+    CheckPrompts(check_prompts::CheckPromptsArgs),
     /// Score splats for the process that started this one, over standard input and output.
     #[command(name = "worker", hide = true)]
     ScoringProcess(sn17_jobs::ChildArgs),
@@ -182,6 +186,7 @@ fn main() -> ExitCode {
         }
         Command::Manual(args) => manual::write(&args, Cli::command()),
         Command::CheckGenerators(args) => check_generators::run(&args),
+        Command::CheckPrompts(args) => check_prompts::run(&args),
         Command::ScoringProcess(args) => sn17_jobs::run_child(&args).map_err(Into::into),
     };
     log::flush();

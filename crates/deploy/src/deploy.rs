@@ -141,6 +141,9 @@ impl DeployArgs {
         self.check(&mut plan)?;
         let front = self.front.then(|| front::place(account, name, &self.subnets, progress)).transpose()?;
         let (sn17, own_hotkey) = (source.sn17(progress)?, account.secrets_folder(name)?.join("hotkey"));
+        if let Some(file) = &self.prompts {
+            sn17.check_prompts(file)?;
+        }
         let mut generators = self.choose_rules(&mut plan, preset_policy.as_deref(), &sn17)?;
         if self.defers_generators {
             generators = None;

@@ -49,6 +49,11 @@ impl Sn17 {
         Ok(serde_json::from_str::<Value>(&changes).context("`sn17 policy` did not print JSON")?.to_string())
     }
 
+    /// Fails if a file that is to be uploaded as prompts is a key file.
+    pub fn check_prompts(&self, file: &Path) -> anyhow::Result<()> {
+        answer(Command::new(&self.program).args(["check-prompts", "--"]).arg(file)).map(drop)
+    }
+
     /// Checks a list of hosted generators against this process's environment, which has their keys.
     pub(crate) fn check_generators<T: DeserializeOwned>(
         &self,

@@ -136,7 +136,7 @@ fn read_own(file: &Path) -> anyhow::Result<Preset> {
 }
 
 pub(crate) fn read_json<T: DeserializeOwned>(file: &Path) -> anyhow::Result<T> {
-    TextFile::read(file, FILE_BYTES_MAX)?.json()
+    TextFile::read_as(file, FILE_BYTES_MAX, "a preset or a workflow")?.json()
 }
 
 /// What to write if a value of `--generator` that is taken as an address was meant otherwise.

@@ -2,6 +2,7 @@
 
 mod bounded;
 pub mod columns;
+pub mod key_file;
 pub mod policy_file;
 pub mod table;
 mod text;

@@ -74,7 +74,7 @@ pub fn read_or_default(name: Option<&Path>) -> anyhow::Result<Policy> {
 }
 
 fn read_file(file: &Path) -> anyhow::Result<Request> {
-    let text = TextFile::read(file, WRITTEN_BYTES_MAX)?;
+    let text = TextFile::read_as(file, WRITTEN_BYTES_MAX, "a policy")?;
     let policy = sn17_wire::policy::full_from_json(text.as_str()).map_err(|error| {
         match unknown_name(&error.to_string()).and_then(|name| proposal(name, text.as_str())) {
             Some(words) => text.fault(&error, &words),

@@ -8,6 +8,7 @@ use anyhow::Context as _;
 use serde::de::DeserializeOwned;
 
 use crate::bounded::read_within;
+use crate::key_file::{self, may_hold_key};
 
 /// Size limit for files that a person writes, such as a policy or a key, in bytes.
 pub const WRITTEN_BYTES_MAX: u64 = 16 << 20;
@@ -15,6 +16,8 @@ pub const WRITTEN_BYTES_MAX: u64 = 16 << 20;
 pub const LIST_BYTES_MAX: u64 = 64 << 20;
 /// Number of characters that an error quotes before and after the place that it is about.
 const QUOTED_CHARS: usize = 40;
+/// What an error asks for in place of a key file, if the caller has not said.
+const ANOTHER_FILE: &str = "another file";
 
 /// Files that are not plain text although they may look like it, by their first bytes, and what to do about them.
 const FOREIGN: [(&[u8], &str); 6] = [
@@ -26,33 +29,59 @@ const FOREIGN: [(&[u8], &str); 6] = [
     (b"\0\0\xfe\xff", "it is UTF-32: save it as UTF-8"),
 ];
 
-/// A text file's content, with `\n` as its only line end.
+/// A text file's content, with `\n` as its only line end. Its errors quote nothing that may be a key.
 #[derive(Debug)]
 pub struct TextFile {
     file: PathBuf,
     text: String,
     is_utf8: bool,
+    /// The kind of file that the user should have passed. None if the file is meant to hold a secret.
+    expected: Option<&'static str>,
 }
 
 impl TextFile {
-    /// Reads a file of at most `bytes_max` bytes. The size of a larger one is noticed before it is read.
+    /// Reads a file that sn17 has written, of at most `bytes_max` bytes. The size of a larger one is noticed before it is read.
     pub fn read(file: &Path, bytes_max: u64) -> anyhow::Result<Self> {
-        Self::of(file, read_within(file, bytes_max)?)
+        Self::read_as(file, bytes_max, ANOTHER_FILE)
+    }
+
+    /// Reads a user's file in a format that a key file does not fit, such as a policy. `expected` names that format. A
+    /// valid file may also contain a key, so only the errors treat key files differently.
+    pub fn read_as(file: &Path, bytes_max: u64, expected: &'static str) -> anyhow::Result<Self> {
+        Self::decoded(file, read_within(file, bytes_max)?, expected)
+    }
+
+    /// Reads a user's list. Any text is a valid list, so a key file is refused before its lines are used.
+    pub fn read_list(file: &Path, bytes_max: u64, expected: &'static str) -> anyhow::Result<Self> {
+        Self::list_of(file, read_within(file, bytes_max)?, expected)
+    }
+
+    /// As [`read_list`](Self::read_list), for a file that has been read elsewhere. Errors name it as `file`.
+    pub fn list_of(file: &Path, bytes: Vec<u8>, expected: &'static str) -> anyhow::Result<Self> {
+        let list = Self::decoded(file, bytes, expected)?;
+        key_file::refuse(list.as_bytes(), expected)
+            .with_context(|| format!("cannot read {}", file.display()))?;
+        Ok(list)
     }
 
     /// The text of a file that has been read elsewhere. Errors name it as `file`.
     pub fn of(file: &Path, bytes: Vec<u8>) -> anyhow::Result<Self> {
-        let (text, is_utf8) = decode(bytes).with_context(|| format!("cannot read {}", file.display()))?;
-        Ok(Self { file: file.to_owned(), text, is_utf8 })
+        Self::decoded(file, bytes, ANOTHER_FILE)
+    }
+
+    fn decoded(file: &Path, bytes: Vec<u8>, expected: &'static str) -> anyhow::Result<Self> {
+        let (text, is_utf8) =
+            decode(bytes, expected).with_context(|| format!("cannot read {}", file.display()))?;
+        Ok(Self { file: file.to_owned(), text, is_utf8, expected: Some(expected) })
     }
 
     /// Reads a file that holds a secret, of which errors quote nothing.
     pub fn read_secret(file: &Path) -> anyhow::Result<Self> {
         let bytes = read_within(file, WRITTEN_BYTES_MAX)?;
-        let Ok((text, is_utf8)) = decode(bytes) else {
+        let Ok((text, is_utf8)) = decode(bytes, ANOTHER_FILE) else {
             anyhow::bail!("cannot read {}: it is not UTF-8 text", file.display());
         };
-        Ok(Self { file: file.to_owned(), text, is_utf8 })
+        Ok(Self { file: file.to_owned(), text, is_utf8, expected: None })
     }
 
     pub fn file(&self) -> &Path {
@@ -77,17 +106,22 @@ impl TextFile {
         serde_json::from_str(&self.text).map_err(|error| self.malformed(&error))
     }
 
-    /// An error of the JSON in this file, with its place and the text there.
+    /// An error of the JSON in this file, with its place, and the text there unless the file may hold a key.
     pub fn malformed(&self, error: &serde_json::Error) -> anyhow::Error {
-        let words = error.to_string();
-        let reason = words.rsplit_once(" at line ").map_or(words.as_str(), |(reason, _)| reason);
-        self.fault(error, &without_rust_type(reason))
+        self.fault(error, &reason_of(error))
     }
 
     /// As [`malformed`](Self::malformed), in other words.
     pub fn fault(&self, error: &serde_json::Error, reason: &str) -> anyhow::Error {
         if self.text.trim().is_empty() {
             return anyhow::anyhow!("it is empty");
+        }
+        let Some(expected) = self.expected else {
+            return anyhow::anyhow!("line {}, column {} is invalid", error.line(), error.column());
+        };
+        // A text without any bracket may be a password.
+        if !self.text.contains(['{', '[']) || may_hold_key(self.as_bytes()) {
+            return key_file::unquoted_fault(&self.text, error, reason, expected);
         }
         let (number, column) = (error.line(), error.column());
         let line = self.text.split('\n').nth(number.saturating_sub(1)).unwrap_or_default();
@@ -99,6 +133,12 @@ impl TextFile {
         }
         anyhow::Error::msg(words)
     }
+}
+
+/// Serde's message without the position.
+pub(crate) fn reason_of(error: &serde_json::Error) -> String {
+    let words = error.to_string();
+    without_rust_type(words.rsplit_once(" at line ").map_or(words.as_str(), |(reason, _)| reason))
 }
 
 /// Says "a whole number" where serde ends its reason with a type such as `u8`.
@@ -126,12 +166,12 @@ fn quote(line: &str, column: usize) -> (String, usize) {
 }
 
 /// Decodes text as [`TextFile`] does. An error does not name a file.
-pub fn decode_text(bytes: Vec<u8>) -> anyhow::Result<String> {
-    Ok(decode(bytes)?.0)
+pub fn decode_text(bytes: Vec<u8>, expected: &'static str) -> anyhow::Result<String> {
+    Ok(decode(bytes, expected)?.0)
 }
 
 /// Decodes a file's bytes; also returns whether they are UTF-8.
-fn decode(mut bytes: Vec<u8>) -> anyhow::Result<(String, bool)> {
+fn decode(mut bytes: Vec<u8>, expected: &'static str) -> anyhow::Result<(String, bool)> {
     if let Some((_, advice)) = FOREIGN.iter().find(|(start, _)| bytes.starts_with(start)) {
         anyhow::bail!("{advice}");
     }
@@ -144,6 +184,7 @@ fn decode(mut bytes: Vec<u8>) -> anyhow::Result<(String, bool)> {
     }
     unify_line_ends(&mut bytes);
     if let Some(at) = bytes.iter().position(|byte| *byte == 0) {
+        key_file::refuse(&bytes, expected)?;
         let is_utf16 = is_utf8 && bytes.iter().filter(|byte| **byte == 0).count() >= bytes.len() / 4;
         // Lambda decodes a `text/*` body as UTF-8, which replaces both bytes of the byte-order mark.
         anyhow::ensure!(
@@ -155,7 +196,10 @@ fn decode(mut bytes: Vec<u8>) -> anyhow::Result<(String, bool)> {
     }
     match String::from_utf8(bytes) {
         Ok(text) => Ok((without_fence(text), is_utf8)),
-        Err(error) => Err(not_utf8(error.as_bytes(), error.utf8_error())),
+        Err(error) => {
+            key_file::refuse(error.as_bytes(), expected)?;
+            Err(not_utf8(error.as_bytes(), error.utf8_error()))
+        }
     }
 }
 
@@ -202,15 +246,19 @@ fn not_utf8(bytes: &[u8], error: std::str::Utf8Error) -> anyhow::Error {
     if error.error_len().is_none() && !bytes[..at].is_ascii() {
         return anyhow::anyhow!("line {number} ends within a character: the end of the file is missing");
     }
+    let advice = format!("line {number} is not UTF-8 but probably Latin-1: save the file as UTF-8");
+    // More than half of the bytes of a binary key are not ASCII.
+    let may_be_binary = bytes.iter().filter(|byte| !byte.is_ascii()).count() > bytes.len() / 3;
+    if may_be_binary || may_hold_key(bytes) {
+        return anyhow::Error::msg(advice);
+    }
     let start = bytes[..at].iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
     let line = bytes[start..].split(|byte| *byte == b'\n').next().unwrap_or_default();
     // Each byte of Latin-1 is the character of the same number.
     let shown: String = line.iter().take(at - start + QUOTED_CHARS).copied().map(char::from).collect();
     let column = shown.char_indices().nth(at - start).map_or(0, |(column, _)| column);
     let (quoted, _) = quote(&shown, column + 1);
-    anyhow::anyhow!(
-        "line {number} is not UTF-8 but probably Latin-1: save the file as UTF-8. It has `{quoted}`"
-    )
+    anyhow::anyhow!("{advice}. It has `{quoted}`")
 }
 
 /// Number of the line that has the byte at this position, counted from 1.
@@ -312,6 +360,9 @@ mod tests {
         std::fs::write(file.path(), b"abc\xe9").unwrap();
         let error = format!("{:#}", TextFile::read_secret(file.path()).unwrap_err());
         assert!(error.ends_with("it is not UTF-8 text"), "{error}");
+        std::fs::write(file.path(), r#"["tulip"]"#).unwrap();
+        let error = TextFile::read_secret(file.path()).unwrap().json::<Vec<u8>>().unwrap_err();
+        assert_eq!(error.to_string(), "line 1, column 8 is invalid");
     }
 
     #[test]

@@ -1,18 +1,21 @@
 //! Decides whether a text is a table with a header, a table without a header, or one prompt on each line.
 
-use sn17_input_file::{WRITTEN_BYTES_MAX, columns, decode_text};
+use sn17_input_file::{WRITTEN_BYTES_MAX, columns, decode_text, key_file};
 use sn17_teams::model::batch::list_file::ParsedList;
 
 use crate::appearance::Appearance;
 use crate::header::{self, Format};
 use crate::{headerless, lines, table};
 
+const EXPECTED: &str = "a list of prompts";
+
 pub(crate) fn decode(bytes: &[u8]) -> anyhow::Result<String> {
     anyhow::ensure!(bytes.len() as u64 <= WRITTEN_BYTES_MAX, "it has more than {WRITTEN_BYTES_MAX} bytes");
-    decode_text(bytes.to_vec())
+    decode_text(bytes.to_vec(), EXPECTED)
 }
 
 pub(crate) fn read(text: &str, format: Format, appearance: &Appearance) -> anyhow::Result<ParsedList> {
+    key_file::refuse(text.as_bytes(), EXPECTED)?;
     if let Some(header) = header::find(text, format) {
         return table::read(text, &header, appearance);
     }

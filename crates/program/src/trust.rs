@@ -30,7 +30,8 @@ pub struct Trust(pub Option<String>);
 impl TrustArgs {
     pub fn read(&self) -> anyhow::Result<Trust> {
         let Some(file) = &self.trust_certificate else { return Ok(Trust(None)) };
-        let text = TextFile::read(file, WRITTEN_BYTES_MAX).context("--trust-certificate")?;
+        let text =
+            TextFile::read_as(file, WRITTEN_BYTES_MAX, "a certificate").context("--trust-certificate")?;
         // A private key in the same file is not kept.
         let blocks = text.as_str().split_inclusive("-----END CERTIFICATE-----");
         let blocks = blocks.filter_map(|block| block.get(block.find("-----BEGIN CERTIFICATE-----")?..));

@@ -17,7 +17,7 @@ const EXAMPLE: &str = r#"{"neurons": [{"uid": 1, "hotkey": "SS58-ADDRESS"}]}"#;
 
 /// Reads and checks a metagraph file.
 pub fn read(file: &Path) -> anyhow::Result<Vec<Neuron>> {
-    let text = TextFile::read(file, WRITTEN_BYTES_MAX)?;
+    let text = TextFile::read_as(file, WRITTEN_BYTES_MAX, "a metagraph")?;
     let neurons = sn17_wire::metagraph::Metagraph::read(text.as_bytes()).map_err(|error| {
         if let MetagraphError::Malformed(json) = &error { text.malformed(json) } else { error.into() }
     });
@@ -107,7 +107,7 @@ mod tests {
         write("half a fi");
         for _ in 0..2 {
             let error = format!("{:#}", metagraph.apply(&app).await.unwrap_err());
-            assert!(error.ends_with("line 1, column 1, in `half a fi`: expected value"), "{error}");
+            assert!(error.ends_with("line 1, column 1: expected value"), "{error}");
             assert!(error.contains(r#"write it as {"neurons""#), "{error}");
         }
         let neurons = format!(r#"{{"neurons": [{{"uid": 3, "hotkey": "{ALICE}"}}]}}"#);

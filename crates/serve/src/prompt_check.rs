@@ -27,7 +27,7 @@ impl PromptCheckArgs {
     /// The words of the file; none without one.
     pub(super) fn words(&self) -> anyhow::Result<RefusedWords> {
         let Some(file) = &self.refused_words else { return Ok(RefusedWords::default()) };
-        let text = TextFile::read(file, WRITTEN_BYTES_MAX)?;
+        let text = TextFile::read_list(file, WRITTEN_BYTES_MAX, "a list of blocked words")?;
         let words = table::column_alone(text.as_str(), &WORD_COLUMNS);
         let words = words.and_then(|words| Ok(RefusedWords::read(&words)?));
         words.with_context(|| format!("{} is not a valid list of blocked words", file.display()))

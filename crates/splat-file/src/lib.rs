@@ -22,6 +22,7 @@ use std::path::Path;
 use anyhow::{Context as _, ensure};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
+use sn17_input_file::key_file;
 use sn17_splat::{Dialect, ImportError, Imported, Limits, SplatError, Splats};
 
 pub use fit::fit;
@@ -57,13 +58,27 @@ fn read_upright(path: &Path, up: UpAxes) -> anyhow::Result<(Imported, Vec<String
     let path = inside.as_deref().unwrap_or(path);
     ensure!(!path.is_dir(), "{} is a folder: give the splat file in it", path.display());
     let file = sn17_input_file::open(path)?;
-    let source = BufReader::with_capacity(128 << 10, file);
+    let mut source = BufReader::with_capacity(128 << 10, file);
+    let start = source.fill_buf().with_context(|| format!("cannot read {}", path.display()))?.to_vec();
     import_upright(source, path.parent(), &own_limits(), up).map_err(|error| {
+        let error = without_key(error, &start);
         let advice =
             error.downcast_ref().and_then(advice).or_else(|| error.downcast_ref().and_then(splat_advice));
         let advice = advice.map(|advice| format!(" ({advice})")).unwrap_or_default();
         error.context(format!("cannot read {}{advice}", path.display()))
     })
+}
+
+/// Replaces the error for an unknown format, which quotes a text, if the start of the file may hold a key.
+fn without_key(error: anyhow::Error, start: &[u8]) -> anyhow::Error {
+    if !matches!(error.downcast_ref(), Some(ImportError::Text { .. } | ImportError::Unknown)) {
+        return error;
+    }
+    match key_file::refuse(start, "a splat or mesh file") {
+        Err(key_file) => key_file.into(),
+        Ok(()) if key_file::may_hold_key(start) => ImportError::Unknown.into(),
+        Ok(()) => error,
+    }
 }
 
 /// Reads splats of any kind, those in an archive of pictures included.

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use serde::Deserialize;
+use sn17_input_file::key_file;
 use sn17_wire::text;
 
 /// Maximum size of a file in bytes, several times what is needed for all miners of a subnet.
@@ -38,7 +39,8 @@ pub(crate) fn weights(file: &Path) -> anyhow::Result<Vec<(u16, f64)>> {
 }
 
 fn parse_weights(text: &str) -> anyhow::Result<Vec<(u16, f64)>> {
-    let entries: Vec<WeightEntry> = serde_json::from_str(text)?;
+    let entries: Vec<WeightEntry> = serde_json::from_str(text)
+        .map_err(|error| key_file::unquoted_error(text, &error, "a list of weights"))?;
     Ok(entries.into_iter().map(|entry| (entry.uid, entry.weight)).collect())
 }
 
@@ -60,6 +62,16 @@ mod tests {
             let error = weights(&file).unwrap_err().to_string();
             let says_so = error.ends_with("weights.json has more than 16777216 bytes");
             assert_eq!(says_so, is_too_large, "{bytes} bytes: {error}");
+        }
+    }
+
+    #[test]
+    fn a_key_file_is_not_quoted() {
+        let phrase = "\"bottom drive obey lake curtain smoke basket hold race lonely fit walk\"";
+        for (text, fragment) in [(phrase, "bottom"), (&"8146302957318264c0ffee5b7d19a4e2".repeat(2), "8146")]
+        {
+            let error = format!("{:#}", parse_weights(text).unwrap_err());
+            assert!(error.contains("it is a key file") && !error.contains(fragment), "{error}");
         }
     }
 

@@ -10,6 +10,7 @@ use clap::ValueEnum;
 use sn17_chain::{Endpoint, EndpointError, Snapshot};
 use sn17_core::UnixMs;
 use sn17_core::policy::{WeightRules, WeightScheme};
+use sn17_input_file::key_file;
 use sn17_wire::leaderboard::LeaderboardReply;
 use sn17_wire::ss58;
 
@@ -98,7 +99,10 @@ async fn fetch(base: &Endpoint) -> anyhow::Result<Vec<u8>> {
 
 impl Board {
     fn parse(bytes: &[u8], now: UnixMs) -> anyhow::Result<Self> {
-        Self::of(serde_json::from_slice(bytes).context("it is not a leaderboard")?, now)
+        let reply = serde_json::from_slice(bytes).map_err(|error| {
+            key_file::unquoted_error(&String::from_utf8_lossy(bytes), &error, "a leaderboard")
+        });
+        Self::of(reply.context("it is not a leaderboard")?, now)
     }
 
     pub(crate) fn of(reply: LeaderboardReply, now: UnixMs) -> anyhow::Result<Self> {

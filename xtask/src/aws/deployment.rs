@@ -285,7 +285,9 @@ impl Outputs {
 
     pub(crate) fn read(file: &Path) -> anyhow::Result<Self> {
         let text = fs::read(file)?;
-        serde_json::from_slice(&text).with_context(|| format!("cannot understand {}", file.display()))
+        // The file has keys, and serde's message may quote a value.
+        serde_json::from_slice(&text)
+            .map_err(|error| anyhow::anyhow!("cannot understand line {} of {}", error.line(), file.display()))
     }
 
     pub(crate) fn write(&self, file: &Path) -> anyhow::Result<()> {

@@ -42,6 +42,9 @@ pub(crate) fn run(workspace: &Workspace, local: &Local, arguments: &UpArgs) -> a
     dev_build::compile(workspace)?;
     let progress = Progress::shown();
     let sn17 = Checkout::dev(workspace).sn17(progress)?;
+    if let Some(file) = &arguments.prompts {
+        sn17.check_prompts(file)?;
+    }
     let running = local.running()?;
     let policy = choose_policy(arguments, running.as_ref(), &sn17)?;
     let mut parameters = if arguments.for_tests { Setup::FOR_TESTS.parameters.to_vec() } else { Vec::new() };

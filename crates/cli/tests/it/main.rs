@@ -12,6 +12,8 @@ mod failure_matrix;
 #[cfg(unix)]
 mod first_object;
 #[cfg(unix)]
+mod key_files;
+#[cfg(unix)]
 mod library_export;
 #[cfg(unix)]
 mod lists;

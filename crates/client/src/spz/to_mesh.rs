@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::Read as _;
 use std::path::Path;
 
-use sn17_input_file::read_within;
+use sn17_input_file::{key_file, read_within};
 use sn17_splat::Dialect;
 use sn17_splat_file::{Up, own_limits, read_upright_and_tell, source_glb_with_notes};
 use sn17_teams::model::mesh_export::MESH_INCOMPLETE;
@@ -50,5 +50,14 @@ fn read_mesh(input: &Path, up: Option<Up>) -> anyhow::Result<(Vec<u8>, Vec<Strin
     File::open(input)?.take(START_BYTES).read_to_end(&mut start)?;
     anyhow::ensure!(sn17_splat::inspect(&start).is_err(), "it has the header of a splat file");
     let file = read_within(input, own_limits().compressed_bytes_max)?;
+    if is_other_json(&file) {
+        key_file::refuse(&start, "a mesh")?;
+    }
     source_glb_with_notes(&file, input.parent(), up.into())
+}
+
+/// Whether a file is a JSON object without glTF's member `asset`. The converter would take it for an empty scene.
+fn is_other_json(file: &[u8]) -> bool {
+    let text = str::from_utf8(file).unwrap_or_default().trim_start_matches('\u{feff}');
+    text.trim_start().starts_with('{') && !text.contains("\"asset\"")
 }

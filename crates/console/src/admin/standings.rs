@@ -86,7 +86,7 @@ pub(super) async fn export(args: ExportArgs, data: &Path) -> anyhow::Result<()> 
 }
 
 pub(super) async fn restore(args: RestoreArgs, data: &Path) -> anyhow::Result<()> {
-    let text = TextFile::read(&args.file, standings::BYTES_MAX)?;
+    let text = TextFile::read_as(&args.file, standings::BYTES_MAX, "a file of standings")?;
     let snapshot = Standings::read(text.as_bytes()).map_err(|error| {
         if let StandingsError::Malformed(json) = &error { text.malformed(json) } else { error.into() }
     });
@@ -107,10 +107,10 @@ pub(super) async fn restore(args: RestoreArgs, data: &Path) -> anyhow::Result<()
 }
 
 pub(super) async fn import(args: ImportArgs, data: &Path) -> anyhow::Result<()> {
-    let state = TextFile::read(&args.state, original::STATE_BYTES_MAX)?;
+    let state = TextFile::read_as(&args.state, original::STATE_BYTES_MAX, "the validator's state file")?;
     let state = parse(&state, original::read_state)
         .with_context(|| format!("{} is not a 404-GEN validator's state file", args.state.display()))?;
-    let ratings = TextFile::read(&args.ratings, original::RATINGS_BYTES_MAX)?;
+    let ratings = TextFile::read_as(&args.ratings, original::RATINGS_BYTES_MAX, "the validator's ratings")?;
     let ratings = parse(&ratings, original::read_ratings)
         .with_context(|| format!("{} are not a 404-GEN validator's ratings", args.ratings.display()))?;
     let (mode, json) = (args.target.mode(), args.target.json);

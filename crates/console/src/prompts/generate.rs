@@ -202,7 +202,7 @@ fn generator(args: &GenerateArgs, seen: Seen) -> anyhow::Result<Generator> {
     let chats = chats.collect::<anyhow::Result<Vec<_>>>()?;
     let mut settings = Settings::default();
     if let Some(file) = &args.categories {
-        let text = TextFile::read(file, WRITTEN_BYTES_MAX)?;
+        let text = TextFile::read_list(file, WRITTEN_BYTES_MAX, "a list of categories")?;
         let categories = table::entries(text.as_str(), &CATEGORY_COLUMNS)
             .with_context(|| format!("{} is not a valid list of categories", file.display()))?;
         settings.categories = categories.into_iter().map(|(_, category)| category).collect();
@@ -235,7 +235,7 @@ fn pairs<'a>(endpoints: &'a [String], models: &'a [String]) -> anyhow::Result<Ve
 
 /// The prompts that the output file already has.
 fn earlier(file: &Path) -> anyhow::Result<TextFile> {
-    let text = TextFile::read(file, EARLIER_BYTES_MAX)?;
+    let text = TextFile::read_list(file, EARLIER_BYTES_MAX, "a list of prompts")?;
     text.ensure_utf8()?;
     Ok(text)
 }

@@ -29,6 +29,9 @@ pub(super) fn run(
     let mut plan = Plan::preview(source, account, name, arguments.named(Values::new())?, progress)?;
     arguments.check(&mut plan)?;
     let sn17 = source.sn17(progress)?;
+    if let Some(file) = &arguments.prompts {
+        sn17.check_prompts(file)?;
+    }
     let generators = arguments.choose_rules(&mut plan, None, &sn17)?;
     if arguments.weights {
         let secret = hotkey::secret_arn(account, name, &plan.parameters.get(HOTKEY))?;

@@ -151,7 +151,9 @@ impl<R: AsyncFn(&OwnFile) -> PortResult<Vec<u8>>, L: Fn() -> bool> Import<'_, R,
                 "with {name}, the lists have more than {WRITTEN_BYTES_MAX} bytes"
             )));
         }
-        let read = async |list: &&OwnFile| Ok(TextFile::of(Path::new(&list.name), (self.read)(list).await?));
+        let read = async |list: &&OwnFile| {
+            Ok(TextFile::list_of(Path::new(&list.name), (self.read)(list).await?, "a list"))
+        };
         let texts: Vec<PortResult<_>> =
             stream::iter(lists).map(read).buffered(FETCHED_AT_ONCE).collect().await;
         texts.into_iter().collect()

@@ -34,7 +34,7 @@ impl PromptList {
     /// Reads a file. A person has written it, so its prompts obey the rules for clients' prompts and no others. Fails if it
     /// has prompts, and none can be used.
     pub fn load(file: &Path, rules: &TaskRules, words: &RefusedWords) -> anyhow::Result<Self> {
-        Self::read(&TextFile::read(file, LIST_BYTES_MAX)?, rules, words)
+        Self::read(&TextFile::read_list(file, LIST_BYTES_MAX, "a list of prompts")?, rules, words)
     }
 
     pub(crate) fn read(text: &TextFile, rules: &TaskRules, words: &RefusedWords) -> anyhow::Result<Self> {

@@ -120,7 +120,7 @@ pub async fn fetch(
     outbound: &Outbound,
     mut take: impl AsyncFnMut(Vec<u8>) -> anyhow::Result<()>,
 ) -> anyhow::Result<usize> {
-    let urls = urls_in(&TextFile::read(list, WRITTEN_BYTES_MAX)?)?;
+    let urls = urls_in(&TextFile::read_list(list, WRITTEN_BYTES_MAX, "a list of image URLs")?)?;
     let get = |(line, url): (usize, String)| async move { (line, get(&url, rules, outbound).await) };
     let mut answers = stream::iter(urls.into_iter().map(get)).buffer_unordered(FETCHED_AT_ONCE);
     let (mut taken, mut failures) = (0, Vec::new());

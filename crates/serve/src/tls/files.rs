@@ -62,7 +62,7 @@ pub(super) fn read(chain: &Path, key: &Path) -> anyhow::Result<Arc<CertifiedKey>
 impl Pem {
     fn read(file: &Path, wanted: Wanted) -> anyhow::Result<Self> {
         let read = match wanted {
-            Wanted::Certificate => TextFile::read(file, WRITTEN_BYTES_MAX),
+            Wanted::Certificate => TextFile::read_as(file, WRITTEN_BYTES_MAX, "a certificate"),
             Wanted::Key => TextFile::read_secret(file),
         };
         let text = read.map_err(|error| binary(file, wanted).unwrap_or(error))?;

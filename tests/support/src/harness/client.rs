@@ -48,17 +48,21 @@ impl Client {
 
     /// Returns the response's status and body. With HTTP/1.0, the body is never chunked and ends with the connection.
     pub fn send(&self, method: &str, path: &str, body: Option<&Value>) -> Result<(u16, Vec<u8>)> {
+        self.send_bytes(method, path, body.map(Value::to_string).unwrap_or_default().as_bytes())
+    }
+
+    /// As [`send`](Self::send), with a body that need not be JSON.
+    pub fn send_bytes(&self, method: &str, path: &str, body: &[u8]) -> Result<(u16, Vec<u8>)> {
         let Self { address, key_header } = self;
-        let body = body.map(Value::to_string).unwrap_or_default();
         let request = format!(
             "{method} {path} HTTP/1.0\r\nhost: {address}\r\n{key_header}\r\n\
-             content-type: application/json\r\ncontent-length: {}\r\n\r\n{body}",
+             content-type: application/json\r\ncontent-length: {}\r\n\r\n",
             body.len()
         );
         let mut stream =
             TcpStream::connect(address).with_context(|| format!("cannot connect to {address}"))?;
         stream.set_read_timeout(Some(TIME_LIMIT))?;
-        stream.write_all(request.as_bytes())?;
+        stream.write_all(&[request.as_bytes(), body].concat())?;
         let mut response = Vec::new();
         stream.read_to_end(&mut response)?;
 

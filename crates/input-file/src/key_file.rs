@@ -1,0 +1,349 @@
+//! Keeps keys out of messages and prompts when a user passes a key file in place of another file.
+//!
+//! There are two tests. [`refuse`] rejects a file, so it needs strong evidence. [`may_hold_key`] only removes the excerpt
+//! from an error, so a suspicion is enough.
+
+use bip0039::{English, Language as _, Mnemonic};
+
+/// First bytes of an encrypted Bittensor wallet, in the current format and in the two older formats.
+const ENCRYPTED: [&str; 3] = ["$NACL", "$ANSIBLE_VAULT", "gAAAAA"];
+/// The end of the first line of a private key in PEM.
+const PEM_MARK: &str = "PRIVATE KEY-----";
+/// The numbers of words that a BIP-39 mnemonic can have.
+const MNEMONIC_WORDS: [usize; 5] = [12, 15, 18, 21, 24];
+/// Number of consecutive BIP-39 words that may be a part of a mnemonic, such as one half of a mistyped mnemonic.
+const SUSPECT_WORDS_MIN: usize = 6;
+/// Minimum number of digits of a key in hexadecimal.
+const HEX_DIGITS_MIN: usize = 32;
+/// Minimum length of a key in letters and digits.
+const RANDOM_CHARS_MIN: usize = 20;
+/// How often such a key must change between letters and digits. `WoodenChairWith4Legs` changes twice.
+const RANDOM_CHANGES_MIN: usize = 3;
+/// Maximum number of characters of a setting's value that are examined.
+const VALUE_CHARS_MAX: usize = 256;
+/// Words in the name of a setting whose value is a key. `encoded` is the key in a browser wallet's export.
+const KEY_WORDS: [&str; 7] = ["apikey", "encoded", "key", "password", "secret", "seed", "token"];
+/// Parts of names whose value may be a secret although it does not look random.
+const SUSPECT_NAMES: [&str; 6] =
+    ["mnemonic", "passphrase", "password", "privatekey", "private_key", "secret"];
+
+/// The error for a key file that was passed in place of another file.
+#[derive(Clone, Copy, Debug)]
+pub struct KeyFile {
+    /// Such as `a list of prompts`.
+    pub expected: &'static str,
+}
+
+impl std::fmt::Display for KeyFile {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(
+            formatter,
+            "it is a key file or contains a key, so it is not quoted; pass {} instead",
+            self.expected
+        )
+    }
+}
+
+impl std::error::Error for KeyFile {}
+
+/// Fails if a file's content, in any encoding, holds a key. `expected` names the right kind of file.
+pub fn refuse(content: &[u8], expected: &'static str) -> Result<(), KeyFile> {
+    if holds_key(&text_of(content)) { Err(KeyFile { expected }) } else { Ok(()) }
+}
+
+/// Whether a message must not quote this content.
+pub fn may_hold_key(content: &[u8]) -> bool {
+    let text = text_of(content);
+    holds_key(&text)
+        || text.split(is_outside_token).any(is_suspect_token)
+        || has_suspect_words(&text)
+        || settings(&text).any(has_suspect_name)
+}
+
+/// Describes an error in a JSON text without repeating any of the text's values.
+pub fn unquoted_error(text: &str, error: &serde_json::Error, expected: &'static str) -> anyhow::Error {
+    unquoted_fault(text, error, &crate::text::reason_of(error), expected)
+}
+
+/// As [`unquoted_error`], with another reason than serde's.
+pub(crate) fn unquoted_fault(
+    text: &str,
+    error: &serde_json::Error,
+    reason: &str,
+    expected: &'static str,
+) -> anyhow::Error {
+    let reason = if error.is_data() { without_value(reason) } else { reason.to_owned() };
+    let fault = format!("line {}, column {}: {reason}", error.line(), error.column());
+    match refuse(text.as_bytes(), expected) {
+        Ok(()) => anyhow::Error::msg(fault),
+        Err(key_file) => anyhow::anyhow!("{key_file} ({fault})"),
+    }
+}
+
+/// Keeps only the reasons that are known to have no value in them, because a type's own parser may write anything.
+fn without_value(reason: &str) -> String {
+    let (start, rest) = reason.split_once('`').unwrap_or_default();
+    let name = rest.split('`').next().unwrap_or_default();
+    match (start, reason.rsplit_once(", expected ")) {
+        ("missing field " | "duplicate field ", _) => reason.to_owned(),
+        ("unknown field ", _) if may_hold_key(name.as_bytes()) => "unknown field".to_owned(),
+        ("unknown field ", _) => reason.to_owned(),
+        (_, Some((_, expected))) => format!("invalid value, expected {expected}"),
+        (_, None) => "invalid value".to_owned(),
+    }
+}
+
+fn text_of(content: &[u8]) -> std::borrow::Cow<'_, str> {
+    sn17_wire::text::decode(content).unwrap_or_else(|_| String::from_utf8_lossy(content))
+}
+
+fn holds_key(text: &str) -> bool {
+    let text = text.trim_start();
+    let is_encrypted = ENCRYPTED.iter().any(|start| text.starts_with(start));
+    let has_pem_key = text.contains(PEM_MARK) && text.split(is_outside_token).any(is_key);
+    is_encrypted
+        || has_pem_key
+        || has_mnemonic(text)
+        || has_key_setting(text)
+        || all_lines(text, is_key)
+        || all_lines(text, is_variable)
+        || text.lines().any(is_seed)
+}
+
+/// Whether the text has lines other than comments, and all of those lines pass the test.
+fn all_lines(text: &str, test: fn(&str) -> bool) -> bool {
+    let mut lines = text.lines().map(unquoted).filter(|line| !line.is_empty() && !line.starts_with('#'));
+    lines.next().is_some_and(test) && lines.all(test)
+}
+
+fn unquoted(text: &str) -> &str {
+    text.trim_matches(is_padding)
+}
+
+const fn is_padding(character: char) -> bool {
+    matches!(character, ' ' | '\t' | '\r' | '"' | '\'' | '\\')
+}
+
+/// Whether a line looks like `FAL_KEY=…` in an `.env` file.
+fn is_variable(line: &str) -> bool {
+    let (name, _) = line.trim_start_matches("export ").split_once('=').unwrap_or_default();
+    let is_upper_case = name.bytes().all(|byte| matches!(byte, b'A'..=b'Z' | b'0'..=b'9' | b'_'));
+    is_upper_case && (name.contains('_') || is_key_name(name))
+}
+
+/// Whether a line is a seed or a private key in hexadecimal.
+fn is_seed(line: &str) -> bool {
+    let digits = unquoted(line).trim_start_matches("0x");
+    matches!(digits.len(), 64 | 128) && is_hex_key(digits)
+}
+
+fn is_outside_token(character: char) -> bool {
+    !character.is_ascii_alphanumeric() && !"_-+/=:".contains(character)
+}
+
+/// Whether a text is one random token. URLs and file names with an extension are not tokens.
+fn is_key(text: &str) -> bool {
+    let is_token = !text.contains(is_outside_token) && !text.contains("://");
+    is_token && (is_uuid(text) || text.split(['_', '-', '=', ':']).any(is_random))
+}
+
+/// sn17's API keys are UUIDs.
+fn is_uuid(token: &str) -> bool {
+    token.split('-').map(str::len).eq([8, 4, 4, 4, 12]) && is_hex_key(&token.replace('-', ""))
+}
+
+fn is_hex_key(digits: &str) -> bool {
+    digits.len() >= HEX_DIGITS_MIN && digits.bytes().all(|digit| digit.is_ascii_hexdigit())
+}
+
+fn is_random(part: &str) -> bool {
+    let changes =
+        part.as_bytes().windows(2).filter(|pair| pair[0].is_ascii_digit() != pair[1].is_ascii_digit());
+    is_hex_key(part.trim_start_matches("0x"))
+        || part.len() >= RANDOM_CHARS_MIN && changes.count() >= RANDOM_CHANGES_MIN
+}
+
+/// An SS58 address is random, but public.
+fn is_suspect_token(token: &str) -> bool {
+    is_key(token) && sn17_wire::ss58::decode(token).is_err()
+}
+
+/// Finds a mnemonic that is a line, a cell or a value, or that is the whole text in any layout, such as numbered lines.
+fn has_mnemonic(text: &str) -> bool {
+    is_mnemonic(text) || text.split(is_outside_phrase).any(is_mnemonic)
+}
+
+fn is_outside_phrase(character: char) -> bool {
+    !character.is_alphabetic() && !matches!(character, ' ' | '\t')
+}
+
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|character: char| !character.is_alphabetic()).filter(|word| !word.is_empty())
+}
+
+fn is_mnemonic_word(word: &str) -> bool {
+    English::index_of(&word.to_ascii_lowercase()).is_some()
+}
+
+/// The word list and the checksum tell a mnemonic from a prompt of twelve words.
+fn is_mnemonic(text: &str) -> bool {
+    words(text).all(is_mnemonic_word)
+        && MNEMONIC_WORDS.contains(&words(text).count())
+        && Mnemonic::<English>::validate(Vec::from_iter(words(text)).join(" ").to_ascii_lowercase()).is_ok()
+}
+
+fn has_suspect_words(text: &str) -> bool {
+    let mut run = 0;
+    for word in words(text) {
+        run = if is_mnemonic_word(word) { run + 1 } else { 0 };
+        if run == SUSPECT_WORDS_MIN {
+            return true;
+        }
+    }
+    false
+}
+
+/// The name and the start of the value of each setting in JSON, YAML, TOML, INI or a shell script.
+fn settings(text: &str) -> impl Iterator<Item = (&str, &str)> {
+    text.match_indices([':', '=']).filter_map(|(at, _)| setting_at(text, at))
+}
+
+/// None for a parameter of a URL, because lists have signed URLs of images.
+fn setting_at(text: &str, at: usize) -> Option<(&str, &str)> {
+    let before = text[..at].trim_end_matches(is_padding);
+    let earlier = before.trim_end_matches(is_name_character);
+    let is_apart =
+        earlier.is_empty() || earlier.ends_with(is_padding) || earlier.ends_with(['\n', '{', ',', '#']);
+    let after = text[at + 1..].trim_start_matches(is_padding);
+    is_apart.then(|| (&before[earlier.len()..], &after[..after.floor_char_boundary(VALUE_CHARS_MAX)]))
+}
+
+const fn is_name_character(character: char) -> bool {
+    character.is_ascii_alphanumeric() || matches!(character, '_' | '-')
+}
+
+fn has_key_setting(text: &str) -> bool {
+    // The entries of a JSON list of prompts may have an id that is called `key`.
+    let has_prompts = ["\"prompt", "\"text\""].iter().any(|name| text.contains(name));
+    settings(text).filter(|(name, _)| !(has_prompts && *name == "key")).any(is_key_setting)
+}
+
+fn is_key_setting((name, value): (&str, &str)) -> bool {
+    is_key_name(name) && value.split(is_outside_token).next().is_some_and(is_key)
+}
+
+/// True for `secretSeed`, `FAL_KEY` and `api-key`, but not for `hotkey` or `publicKey`.
+fn is_key_name(name: &str) -> bool {
+    let mut spaced = String::new();
+    let mut is_after_lower_case = false;
+    for character in name.chars() {
+        if is_after_lower_case && character.is_ascii_uppercase() {
+            spaced.push(' ');
+        }
+        is_after_lower_case = character.is_ascii_lowercase();
+        spaced.push(character.to_ascii_lowercase());
+    }
+    !spaced.contains("public") && words(&spaced).any(|word| KEY_WORDS.contains(&word))
+}
+
+fn has_suspect_name((name, _): (&str, &str)) -> bool {
+    let name = name.to_ascii_lowercase();
+    SUSPECT_NAMES.iter().any(|suspect| name.contains(suspect))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    // Substrate publishes these for tests.
+    const PHRASE: &str = "bottom drive obey lake curtain smoke basket hold race lonely fit walk";
+    const SEED: &str = "fac7959dbfe72f052e5a0c3c8d6530f202b02fd8f9f5ca3580ec8deb7797479e";
+    const ADDRESS: &str = "5DfhGyQdFobKM8NsWvEeAKk5EQQgYe9AydgJ7rMB6E1EqRzV";
+    const UUID: &str = "7c9e6679-7425-40de-944b-e07fc1f90ae7";
+
+    fn is_refused(text: &str) -> bool {
+        refuse(text.as_bytes(), "a list").is_err()
+    }
+
+    #[test]
+    fn a_key_is_found_in_any_layout() {
+        let numbered = (1..).zip(PHRASE.split(' ')).map(|(number, word)| format!("{number}. {word}\n"));
+        for text in [
+            Vec::from_iter(numbered).concat(),
+            PHRASE.to_uppercase(),
+            format!("My wallet\nThe mnemonic to the new hotkey is: {PHRASE}\n"),
+            format!("name,prompt\nwallet,{PHRASE}\n"),
+            format!("my seed\n0x{SEED}\n"),
+            format!("# fal\n{UUID}:{}\n", &SEED[..32]),
+            format!("[{{\"wallet\": {{\"secretSeed\": \"0x{SEED}\"}}}}]"),
+            format!("generator:\n  api-key: {UUID}\n"),
+            format!("parameter_overrides = \"ApiKeySecret=\\\"{SEED}\\\"\""),
+            "PASSWORD=tulip".to_owned(),
+            "export DATABASE_URL='postgres://me:tulip@db'".to_owned(),
+        ] {
+            assert!(is_refused(&text), "{text}");
+        }
+    }
+
+    #[test]
+    fn prompts_and_public_data_are_not_refused() {
+        for text in [
+            String::new(),
+            "a small red wooden robot with round eyes and two long arms".to_owned(),
+            // Every word is in the word list, but the checksum is wrong.
+            PHRASE.replace("walk", "robot"),
+            "key: an ornate brass key\nsecret=a hidden door\nseed: 17".to_owned(),
+            "a note that says -----BEGIN PRIVATE KEY-----".to_owned(),
+            "low_poly_wooden_chair_with_4_legs_v2".to_owned(),
+            "LowPolyWoodenChairWith4Legs".to_owned(),
+            format!("{SEED}.png"),
+            format!("name,prompt\n{UUID},a fox\n{SEED},an owl"),
+            format!("https://images.example/{SEED}?token={SEED}&key={UUID}"),
+            format!("[{{\"key\": \"{UUID}\", \"prompt\": \"a fox\"}}]"),
+            format!("{{\"hotkey\": \"{ADDRESS}\", \"publicKey\": \"0x{SEED}\"}}"),
+        ] {
+            assert!(!is_refused(&text), "{text}");
+        }
+    }
+
+    #[test]
+    fn the_limits_of_a_token_are_exact() {
+        for (token, is_random) in [
+            ("f".repeat(HEX_DIGITS_MIN), true),
+            ("f".repeat(HEX_DIGITS_MIN - 1), false),
+            (format!("{:x<RANDOM_CHARS_MIN$}", "1x1"), true),
+            (format!("{:x<1$}", "1x1", RANDOM_CHARS_MIN - 1), false),
+            (format!("{:x<RANDOM_CHARS_MIN$}", "x1"), false),
+        ] {
+            assert_eq!(is_refused(&token), is_random, "{token}");
+        }
+    }
+
+    #[test]
+    fn a_suspicion_prevents_an_excerpt() {
+        for (text, is_suspect) in [
+            (format!("{{\"a\": \"{SEED}\",}}"), true),
+            ("{\"password\": \"tulip\",}".to_owned(), true),
+            ("[bottom drive obey lake curtain smoke]".to_owned(), true),
+            ("[bottom drive obey lake curtain]".to_owned(), false),
+            (format!("{{\"uid\": 1, \"hotkey\": \"{ADDRESS}\",}}"), false),
+        ] {
+            assert_eq!((may_hold_key(text.as_bytes()), is_refused(&text)), (is_suspect, false), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_reason_loses_its_value() {
+        for (reason, expected) in [
+            ("invalid type: string \"tulip\", expected a map", "invalid value, expected a map"),
+            ("invalid type: integer `1717`, expected a map", "invalid value, expected a map"),
+            ("unknown variant `tulip`, expected `get` or `post`", "invalid value, expected `get` or `post`"),
+            ("tulip is not a URL", "invalid value"),
+            (&format!("unknown field `{SEED}`, expected `uid`"), "unknown field"),
+            ("unknown field `uuid`, expected `uid`", "unknown field `uuid`, expected `uid`"),
+            ("missing field `uid`", "missing field `uid`"),
+        ] {
+            assert_eq!(without_value(reason), expected);
+        }
+    }
+}
