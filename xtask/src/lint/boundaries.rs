@@ -1,4 +1,5 @@
-//! Checks that the task encodings and the ledger's write methods are each used in one place.
+//! Checks that the task encodings and the ledger's write methods are each used in one place, and that no caller patches a rule of
+//! `sn17-core`. ADR 49 explains each exception.
 
 use fs_err as fs;
 use walkdir::WalkDir;
@@ -16,7 +17,12 @@ struct Boundary {
     advice: &'static str,
 }
 
-const BOUNDARIES: [Boundary; 2] = [
+/// The crates that call the rules.
+const CALLERS: &[&str] = &["crates/domain", "crates/teams", "crates/app", "crates/http"];
+const CHANGE_THE_RULE: &str =
+    "change the rule in `sn17-core`, and pass what it needs as an option in `sn17_core::internal`";
+
+const BOUNDARIES: [Boundary; 6] = [
     Boundary {
         folders: &["crates", "functions", "edge", "gpu-workers"],
         patterns: &[
@@ -45,6 +51,75 @@ const BOUNDARIES: [Boundary; 2] = [
         ],
         advice: "write a decision, and run it with `transaction::transact`",
     },
+    // Only a match on this variant reaches a step's writes.
+    Boundary {
+        folders: CALLERS,
+        patterns: &["::Commit{", "Step::{", "Step::*"],
+        allowed: &[
+            "crates/domain/src/transaction",
+            "crates/domain/src/model/stored",
+            "crates/app/src/transaction",
+        ],
+        advice: CHANGE_THE_RULE,
+    },
+    // A write that bypasses a rule.
+    Boundary {
+        folders: CALLERS,
+        patterns: &["Write::create(", "Write::replace(", "Write::delete(", "Change::Put("],
+        allowed: &[
+            "crates/domain/src/transaction",
+            "crates/domain/src/model/stored",
+            // These decisions are rules of their own, which `sn17-core` does not have.
+            "crates/domain/src/decisions/creation.rs",
+            "crates/domain/src/decisions/judge_wait.rs",
+            "crates/teams/src/decisions/votes/overruling.rs",
+        ],
+        advice: CHANGE_THE_RULE,
+    },
+    // An altered policy, or altered rules of a policy.
+    Boundary {
+        folders: CALLERS,
+        patterns: &[
+            "mutpolicy",
+            "=*policy;",
+            "=*tx.policy;",
+            "tx.policy=",
+            "mutrules:",
+            "mutrules=*",
+            "mutrules=policy",
+            "mutrules=tx.",
+            "mutrules=app.",
+            "mutrules=self.",
+            ",..rules",
+            ",..*policy",
+            ",..*tx.policy",
+            ",..*rules",
+            ",..policy",
+            ",..tx.policy",
+            ",..app.policy",
+            ",..self.policy",
+        ],
+        allowed: &[
+            "crates/domain/src/decisions/creation.rs",
+            "crates/domain/src/model/ranking.rs",
+            "crates/app/src/prompts/following.rs",
+        ],
+        advice: CHANGE_THE_RULE,
+    },
+    // A falsified view.
+    Boundary {
+        folders: &["crates/domain", "crates/teams"],
+        patterns: &[
+            "view.clone()",
+            "view.insert(",
+            "view.share(",
+            ".insert(Key::",
+            "View::default(",
+            ".with_items(",
+        ],
+        allowed: &["crates/domain/src/model/stored"],
+        advice: CHANGE_THE_RULE,
+    },
 ];
 
 /// Returns one line for each violation.
@@ -62,7 +137,9 @@ pub(crate) fn check(workspace: &Workspace) -> anyhow::Result<Vec<String>> {
 }
 
 fn violations(path: &str, source: &str) -> Vec<String> {
-    let code: String = source.split_whitespace().collect();
+    // Tests build views, policies and writes by hand.
+    let product = source.split("#[cfg(test)]\nmod tests {").next().filter(|_| !path.ends_with("/tests.rs"));
+    let code: String = product.unwrap_or_default().split_whitespace().collect();
     let mut faults = Vec::new();
     for boundary in
         BOUNDARIES.iter().filter(|rule| is_below(path, rule.folders) && !is_below(path, rule.allowed))
@@ -87,5 +164,25 @@ mod tests {
         assert_eq!(violations("crates/app/src/queue.rs", source).len(), 2);
         assert_eq!(violations("crates/app/src/transaction/attempt.rs", source).len(), 1);
         assert_eq!(violations("crates/domain/src/model/stored.rs", source).len(), 0);
+    }
+
+    #[test]
+    fn no_decision_patches_a_rule() {
+        for patch in [
+            "let Step::Commit { writes, .. } = &mut step else { return };",
+            "use sn17_core::ledger::Step::*;",
+            "tx.write(Write::replace(key, row, item));",
+            "let mut stretched = *policy;",
+            "let mut policy = app.policy;",
+            "Pace::fixed(&DuelRules {\n    per_minute,\n    ..policy.duels\n})",
+            "let mut falsified = view.clone();",
+        ] {
+            for path in ["crates/domain/src/model/slowdown.rs", "crates/teams/src/decisions/queue.rs"] {
+                assert!(!violations(path, patch).is_empty(), "{path}: {patch}");
+            }
+            assert_eq!(violations("crates/core/src/pull.rs", patch).len(), 0, "{patch}");
+            let in_test = format!("#[cfg(test)]\nmod tests {{ {patch} }}");
+            assert_eq!(violations("crates/domain/src/model/slowdown.rs", &in_test).len(), 0, "{patch}");
+        }
     }
 }
