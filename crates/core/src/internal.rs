@@ -70,7 +70,7 @@ pub struct ResumeRule {
 
 /// The options of [`crate::matchmaking::decide_at`].
 #[derive(Clone, Copy, Debug, Default)]
-pub struct DuelRule {
+pub struct MatchmakingRule {
     /// Set while cooldowns are this many times as long as the policy's (CD-3). Miners then have more time to stay active, and to
     /// pull and finish their duels.
     pub cooldown_factor: Option<f64>,

@@ -20,6 +20,7 @@
 
 #![no_std]
 #![warn(missing_docs)]
+#![cfg_attr(not(feature = "internal"), allow(dead_code, unreachable_pub, reason = "the options are private"))]
 
 extern crate alloc;
 
@@ -39,7 +40,6 @@ pub mod index;
 #[cfg(feature = "internal")]
 pub mod internal;
 #[cfg(not(feature = "internal"))]
-#[allow(dead_code, unreachable_pub, reason = "the released functions use only the default options")]
 mod internal;
 pub mod judging;
 pub mod keeping;

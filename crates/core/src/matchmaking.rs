@@ -6,7 +6,7 @@ use alloc::vec;
 use alloc::vec::Vec;
 
 use crate::duel::{pair, published_prompt};
-use crate::internal::{DuelRule, scale};
+use crate::internal::{MatchmakingRule, scale};
 use crate::ledger::{LoadSpec, Step, Stored, View, Write};
 use crate::policy::{PairChoice, Policy};
 use crate::state::{
@@ -69,10 +69,10 @@ pub fn decide_at(
     now: UnixMs,
     policy: &Policy,
 ) -> Step<Option<DuelNonce>> {
-    DuelRule::default().decide(view, draw, pace, now, policy)
+    MatchmakingRule::default().decide(view, draw, pace, now, policy)
 }
 
-impl DuelRule {
+impl MatchmakingRule {
     /// As [`decide_at`], with these options.
     pub fn decide(
         self,
@@ -251,7 +251,7 @@ fn side(neuron: &Neuron) -> Side {
 impl Session {
     /// Whether the miner has recently pulled a new task.
     pub fn is_active(&self, now: UnixMs, policy: &Policy) -> bool {
-        DuelRule::default().is_active(self, now, policy)
+        MatchmakingRule::default().is_active(self, now, policy)
     }
 
     fn duels_waiting(&self, now: UnixMs) -> usize {

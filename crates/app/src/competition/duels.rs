@@ -1,7 +1,7 @@
 //! Makes and publishes duels, and computes the standings.
 
 use bytes::Bytes;
-use sn17_core::internal::DuelRule;
+use sn17_core::internal::MatchmakingRule;
 use sn17_core::leaderboard::{self, Leaderboard};
 use sn17_core::ledger::{LoadSpec, QueueName, Stored, View};
 use sn17_core::matchmaking::{Draw, Pace};
@@ -57,7 +57,7 @@ impl App {
         }
         let backlog = self.ports.queue.backlog(QueueName::Judging).await?;
         turn_page(self).await;
-        let rule = DuelRule {
+        let rule = MatchmakingRule {
             cooldown_factor: current_slowdown(self).await.map(|slowdown| slowdown.cooldown_factor),
         };
         let (now, policy) = (self.now(), &self.policy);
@@ -150,7 +150,12 @@ impl App {
     }
 }
 
-async fn make_duel(app: &App, backlog: u64, pace: Pace, rule: DuelRule) -> PortResult<Option<DuelNonce>> {
+async fn make_duel(
+    app: &App,
+    backlog: u64,
+    pace: Pace,
+    rule: MatchmakingRule,
+) -> PortResult<Option<DuelNonce>> {
     let now = app.now();
     let text_share = app.policy.miners.text_share;
     let prompts = (0..pace.draws).map(|_| app.prompts.draw_any(app.random(), text_share, &app.prompt_check));

@@ -1,7 +1,7 @@
 //! Runs the competition's rules of `sn17-core` that have a stage to report.
 
 use sn17_core::duel::{self, Ruled, Ruling};
-use sn17_core::internal::{DuelRule, PullRule};
+use sn17_core::internal::{MatchmakingRule, PullRule};
 use sn17_core::ledger::OpenPage;
 use sn17_core::lending::{self, ReturnReply, Returned};
 use sn17_core::matchmaking::{self, Draw, Pace};
@@ -48,7 +48,7 @@ pub fn make_duel(
     tx: &mut Transaction<'_>,
     draw: &Draw,
     pace: &Pace,
-    rule: DuelRule,
+    rule: MatchmakingRule,
 ) -> Decision<Option<DuelNonce>> {
     let view = tx.load(matchmaking::load())?;
     let made = tx.apply(rule.decide(view, draw, pace, tx.now, tx.policy))?;

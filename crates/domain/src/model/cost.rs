@@ -45,7 +45,6 @@ pub const fn calls_without_price(cost: Cost) -> u64 {
     if cost.usd.is_some() { cost.unpriced_calls } else { cost.calls }
 }
 
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
 pub const fn is_zero(count: &u64) -> bool {
     *count == 0
 }

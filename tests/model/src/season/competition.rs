@@ -1,6 +1,6 @@
 //! Duels as hosts make them, and how well ranks and truth agree.
 
-use sn17_core::internal::DuelRule;
+use sn17_core::internal::MatchmakingRule;
 use sn17_core::leaderboard::{self, Leaderboard};
 use sn17_core::ledger::{Change, DecisionId, Expect, LoadSpec, View, Write};
 use sn17_core::matchmaking::{Draw, Pace};
@@ -54,7 +54,8 @@ impl Season {
     /// Makes the duels that are due, as every host does.
     pub(super) fn make_duels(&mut self) -> Result<(), Fault> {
         loop {
-            let rule = DuelRule { cooldown_factor: self.slowdown().map(|slowdown| slowdown.cooldown_factor) };
+            let rule =
+                MatchmakingRule { cooldown_factor: self.slowdown().map(|slowdown| slowdown.cooldown_factor) };
             let pace = self.pace(rule);
             let prompts =
                 (0..pace.draws).map(|_| self.prompts[self.random.index(self.prompts.len())].clone());
@@ -81,7 +82,7 @@ impl Season {
         Ok(())
     }
 
-    fn pace(&self, rule: DuelRule) -> Pace {
+    fn pace(&self, rule: MatchmakingRule) -> Pace {
         let policy = self.policy();
         if self.setup.miners > SMALL_NETWORK_MAX && rule.cooldown_factor.is_none() {
             return Pace::fixed(&policy.duels);

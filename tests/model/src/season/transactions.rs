@@ -33,7 +33,7 @@ impl Season {
             match outcome {
                 Ok((records, reply)) => return Ok(Decided { asked, writes, records, reply }),
                 Err(Interrupt::NeedsItems(spec) | Interrupt::NeedsExtraItems(spec)) => {
-                    asked.keys.extend(spec.keys)
+                    asked.keys.extend(spec.keys);
                 }
                 Err(Interrupt::NeedsRecords(names)) => {
                     snapshot

@@ -173,6 +173,7 @@ impl TaskMetadata {
     }
 }
 
+/// The assets in which a task is a version.
 pub fn assets_of(metadata: &TaskMetadata) -> Vec<AssetId> {
     metadata.versions.iter().map(|link| link.asset).collect()
 }

@@ -242,7 +242,6 @@ pub fn forget(tx: &mut Transaction<'_>, asset: AssetId, task: TaskId) -> Decisio
     store::save(tx, asset).map(drop)
 }
 
-/// The assets in which a task is a version.
 fn forget_task(asset: &mut Asset, task: TaskId) {
     for version in asset.versions.iter_mut().filter(|version| version.task == task) {
         *version = Version {
