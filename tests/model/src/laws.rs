@@ -143,6 +143,7 @@ impl Laws {
                 (Key::Duel(nonce), None, Some(Item::Duel(new))) => {
                     self.pairs += 1;
                     commit.pair(nonce.0, new)?;
+                    self.slowdown.duel(&commit, new)?;
                 }
                 (Key::Task(id), Some(Item::Task(old)), Some(Item::Task(new)))
                     if !is_only_filed(*id, old, new) =>
@@ -195,15 +196,28 @@ impl Laws {
         }
     }
 
-    /// AS-1: a task may be replaced once its deadline has passed, and once a rejected result would have cost less time.
-    pub(crate) fn note_overdue(&mut self, ledger: &MapLedger, now: UnixMs, policy: &Policy, hotkey: Hotkey) {
-        let item = ledger.live(now, &Key::Session(hotkey)).map(|stored| &stored.item);
-        let Some(Item::Session(Session { assignment: Some(held), .. })) = item else { return };
+    /// AS-1: the task that a host which may lose results must replace. Its deadline has passed, and a rejected result would have
+    /// cost less time.
+    pub(crate) fn overdue(
+        ledger: &MapLedger,
+        now: UnixMs,
+        policy: &Policy,
+        hotkey: Hotkey,
+    ) -> Option<TaskId> {
+        let Item::Session(session) = &ledger.live(now, &Key::Session(hotkey))?.item else { return None };
+        let held = session.assignment.as_ref()?;
         let held_secs = now.ms_since(held.assigned_at) / 1000;
-        if held_secs >= policy.tasks.deadline_secs
-            && held_secs >= policy.miners.cooldown_secs + policy.miners.penalty_secs
-        {
-            self.lost.insert((held.task, hotkey));
+        let rejection_secs = policy.miners.cooldown_secs + policy.miners.penalty_secs;
+        (held_secs >= policy.tasks.deadline_secs && held_secs >= rejection_secs).then_some(held.task)
+    }
+
+    /// AS-1: a lost or overdue task is not handed out again.
+    pub(crate) fn check_replaced(lost: Option<TaskId>, reply: &PullReply) -> Checked {
+        match reply {
+            PullReply::Task { id, .. } if Some(*id) == lost => {
+                broken("AS-1", format!("{id} was not replaced"))
+            }
+            PullReply::Task { .. } | PullReply::OnCooldown { .. } | PullReply::Unregistered { .. } => Ok(()),
         }
     }
 

@@ -74,6 +74,7 @@ const BANS: &[(&str, &[&str])] = &[
     ("sn17-page", IMPURE),
     // Simulations run on every host that the rules run on.
     ("sn17-model", RUNTIMES),
+    ("sn17-model", &["http", "rand", "getrandom", "uuid", "chrono"]),
     ("sn17-app", RUNTIMES),
     ("sn17-aws-emulator", RUNTIMES),
     ("sn17-cleanup", RUNTIMES),

@@ -2,7 +2,7 @@
 
 use sn17_core::Hotkey;
 use sn17_core::internal::Withheld;
-use sn17_core::state::{Item, Key, Session, Submission, SubmissionState, TaskKind};
+use sn17_core::state::{Duel, Item, Key, Session, Submission, SubmissionState, TaskKind};
 use sn17_domain::model::slowdown::Slowdown;
 
 use super::commit::Commit;
@@ -48,6 +48,21 @@ impl SlowdownLaws {
             return broken("CD-3", "a miner got a cooldown instead of a task below the limit".to_owned());
         }
         self.withheld_tasks += u64::from(is_deferred);
+        Ok(())
+    }
+
+    /// A duel's time limits grow with the cooldowns, but a duel closes before a miner's history can show its prompt.
+    pub(super) fn duel(&self, commit: &Commit<'_>, duel: &Duel) -> Checked {
+        let factor = self.published.map_or(1.0, |slowdown| slowdown.cooldown_factor);
+        let rules = &commit.policy.duels;
+        let open_secs = (seconds(rules.open_secs) * factor).min(seconds(commit.policy.duel_secs_max()));
+        let pull_secs = (seconds(rules.pull_secs) * factor).min(open_secs);
+        for (end, expected_secs) in [(duel.pull_until, pull_secs), (duel.closes, open_secs)] {
+            let secs = seconds(end.ms_since(duel.created) / 1000);
+            if (secs - expected_secs).abs() > 0.5 {
+                return broken("CD-3", format!("a duel has {secs} s instead of {expected_secs} s"));
+            }
+        }
         Ok(())
     }
 

@@ -14,8 +14,8 @@ use serde::Serialize;
 use super::{Event, Fault, Season};
 use crate::rank::kendall_tau_b;
 
-/// Up to this many miners are a small network. A season with more stands for the whole subnet, and keeps its pace unless
-/// scoring is behind.
+/// Up to this many miners are a small network. A season with more stands for the whole subnet, and keeps its pace
+/// unless the season is eventful.
 const SMALL_NETWORK_MAX: u16 = 10;
 
 /// How well ranks and truth agree at an instant, by Kendall's tau-b over all registered miners.
@@ -84,7 +84,7 @@ impl Season {
 
     fn pace(&self, rule: MatchmakingRule) -> Pace {
         let policy = self.policy();
-        if self.setup.miners > SMALL_NETWORK_MAX && rule.cooldown_factor.is_none() {
+        if self.setup.miners > SMALL_NETWORK_MAX && !self.setup.is_eventful {
             return Pace::fixed(&policy.duels);
         }
         let active = |hotkey| {

@@ -10,6 +10,7 @@ use sn17_domain::decisions::competition::{self, PullMode};
 use sn17_domain::decisions::submissions::{self, ReceivedSubmission};
 
 use super::{Event, Fault, HOUR_MS, MINUTE_MS, Miner, NOTE, ROSTER_MS, START, Season};
+use crate::laws::Laws;
 
 /// In so many of a thousand looks at the metagraph, and for each place, another miner holds the place: a tenth of all
 /// miners in four days.
@@ -56,17 +57,15 @@ impl Season {
             synthetic: self.prompts[self.random.index(self.prompts.len())].clone(),
             lost,
         };
-        self.laws.lost.extend(lost.map(|task| (task, hotkey)));
         // Some pulls reach a host that may have lost the miner's result.
         let replaces_overdue = self.has(300);
-        if replaces_overdue {
-            self.laws.note_overdue(&self.ledger, now, &policy, hotkey);
-        }
+        let lost = Laws::overdue(&self.ledger, now, &policy, hotkey).filter(|_| replaces_overdue).or(lost);
+        self.laws.lost.extend(lost.map(|task| (task, hotkey)));
         let slowdown = self.slowdown().map(|slowdown| (slowdown, self.random.wide()));
         let mode = PullMode { is_scripted: false, replaces_overdue, slowdown };
         let reply = self.transact("pull", &|tx| Ok(competition::pull(tx, &request, mode)?.reply))?;
         let checked = self.laws.check_pull(&self.ledger, now, hotkey, &reply);
-        self.lawful(checked)?;
+        self.lawful(checked.and(Laws::check_replaced(lost, &reply)))?;
         match reply {
             PullReply::Task { id, .. } => self.work(place, id),
             PullReply::OnCooldown { cooldown_until, .. } => self.rest(place, cooldown_until),
