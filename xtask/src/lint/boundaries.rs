@@ -10,7 +10,7 @@ use crate::workspace::Workspace;
 struct Boundary {
     /// The rule applies to the `src` files below these folders.
     folders: &'static [&'static str],
-    /// Compared without whitespace.
+    /// Compared with the [normalised](normalise) code.
     patterns: &'static [&'static str],
     /// Path prefixes.
     allowed: &'static [&'static str],
@@ -80,16 +80,17 @@ const BOUNDARIES: [Boundary; 6] = [
     Boundary {
         folders: CALLERS,
         patterns: &[
-            "mutpolicy",
-            "=*policy;",
-            "=*tx.policy;",
-            "tx.policy=",
+            "mutpolicy:",
             "mutrules:",
-            "mutrules=*",
-            "mutrules=policy",
-            "mutrules=tx.",
-            "mutrules=app.",
-            "mutrules=self.",
+            "tx.policy=",
+            "letmut=*policy",
+            "letmut=policy",
+            "letmut=*rules",
+            "letmut=rules;",
+            "letmut=*tx.policy",
+            "letmut=tx.policy",
+            "letmut=app.policy",
+            "letmut=self.policy",
             ",..rules",
             ",..*policy",
             ",..*tx.policy",
@@ -108,7 +109,7 @@ const BOUNDARIES: [Boundary; 6] = [
     },
     // A falsified view.
     Boundary {
-        folders: &["crates/domain", "crates/teams"],
+        folders: &["crates/domain", "crates/teams", "crates/app"],
         patterns: &[
             "view.clone()",
             "view.insert(",
@@ -117,7 +118,12 @@ const BOUNDARIES: [Boundary; 6] = [
             "View::default(",
             ".with_items(",
         ],
-        allowed: &["crates/domain/src/model/stored"],
+        allowed: &[
+            "crates/app/src/transaction",
+            // These combine several reads into one view.
+            "crates/app/src/competition/duels.rs",
+            "crates/app/src/miners/verdicts.rs",
+        ],
         advice: CHANGE_THE_RULE,
     },
 ];
@@ -139,7 +145,7 @@ pub(crate) fn check(workspace: &Workspace) -> anyhow::Result<Vec<String>> {
 fn violations(path: &str, source: &str) -> Vec<String> {
     // Tests build views, policies and writes by hand.
     let product = source.split("#[cfg(test)]\nmod tests {").next().filter(|_| !path.ends_with("/tests.rs"));
-    let code: String = product.unwrap_or_default().split_whitespace().collect();
+    let code = normalise(product.unwrap_or_default());
     let mut faults = Vec::new();
     for boundary in
         BOUNDARIES.iter().filter(|rule| is_below(path, rule.folders) && !is_below(path, rule.allowed))
@@ -148,6 +154,19 @@ fn violations(path: &str, source: &str) -> Vec<String> {
         faults.extend(found.map(|pattern| format!("{path} contains `{pattern}`: {}", boundary.advice)));
     }
     faults
+}
+
+/// Removes whitespace, and the names of mutable variables: `let mut copy = *policy` becomes `letmut=*policy`.
+fn normalise(source: &str) -> String {
+    let mut code = String::new();
+    let mut previous = ["", ""];
+    for word in source.split_whitespace() {
+        if previous != ["let", "mut"] {
+            code.push_str(word);
+        }
+        previous = [previous[1], word];
+    }
+    code
 }
 
 fn is_below(path: &str, prefixes: &[&str]) -> bool {
@@ -173,7 +192,8 @@ mod tests {
             "use sn17_core::ledger::Step::*;",
             "tx.write(Write::replace(key, row, item));",
             "let mut stretched = *policy;",
-            "let mut policy = app.policy;",
+            "let mut stretched = app.policy;",
+            "let mut duels = tx.policy.duels;",
             "Pace::fixed(&DuelRules {\n    per_minute,\n    ..policy.duels\n})",
             "let mut falsified = view.clone();",
         ] {
