@@ -1,7 +1,8 @@
 //! Keeps keys out of messages and prompts when a user passes a key file in place of another file.
 //!
-//! There are two tests. [`refuse`] rejects a file, so it needs strong evidence. [`may_hold_key`] only removes the excerpt
-//! from an error, so a suspicion is enough.
+//! There are two tests. [`refuse`] rejects a file, so the whole file must have the form of a key file. A list may contain ids and
+//! hashes that look like keys, and is refused only for a wallet's mnemonic or seed. [`may_hold_key`] only removes the excerpt from
+//! an error, so a suspicion is enough.
 
 use bip0039::{English, Language as _, Mnemonic};
 
@@ -19,9 +20,15 @@ const HEX_DIGITS_MIN: usize = 32;
 const RANDOM_CHARS_MIN: usize = 20;
 /// How often such a key must change between letters and digits. `WoodenChairWith4Legs` changes twice.
 const RANDOM_CHANGES_MIN: usize = 3;
+/// Minimum length of a random key that has no name. Shorter tokens, such as `SM_SciFiCrate2x2x1Damaged`, may be names of assets.
+const BARE_KEY_CHARS_MIN: usize = 32;
+/// The starts of the JSON members that hold a list's prompts.
+const PROMPT_MEMBERS: [&str; 3] = ["\"prompt", "\"text\"", "\"caption\""];
+/// The end of the first line of the CSV file in which AWS delivers an access key.
+const AWS_HEADER: &str = "Access key ID,Secret access key";
 /// Maximum number of characters of a setting's value that are examined.
 const VALUE_CHARS_MAX: usize = 256;
-/// Words in the name of a setting whose value is a key. `encoded` is the key in a browser wallet's export.
+/// Last words of the name of a setting whose value is a key. `encoded` is the key in a browser wallet's export.
 const KEY_WORDS: [&str; 7] = ["apikey", "encoded", "key", "password", "secret", "seed", "token"];
 /// Parts of names whose value may be a secret although it does not look random.
 const SUSPECT_NAMES: [&str; 6] =
@@ -31,30 +38,43 @@ const SUSPECT_NAMES: [&str; 6] =
 #[derive(Clone, Copy, Debug)]
 pub struct KeyFile {
     /// Such as `a list of prompts`.
-    pub expected: &'static str,
+    expected: &'static str,
+    /// The line that has a wallet's secret, if the file has other lines too.
+    line: Option<usize>,
 }
 
 impl std::fmt::Display for KeyFile {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self { expected, line } = self;
         write!(
             formatter,
-            "it is a key file or contains a key, so it is not quoted; pass {} instead",
-            self.expected
-        )
+            "it is a key file or contains a key, so it is not quoted; pass {expected} instead"
+        )?;
+        match line {
+            Some(line) => write!(formatter, ", or remove the wallet's secret from line {line}"),
+            None => Ok(()),
+        }
     }
 }
 
 impl std::error::Error for KeyFile {}
 
-/// Fails if a file's content, in any encoding, holds a key. `expected` names the right kind of file.
+/// Fails if a file, in any encoding, is a key file or has a wallet's secret. `expected` names the right kind of file.
 pub fn refuse(content: &[u8], expected: &'static str) -> Result<(), KeyFile> {
-    if holds_key(&text_of(content)) { Err(KeyFile { expected }) } else { Ok(()) }
+    let text = text_of(content);
+    if is_key_file(&text) {
+        return Err(KeyFile { expected, line: None });
+    }
+    match text.lines().position(has_wallet_secret) {
+        Some(index) => Err(KeyFile { expected, line: Some(index + 1) }),
+        None => Ok(()),
+    }
 }
 
 /// Whether a message must not quote this content.
 pub fn may_hold_key(content: &[u8]) -> bool {
     let text = text_of(content);
-    holds_key(&text)
+    is_key_file(&text)
         || text.split(is_outside_token).any(is_suspect_token)
         || has_suspect_words(&text)
         || settings(&text).any(has_suspect_name)
@@ -97,17 +117,31 @@ fn text_of(content: &[u8]) -> std::borrow::Cow<'_, str> {
     sn17_wire::text::decode(content).unwrap_or_else(|_| String::from_utf8_lossy(content))
 }
 
-fn holds_key(text: &str) -> bool {
+fn is_key_file(text: &str) -> bool {
     let text = text.trim_start();
     let is_encrypted = ENCRYPTED.iter().any(|start| text.starts_with(start));
-    let has_pem_key = text.contains(PEM_MARK) && text.split(is_outside_token).any(is_key);
+    let is_aws_key = text.lines().next().is_some_and(|header| header.trim_end().ends_with(AWS_HEADER));
     is_encrypted
-        || has_pem_key
-        || has_mnemonic(text)
-        || has_key_setting(text)
-        || all_lines(text, is_key)
-        || all_lines(text, is_variable)
-        || text.lines().any(is_seed)
+        || is_aws_key
+        || text.lines().any(starts_pem_key)
+        || is_mnemonic(text)
+        || is_json_with_key(text)
+        || all_lines(text, is_bare_key)
+        || all_lines(text, is_setting) && settings(text).any(is_secret_setting)
+}
+
+fn starts_pem_key(line: &str) -> bool {
+    line.starts_with("-----BEGIN") && line.contains(PEM_MARK)
+}
+
+/// The entries of a list of prompts may have any other members, such as an id that is called `key`.
+fn is_json_with_key(text: &str) -> bool {
+    let first = text.strip_prefix(['{', '[']).map(str::trim_start);
+    if !first.is_some_and(|rest| rest.starts_with(['"', '{', '['])) {
+        return false;
+    }
+    let lower_case = text.to_ascii_lowercase();
+    !PROMPT_MEMBERS.iter().any(|name| lower_case.contains(name)) && settings(text).any(is_key_setting)
 }
 
 /// Whether the text has lines other than comments, and all of those lines pass the test.
@@ -124,17 +158,35 @@ const fn is_padding(character: char) -> bool {
     matches!(character, ' ' | '\t' | '\r' | '"' | '\'' | '\\')
 }
 
-/// Whether a line looks like `FAL_KEY=…` in an `.env` file.
-fn is_variable(line: &str) -> bool {
-    let (name, _) = line.trim_start_matches("export ").split_once('=').unwrap_or_default();
-    let is_upper_case = name.bytes().all(|byte| matches!(byte, b'A'..=b'Z' | b'0'..=b'9' | b'_'));
-    is_upper_case && (name.contains('_') || is_key_name(name))
+/// Whether a line is a setting or a section of an `.env`, INI, TOML or YAML file. A URL is neither.
+fn is_setting(line: &str) -> bool {
+    let Some((name, value)) = line.trim_start_matches("export ").split_once([':', '=']) else {
+        return line.starts_with('[') && line.ends_with(']');
+    };
+    !name.is_empty() && name.trim_end().chars().all(is_name_character) && !value.starts_with("//")
 }
 
-/// Whether a line is a seed or a private key in hexadecimal.
-fn is_seed(line: &str) -> bool {
-    let digits = unquoted(line).trim_start_matches("0x");
-    matches!(digits.len(), 64 | 128) && is_hex_key(digits)
+/// A variable's secret need not look random. `KEY=an old brass key` is a prompt, because a key has no spaces.
+fn is_secret_setting((name, value): (&str, &str)) -> bool {
+    let is_variable = !name.contains(char::is_lowercase);
+    let line = unquoted(value.lines().next().unwrap_or_default());
+    let is_word = !line.is_empty() && !line.contains(' ');
+    let has_credentials = line
+        .split_once("://")
+        .and_then(|(_, rest)| rest.split(['/', '?']).next())
+        .is_some_and(|host| host.contains('@'));
+    is_key_setting((name, value))
+        || is_variable && (name.ends_with("PASSWORD") || is_word && (is_key_name(name) || has_credentials))
+}
+
+fn is_bare_key(line: &str) -> bool {
+    line.len() >= BARE_KEY_CHARS_MIN && is_key(line)
+}
+
+/// Whether a line has a valid mnemonic, or is a seed as a wallet prints it. A hash has no `0x`.
+fn has_wallet_secret(line: &str) -> bool {
+    let digits = unquoted(line).strip_prefix("0x").unwrap_or_default();
+    matches!(digits.len(), 64 | 128) && is_hex_key(digits) || line.split(is_outside_phrase).any(has_mnemonic)
 }
 
 fn is_outside_token(character: char) -> bool {
@@ -168,9 +220,13 @@ fn is_suspect_token(token: &str) -> bool {
     is_key(token) && sn17_wire::ss58::decode(token).is_err()
 }
 
-/// Finds a mnemonic that is a line, a cell or a value, or that is the whole text in any layout, such as numbered lines.
-fn has_mnemonic(text: &str) -> bool {
-    is_mnemonic(text) || text.split(is_outside_phrase).any(is_mnemonic)
+/// Finds a mnemonic between other words, as in a command.
+fn has_mnemonic(phrase: &str) -> bool {
+    if words(phrase).nth(MNEMONIC_WORDS[0] - 1).is_none() {
+        return false;
+    }
+    let words = Vec::from_iter(words(phrase));
+    words.split(|word| !is_mnemonic_word(word)).any(|run| is_mnemonic(&run.join(" ")))
 }
 
 fn is_outside_phrase(character: char) -> bool {
@@ -185,7 +241,8 @@ fn is_mnemonic_word(word: &str) -> bool {
     English::index_of(&word.to_ascii_lowercase()).is_some()
 }
 
-/// The word list and the checksum tell a mnemonic from a prompt of twelve words.
+/// Whether a text is a mnemonic in any layout, such as numbered lines. The word list and the checksum tell a mnemonic
+/// from a prompt of twelve words.
 fn is_mnemonic(text: &str) -> bool {
     words(text).all(is_mnemonic_word)
         && MNEMONIC_WORDS.contains(&words(text).count())
@@ -222,12 +279,6 @@ const fn is_name_character(character: char) -> bool {
     character.is_ascii_alphanumeric() || matches!(character, '_' | '-')
 }
 
-fn has_key_setting(text: &str) -> bool {
-    // The entries of a JSON list of prompts may have an id that is called `key`.
-    let has_prompts = ["\"prompt", "\"text\""].iter().any(|name| text.contains(name));
-    settings(text).filter(|(name, _)| !(has_prompts && *name == "key")).any(is_key_setting)
-}
-
 fn is_key_setting((name, value): (&str, &str)) -> bool {
     is_key_name(name) && value.split(is_outside_token).next().is_some_and(is_key)
 }
@@ -243,7 +294,7 @@ fn is_key_name(name: &str) -> bool {
         is_after_lower_case = character.is_ascii_lowercase();
         spaced.push(character.to_ascii_lowercase());
     }
-    !spaced.contains("public") && words(&spaced).any(|word| KEY_WORDS.contains(&word))
+    !spaced.contains("public") && words(&spaced).last().is_some_and(|word| KEY_WORDS.contains(&word))
 }
 
 fn has_suspect_name((name, _): (&str, &str)) -> bool {
@@ -278,6 +329,11 @@ mod tests {
             format!("[{{\"wallet\": {{\"secretSeed\": \"0x{SEED}\"}}}}]"),
             format!("generator:\n  api-key: {UUID}\n"),
             format!("parameter_overrides = \"ApiKeySecret=\\\"{SEED}\\\"\""),
+            format!("btcli wallet regen_hotkey --mnemonic {PHRASE}"),
+            format!("hotkey {PHRASE}"),
+            "PORT=4443\nHF_TOKEN=hf_OnlyLetters\n".to_owned(),
+            "WALLET_PASSWORD='my dog rex'".to_owned(),
+            format!("{AWS_HEADER}\r\nAKIA,secret\r\n"),
             "PASSWORD=tulip".to_owned(),
             "export DATABASE_URL='postgres://me:tulip@db'".to_owned(),
         ] {
@@ -295,7 +351,14 @@ mod tests {
             "key: an ornate brass key\nsecret=a hidden door\nseed: 17".to_owned(),
             "a note that says -----BEGIN PRIVATE KEY-----".to_owned(),
             "low_poly_wooden_chair_with_4_legs_v2".to_owned(),
-            "LowPolyWoodenChairWith4Legs".to_owned(),
+            "SM_Prop_SciFiCrate2x2x1Damaged".to_owned(),
+            "RED_CHAIR=a red wooden chair\nKEY=an old brass key".to_owned(),
+            format!("# Export key: {UUID}\na fox"),
+            format!("prompt,notes\na fox,asset_key={UUID}\nan owl,seed: {SEED}"),
+            format!("sha256\tprompt\n{SEED}\t\n{SEED}\ta fox"),
+            format!("https://images.example/w=500,key={SEED}/fox.png"),
+            format!("[{{\"Caption\": \"a fox\", \"asset_key\": \"{UUID}\"}}]"),
+            format!("{{\"prompts\": [\"a fox\"], \"next_token\": \"{UUID}\"}}"),
             format!("{SEED}.png"),
             format!("name,prompt\n{UUID},a fox\n{SEED},an owl"),
             format!("https://images.example/{SEED}?token={SEED}&key={UUID}"),
@@ -307,6 +370,12 @@ mod tests {
     }
 
     #[test]
+    fn the_error_names_the_line_of_a_secret_in_a_list() {
+        let error = refuse(format!("a fox\n{PHRASE}\nan owl").as_bytes(), "a list").unwrap_err();
+        assert!(error.to_string().ends_with("from line 2"), "{error}");
+    }
+
+    #[test]
     fn the_limits_of_a_token_are_exact() {
         for (token, is_random) in [
             ("f".repeat(HEX_DIGITS_MIN), true),
@@ -315,8 +384,10 @@ mod tests {
             (format!("{:x<1$}", "1x1", RANDOM_CHARS_MIN - 1), false),
             (format!("{:x<RANDOM_CHARS_MIN$}", "x1"), false),
         ] {
-            assert_eq!(is_refused(&token), is_random, "{token}");
+            assert_eq!(is_refused(&format!("api_key = {token}")), is_random, "{token}");
         }
+        assert!(is_refused(&format!("{:x<BARE_KEY_CHARS_MIN$}", "1x1")));
+        assert!(!is_refused(&format!("{:x<1$}", "1x1", BARE_KEY_CHARS_MIN - 1)));
     }
 
     #[test]

@@ -34,6 +34,8 @@ pub use source_mesh::{source_glb, source_glb_with_notes, splats_of_glb, upright_
 pub use turn::Turn;
 pub use up::{Up, UpAxes};
 
+const TEXT_ADVICE: &str = "pass a splat or mesh file, such as SPZ, PLY or GLB";
+
 /// Of the binary form, and of the text.
 const FBX_BEGINNINGS: [&[u8]; 2] = [b"Kaydara FBX Binary", b"; FBX "];
 
@@ -69,16 +71,22 @@ fn read_upright(path: &Path, up: UpAxes) -> anyhow::Result<(Imported, Vec<String
     })
 }
 
-/// Replaces the error for an unknown format, which quotes a text, if the start of the file may hold a key.
+/// Replaces the error for an unknown format, which quotes a text. Any plain text may be a password, so only a saved error page or
+/// JSON response is quoted, and only if it has no key.
 fn without_key(error: anyhow::Error, start: &[u8]) -> anyhow::Error {
-    if !matches!(error.downcast_ref(), Some(ImportError::Text { .. } | ImportError::Unknown)) {
-        return error;
+    let is_text = match error.downcast_ref() {
+        Some(ImportError::Text { .. }) => true,
+        Some(ImportError::Unknown) => false,
+        Some(_) | None => return error,
+    };
+    if let Err(key_file) = key_file::refuse(start, "a splat or mesh file") {
+        return key_file.into();
     }
-    match key_file::refuse(start, "a splat or mesh file") {
-        Err(key_file) => key_file.into(),
-        Ok(()) if key_file::may_hold_key(start) => ImportError::Unknown.into(),
-        Ok(()) => error,
+    let is_response = matches!(start.trim_ascii_start().first(), Some(b'{' | b'<'));
+    if is_text && (!is_response || key_file::may_hold_key(start)) {
+        return anyhow::anyhow!("this is a text file, not a splat ({TEXT_ADVICE})");
     }
+    error
 }
 
 /// Reads splats of any kind, those in an archive of pictures included.
@@ -205,7 +213,7 @@ fn advice(error: &ImportError) -> Option<&'static str> {
         return Some("a mesh must be GLB, glTF, OBJ or PLY");
     }
     if matches!(error, ImportError::Text { .. }) {
-        return Some("pass a splat or mesh file, such as SPZ, PLY or GLB");
+        return Some(TEXT_ADVICE);
     }
     if let ImportError::Splat(error) = error { splat_advice(error) } else { None }
 }

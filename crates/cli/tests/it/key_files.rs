@@ -184,6 +184,15 @@ fn a_key_file_is_not_sent_as_an_image() {
 }
 
 #[test]
+fn a_bare_password_is_not_quoted_as_a_splat() {
+    let user = new_user();
+    user.write(FILE, PASSWORD);
+    let said = failure(&user, "spz info FILE");
+    assert!(said.contains("this is a text file"), "{said}");
+    assert_has_no_secret(&said, "a password");
+}
+
+#[test]
 fn a_damaged_login_is_not_quoted() {
     let user = new_user();
     user.write(".config/sn17/login.json", format!(r#"{{"url": "{}", "key": "{PASSWORD}",}}"#, closed_url()));

@@ -38,7 +38,10 @@ impl DataFolder {
         if self.makes_secrets
             && let Err(error) = write_whole(&file, format!("{OWN_VERSION}\n").as_bytes())
         {
-            tracing::warn!("{error:#}: check the disk's free space and the folder's owner");
+            tracing::warn!(
+                "cannot write {}: {error:#}: check the disk's free space and the folder's owner",
+                file.display()
+            );
         }
     }
 
