@@ -65,14 +65,13 @@ fn cd_3_a_delay_hides_a_penalty() {
     let (task, hotkey) = loop {
         let ((at, _), event) = season.events.pop_first().expect("a result waits during the slowdown");
         season.now = at;
-        match event {
-            Event::Conclude(task, hotkey)
-                if is_delayed(&season, hotkey) && season.is_pending(task, hotkey) =>
-            {
-                break (task, hotkey);
-            }
-            other => season.happen(other).expect("no law is broken"),
+        if let Event::Conclude(task, hotkey) = event
+            && is_delayed(&season, hotkey)
+            && season.is_pending(task, hotkey)
+        {
+            break (task, hotkey);
         }
+        season.happen(event).expect("no law is broken");
     };
     // The released function has the default options, with which penalties do not stack.
     let (now, policy) = (season.now, season.policy());
