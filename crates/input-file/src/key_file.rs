@@ -12,6 +12,12 @@ const ENCRYPTED: [&str; 3] = ["$NACL", "$ANSIBLE_VAULT", "gAAAAA"];
 const PEM_MARK: &str = "PRIVATE KEY-----";
 /// The numbers of words that a BIP-39 mnemonic can have.
 const MNEMONIC_WORDS: [usize; 5] = [12, 15, 18, 21, 24];
+/// Labels such as `my seed phrase` end with up to this many words that are in the BIP-39 list too.
+const LABEL_WORDS_MAX: usize = 3;
+/// Words that announce a mnemonic, which may then span several lines.
+const MNEMONIC_LABELS: [&str; 5] = ["mnemonic", "seed phrase", "recovery phrase", "hotkey", "coldkey"];
+/// Prefixes of the tokens of Hugging Face, Meshy, Replicate, OpenAI and Tripo, which may have no digits.
+const TOKEN_PREFIXES: [&str; 5] = ["hf_", "msy_", "r8_", "sk-", "tsk_"];
 /// Number of consecutive BIP-39 words that may be a part of a mnemonic, such as one half of a mistyped mnemonic.
 const SUSPECT_WORDS_MIN: usize = 6;
 /// Minimum number of digits of a key in hexadecimal.
@@ -20,11 +26,13 @@ const HEX_DIGITS_MIN: usize = 32;
 const RANDOM_CHARS_MIN: usize = 20;
 /// How often such a key must change between letters and digits. `WoodenChairWith4Legs` changes twice.
 const RANDOM_CHANGES_MIN: usize = 3;
+/// Minimum length of a named key that does not look random.
+const SECRET_CHARS_MIN: usize = 8;
 /// Minimum length of a random key that has no name. Shorter tokens, such as `SM_SciFiCrate2x2x1Damaged`, may be names of assets.
 const BARE_KEY_CHARS_MIN: usize = 32;
 /// The starts of the JSON members that hold a list's prompts.
 const PROMPT_MEMBERS: [&str; 3] = ["\"prompt", "\"text\"", "\"caption\""];
-/// The end of the first line of the CSV file in which AWS delivers an access key.
+/// A part of the first line of the CSV file in which AWS delivers an access key.
 const AWS_HEADER: &str = "Access key ID,Secret access key";
 /// Maximum number of characters of a setting's value that are examined.
 const VALUE_CHARS_MAX: usize = 256;
@@ -77,6 +85,7 @@ pub fn may_hold_key(content: &[u8]) -> bool {
     is_key_file(&text)
         || text.split(is_outside_token).any(is_suspect_token)
         || has_suspect_words(&text)
+        || is_list_of_bytes(&text)
         || settings(&text).any(has_suspect_name)
 }
 
@@ -120,14 +129,28 @@ fn text_of(content: &[u8]) -> std::borrow::Cow<'_, str> {
 fn is_key_file(text: &str) -> bool {
     let text = text.trim_start();
     let is_encrypted = ENCRYPTED.iter().any(|start| text.starts_with(start));
-    let is_aws_key = text.lines().next().is_some_and(|header| header.trim_end().ends_with(AWS_HEADER));
+    let is_aws_key = text.lines().next().is_some_and(|header| header.contains(AWS_HEADER));
     is_encrypted
         || is_aws_key
         || text.lines().any(starts_pem_key)
         || is_mnemonic(text)
+        || has_mnemonic_label(text) && has_mnemonic(text)
+        || text.lines().any(|line| line.starts_with("export ") && is_secret_variable(line))
         || is_json_with_key(text)
         || all_lines(text, is_bare_key)
-        || all_lines(text, is_setting) && settings(text).any(is_secret_setting)
+        || all_lines(text, is_setting)
+            && (lines(text).flat_map(settings).any(is_key_setting) || text.lines().any(is_secret_variable))
+}
+
+fn has_mnemonic_label(text: &str) -> bool {
+    let lower_case = text.to_ascii_lowercase();
+    MNEMONIC_LABELS.iter().any(|label| lower_case.contains(label))
+}
+
+/// Some wallets store a key as a JSON array of its bytes.
+fn is_list_of_bytes(text: &str) -> bool {
+    let mut numbers = text.trim().trim_matches(['[', ']']).split(',');
+    numbers.clone().count() >= HEX_DIGITS_MIN && numbers.all(|number| number.trim().parse::<u8>().is_ok())
 }
 
 fn starts_pem_key(line: &str) -> bool {
@@ -146,8 +169,12 @@ fn is_json_with_key(text: &str) -> bool {
 
 /// Whether the text has lines other than comments, and all of those lines pass the test.
 fn all_lines(text: &str, test: fn(&str) -> bool) -> bool {
-    let mut lines = text.lines().map(unquoted).filter(|line| !line.is_empty() && !line.starts_with('#'));
+    let mut lines = lines(text);
     lines.next().is_some_and(test) && lines.all(test)
+}
+
+fn lines(text: &str) -> impl Iterator<Item = &str> {
+    text.lines().map(unquoted).filter(|line| !line.is_empty() && !line.starts_with('#'))
 }
 
 fn unquoted(text: &str) -> &str {
@@ -166,27 +193,34 @@ fn is_setting(line: &str) -> bool {
     !name.is_empty() && name.trim_end().chars().all(is_name_character) && !value.starts_with("//")
 }
 
-/// A variable's secret need not look random. `KEY=an old brass key` is a prompt, because a key has no spaces.
-fn is_secret_setting((name, value): (&str, &str)) -> bool {
-    let is_variable = !name.contains(char::is_lowercase);
-    let line = unquoted(value.lines().next().unwrap_or_default());
-    let is_word = !line.is_empty() && !line.contains(' ');
-    let has_credentials = line
-        .split_once("://")
-        .and_then(|(_, rest)| rest.split(['/', '?']).next())
-        .is_some_and(|host| host.contains('@'));
-    is_key_setting((name, value))
-        || is_variable && (name.ends_with("PASSWORD") || is_word && (is_key_name(name) || has_credentials))
+/// A variable's secret need not look random. `KEY=an old brass key` is a prompt, because a key is one word in ASCII.
+fn is_secret_variable(line: &str) -> bool {
+    let Some((name, value)) = line.trim_start_matches("export ").split_once('=') else { return false };
+    let name = name.trim();
+    let value = unquoted(value.split(" #").next().unwrap_or_default());
+    let is_word = value.len() >= SECRET_CHARS_MIN && value.bytes().all(|byte| byte.is_ascii_graphic());
+    let host = value.split_once("://").and_then(|(_, rest)| rest.split(['/', '?']).next());
+    let is_secret = is_key_name(name) || host.is_some_and(|host| host.contains('@'));
+    !name.contains(char::is_lowercase) && (name.ends_with("PASSWORD") || is_word && is_secret)
 }
 
 fn is_bare_key(line: &str) -> bool {
-    line.len() >= BARE_KEY_CHARS_MIN && is_key(line)
+    let has_prefix = TOKEN_PREFIXES.iter().any(|prefix| line.starts_with(prefix));
+    let has_long_part = line.split(['_', '-']).any(|part| part.len() >= RANDOM_CHARS_MIN);
+    line.len() >= BARE_KEY_CHARS_MIN
+        && (is_key(line) || has_prefix && has_long_part && !line.contains(is_outside_token))
 }
 
-/// Whether a line has a valid mnemonic, or is a seed as a wallet prints it. A hash has no `0x`.
+/// Whether a line has a valid mnemonic or a seed. Hashes have the form of a seed too, so a seed must be alone or have a label.
 fn has_wallet_secret(line: &str) -> bool {
-    let digits = unquoted(line).strip_prefix("0x").unwrap_or_default();
-    matches!(digits.len(), 64 | 128) && is_hex_key(digits) || line.split(is_outside_phrase).any(has_mnemonic)
+    let has_labelled_seed =
+        line.split([' ', '=', ':']).any(is_seed) && line.to_ascii_lowercase().contains("seed");
+    is_seed(line.trim_matches(' ')) || has_labelled_seed || line.split(is_outside_phrase).any(has_mnemonic)
+}
+
+fn is_seed(token: &str) -> bool {
+    let digits = token.trim_matches(['"', '\'']).strip_prefix("0x").unwrap_or_default();
+    matches!(digits.len(), 64 | 128) && is_hex_key(digits)
 }
 
 fn is_outside_token(character: char) -> bool {
@@ -226,7 +260,12 @@ fn has_mnemonic(phrase: &str) -> bool {
         return false;
     }
     let words = Vec::from_iter(words(phrase));
-    words.split(|word| !is_mnemonic_word(word)).any(|run| is_mnemonic(&run.join(" ")))
+    words.split(|word| !is_mnemonic_word(word)).any(ends_with_mnemonic)
+}
+
+fn ends_with_mnemonic(run: &[&str]) -> bool {
+    let mut ends = (0..=LABEL_WORDS_MAX).filter_map(|label_words| run.get(label_words..));
+    ends.any(|end| MNEMONIC_WORDS.contains(&end.len()) && is_mnemonic(&end.join(" ")))
 }
 
 fn is_outside_phrase(character: char) -> bool {
@@ -297,9 +336,11 @@ fn is_key_name(name: &str) -> bool {
     !spaced.contains("public") && words(&spaced).last().is_some_and(|word| KEY_WORDS.contains(&word))
 }
 
-fn has_suspect_name((name, _): (&str, &str)) -> bool {
-    let name = name.to_ascii_lowercase();
-    SUSPECT_NAMES.iter().any(|suspect| name.contains(suspect))
+fn has_suspect_name((name, value): (&str, &str)) -> bool {
+    let lower_case = name.to_ascii_lowercase();
+    let token = value.split(is_outside_token).next().unwrap_or_default();
+    SUSPECT_NAMES.iter().any(|suspect| lower_case.contains(suspect))
+        || is_key_name(name) && token.len() >= SECRET_CHARS_MIN
 }
 
 #[cfg(test)]
@@ -330,7 +371,12 @@ mod tests {
             format!("generator:\n  api-key: {UUID}\n"),
             format!("parameter_overrides = \"ApiKeySecret=\\\"{SEED}\\\"\""),
             format!("btcli wallet regen_hotkey --mnemonic {PHRASE}"),
-            format!("hotkey {PHRASE}"),
+            format!("a fox\nmy seed phrase {PHRASE}"),
+            format!("The mnemonic to the new hotkey is:\n{}", PHRASE.replace(" smoke", "\nsmoke")),
+            format!("Secret seed: 0x{SEED}\nPublic key (hex): 0x00"),
+            format!("User name,Password,{AWS_HEADER},Console login link\nme,,AKIA,secret,"),
+            "#!/bin/sh\nexport FAL_KEY=onlyletters # mine\nsn17 serve".to_owned(),
+            format!("hf_{}", "x".repeat(34)),
             "PORT=4443\nHF_TOKEN=hf_OnlyLetters\n".to_owned(),
             "WALLET_PASSWORD='my dog rex'".to_owned(),
             format!("{AWS_HEADER}\r\nAKIA,secret\r\n"),
@@ -353,7 +399,9 @@ mod tests {
             "low_poly_wooden_chair_with_4_legs_v2".to_owned(),
             "SM_Prop_SciFiCrate2x2x1Damaged".to_owned(),
             "RED_CHAIR=a red wooden chair\nKEY=an old brass key".to_owned(),
-            format!("# Export key: {UUID}\na fox"),
+            "CHAIR: 一把红色的椅子\nKEY: 一把古老的黄铜钥匙\nOLD_KEY=brass".to_owned(),
+            format!("tx\tprompt\n0x{SEED}\t\n0x{SEED}\ta fox"),
+            format!("# Export key: {UUID}\nfox: a red fox"),
             format!("prompt,notes\na fox,asset_key={UUID}\nan owl,seed: {SEED}"),
             format!("sha256\tprompt\n{SEED}\t\n{SEED}\ta fox"),
             format!("https://images.example/w=500,key={SEED}/fox.png"),
@@ -395,6 +443,8 @@ mod tests {
         for (text, is_suspect) in [
             (format!("{{\"a\": \"{SEED}\",}}"), true),
             ("{\"password\": \"tulip\",}".to_owned(), true),
+            ("{\"token\": \"onlyletters\",}".to_owned(), true),
+            (format!("{:?}", [17; 64]), true),
             ("[bottom drive obey lake curtain smoke]".to_owned(), true),
             ("[bottom drive obey lake curtain]".to_owned(), false),
             (format!("{{\"uid\": 1, \"hotkey\": \"{ADDRESS}\",}}"), false),

@@ -249,7 +249,9 @@ fn not_utf8(bytes: &[u8], error: std::str::Utf8Error) -> anyhow::Error {
     let advice = format!("line {number} is not UTF-8 but probably Latin-1: save the file as UTF-8");
     // More than half of the bytes of a binary key are not ASCII.
     let may_be_binary = bytes.iter().filter(|byte| !byte.is_ascii()).count() > bytes.len() / 3;
-    if may_be_binary || may_hold_key(bytes) {
+    let may_be_password =
+        !bytes.trim_ascii().iter().any(|byte| byte.is_ascii_whitespace() || b"[{,".contains(byte));
+    if may_be_binary || may_be_password || may_hold_key(bytes) {
         return anyhow::Error::msg(advice);
     }
     let start = bytes[..at].iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
