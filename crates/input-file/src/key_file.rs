@@ -134,17 +134,27 @@ fn is_key_file(text: &str) -> bool {
         || is_aws_key
         || text.lines().any(starts_pem_key)
         || is_mnemonic(text)
-        || has_mnemonic_label(text) && has_mnemonic(text)
-        || text.lines().any(|line| line.starts_with("export ") && is_secret_variable(line))
+        || has_labelled_mnemonic(text)
+        || text.lines().any(exports_secret)
         || is_json_with_key(text)
         || all_lines(text, is_bare_key)
-        || all_lines(text, is_setting)
-            && (lines(text).flat_map(settings).any(is_key_setting) || text.lines().any(is_secret_variable))
+        || is_settings_file_with_key(text)
 }
 
-fn has_mnemonic_label(text: &str) -> bool {
+fn exports_secret(line: &str) -> bool {
+    line.starts_with("export ") && is_secret_variable(line)
+}
+
+fn is_settings_file_with_key(text: &str) -> bool {
+    if !all_lines(text, is_setting) {
+        return false;
+    }
+    lines(text).flat_map(settings).any(is_key_setting) || text.lines().any(is_secret_variable)
+}
+
+fn has_labelled_mnemonic(text: &str) -> bool {
     let lower_case = text.to_ascii_lowercase();
-    MNEMONIC_LABELS.iter().any(|label| lower_case.contains(label))
+    MNEMONIC_LABELS.iter().any(|label| lower_case.contains(label)) && has_mnemonic(text)
 }
 
 /// Some wallets store a key as a JSON array of its bytes.
@@ -207,8 +217,8 @@ fn is_secret_variable(line: &str) -> bool {
 fn is_bare_key(line: &str) -> bool {
     let has_prefix = TOKEN_PREFIXES.iter().any(|prefix| line.starts_with(prefix));
     let has_long_part = line.split(['_', '-']).any(|part| part.len() >= RANDOM_CHARS_MIN);
-    line.len() >= BARE_KEY_CHARS_MIN
-        && (is_key(line) || has_prefix && has_long_part && !line.contains(is_outside_token))
+    let is_service_token = has_prefix && has_long_part && !line.contains(is_outside_token);
+    line.len() >= BARE_KEY_CHARS_MIN && (is_key(line) || is_service_token)
 }
 
 /// Whether a line has a valid mnemonic or a seed. Hashes have the form of a seed too, so a seed must be alone or have a label.
@@ -421,6 +431,16 @@ mod tests {
     fn the_error_names_the_line_of_a_secret_in_a_list() {
         let error = refuse(format!("a fox\n{PHRASE}\nan owl").as_bytes(), "a list").unwrap_err();
         assert!(error.to_string().ends_with("from line 2"), "{error}");
+    }
+
+    #[test]
+    fn the_limits_of_a_label_and_of_a_named_secret_are_exact() {
+        for (label_words, is_found) in [(LABEL_WORDS_MAX, true), (LABEL_WORDS_MAX + 1, false)] {
+            assert_eq!(is_refused(&format!("my {}{PHRASE}", "seed ".repeat(label_words))), is_found);
+        }
+        for (chars, is_secret) in [(SECRET_CHARS_MIN, true), (SECRET_CHARS_MIN - 1, false)] {
+            assert_eq!(is_refused(&format!("FAL_KEY={}", "x".repeat(chars))), is_secret);
+        }
     }
 
     #[test]
