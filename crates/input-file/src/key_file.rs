@@ -10,6 +10,7 @@ use bip0039::{English, Language as _, Mnemonic};
 const ENCRYPTED: [&str; 3] = ["$NACL", "$ANSIBLE_VAULT", "gAAAAA"];
 /// The end of the first line of a private key in PEM.
 const PEM_MARK: &str = "PRIVATE KEY-----";
+const ANSI_START: &str = "\x1b[";
 /// The numbers of words that a BIP-39 mnemonic can have.
 const MNEMONIC_WORDS: [usize; 5] = [12, 15, 18, 21, 24];
 /// Labels such as `my seed phrase` end with up to this many words that are in the BIP-39 list too.
@@ -39,8 +40,8 @@ const VALUE_CHARS_MAX: usize = 256;
 /// Last words of the name of a setting whose value is a key. `encoded` is the key in a browser wallet's export.
 const KEY_WORDS: [&str; 7] = ["apikey", "encoded", "key", "password", "secret", "seed", "token"];
 /// Parts of names whose value may be a secret although it does not look random.
-const SUSPECT_NAMES: [&str; 6] =
-    ["mnemonic", "passphrase", "password", "privatekey", "private_key", "secret"];
+const SUSPECT_NAMES: [&str; 7] =
+    ["mnemonic", "passphrase", "password", "privatekey", "private_key", "pw", "secret"];
 
 /// The error for a key file that was passed in place of another file.
 #[derive(Clone, Copy, Debug)]
@@ -123,7 +124,18 @@ fn without_value(reason: &str) -> String {
 }
 
 fn text_of(content: &[u8]) -> std::borrow::Cow<'_, str> {
-    sn17_wire::text::decode(content).unwrap_or_else(|_| String::from_utf8_lossy(content))
+    let text = sn17_wire::text::decode(content).unwrap_or_else(|_| String::from_utf8_lossy(content));
+    if text.contains(ANSI_START) { without_colours(&text).into() } else { text }
+}
+
+/// In saved terminal output, the `m` that ends a colour code would join a mnemonic's first word.
+fn without_colours(text: &str) -> String {
+    text.split(ANSI_START).enumerate().map(after_colour_code).collect()
+}
+
+fn after_colour_code((index, part): (usize, &str)) -> &str {
+    let rest = part.trim_start_matches(|character: char| character.is_ascii_digit() || character == ';');
+    rest.strip_prefix('m').filter(|_| index > 0).unwrap_or(part)
 }
 
 fn is_key_file(text: &str) -> bool {
@@ -170,7 +182,8 @@ fn starts_pem_key(line: &str) -> bool {
 /// The entries of a list of prompts may have any other members, such as an id that is called `key`.
 fn is_json_with_key(text: &str) -> bool {
     let first = text.strip_prefix(['{', '[']).map(str::trim_start);
-    if !first.is_some_and(|rest| rest.starts_with(['"', '{', '['])) {
+    // Only an object has members. In an array of prompts, `key: …` is a part of a prompt.
+    if !first.is_some_and(|rest| rest.starts_with(['"', '{', '['])) || !text.contains('{') {
         return false;
     }
     let lower_case = text.to_ascii_lowercase();
@@ -329,7 +342,8 @@ const fn is_name_character(character: char) -> bool {
 }
 
 fn is_key_setting((name, value): (&str, &str)) -> bool {
-    is_key_name(name) && value.split(is_outside_token).next().is_some_and(is_key)
+    is_key_name(name)
+        && value.split(is_outside_token).next().is_some_and(|token| is_key(token) || is_bare_key(token))
 }
 
 /// True for `secretSeed`, `FAL_KEY` and `api-key`, but not for `hotkey` or `publicKey`.
@@ -387,6 +401,8 @@ mod tests {
             format!("User name,Password,{AWS_HEADER},Console login link\nme,,AKIA,secret,"),
             "#!/bin/sh\nexport FAL_KEY=onlyletters # mine\nsn17 serve".to_owned(),
             format!("hf_{}", "x".repeat(34)),
+            format!("{{\"token\": \"hf_{}\"}}", "x".repeat(34)),
+            format!("Your words: \x1b[1;32m{PHRASE}\x1b[0m"),
             "PORT=4443\nHF_TOKEN=hf_OnlyLetters\n".to_owned(),
             "WALLET_PASSWORD='my dog rex'".to_owned(),
             format!("{AWS_HEADER}\r\nAKIA,secret\r\n"),
@@ -411,6 +427,7 @@ mod tests {
             "RED_CHAIR=a red wooden chair\nKEY=an old brass key".to_owned(),
             "CHAIR: 一把红色的椅子\nKEY: 一把古老的黄铜钥匙\nOLD_KEY=brass".to_owned(),
             format!("tx\tprompt\n0x{SEED}\t\n0x{SEED}\ta fox"),
+            format!("[\"a tag that says key: {UUID}\"]"),
             format!("# Export key: {UUID}\nfox: a red fox"),
             format!("prompt,notes\na fox,asset_key={UUID}\nan owl,seed: {SEED}"),
             format!("sha256\tprompt\n{SEED}\t\n{SEED}\ta fox"),
@@ -465,6 +482,7 @@ mod tests {
             ("{\"password\": \"tulip\",}".to_owned(), true),
             ("{\"token\": \"onlyletters\",}".to_owned(), true),
             (format!("{:?}", [17; 64]), true),
+            ("pw: tulip".to_owned(), true),
             ("[bottom drive obey lake curtain smoke]".to_owned(), true),
             ("[bottom drive obey lake curtain]".to_owned(), false),
             (format!("{{\"uid\": 1, \"hotkey\": \"{ADDRESS}\",}}"), false),
