@@ -156,12 +156,14 @@ fn violations(path: &str, source: &str) -> Vec<String> {
     faults
 }
 
-/// Removes whitespace, and the names of mutable variables: `let mut copy = *policy` becomes `letmut=*policy`.
+/// Removes whitespace, and the names and types of mutable variables: `let mut copy = *policy` becomes `letmut=*policy`.
 fn normalise(source: &str) -> String {
     let mut code = String::new();
     let mut previous = ["", ""];
+    let mut is_binding = false;
     for word in source.split_whitespace() {
-        if previous != ["let", "mut"] {
+        is_binding = (is_binding || previous == ["let", "mut"]) && word != "=" && !word.ends_with(';');
+        if !is_binding {
             code.push_str(word);
         }
         previous = [previous[1], word];
@@ -193,6 +195,7 @@ mod tests {
             "tx.write(Write::replace(key, row, item));",
             "let mut stretched = *policy;",
             "let mut stretched = app.policy;",
+            "let mut copy: Policy = *policy;",
             "let mut duels = tx.policy.duels;",
             "Pace::fixed(&DuelRules {\n    per_minute,\n    ..policy.duels\n})",
             "let mut falsified = view.clone();",
