@@ -31,9 +31,8 @@ const PICTURE_PX: u32 = 512;
 pub(super) fn named(source: &Path, count: Option<u16>, rules: &TaskRules) -> anyhow::Result<Vec<Prompt>> {
     let (built_in, own) = (count.unwrap_or(COUNT), count.unwrap_or(COUNT_MAX));
     let mut prompts: Vec<Prompt> = match source.to_str() {
-        Some(NETWORK) => {
-            spread((0..grammar::COUNT).collect(), built_in).map(grammar::nth).map(Prompt::text).collect()
-        }
+        // Consecutive prompts of the grammar take the categories in turn. Even steps would hit the same few categories.
+        Some(NETWORK) => (0..usize::from(built_in)).map(grammar::nth).map(Prompt::text).collect(),
         Some(SIMPLE) => spread(procedural::prompts(), built_in).map(Prompt::text).collect(),
         Some(PICTURES) => {
             let drawn = |(text, place): (String, u64)| {
@@ -91,6 +90,8 @@ fn spread<T>(all: Vec<T>, count: u16) -> impl Iterator<Item = T> {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
     use sn17_app::LoadedPrompt;
 
     use super::*;
@@ -111,6 +112,20 @@ mod tests {
         assert!(
             labels("netwrok", None).unwrap_err().to_string().contains("one of network, simple and pictures")
         );
+    }
+
+    #[test]
+    fn the_networks_prompts_come_evenly_from_every_category() {
+        let category_of: BTreeMap<String, &str> =
+            (0..grammar::COUNT).map(|n| (grammar::nth(n), grammar::category(n))).collect();
+        for count in [30, 40, COUNT, 300] {
+            let mut counts: BTreeMap<&str, u16> = BTreeMap::new();
+            for label in labels(NETWORK, Some(count)).unwrap() {
+                *counts.entry(category_of[&label]).or_default() += 1;
+            }
+            assert_eq!(counts.len(), 30, "{counts:?}");
+            assert!(counts.values().all(|prompts| *prompts <= count.div_ceil(30)), "{counts:?}");
+        }
     }
 
     #[test]
