@@ -147,17 +147,14 @@ impl Roster {
     }
 }
 
-/// The hotkeys of `old` that are missing from `new` or have another uid there. Their state must be deleted.
+/// The hotkeys of `old` that are missing from `new`. Their state must be deleted. A hotkey with a new uid has not departed: the
+/// chain renumbers the remaining hotkeys when an owner trims the subnet.
 pub fn departed(old: &Roster, new: &Roster) -> Vec<Hotkey> {
-    let stays = |neuron: &&Neuron| {
-        !new.neurons.iter().any(|other| other.hotkey == neuron.hotkey && other.uid == neuron.uid)
-    };
-    old.neurons.iter().filter(stays).map(|neuron| neuron.hotkey).collect()
+    let has_left = |neuron: &&Neuron| new.neurons.iter().all(|other| other.hotkey != neuron.hotkey);
+    old.neurons.iter().filter(has_left).map(|neuron| neuron.hotkey).collect()
 }
 
 /// Updates the session of a registered neuron, or creates one with a new record.
-///
-/// If the hotkey had another uid before, [`deregister`] must have run first.
 pub fn register(view: &View, neuron: &Neuron, strong: bool, policy: &Policy) -> Step<()> {
     let session_key = Key::Session(neuron.hotkey);
     let record_key = Key::Record(neuron.hotkey);

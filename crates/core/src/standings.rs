@@ -21,7 +21,7 @@ const VOLATILITY_MAX: f64 = 0.5;
 /// which it must not escape by the move.
 #[derive(Clone, Debug, PartialEq)]
 pub struct MinerStanding {
-    /// The miner's uid. A miner that gets another uid starts anew, as in the original.
+    /// The miner's uid at the export. The standing follows the hotkey, whatever its uid is at the restore.
     pub uid: u16,
     /// Its key.
     pub hotkey: Hotkey,
@@ -69,7 +69,7 @@ pub enum RestoreRefusal {
     /// The miner is not in the metagraph.
     #[error("it is not registered here")]
     NotRegistered,
-    /// The miner has another uid in the metagraph.
+    /// The miner has another uid in the metagraph. No longer a reason to refuse a standing.
     #[error("it is registered at uid {0} here")]
     OtherUid(u16),
     /// The rating cannot result from duels under this policy.
@@ -192,9 +192,6 @@ fn changes(
 ) -> Result<Vec<Write>, RestoreRefusal> {
     let hotkey = standing.hotkey;
     let (session_row, session) = view.session(&hotkey).ok_or(RestoreRefusal::NotRegistered)?;
-    if session.uid != standing.uid {
-        return Err(RestoreRefusal::OtherUid(session.uid));
-    }
     standing.check(now, policy)?;
 
     let mut writes = Vec::new();

@@ -122,8 +122,7 @@ impl Board {
     }
 
     /// The weights by uid under a scheme, for the uids that miners have on the chain now. A miner that has left the
-    /// subnet, or has another uid than on the leaderboard, gets nothing, since its record starts anew when it registers
-    /// again.
+    /// subnet gets nothing.
     pub(crate) fn paid(&self, scheme: Scheme, snapshot: &Snapshot) -> anyhow::Result<Vec<(u16, f64)>> {
         let rewards: Vec<f64> = self.reply.rows.iter().map(|row| row.reward).collect();
         let by =
@@ -136,9 +135,8 @@ impl Board {
         let mut paid = Vec::new();
         for (row, weight) in self.reply.rows.iter().zip(weights) {
             let hotkey = ss58::decode(&row.hotkey).with_context(|| format!("hotkey {}", row.hotkey))?;
-            let is_there = snapshot.neuron(&hotkey).is_some_and(|neuron| neuron.uid == row.uid);
-            if is_there && weight != 0.0 {
-                paid.push((row.uid, weight));
+            if let Some(neuron) = snapshot.neuron(&hotkey).filter(|_| weight != 0.0) {
+                paid.push((neuron.uid, weight));
             }
         }
         anyhow::ensure!(!paid.is_empty(), "nobody on the leaderboard has earned anything");
