@@ -1498,7 +1498,7 @@ Resources:
                 Action: [dynamodb:BatchGetItem, dynamodb:GetItem, dynamodb:PutItem]
                 Resource: !GetAtt Table.Arn
                 Condition:
-                  ForAllValues:StringLike: { "dynamodb:LeadingKeys": ["D#*", "M#*", "T#*", "Z#entry", "Z#performance"] }
+                  ForAllValues:StringLike: { "dynamodb:LeadingKeys": ["D#*", "M#*", "T#*", "Z#entry", "Z#performance", "Z#track-record"] }
               # Who is registered is public. It tells whether a task has anybody left to wait for.
               - Sid: Roster
                 Effect: Allow

@@ -29,6 +29,7 @@ use std::num::NonZero;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
+use sn17_core::internal::IncentiveRules;
 use sn17_core::policy::Policy;
 use sn17_core::regime::Regime;
 use sn17_core::{Hotkey, UnixMs};
@@ -147,6 +148,8 @@ pub struct App {
     host: Host,
     policy: Policy,
     regime: Regime,
+    incentives: IncentiveRules,
+    owners: roster::OwnersCache,
     arrivals: Option<queue::arrivals::Arrivals>,
     rules_version: u64,
     validator: Hotkey,
@@ -194,6 +197,8 @@ impl App {
             host,
             policy,
             regime: Regime::default(),
+            incentives: IncentiveRules::default(),
+            owners: roster::OwnersCache::default(),
             arrivals: None,
             rules_version: sn17_wire::rules::version(&policy),
             validator,
@@ -252,6 +257,27 @@ impl App {
     pub fn with_prompt_check(mut self, check: PromptCheck) -> Self {
         self.prompt_check = check;
         self
+    }
+
+    /// Replaces the default incentives with the policy file's section `incentives`.
+    #[must_use]
+    pub const fn with_incentives(mut self, incentives: IncentiveRules) -> Self {
+        self.incentives = incentives;
+        self
+    }
+
+    /// The incentives in force. An on-demand network has none, because its miners are trusted.
+    const fn incentives(&self) -> &IncentiveRules {
+        if self.regime.makes_duels() { &self.incentives } else { &IncentiveRules::OFF }
+    }
+
+    const fn avoided_prompts(&self) -> prompts::synthetic::Avoid {
+        use prompts::synthetic::Avoid;
+        if self.incentives().hidden_duels && self.policy.judge.enabled {
+            Avoid::SignsOfDuels
+        } else {
+            Avoid::MinersRepeats
+        }
     }
 
     /// The settings of the rules: limits, cooldowns, thresholds.

@@ -1,12 +1,15 @@
 //! Reads the registered miners, their names and their sessions.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use futures_util::future::try_join;
-use sn17_core::Hotkey;
+use parking_lot::Mutex;
+use sn17_core::internal::Owners;
 use sn17_core::ledger::LoadSpec;
 use sn17_core::library::Maker;
 use sn17_core::state::{Key, Neuron, Roster, Session};
+use sn17_core::{Hotkey, UnixMs};
 use sn17_domain::model::stored::sessions::Registration;
 use sn17_teams::decisions::members::{MemberRejection, names_by_hotkey};
 use sn17_teams::model::miner::member::Member;
@@ -21,6 +24,12 @@ const SESSIONS_FIRST: usize = 16;
 
 /// Number of sessions in each later read.
 const SESSIONS_AT_ONCE: usize = 80;
+
+/// The roster of 256 miners costs 13 read units on AWS, so a process reads it this rarely.
+const OWNERS_CACHE_SECS: u64 = 300;
+
+/// The miners' owners as last read, and when to read them again.
+pub(crate) type OwnersCache = Mutex<(Arc<Owners>, UnixMs)>;
 
 #[derive(Debug, thiserror::Error)]
 pub enum MemberError {
@@ -68,6 +77,27 @@ impl App {
 pub(crate) async fn fenced_roster(app: &App) -> PortResult<(Option<u64>, Roster)> {
     let view = app.ports.ledger.read(app.now(), LoadSpec::keys([Key::Roster])).await?;
     Ok(view.roster().map(|(stored, roster)| (Some(stored.rev), roster.clone())).unwrap_or_default())
+}
+
+/// Who owns the registered hotkeys. After a failed read the previous owners stay in use, because it must not fail a miner's pull.
+pub(crate) async fn current_owners(app: &App) -> Arc<Owners> {
+    let now = app.now();
+    {
+        let (owners, until) = &mut *app.owners.lock();
+        if now < *until {
+            return Arc::clone(owners);
+        }
+        *until = now.plus_secs(OWNERS_CACHE_SECS);
+    }
+    match app.roster().await {
+        Ok(neurons) => note_owners(app, &neurons),
+        Err(error) => tracing::warn!(%error, "cannot read the miners' coldkeys, using the cached ones"),
+    }
+    Arc::clone(&app.owners.lock().0)
+}
+
+pub(crate) fn note_owners(app: &App, neurons: &[Neuron]) {
+    *app.owners.lock() = (Arc::new(Owners::of(neurons)), app.now().plus_secs(OWNERS_CACHE_SECS));
 }
 
 /// The sessions of registered miners that satisfy `is_wanted`. Stops reading after `enough` matches.

@@ -44,6 +44,7 @@ use std::num::NonZero;
 
 use sn17_app::{App, Host, KeySecret, NetworkInfo, Ports, PromptBook, PromptCheck, PublicUrl};
 use sn17_core::Hotkey;
+use sn17_core::internal::IncentiveRules;
 use sn17_core::policy::{FullPolicy, OnDemandRules, Policy};
 use sn17_wire::prompt::RefusedWords;
 
@@ -101,6 +102,7 @@ pub struct Deployment {
     /// The validated policy. The judge is enabled if the policy says so, or if there is one.
     pub policy: Policy,
     pub on_demand: Option<OnDemandRules>,
+    pub incentives: IncentiveRules,
     pub judge: JudgeChoice,
     /// How many miners may wait for their verdicts at once, in all instances together; any number if none.
     pub waiting_miners: Option<NonZero<u32>>,
@@ -125,6 +127,7 @@ impl Deployment {
     pub fn app(&self, ports: Ports, host: Host, key_secret: KeySecret) -> App {
         App::new(ports, host, self.policy, self.validator, key_secret, PromptBook::default())
             .with_on_demand(self.on_demand)
+            .with_incentives(self.incentives)
             .with_prompt_set()
             .with_worker_notes()
             .with_vision_judge(self.judge == JudgeChoice::Model)
@@ -191,12 +194,13 @@ impl Settings {
         let network = role.variables().contains(&Variable::Bucket).then(|| {
             let bucket = reader.required(Variable::Bucket, bucket_name);
             let shards = reader.optional(Variable::Shards, shards).unwrap_or(SHARDS_DEFAULT);
-            let FullPolicy { base: policy, on_demand, .. } = reader.policy(judge);
+            let (FullPolicy { base: policy, on_demand, .. }, incentives) = reader.policy(judge);
             Deployment {
                 bucket,
                 shards,
                 policy,
                 on_demand,
+                incentives,
                 judge,
                 waiting_miners: reader.optional(Variable::WaitingMiners, count).and_then(NonZero::new),
                 refused_words: reader.optional(Variable::RefusedWords, refused_words).unwrap_or_default(),
@@ -315,10 +319,10 @@ impl<F: Fn(&str) -> Option<String>> Reader<F> {
     }
 
     /// The policy. Naming a judge also enables it, so that nobody has to configure it twice.
-    fn policy(&mut self, judge: JudgeChoice) -> FullPolicy {
-        let mut rules = self.optional(Variable::Policy, policy).unwrap_or_default();
+    fn policy(&mut self, judge: JudgeChoice) -> (FullPolicy, IncentiveRules) {
+        let (mut rules, incentives) = self.optional(Variable::Policy, policy).unwrap_or_default();
         rules.base.judge.enabled |= judge != JudgeChoice::None;
-        rules
+        (rules, incentives)
     }
 
     /// A variable that must be set for the roles that read it.

@@ -3,7 +3,9 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use serde::Serialize;
 use serde_json::Value;
+use sn17_core::internal::IncentiveRules;
 use sn17_core::policy::FullPolicy;
 use sn17_input_file::policy_file::Request;
 
@@ -21,23 +23,41 @@ pub struct PolicyArgs {
     on_demand: bool,
 }
 
+/// All settings, in the form of a policy file.
+#[derive(Serialize)]
+struct Settings {
+    #[serde(flatten)]
+    policy: FullPolicy,
+    /// Only a competition has incentives.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    incentives: Option<IncentiveRules>,
+}
+
+impl Settings {
+    fn new(policy: FullPolicy, incentives: IncentiveRules) -> Self {
+        Self { policy, incentives: policy.on_demand.is_none().then_some(incentives) }
+    }
+}
+
 pub fn run(args: &PolicyArgs) -> anyhow::Result<()> {
     let request = Request::read(&args.policy)?;
-    let policy = if args.on_demand { request.on_demand().policy } else { request.policy };
+    let Request { policy, incentives, .. } = if args.on_demand { request.on_demand() } else { request };
     policy.validate()?;
+    incentives.validate()?;
     let text = if args.changes {
-        serde_json::to_string_pretty(&changes(&policy)?)?
+        serde_json::to_string_pretty(&changes(&policy, incentives)?)?
     } else {
-        serde_json::to_string_pretty(&policy)?
+        serde_json::to_string_pretty(&Settings::new(policy, incentives))?
     };
     println!("{text}");
     Ok(())
 }
 
 /// The numbers that differ from the defaults, in the form of a policy.
-fn changes(policy: &FullPolicy) -> serde_json::Result<Value> {
+fn changes(policy: &FullPolicy, incentives: IncentiveRules) -> serde_json::Result<Value> {
     let defaults = if policy.on_demand.is_some() { FullPolicy::on_demand() } else { FullPolicy::default() };
-    let (mut parts, defaults) = (serde_json::to_value(policy)?, serde_json::to_value(defaults)?);
+    let mut parts = serde_json::to_value(Settings::new(*policy, incentives))?;
+    let defaults = serde_json::to_value(Settings::new(defaults, IncentiveRules::DEFAULT))?;
     for (name, part) in parts.as_object_mut().into_iter().flatten() {
         if let Value::Object(numbers) = part {
             numbers.retain(|number, value| *value != defaults[name][number]);
@@ -57,6 +77,10 @@ mod tests {
     use sn17_wire::policy::full_from_json;
 
     use super::*;
+
+    fn changes(policy: &FullPolicy) -> serde_json::Result<Value> {
+        super::changes(policy, IncentiveRules::DEFAULT)
+    }
 
     #[test]
     fn the_part_on_demand_brings_its_own_defaults() {

@@ -9,6 +9,7 @@ use core::fmt::Write as _;
 use serde::Serialize;
 
 use crate::glicko::{self, Outcome, Rating};
+use crate::internal::RulingRule;
 use crate::ledger::{Contest, Effect, LoadSpec, Step, Stored, View, Write};
 use crate::policy::{FairPlayRules, Policy};
 use crate::state::{
@@ -24,7 +25,10 @@ use crate::{Hotkey, UnixMs};
 pub fn pair(nonce: DuelNonce, prompt: &str, slots: u32) -> (u16, u16) {
     let mut hasher = blake3::Hasher::new();
     hasher.update(format!("{nonce}:").as_bytes()).update(prompt.as_bytes());
-    let digest = hasher.finalize();
+    pair_of_hash(&hasher.finalize(), slots)
+}
+
+pub(crate) fn pair_of_hash(digest: &blake3::Hash, slots: u32) -> (u16, u16) {
     let (words, _) = digest.as_bytes().as_chunks::<4>();
     let slot = |word: [u8; 4]| u16::try_from(u32::from_be_bytes(word) % slots.max(1)).unwrap_or(u16::MAX);
     (slot(words[0]), slot(words[1]))
@@ -158,6 +162,18 @@ pub fn enter(
     now: UnixMs,
     policy: &Policy,
 ) -> Option<Write> {
+    enter_pulled(view, nonce, (hotkey, None), entry, now, policy)
+}
+
+/// As [`enter`], and records when the miner got the task, if its pull has not.
+pub(crate) fn enter_pulled(
+    view: &View,
+    nonce: DuelNonce,
+    (hotkey, pulled): (&Hotkey, Option<UnixMs>),
+    entry: Entry,
+    now: UnixMs,
+    policy: &Policy,
+) -> Option<Write> {
     let (stored, duel) = view.duel(nonce)?;
     if duel.state != DuelState::Open {
         return None;
@@ -165,6 +181,7 @@ pub fn enter(
     let mut duel = duel.clone();
     let side = duel.side_mut(hotkey).filter(|side| side.entry == Entry::Awaited)?;
     side.entry = entry;
+    side.pulled = side.pulled.or(pulled);
     if duel.sides().into_iter().any(|side| side.entry == Entry::Awaited) {
         return Some(Write::replace(Key::Duel(nonce), stored, Item::Duel(duel)));
     }
@@ -218,60 +235,81 @@ pub fn look_after(view: &View, nonce: DuelNonce, now: UnixMs, policy: &Policy) -
 /// Applies a ruling once (DU-1). It updates both ratings, or neither if the duel could not be judged or a miner has
 /// left the subnet.
 pub fn rule(view: &View, nonce: DuelNonce, ruling: &Ruling, now: UnixMs, policy: &Policy) -> Step<Ruled> {
-    let key = Key::Duel(nonce);
-    if !view.has_loaded(&key) {
-        return Step::Load(LoadSpec::keys([key]));
+    RulingRule::default().decide(view, nonce, ruling, now, policy)
+}
+
+impl RulingRule {
+    /// As [`rule`], with these options.
+    pub fn decide(
+        self,
+        view: &View,
+        nonce: DuelNonce,
+        ruling: &Ruling,
+        now: UnixMs,
+        policy: &Policy,
+    ) -> Step<Ruled> {
+        let key = Key::Duel(nonce);
+        if !view.has_loaded(&key) {
+            return Step::Load(LoadSpec::keys([key]));
+        }
+        let Some((stored, duel)) = view.duel(nonce) else {
+            return Step::Reply(Ruled::Before);
+        };
+        if !matches!(duel.state, DuelState::Awaiting { .. }) {
+            return Step::Reply(Ruled::Before);
+        }
+        let end = |reason: &str| {
+            let write = voided(nonce, stored, duel, reason.to_string(), now, policy);
+            Step::Commit { writes: vec![write], reply: Ruled::Now }
+        };
+        let (outcome, explanation) = match ruling {
+            Ruling::Failed { reason } => return end(reason),
+            Ruling::Decided { outcome, explanation } => (*outcome, explanation.clone()),
+        };
+        let hotkeys = duel.sides().map(|side| side.hotkey);
+        if !view.has_loaded(&Key::Record(hotkeys[0])) {
+            let keys = hotkeys.into_iter().flat_map(|hotkey| [Key::Record(hotkey), Key::History(hotkey)]);
+            return Step::Load(LoadSpec::keys(keys));
+        }
+        let [Some((left_row, left)), Some((right_row, right))] = hotkeys.map(|hotkey| view.record(&hotkey))
+        else {
+            return end("a miner has left the subnet");
+        };
+        let (left, right) =
+            (&without_deduction(left, self.deducted[0]), &without_deduction(right, self.deducted[1]));
+        let (new_left, new_right) = glicko::duel(left.rating, right.rating, outcome, &policy.glicko);
+        let new_left = held(new_left, left.rating, &duel.right, view.history(&hotkeys[0]), now, policy);
+        let new_right = held(new_right, right.rating, &duel.left, view.history(&hotkeys[1]), now, policy);
+        let state = DuelState::Judged {
+            ended: now,
+            outcome,
+            explanation,
+            left: RatingChange { before: left.rating, after: new_left },
+            right: RatingChange { before: right.rating, after: new_right },
+        };
+        let write = Write::replace(key, stored, Item::Duel(Duel { state, ..duel.clone() }))
+            .expiring(now.plus_secs(policy.duels.lifetime_secs));
+        let score = outcome.left_score();
+        let played = |opponent: &Side, score, rating, charged_share| Played {
+            nonce,
+            now,
+            opponent: opponent.hotkey,
+            owner: opponent.coldkey,
+            score,
+            rating,
+            charged_share,
+        };
+        let left_played = played(&duel.right, score, new_left, self.charged_share[0]);
+        let right_played = played(&duel.left, 1.0 - score, new_right, self.charged_share[1]);
+        let mut writes = vec![write];
+        writes.extend(left_played.writes(hotkeys[0], left_row, left, view, policy));
+        writes.extend(right_played.writes(hotkeys[1], right_row, right, view, policy));
+        Step::Commit { writes, reply: Ruled::Now }
     }
-    let Some((stored, duel)) = view.duel(nonce) else {
-        return Step::Reply(Ruled::Before);
-    };
-    if !matches!(duel.state, DuelState::Awaiting { .. }) {
-        return Step::Reply(Ruled::Before);
-    }
-    let end = |reason: &str| {
-        let write = voided(nonce, stored, duel, reason.to_string(), now, policy);
-        Step::Commit { writes: vec![write], reply: Ruled::Now }
-    };
-    let (outcome, explanation) = match ruling {
-        Ruling::Failed { reason } => return end(reason),
-        Ruling::Decided { outcome, explanation } => (*outcome, explanation.clone()),
-    };
-    let hotkeys = duel.sides().map(|side| side.hotkey);
-    if !view.has_loaded(&Key::Record(hotkeys[0])) {
-        let keys = hotkeys.into_iter().flat_map(|hotkey| [Key::Record(hotkey), Key::History(hotkey)]);
-        return Step::Load(LoadSpec::keys(keys));
-    }
-    let [Some((left_row, left)), Some((right_row, right))] = hotkeys.map(|hotkey| view.record(&hotkey))
-    else {
-        return end("a miner has left the subnet");
-    };
-    let (new_left, new_right) = glicko::duel(left.rating, right.rating, outcome, &policy.glicko);
-    let new_left = held(new_left, left.rating, &duel.right, view.history(&hotkeys[0]), now, policy);
-    let new_right = held(new_right, right.rating, &duel.left, view.history(&hotkeys[1]), now, policy);
-    let state = DuelState::Judged {
-        ended: now,
-        outcome,
-        explanation,
-        left: RatingChange { before: left.rating, after: new_left },
-        right: RatingChange { before: right.rating, after: new_right },
-    };
-    let write = Write::replace(key, stored, Item::Duel(Duel { state, ..duel.clone() }))
-        .expiring(now.plus_secs(policy.duels.lifetime_secs));
-    let score = outcome.left_score();
-    let played = |opponent: &Side, score, rating| Played {
-        nonce,
-        now,
-        opponent: opponent.hotkey,
-        owner: opponent.coldkey,
-        score,
-        rating,
-    };
-    let left_played = played(&duel.right, score, new_left);
-    let right_played = played(&duel.left, 1.0 - score, new_right);
-    let mut writes = vec![write];
-    writes.extend(left_played.writes(hotkeys[0], left_row, left, view, policy));
-    writes.extend(right_played.writes(hotkeys[1], right_row, right, view, policy));
-    Step::Commit { writes, reply: Ruled::Now }
+}
+
+fn without_deduction(record: &Record, deducted: f64) -> Record {
+    Record { rating: Rating { rating: record.rating.rating + deducted, ..record.rating }, ..record.clone() }
 }
 
 fn voided(
@@ -323,6 +361,8 @@ pub(crate) struct Played {
     pub(crate) owner: Option<Hotkey>,
     pub(crate) score: f64,
     pub(crate) rating: Rating,
+    /// The share of the rating that the record does not get (RW-2). The history shows the whole rating.
+    pub(crate) charged_share: f64,
 }
 
 impl Played {
@@ -354,8 +394,9 @@ impl Played {
             Some(stored) => Write::replace(key, stored, history),
             None => Write::create(key, history, None),
         };
+        let paid = policy.glicko.rating_bounds.clamp(self.rating.rating * (1.0 - self.charged_share));
         let record = Record {
-            rating: self.rating,
+            rating: Rating { rating: paid, ..self.rating },
             duels: record.duels.saturating_add(1),
             wins: record.wins.saturating_add(u32::from(self.score > 0.75)),
             draws: record.draws.saturating_add(u32::from(self.score > 0.25 && self.score < 0.75)),

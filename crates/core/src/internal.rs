@@ -5,11 +5,15 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::UnixMs;
+use crate::state::DuelNonce;
+use crate::{TaskId, UnixMs};
+
+pub use crate::policy::incentives::{IncentiveRules, IncentivesSection};
+pub use crate::pull::owners::Owners;
 
 /// The options of [`crate::pull::decide`].
 #[derive(Clone, Copy, Debug, Default)]
-pub struct PullRule {
+pub struct PullRule<'a> {
     /// A simulation has scripted the miner's next prompt, which takes the place of a duel.
     pub is_scripted: bool,
     /// The host may have lost the miner's result, so an [overdue](crate::pull::overdue) task is replaced.
@@ -18,6 +22,16 @@ pub struct PullRule {
     pub withheld: Withheld,
     /// When a miner whose task is withheld may pull again.
     pub retry_at: UnixMs,
+    /// The pull of a duel and the pull of a synthetic task read and write the same kinds of item, so they take equally long (DU-3).
+    pub hides_duels: bool,
+    /// As [`IncentiveRules::duel_share`] (DU-4).
+    pub duel_share: f64,
+    /// As [`IncentiveRules::young_task_share`].
+    pub young_task_share: f64,
+    /// Set if a task's copies go to different coldkeys (AS-2).
+    pub owners: Option<&'a Owners>,
+    /// As [`IncentiveRules::other_owners_secs`].
+    pub other_owners_secs: u64,
 }
 
 /// The tasks that miners do not get, because the scoring backlog has reached a limit. The slowdown's record stores this value.
@@ -49,6 +63,17 @@ pub struct SettleRule {
     pub stacks_penalty: bool,
     /// Accepts any score. The submission is stored with the threshold 0.
     pub waives_threshold: bool,
+    /// Added to the time for which a client's task waits after its first result (TK-3).
+    pub extra_wait_secs: u64,
+}
+
+/// The options of [`crate::duel::rule`], for the left and the right miner (RW-2).
+#[derive(Clone, Copy, Debug, Default)]
+pub struct RulingRule {
+    /// The points that are deducted from the stored rating. Glicko-2 runs on the rating without the deduction.
+    pub deducted: [f64; 2],
+    /// The share of the new rating to deduct.
+    pub charged_share: [f64; 2],
 }
 
 /// The options of [`crate::settle::resend`].
@@ -74,6 +99,41 @@ pub struct MatchmakingRule {
     /// Set while cooldowns are this many times as long as the policy's (CD-3). Miners then have more time to stay active, and to
     /// pull and finish their duels.
     pub cooldown_factor: Option<f64>,
+    /// Set if balanced pairing takes the place of [`PairChoice::Closest`](crate::policy::PairChoice::Closest).
+    pub balanced: Option<BalancedPairing>,
+}
+
+/// The options of balanced pairing, for one duel.
+#[derive(Clone, Copy, Debug)]
+pub struct BalancedPairing {
+    /// Secret random bits, which choose the miners and the nonce.
+    pub seed: u64,
+    /// As [`IncentiveRules::open_pairs_share`].
+    pub open_share: f64,
+    /// Whether two more miners get a synthetic task with the duel's precedence (DU-3).
+    pub has_decoys: bool,
+}
+
+/// The nonce of a balanced duel is its time in Unix seconds times this number, plus a remainder that no miner can predict (DU-3).
+pub const NONCES_PER_SEC: u64 = 1_000_000;
+/// Smaller nonces are Unix seconds.
+pub const LONG_NONCE_MIN: DuelNonce = DuelNonce(100_000_000_000);
+
+/// The time in a duel's nonce, in Unix seconds.
+pub const fn nonce_secs(nonce: DuelNonce) -> u64 {
+    if nonce.0 < LONG_NONCE_MIN.0 { nonce.0 } else { nonce.0 / NONCES_PER_SEC }
+}
+
+impl IncentiveRules {
+    /// The id of a duel's task or of a synthetic task. A duel is created before it is pulled, so a UUID of version 7 would reveal
+    /// the duel by its time. A UUID of version 4 has no time.
+    pub const fn task_id(&self, now: UnixMs, random: u128) -> TaskId {
+        if !self.hidden_duels {
+            return TaskId::new(now, random);
+        }
+        let (version, variant) = (0x4 << 76, 0b10 << 62);
+        TaskId(random & !(0xf << 76 | 0b11 << 62) | version | variant)
+    }
 }
 
 /// Multiplies a duration or a count, and rounds the product.

@@ -2,6 +2,7 @@
 
 use alloc::vec::Vec;
 
+use crate::internal::nonce_secs;
 use crate::ledger::{LoadSpec, Step, View, Write};
 use crate::policy::Policy;
 use crate::state::{Item, Key, Neuron};
@@ -64,7 +65,9 @@ impl Leaderboard {
         }
         let has_synthetic_rating = |Neuron { hotkey, .. }: &Neuron| {
             let found = view.history(hotkey).zip(synthetic_until(view, hotkey, now, policy));
-            found.is_some_and(|((_, history), secs)| history.points.iter().any(|point| point.nonce.0 <= secs))
+            found.is_some_and(|((_, history), secs)| {
+                history.points.iter().any(|point| nonce_secs(point.nonce) <= secs)
+            })
         };
         Self { taken: now, synthetic: synthetic || neurons.iter().any(has_synthetic_rating), rows }
     }

@@ -1,12 +1,15 @@
 //! Matchmaking: when a duel is created, and between which miners.
 
+mod balanced;
 mod pace;
 
 use alloc::vec;
 use alloc::vec::Vec;
 
 use crate::duel::{pair, published_prompt};
-use crate::internal::{MatchmakingRule, scale};
+use crate::internal::{
+    BalancedPairing, IncentiveRules, LONG_NONCE_MIN, MatchmakingRule, NONCES_PER_SEC, nonce_secs, scale,
+};
 use crate::ledger::{LoadSpec, Step, Stored, View, Write};
 use crate::policy::{PairChoice, Policy};
 use crate::state::{
@@ -73,6 +76,23 @@ pub fn decide_at(
 }
 
 impl MatchmakingRule {
+    /// The options for one duel under these incentives. `random` must be secret, and new for each duel.
+    #[must_use]
+    pub fn with_incentives(self, incentives: &IncentiveRules, random: u128, policy: &Policy) -> Self {
+        let is_balanced = incentives.balanced_pairing && policy.duels.choice == PairChoice::Closest;
+        let balanced = BalancedPairing {
+            seed: u64::try_from(random >> 64).unwrap_or_default(),
+            open_share: incentives.open_pairs_share,
+            has_decoys: incentives.hidden_duels && incentives.duel_share > 0.0,
+        };
+        Self { balanced: is_balanced.then_some(balanced), ..self }
+    }
+
+    /// The number of prompts that a [`Draw`] needs.
+    pub fn draws(self, pace: &Pace) -> usize {
+        if self.balanced.is_some() { pace.draws.min(1) } else { pace.draws }
+    }
+
     /// As [`decide_at`], with these options.
     pub fn decide(
         self,
@@ -82,7 +102,6 @@ impl MatchmakingRule {
         now: UnixMs,
         policy: &Policy,
     ) -> Step<Option<DuelNonce>> {
-        let rules = &policy.duels;
         if !policy.judge.enabled {
             return Step::Reply(None);
         }
@@ -98,33 +117,20 @@ impl MatchmakingRule {
         let Some((_, roster)) = view.roster() else {
             return Step::Reply(None);
         };
-        let nonce = DuelNonce(now.secs().max(matchmaker.last_nonce.0.saturating_add(1)));
-        let slots = slots(roster, pace.slots);
-        let pairs = pairs(nonce, draw, slots, roster, pace, policy);
-        let unseen: Vec<Key> = pairs
-            .iter()
-            .flat_map(|pair| pair.keys(rules.choice))
-            .filter(|key| !view.has_loaded(key))
-            .collect();
-        if !unseen.is_empty() {
-            return Step::Load(LoadSpec::keys(unseen));
-        }
-        let is_ready = |neuron: &Neuron| {
-            let (row, session) = view.session(&neuron.hotkey)?;
-            let may_duel =
-                self.is_active(session, now, policy) && session.duels_waiting(now) < pace.pending_max;
-            may_duel.then_some((row, session))
+        let secs = now.secs().max(nonce_secs(matchmaker.last_nonce).saturating_add(1));
+        let found = if let Some(options) = self.balanced {
+            let search = balanced::Search { rule: self, options, view, roster, pace, now, policy };
+            draw.prompts.first().map_or(Ok(None), |prompt| search.run(prompt, secs))
+        } else {
+            // Duels are listed by nonce, so nonces stay long once a network has used balanced pairing.
+            let is_long = matchmaker.last_nonce >= LONG_NONCE_MIN;
+            let nonce = DuelNonce(secs.saturating_mul(if is_long { NONCES_PER_SEC } else { 1 }));
+            self.choose_by_prompt(view, (nonce, draw), roster, pace, now, policy)
         };
-        let mut ready =
-            pairs.iter().filter_map(|pair| Some((pair, is_ready(pair.left)?, is_ready(pair.right)?)));
-        let gap =
-            |pair: &Pair<'_>| (rating(view, pair.left, policy) - rating(view, pair.right, policy)).abs();
-        let chosen = match rules.choice {
-            PairChoice::First => ready.next(),
-            PairChoice::Closest => ready.min_by(|(pair, ..), (other, ..)| gap(pair).total_cmp(&gap(other))),
-        };
-        let Some((pair, left, right)) = chosen else {
-            return Step::Reply(None);
+        let Match { nonce, slots, pair, decoys } = match found {
+            Ok(Some(found)) => found,
+            Ok(None) => return Step::Reply(None),
+            Err(load) => return Step::Load(load),
         };
         let interval_ms = pace.interval_ms;
         let not_before = now.plus_ms(interval_ms).0.saturating_sub(BURST_MS);
@@ -143,17 +149,50 @@ impl MatchmakingRule {
             state: DuelState::Open,
         };
         let pending = PendingDuel { nonce, pull_until: duel.pull_until };
-        let invite = |neuron: &Neuron, (row, session): (&Stored, &Session)| {
+        let invite = |neuron: &Neuron| {
+            let (row, session) = view.session(&neuron.hotkey)?;
             let invited = session.clone().invited(pending, now);
-            Write::replace(Key::Session(neuron.hotkey), row, Item::Session(invited))
+            Some(Write::replace(Key::Session(neuron.hotkey), row, Item::Session(invited)))
         };
-        let writes = vec![
+        let mut writes = vec![
             Write::replace(Key::Matchmaker, row, Item::Matchmaker(matchmaker)),
             Write::create(Key::Duel(nonce), Item::Duel(duel), None),
-            invite(pair.left, left),
-            invite(pair.right, right),
         ];
+        writes.extend([pair.left, pair.right].into_iter().chain(decoys).filter_map(invite));
         Step::Commit { writes, reply: Some(nonce) }
+    }
+
+    /// Chooses among the pairs that the prompts give, as the policy's `choice` says. The error is what must be loaded first.
+    fn choose_by_prompt<'a>(
+        self,
+        view: &View,
+        (nonce, draw): (DuelNonce, &'a Draw),
+        roster: &'a Roster,
+        pace: &Pace,
+        now: UnixMs,
+        policy: &Policy,
+    ) -> Result<Option<Match<'a>>, LoadSpec> {
+        let choice = policy.duels.choice;
+        let slots = slots(roster, pace.slots);
+        let pairs = pairs(nonce, draw, slots, roster, pace, policy);
+        let unseen: Vec<Key> =
+            pairs.iter().flat_map(|pair| pair.keys(choice)).filter(|key| !view.has_loaded(key)).collect();
+        if !unseen.is_empty() {
+            return Err(LoadSpec::keys(unseen));
+        }
+        let is_ready = |neuron: &Neuron| {
+            view.session(&neuron.hotkey).is_some_and(|(_, session)| {
+                self.is_active(session, now, policy) && session.duels_waiting(now) < pace.pending_max
+            })
+        };
+        let mut ready = pairs.into_iter().filter(|pair| is_ready(pair.left) && is_ready(pair.right));
+        let gap =
+            |pair: &Pair<'_>| (rating(view, pair.left, policy) - rating(view, pair.right, policy)).abs();
+        let chosen = match choice {
+            PairChoice::First => ready.next(),
+            PairChoice::Closest => ready.min_by(|pair, other| gap(pair).total_cmp(&gap(other))),
+        };
+        Ok(chosen.map(|pair| Match { nonce, slots, pair, decoys: Vec::new() }))
     }
 
     /// Whether the miner has recently pulled a new task.
@@ -183,6 +222,16 @@ impl MatchmakingRule {
         let open_secs = scale(rules.open_secs, factor).min(policy.duel_secs_max());
         (scale(rules.pull_secs, factor).min(open_secs), open_secs)
     }
+}
+
+/// The miners of a new duel.
+struct Match<'a> {
+    nonce: DuelNonce,
+    slots: u32,
+    pair: Pair<'a>,
+    /// Miners that are invited without being a side. They get a synthetic task with a duel's precedence. Otherwise, every task that
+    /// a busy network gives in place of a client's task would be a duel (DU-3).
+    decoys: Vec<&'a Neuron>,
 }
 
 struct Pair<'a> {
@@ -225,11 +274,14 @@ fn pairs<'a>(
             return None;
         }
         let (left, right) = (neuron(left)?, neuron(right)?);
-        let is_one_owner = left.coldkey.is_some() && left.coldkey == right.coldkey;
-        let may_meet = left.uid != right.uid && (policy.fair_play.same_owner_duels || !is_one_owner);
-        may_meet.then_some(Pair { prompt, left, right })
+        may_meet(left, right, policy).then_some(Pair { prompt, left, right })
     };
     draw.prompts.iter().take(pace.draws).filter_map(pair).take(PAIRS_MAX).collect()
+}
+
+fn may_meet(left: &Neuron, right: &Neuron, policy: &Policy) -> bool {
+    let is_one_owner = left.coldkey.is_some() && left.coldkey == right.coldkey;
+    left.uid != right.uid && (policy.fair_play.same_owner_duels || !is_one_owner)
 }
 
 /// The number of uids that pairs are drawn from: the policy's, or as many as the metagraph uses.

@@ -2,6 +2,7 @@
 
 mod checks;
 mod competition;
+pub(crate) mod incentives;
 mod lending;
 mod on_demand;
 mod prompts;

@@ -1,5 +1,8 @@
 //! The decision on a miner's request for a task (a pull).
 
+pub(crate) mod owners;
+mod waiting_duel;
+
 use alloc::vec;
 use alloc::vec::Vec;
 
@@ -11,9 +14,10 @@ use crate::index::{OpenPosition, OpenQueue};
 use crate::internal::{PullRule, Withheld};
 use crate::ledger::{LoadSpec, OpenPage, Step, Stored, View, Write};
 use crate::policy::{MinerRules, Policy};
-use crate::state::{Assignment, Item, Key, Prompt, Session, Task, TaskKind};
+use crate::state::{Assignment, Item, Key, PendingDuel, Prompt, Session, Task, TaskKind};
 use crate::task;
 use crate::{Hotkey, TaskId, UnixMs};
+use waiting_duel::needs_first_copy;
 
 /// Number of tasks of a queue that one page holds.
 pub const PAGE: usize = 8;
@@ -23,7 +27,7 @@ const CURSOR_AGE_MS: u64 = 10_000;
 /// Number of tasks of each queue that a pull looks at before it gives up: a page and, if the miner can have none of its
 /// tasks, one long page. Together with the session these are [`crate::ledger::LOADS_MAX`] loads.
 ///
-/// Only a miner that had more than [`PAGE`] open tasks in the last seconds needs the long page. On AWS, where each
+/// Only a miner that had more than [`PAGE`] open tasks in the last seconds, or has a waiting duel, needs the long page. On AWS, where each
 /// task is read by itself, it costs some 250 read units.
 pub const SEARCH_MAX: usize = 256;
 
@@ -83,16 +87,28 @@ pub fn decide_scripted(view: &View, pull: &Pull, now: UnixMs, policy: &Policy) -
     PullRule { is_scripted: true, ..PullRule::default() }.decide(view, pull, now, policy)
 }
 
-impl PullRule {
+impl PullRule<'_> {
     /// As [`decide`], with these options.
     pub fn decide(self, view: &View, pull: &Pull, now: UnixMs, policy: &Policy) -> Step<PullReply> {
         let Some((stored, session)) = view.session(&pull.hotkey) else {
             let until = now.plus_secs(policy.miners.unregistered_secs);
             return Step::Reply(PullReply::Unregistered { cooldown_until: until.secs() });
         };
+        let hotkey = pull.hotkey;
+        let pending = session.next_duel(now).filter(|_| !self.is_scripted);
+        // DU-4: only a first copy goes ahead of such a duel.
+        let reserved = pending.filter(|_| self.duel_share > 0.0);
+        let may_take = |task: &Task| self.may_take(task, &hotkey, session, now);
+        let goes_before_duel = |task: &Task| {
+            may_take(task) && reserved.is_none_or(|pending| self.precedes_duel(task, pending, now, policy))
+        };
         let has_clients_tasks = policy.tasks.organic_route.has_miners();
         let next_pages = || {
-            if has_clients_tasks { next_pages(view, &pull.hotkey, session, now, policy) } else { Vec::new() }
+            if has_clients_tasks {
+                next_pages(view, session, &goes_before_duel, now, policy)
+            } else {
+                Vec::new()
+            }
         };
         let lost = overdue(view, &pull.hotkey, now, policy).filter(|_| self.replaces_overdue).or(pull.lost);
         if let Some(assignment) = session.assignment.as_ref().filter(|held| lost != Some(held.task)) {
@@ -116,46 +132,41 @@ impl PullRule {
         let seen_to = horizon(view, &OpenQueue::ALL).into_iter().chain(view.seen_to()).min();
         let cursor = cursor_behind(&candidates, &pull.hotkey, seen_to, now).or(session.cursor);
         let pages = next_pages();
-        // TK-2: a task with precedence may be on a page that has not been loaded yet.
-        let in_turn = horizon(view, &[OpenQueue::Anyone, OpenQueue::StrongOnly]);
-        let goes_first = |position: OpenPosition, task: &Task| {
-            pages.is_empty()
-                || if task.is_surplus() { in_turn.is_none() } else { is_within(position, in_turn) }
+        let hand_out = |assignment, write: Option<Write>| {
+            self.hand_out(stored, session, hotkey, assignment, cursor, Vec::from_iter(write))
         };
-        let found = candidates
-            .iter()
-            .filter(|(_, _, task)| task.is_assignable(&pull.hotkey, session.strong, now))
-            .min_by_key(|(position, _, task)| (task.is_surplus(), *position))
-            .filter(|(position, _, task)| goes_first(*position, task));
-        if let Some((position, row, task)) = found {
-            let assigned = task::assign(task, pull.hotkey, session.strong, now);
-            let assignment = Assignment {
-                task: position.task,
-                assigned_at: now,
-                kind: TaskKind::Organic,
-                prompt: task.prompt.clone(),
-            };
-            let task_write = Write::replace(Key::Task(position.task), row, Item::Task(assigned));
-            let writes = vec![task_write];
-            return self.hand_out(stored, session, pull.hotkey, assignment, cursor, writes);
+        let hand_out_copy = |candidate| {
+            let (assignment, write) = copy_of(candidate, hotkey, session, now);
+            hand_out(assignment, Some(write))
+        };
+        if let Some(candidate) = first_in_turn(view, &candidates, &goes_before_duel, pages.is_empty()) {
+            return hand_out_copy(candidate);
         }
-        let pending = session.next_duel(now).filter(|_| !self.is_scripted).map(|pending| pending.nonce);
-        let duel = pending.map(Key::Duel).filter(|key| !view.has_loaded(key));
-        if !pages.is_empty() || duel.is_some() {
-            // The duel is loaded together with the first pages, in case they hold no task for the miner.
-            return Step::Load(LoadSpec { keys: duel.into_iter().collect(), open_tasks: pages });
+        let extra_copy = first_in_turn(view, &candidates, &may_take, pages.is_empty());
+        let has_first_pages = pages.is_empty() || !view.pages().is_empty();
+        let may_displace =
+            reserved.is_some() && has_first_pages && (extra_copy.is_some() || !pages.is_empty());
+        let mut keys = self.duel_keys(hotkey, pending, may_displace);
+        // A hidden duel is read after the first pages, so that a client's task does not pay for the placeholder.
+        keys.retain(|key| !view.has_loaded(key) && (has_first_pages || !self.hides_duels));
+        if !pages.is_empty() || !keys.is_empty() {
+            return Step::Load(LoadSpec { keys, open_tasks: pages });
         }
-        let offer = pending.and_then(|nonce| Some((nonce, view.duel(nonce)?)));
-        if let Some((nonce, (row, duel))) = offer.filter(|(_, (_, duel))| duel.is_open_to(&pull.hotkey, now))
-        {
+        let displaces = |pending| self.displaces_extra_copy(view, &hotkey, pending, now, policy);
+        if let Some(candidate) = extra_copy.filter(|_| !reserved.is_some_and(displaces)) {
+            return hand_out_copy(candidate);
+        }
+        let offer = pending.and_then(|PendingDuel { nonce, .. }| Some((nonce, view.duel(nonce)?)));
+        if let Some((nonce, (row, duel))) = offer.filter(|(_, (_, duel))| duel.is_open_to(&hotkey, now)) {
             let assignment = Assignment {
                 task: duel.task,
                 assigned_at: now,
                 kind: TaskKind::Duel(nonce),
                 prompt: duel.prompt.clone(),
             };
-            let writes = vec![duel::assign(nonce, row, duel, &pull.hotkey, now)];
-            return self.hand_out(stored, session, pull.hotkey, assignment, cursor, writes);
+            // The session drops the duel from its list, so the miner gets the duel only once even without this write.
+            let write = (!self.hides_duels).then(|| duel::assign(nonce, row, duel, &hotkey, now));
+            return hand_out(assignment, write);
         }
         let assignment = Assignment {
             task: pull.synthetic_id,
@@ -163,7 +174,15 @@ impl PullRule {
             kind: TaskKind::Synthetic,
             prompt: pull.synthetic.clone(),
         };
-        self.hand_out(stored, session, pull.hotkey, assignment, cursor, Vec::new())
+        hand_out(assignment, None)
+    }
+
+    /// AS-2: whether the miner may get a copy of the task.
+    fn may_take(self, task: &Task, hotkey: &Hotkey, session: &Session, now: UnixMs) -> bool {
+        let is_reserved = now < task.created.plus_secs(self.other_owners_secs) && !needs_first_copy(task);
+        let owners = self.owners.filter(|_| is_reserved);
+        task.is_assignable(hotkey, session.strong, now)
+            && !owners.is_some_and(|owners| owners.would_crowd_out(hotkey, task))
     }
 
     /// Assigns a task. CD-3: a withheld task gives a new cooldown instead, which is stored, so that polling faster gains nothing.
@@ -252,6 +271,38 @@ fn too_early(
 
 type Candidate<'a> = (OpenPosition, &'a Stored, &'a Task);
 
+/// TK-2: the wanted task that is next in turn. None if a task with precedence may be on a page that has not been loaded yet.
+fn first_in_turn<'a>(
+    view: &View,
+    candidates: &[Candidate<'a>],
+    is_wanted: &impl Fn(&Task) -> bool,
+    has_all_pages: bool,
+) -> Option<Candidate<'a>> {
+    let wanted = candidates.iter().filter(|(_, _, task)| is_wanted(task));
+    let first @ (position, _, task) =
+        *wanted.min_by_key(|(position, _, task)| (task.is_surplus(), *position))?;
+    let in_turn = horizon(view, &[OpenQueue::Anyone, OpenQueue::StrongOnly]);
+    let is_certain = if task.is_surplus() { in_turn.is_none() } else { is_within(position, in_turn) };
+    (has_all_pages || is_certain).then_some(first)
+}
+
+/// The assignment of a client's task, and the write that records the assignment in the task.
+fn copy_of(
+    (position, row, task): Candidate<'_>,
+    hotkey: Hotkey,
+    session: &Session,
+    now: UnixMs,
+) -> (Assignment, Write) {
+    let assigned = task::assign(task, hotkey, session.strong, now);
+    let assignment = Assignment {
+        task: position.task,
+        assigned_at: now,
+        kind: TaskKind::Organic,
+        prompt: task.prompt.clone(),
+    };
+    (assignment, Write::replace(Key::Task(position.task), row, Item::Task(assigned)))
+}
+
 /// The open tasks loaded so far from queues that this miner may take tasks from, oldest first.
 fn candidates(view: &View, strong: bool) -> Vec<Candidate<'_>> {
     let mut positions: Vec<OpenPosition> = view
@@ -282,11 +333,11 @@ fn too_old(queue: OpenQueue, now: UnixMs, policy: &Policy) -> OpenPosition {
 }
 
 /// The pages to load next: first the one after the cursor and after the tasks that are too old. If that is full and the
-/// miner can have none of its tasks, then a long one, up to [`SEARCH_MAX`] tasks per queue.
+/// miner wants none of its tasks, then a long one, up to [`SEARCH_MAX`] tasks per queue.
 fn next_pages(
     view: &View,
-    hotkey: &Hotkey,
     session: &Session,
+    is_wanted: &impl Fn(&Task) -> bool,
     now: UnixMs,
     policy: &Policy,
 ) -> Vec<OpenPage> {
@@ -301,11 +352,9 @@ fn next_pages(
         };
         let is_first = seen.next_back().is_none();
         let is_full = positions.len() >= page.limit;
-        let is_assignable = |position: &OpenPosition| {
-            let task = view.task(position.task);
-            task.is_some_and(|(_, task)| task.is_assignable(hotkey, session.strong, now))
-        };
-        let goes_on = is_first && is_full && !positions.iter().any(is_assignable);
+        let has_wanted =
+            |position: &OpenPosition| view.task(position.task).is_some_and(|(_, task)| is_wanted(task));
+        let goes_on = is_first && is_full && !positions.iter().any(has_wanted);
         let after = positions.last().copied();
         goes_on.then_some(OpenPage { queue: *queue, after, limit: SEARCH_MAX - PAGE })
     };

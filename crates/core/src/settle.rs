@@ -19,7 +19,6 @@ use crate::state::{
     Entry, Item, Key, ModelSet, Record, Session, Submission, SubmissionState, TaskKind, TaskRank, TaskResult,
     Verdict,
 };
-use crate::task;
 use crate::{Hotkey, TaskId, UnixMs};
 
 /// The result of an attempt to score a submission.
@@ -193,11 +192,12 @@ impl SettleRule {
                     session.map(|(_, s)| s),
                     policy,
                 );
-                writes.extend(task::finish_holder(view, task, hotkey, result, now, policy));
+                writes.extend(self.finish_holder(view, (task, hotkey), result, now, policy));
             }
             TaskKind::Duel(nonce) => {
+                let side = (&hotkey, Some(submission.assigned_at));
                 writes.extend(match entry_of(&state, submission) {
-                    Ok(entry) => duel::enter(view, nonce, &hotkey, entry, now, policy),
+                    Ok(entry) => duel::enter_pulled(view, nonce, side, entry, now, policy),
                     Err(reason) => duel::void(view, nonce, reason, now, policy),
                 });
             }

@@ -254,7 +254,10 @@ fn end_without_result(
         return Err(LoadSpec::keys([key]));
     }
     Ok(match assignment.kind {
-        TaskKind::Duel(nonce) => duel::enter(view, nonce, &hotkey, Entry::Missing { reason }, now, policy),
+        TaskKind::Duel(nonce) => {
+            let side = (&hotkey, Some(assignment.assigned_at));
+            duel::enter_pulled(view, nonce, side, Entry::Missing { reason }, now, policy)
+        }
         TaskKind::Organic | TaskKind::Synthetic => {
             task::finish_holder(view, assignment.task, hotkey, None, now, policy)
         }

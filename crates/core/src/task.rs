@@ -10,6 +10,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::cmp::Ordering;
 
+use crate::internal::SettleRule;
 use crate::ledger::{Change, Contest, Effect, LoadSpec, Step, Stored, View, Write};
 use crate::policy::{Policy, TaskRules};
 pub use crate::state::task_state::CANCELLED;
@@ -197,7 +198,7 @@ impl Task {
     }
 
     /// Whether a miner, a validator or the judge has the task in hand.
-    fn is_worked_on(&self) -> bool {
+    pub(crate) fn is_worked_on(&self) -> bool {
         self.judging
             || self.holders.iter().any(|holder| !holder.finished)
             || self.loans.iter().any(|loan| !loan.finished)
@@ -266,41 +267,55 @@ pub fn finish_holder(
     now: UnixMs,
     policy: &Policy,
 ) -> Option<Write> {
-    let (stored, task) = view.task(id)?;
-    let is_late = task.state != TaskState::Open || now >= task.due();
-    if is_late && task.queue_times().is_none() {
-        return None;
-    }
-    let mut task = task.clone();
-    let holder = task.holders.iter_mut().find(|holder| holder.hotkey == hotkey);
-    let loan = task.loans.iter_mut().find(|loan| loan.validator == hotkey);
-    let finished = holder.map(|holder| &mut holder.finished).or(loan.map(|loan| &mut loan.finished))?;
-    if core::mem::replace(finished, true) {
-        return None;
-    }
-    if is_late {
-        return Some(with_late_result(id, stored, task, result, now));
-    }
-    let mut timer = None;
-    if let Some(result) = result {
-        task.results.push(result);
-        task.set_progress(Some(now));
-        if task.first_result_due.is_none() {
-            let at = now.plus_secs(policy.tasks.first_result_secs);
-            task.first_result_due = Some(at);
-            timer = (at < task.deadline).then_some(Effect::Timer { task: id, at });
+    SettleRule::default().finish_holder(view, (id, hotkey), result, now, policy)
+}
+
+impl SettleRule {
+    /// As [`finish_holder`], with these options.
+    pub(crate) fn finish_holder(
+        self,
+        view: &View,
+        (id, hotkey): (TaskId, Hotkey),
+        result: Option<TaskResult>,
+        now: UnixMs,
+        policy: &Policy,
+    ) -> Option<Write> {
+        let (stored, task) = view.task(id)?;
+        let is_late = task.state != TaskState::Open || now >= task.due();
+        if is_late && task.queue_times().is_none() {
+            return None;
         }
+        let mut task = task.clone();
+        let holder = task.holders.iter_mut().find(|holder| holder.hotkey == hotkey);
+        let loan = task.loans.iter_mut().find(|loan| loan.validator == hotkey);
+        let finished = holder.map(|holder| &mut holder.finished).or(loan.map(|loan| &mut loan.finished))?;
+        if core::mem::replace(finished, true) {
+            return None;
+        }
+        if is_late {
+            return Some(with_late_result(id, stored, task, result, now));
+        }
+        let mut timer = None;
+        if let Some(result) = result {
+            task.results.push(result);
+            task.set_progress(Some(now));
+            if task.first_result_due.is_none() {
+                let at = now.plus_secs(policy.tasks.first_result_secs).plus_secs(self.extra_wait_secs);
+                task.first_result_due = Some(at);
+                timer = (at < task.deadline).then_some(Effect::Timer { task: id, at });
+            }
+        }
+        // One request to the judge at a time: its answer triggers the next one.
+        let asks_judge = policy.judge.enabled && !task.judging && task.contest().is_some();
+        task.judging |= asks_judge;
+        if task.is_all_work_done(now, policy) {
+            task.state = task.end(now);
+            return Some(ended(id, stored, task, now, policy));
+        }
+        let judge = asks_judge.then_some(Effect::Judge(Contest::Task(id)));
+        let write = Write::replace(Key::Task(id), stored, Item::Task(task));
+        Some(timer.into_iter().chain(judge).fold(write, Write::causing))
     }
-    // One request to the judge at a time: its answer triggers the next one.
-    let asks_judge = policy.judge.enabled && !task.judging && task.contest().is_some();
-    task.judging |= asks_judge;
-    if task.is_all_work_done(now, policy) {
-        task.state = task.end(now);
-        return Some(ended(id, stored, task, now, policy));
-    }
-    let judge = asks_judge.then_some(Effect::Judge(Contest::Task(id)));
-    let write = Write::replace(Key::Task(id), stored, Item::Task(task));
-    Some(timer.into_iter().chain(judge).fold(write, Write::causing))
 }
 
 /// Adds a result to a task that has ended. It is compared with no other, and the task's state stays as it is.

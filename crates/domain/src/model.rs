@@ -12,4 +12,5 @@ pub mod staged_splat;
 pub mod stored;
 mod string_conversions;
 pub mod task;
+pub mod track_record;
 pub mod work_class;

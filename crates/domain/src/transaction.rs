@@ -15,6 +15,7 @@ mod tasks;
 use std::collections::BTreeMap;
 
 use sn17_core::UnixMs;
+use sn17_core::internal::IncentiveRules;
 use sn17_core::ledger::{Change, LoadSpec, Step, View, Write};
 use sn17_core::policy::Policy;
 use sn17_core::regime::Regime;
@@ -62,6 +63,7 @@ pub struct Transaction<'a> {
     pub now: UnixMs,
     pub policy: &'a Policy,
     pub regime: &'a Regime,
+    pub incentives: &'a IncentiveRules,
     items: &'a View,
     snapshot: &'a Snapshot,
     changes: Changes,
@@ -69,7 +71,22 @@ pub struct Transaction<'a> {
 
 impl<'a> Transaction<'a> {
     pub fn new(snapshot: &'a Snapshot, now: UnixMs, policy: &'a Policy, regime: &'a Regime) -> Self {
-        Self { now, policy, regime, items: &snapshot.items, snapshot, changes: Changes::default() }
+        let incentives = &IncentiveRules::OFF;
+        Self {
+            now,
+            policy,
+            regime,
+            incentives,
+            items: &snapshot.items,
+            snapshot,
+            changes: Changes::default(),
+        }
+    }
+
+    /// Decides under a competition's incentives.
+    #[must_use]
+    pub fn with_incentives(self, incentives: &'a IncentiveRules) -> Self {
+        Self { incentives, ..self }
     }
 
     /// Uses the items that a ledger has just loaded, instead of the snapshot's items.

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use serde_json::{Value, json};
+use sn17_core::internal::{IncentiveRules, IncentivesSection};
 use sn17_core::policy::{FullPolicy, Policy};
 
 use crate::{TextFile, WRITTEN_BYTES_MAX};
@@ -21,6 +22,7 @@ const IF_MALFORMED: &str =
 #[derive(Clone, Debug)]
 pub struct Request {
     pub policy: FullPolicy,
+    pub incentives: IncentiveRules,
     /// The policy that counts instead for a network that is on demand. None if the request says which kind it wants.
     pub if_on_demand: Option<FullPolicy>,
     /// None for a built-in policy.
@@ -30,14 +32,21 @@ pub struct Request {
 impl Request {
     /// Without `--policy`, each kind of network has its defaults.
     pub fn unnamed() -> Self {
-        Self { policy: FullPolicy::default(), if_on_demand: Some(FullPolicy::on_demand()), file: None }
+        Self {
+            policy: FullPolicy::default(),
+            incentives: IncentiveRules::DEFAULT,
+            if_on_demand: Some(FullPolicy::on_demand()),
+            file: None,
+        }
     }
 
     /// Reads a file or, if there is none of that name, a built-in policy. Whether its values fit together is not checked.
     pub fn read(name: &Path) -> anyhow::Result<Self> {
         match name.to_str().and_then(FullPolicy::named) {
             _ if name.exists() => read_file(name),
-            Some(policy) => Ok(Self { policy, if_on_demand: None, file: None }),
+            Some(policy) => {
+                Ok(Self { policy, incentives: IncentiveRules::DEFAULT, if_on_demand: None, file: None })
+            }
             None => read_file(name).map_err(|error| anyhow::anyhow!("{error:#}, {IF_MISSING}")),
         }
     }
@@ -75,18 +84,25 @@ pub fn read_or_default(name: Option<&Path>) -> anyhow::Result<Policy> {
 
 fn read_file(file: &Path) -> anyhow::Result<Request> {
     let text = TextFile::read_as(file, WRITTEN_BYTES_MAX, "a policy")?;
-    let policy = sn17_wire::policy::full_from_json(text.as_str()).map_err(|error| {
+    let policy = parse(text.as_str()).map_err(|error| {
         match unknown_name(&error.to_string()).and_then(|name| proposal(name, text.as_str())) {
             Some(words) => text.fault(&error, &words),
             None => anyhow::anyhow!("{}; {IF_MALFORMED}", text.malformed(&error)),
         }
     });
     let no_policy = || format!("{} is not a policy", file.display());
-    let policy = policy.with_context(no_policy)?;
+    let (policy, incentives) = policy.with_context(no_policy)?;
     let names_its_kind = policy.on_demand.is_some();
     let if_on_demand =
         if names_its_kind { None } else { Some(over_on_demand(text.as_str()).with_context(no_policy)?) };
-    Ok(Request { policy, if_on_demand, file: Some(file.to_owned()) })
+    Ok(Request { policy, incentives, if_on_demand, file: Some(file.to_owned()) })
+}
+
+fn parse(text: &str) -> serde_json::Result<(FullPolicy, IncentiveRules)> {
+    let policy = sn17_wire::policy::full_from_json(text)?;
+    // Only an error from the text itself has a line.
+    serde_json::from_str::<IncentivesSection>(text)?;
+    Ok((policy, IncentiveRules::of_file(&serde_json::from_str::<Value>(text)?)?))
 }
 
 /// The policy `on-demand` with the settings of a file that lacks that part.
@@ -104,7 +120,9 @@ fn unknown_name(message: &str) -> Option<&str> {
 /// Proposes the known names that are nearest to an unknown one: those in the same part of the policy first, unless another
 /// part has the very name.
 fn proposal(unknown: &str, text: &str) -> Option<String> {
-    let known = names(&serde_json::to_value(FullPolicy::on_demand()).ok()?);
+    let mut known = serde_json::to_value(FullPolicy::on_demand()).ok()?;
+    known["incentives"] = serde_json::to_value(IncentiveRules::DEFAULT).ok()?;
+    let known = names(&known);
     let given = names(&serde_json::from_str(text).unwrap_or_default());
     // The parts that have the unknown name.
     let parts: Vec<&str> =

@@ -136,6 +136,7 @@ impl ServeArgs {
             chain: self.chain,
             policy: request.policy.base,
             on_demand: request.policy.on_demand,
+            incentives: request.incentives,
             policy_if_on_demand: request.if_on_demand,
             policy_file: request.file,
             verdicts,

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use sn17_app::{NetworkInfo, OverloadResponse, PublicUrl};
 use sn17_core::Hotkey;
+use sn17_core::internal::IncentiveRules;
 use sn17_core::policy::{FullPolicy, OnDemandRules, Policy};
 use sn17_http::{RateLimits, Routes};
 use sn17_jobs::{DeviceArgs, PoolArgs};
@@ -29,6 +30,8 @@ pub struct Config {
     pub policy: Policy,
     /// The policy's part of that name.
     pub on_demand: Option<OnDemandRules>,
+    /// The policy's part of that name.
+    pub incentives: IncentiveRules,
     /// The policy that counts instead if the data folder's network is on demand. None, the default, names the one above.
     pub policy_if_on_demand: Option<FullPolicy>,
     /// The file that the policy's settings were read from, for the summary.
@@ -80,6 +83,7 @@ impl Default for Config {
             chain: ChainArgs::default(),
             policy: Policy::default(),
             on_demand: None,
+            incentives: IncentiveRules::DEFAULT,
             policy_if_on_demand: None,
             overload_response: OverloadResponse::SlowDown,
             policy_file: None,

@@ -91,5 +91,6 @@ fn policy_after(config: &Config, earlier: PolicyKind) -> anyhow::Result<FullPoli
     } else {
         policy.validate()?;
     }
+    config.incentives.validate()?;
     Ok(policy)
 }

@@ -345,7 +345,8 @@ async fn app(
     }
     let prompts = PromptBook::new(prompts, images);
     let webhooks = if config.private_webhooks { WebhookSender::anywhere() } else { WebhookSender::new() };
-    let app = App::new(ports, host::host(clock), policy, validator, secret, prompts);
+    let app = App::new(ports, host::host(clock), policy, validator, secret, prompts)
+        .with_incentives(config.incentives);
     if config.prompts.is_some() && matches!(app.has_prompt_batch().await, Ok(true)) {
         tracing::warn!(
             "--prompts is not used: this data folder has collected prompts, which take precedence even without \

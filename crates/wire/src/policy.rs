@@ -3,12 +3,14 @@
 use core::fmt;
 
 use serde::de::value::MapAccessDeserializer;
-use serde::de::{DeserializeSeed, IntoDeserializer as _, MapAccess, Visitor};
+use serde::de::{DeserializeSeed, IgnoredAny, IntoDeserializer as _, MapAccess, Visitor};
 use serde::{Deserialize as _, Deserializer as _};
 use serde_json::Value;
 use sn17_core::policy::{DuelRules, FullPolicy, OnDemandRules, Policy};
 
 const ON_DEMAND: &str = "on_demand";
+/// No released type has a place for this part, so the programs that use the part read it themselves.
+const INCENTIVES: &str = "incentives";
 
 /// Reads a policy file. If it has the part `on_demand`, what it leaves out is as in [`FullPolicy::on_demand`].
 ///
@@ -20,7 +22,8 @@ pub fn full_from_json(text: &str) -> serde_json::Result<FullPolicy> {
         return Ok(FullPolicy::new(from_json(text)?, None));
     };
     // Only an error from the text itself has a line.
-    serde_json::Deserializer::from_str(text).deserialize_map(CheckParts)?;
+    frozen_parts(text, true)?;
+    named.as_object_mut().and_then(|parts| parts.remove(INCENTIVES));
     let mut base = serde_json::to_value(FullPolicy::on_demand().base)?;
     overlay(&mut base, named);
     Ok(FullPolicy::new(serde_json::from_value(base)?, Some(serde_json::from_value(on_demand)?)))
@@ -37,38 +40,53 @@ fn overlay(base: &mut Value, named: Value) {
     }
 }
 
-struct CheckParts;
+fn frozen_parts(text: &str, may_be_on_demand: bool) -> serde_json::Result<Policy> {
+    let mut json = serde_json::Deserializer::from_str(text);
+    let policy = json.deserialize_map(ReadParts { may_be_on_demand })?;
+    json.end().map(|()| policy)
+}
 
-impl<'de> Visitor<'de> for CheckParts {
-    type Value = ();
+struct ReadParts {
+    may_be_on_demand: bool,
+}
+
+impl<'de> Visitor<'de> for ReadParts {
+    type Value = Policy;
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str("a policy")
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, parts: A) -> Result<(), A::Error> {
-        Policy::deserialize(MapAccessDeserializer::new(FrozenParts(parts))).map(drop)
+    fn visit_map<A: MapAccess<'de>>(self, parts: A) -> Result<Policy, A::Error> {
+        Policy::deserialize(MapAccessDeserializer::new(FrozenParts {
+            parts,
+            may_be_on_demand: self.may_be_on_demand,
+        }))
     }
 }
 
-/// The parts that [`Policy`] knows. The newer one is checked and skipped.
-struct FrozenParts<A>(A);
+/// The parts that [`Policy`] knows. The newer parts are skipped.
+struct FrozenParts<A> {
+    parts: A,
+    may_be_on_demand: bool,
+}
 
 impl<'de, A: MapAccess<'de>> MapAccess<'de> for FrozenParts<A> {
     type Error = A::Error;
 
     fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, A::Error> {
-        while let Some(name) = self.0.next_key::<String>()? {
-            if name != ON_DEMAND {
-                return seed.deserialize(name.into_deserializer()).map(Some);
+        while let Some(name) = self.parts.next_key::<String>()? {
+            match name.as_str() {
+                ON_DEMAND if self.may_be_on_demand => self.parts.next_value::<OnDemandRules>().map(drop)?,
+                INCENTIVES => self.parts.next_value::<IgnoredAny>().map(drop)?,
+                _ => return seed.deserialize(name.into_deserializer()).map(Some),
             }
-            self.0.next_value::<OnDemandRules>()?;
         }
         Ok(None)
     }
 
     fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, A::Error> {
-        self.0.next_value_seed(seed)
+        self.parts.next_value_seed(seed)
     }
 }
 
@@ -77,8 +95,13 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for FrozenParts<A> {
 /// # Errors
 /// If the text is no policy. Whether its numbers fit together is not checked.
 pub fn from_json(text: &str) -> serde_json::Result<Policy> {
-    let mut policy: Policy = serde_json::from_str(text)?;
-    let named = &serde_json::from_str::<Value>(text)?["duels"];
+    let parts: Value = serde_json::from_str(text)?;
+    let mut policy = if parts.get(INCENTIVES).is_some() {
+        frozen_parts(text, false)?
+    } else {
+        serde_json::from_str(text)?
+    };
+    let named = &parts["duels"];
     // A copy of all numbers names the defaults too, but says by itself which of them give way.
     if named["few_miners"]["fit_slots"].is_null() {
         let (few, defaults) = (&mut policy.duels.few_miners, DuelRules::default());

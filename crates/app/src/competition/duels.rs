@@ -1,12 +1,12 @@
 //! Makes and publishes duels, and computes the standings.
 
 use bytes::Bytes;
-use sn17_core::internal::MatchmakingRule;
+use sn17_core::internal::{LONG_NONCE_MIN, MatchmakingRule, NONCES_PER_SEC};
 use sn17_core::leaderboard::{self, Leaderboard};
 use sn17_core::ledger::{LoadSpec, QueueName, Stored, View};
 use sn17_core::matchmaking::{Draw, Pace};
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, History, Item, Key, Neuron};
-use sn17_core::{Hotkey, TaskId, duel};
+use sn17_core::{Hotkey, duel};
 use sn17_domain::decisions::competition;
 use sn17_wire::duels::DuelRecord;
 
@@ -59,6 +59,7 @@ impl App {
         turn_page(self).await;
         let rule = MatchmakingRule {
             cooldown_factor: current_slowdown(self).await.map(|slowdown| slowdown.cooldown_factor),
+            ..MatchmakingRule::default()
         };
         let (now, policy) = (self.now(), &self.policy);
         let active = find_sessions(self, policy.duels.few_miners.below, &|_, session| {
@@ -110,10 +111,8 @@ impl App {
     /// nonces below `before`. A duel made so long ago that its record should have expired is left out, even if it
     /// ended late and is still stored.
     pub async fn duels(&self, before: Option<DuelNonce>, limit: usize) -> PortResult<Vec<DuelRecord>> {
-        let (now, policy) = (self.now(), &self.policy);
-        let readable_secs = policy.duel_secs_max() + policy.duels.lifetime_secs;
-        let since = DuelNonce(now.secs().saturating_sub(readable_secs));
-        let page = self.ports.ledger.duels(now, since, before, limit.min(DUELS_PAGE_MAX)).await?;
+        let readable_secs = self.policy.duel_secs_max() + self.policy.duels.lifetime_secs;
+        let page = judged_duels(self, readable_secs, before, limit.min(DUELS_PAGE_MAX)).await?;
         let record = |(nonce, stored): (DuelNonce, Stored)| {
             let Item::Duel(duel) = stored.item else { return None };
             DuelRecord::of(nonce, &duel, &self.validator)
@@ -158,8 +157,11 @@ async fn make_duel(
 ) -> PortResult<Option<DuelNonce>> {
     let now = app.now();
     let text_share = app.policy.miners.text_share;
-    let prompts = (0..pace.draws).map(|_| app.prompts.draw_any(app.random(), text_share, &app.prompt_check));
-    let draw = Draw { task: TaskId::new(now, app.random()), prompts: prompts.collect(), backlog };
+    let rule = rule.with_incentives(app.incentives(), app.random(), &app.policy);
+    let prompts = (0..rule.draws(&pace))
+        .map(|_| app.prompts.draw_any(app.avoided_prompts(), app.random(), text_share, &app.prompt_check));
+    let draw =
+        Draw { task: app.incentives().task_id(now, app.random()), prompts: prompts.collect(), backlog };
     transact_at(app, now, move |tx| competition::make_duel(tx, &draw, &pace, rule)).await
 }
 
@@ -169,6 +171,26 @@ pub(crate) async fn look_after_duel(app: &App, nonce: DuelNonce) -> PortResult<(
     let decide = move |view: &_| duel::look_after(view, nonce, now, &policy);
     let load = LoadSpec::keys([Key::Duel(nonce)]);
     apply_rule(app, now, load, decide).await
+}
+
+/// At most `limit` judged duels of the last `age_secs` with nonces below `before`, the latest first.
+pub(super) async fn judged_duels(
+    app: &App,
+    age_secs: u64,
+    before: Option<DuelNonce>,
+    limit: usize,
+) -> PortResult<Vec<(DuelNonce, Stored)>> {
+    let (now, ledger) = (app.now(), &app.ports.ledger);
+    let since_secs = now.secs().saturating_sub(age_secs);
+    // Long and short nonces are two ranges. A single query would also walk through the expired duels between the ranges.
+    let since_long = DuelNonce(since_secs.saturating_mul(NONCES_PER_SEC)).max(LONG_NONCE_MIN);
+    let mut duels = ledger.duels(now, since_long, before, limit).await?;
+    if duels.len() < limit {
+        let before_short = before.unwrap_or(LONG_NONCE_MIN).min(LONG_NONCE_MIN);
+        duels
+            .extend(ledger.duels(now, DuelNonce(since_secs), Some(before_short), limit - duels.len()).await?);
+    }
+    Ok(duels)
 }
 
 /// Copies a duel's pictures and its record to where they are kept for the same time: the pictures that come with

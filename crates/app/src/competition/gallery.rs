@@ -14,6 +14,7 @@ use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, Item, Key, ModelSet, P
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
 use crate::App;
+use crate::competition::duels::judged_duels;
 use crate::files::blobs::{blob_if_any, former_blob};
 use crate::files::pictures::{Picture, submission_picture};
 use crate::ports::{BlobKey, BlobRead, PortResult};
@@ -174,9 +175,7 @@ async fn winners_of(app: &App, duels: &[DuelNonce]) -> PortResult<Vec<Winner>> {
 
 /// At most `count` of the latest winners, each with a prompt and a file that no other one has.
 async fn new_winners(app: &App, shown: &[Winner], count: usize) -> PortResult<Vec<Winner>> {
-    let now = app.now();
-    let since = DuelNonce(now.secs().saturating_sub(app.policy.submissions.lifetime_secs));
-    let duels = app.ports.ledger.duels(now, since, None, CANDIDATES).await?;
+    let duels = judged_duels(app, app.policy.submissions.lifetime_secs, None, CANDIDATES).await?;
     let winner = |(nonce, stored): (DuelNonce, Stored)| {
         let Item::Duel(duel) = stored.item else { return None };
         Winner::of(nonce, &duel).filter(|winner| shown.iter().all(|other| other.prompt != winner.prompt))

@@ -14,7 +14,7 @@ use crate::files::input_images::{fail_for_lost_image, prompt_text_within};
 use crate::ports::{Nonce, PortErrorKind, PortResult};
 use crate::prompts::collector::turn_page;
 use crate::queue::pull::pull_on_demand;
-use crate::roster::identity_of;
+use crate::roster::{current_owners, identity_of};
 use crate::slowdown::current_slowdown;
 use crate::transaction::transact_at;
 
@@ -159,17 +159,24 @@ async fn decide_pull(
 ) -> PortResult<Pulled> {
     turn_page(app).await;
     let slowdown = current_slowdown(app).await.map(|slowdown| (slowdown, app.random()));
+    let owners = current_owners(app).await;
     let now = app.now();
     let policy = &app.policy;
     let request = Pull {
         hotkey,
-        synthetic_id: TaskId::new(now, app.random()),
-        synthetic: app.prompts.draw(hotkey, app.random(), policy.miners.text_share, &app.prompt_check),
+        synthetic_id: app.incentives().task_id(now, app.random()),
+        synthetic: app.prompts.draw(
+            hotkey,
+            app.avoided_prompts(),
+            app.random(),
+            policy.miners.text_share,
+            &app.prompt_check,
+        ),
         lost,
     };
     let synthetic_id = request.synthetic_id;
     let mode = PullMode { is_scripted: app.prompts.has_reserved(&hotkey), replaces_overdue, slowdown };
-    let pulled = transact_at(app, now, move |tx| competition::pull(tx, &request, mode)).await?;
+    let pulled = transact_at(app, now, move |tx| competition::pull(tx, &request, mode, &owners)).await?;
     if let PullReply::Task { id, prompt } = &pulled.reply
         && *id == synthetic_id
     {

@@ -10,7 +10,7 @@ use crate::App;
 use crate::ports::{PortError, PortResult};
 use crate::queue::follow_up::transact_and_follow_up;
 use crate::retry::{self, Attempt};
-use crate::roster::fenced_roster;
+use crate::roster::{fenced_roster, note_owners};
 use crate::transaction::apply_rule;
 
 /// Number of neurons processed concurrently. With a store latency of a few milliseconds, all 256 neurons take seconds.
@@ -96,8 +96,6 @@ async fn try_to_apply(app: &App, mut new: Roster) -> PortResult<Attempt<Refreshe
         new = members::merged(new.neurons, &old, &named);
     }
     let refreshed = Refreshed { miners: new.neurons.len(), block: new.block };
-    // A miner that moved to another uid must be deregistered before it is registered again. Apart from that,
-    // miners are independent of each other.
     let mut departed = miner::departed(&old, &new);
     departed.retain(|hotkey| !named.contains(hotkey));
     let departed = stream::iter(departed).map(Ok);
@@ -108,6 +106,7 @@ async fn try_to_apply(app: &App, mut new: Roster) -> PortResult<Attempt<Refreshe
     if !apply_rule(app, app.now(), load, decide).await? {
         return Ok(Attempt::Outdated);
     }
+    note_owners(app, &new.neurons);
     let strong = miner::strong_uids(&new.neurons, app.policy.miners.strong_miners);
     let registered = stream::iter(new.neurons).map(Ok);
     registered

@@ -14,6 +14,7 @@ use sn17_core::ledger::LoadSpec;
 use sn17_core::prompts::collector::{Collector, CollectorRules, Receipt};
 use sn17_core::prompts::shelf::{self, PromptBatch, PromptShelf, Refreshed};
 use sn17_core::prompts::{PromptRules, Seen, clean_sentence, grammar};
+use sn17_core::random::SplitMix;
 use sn17_core::state::Key;
 use sn17_wire::prompts::{PromptReader, PromptsReply};
 
@@ -179,14 +180,15 @@ pub(crate) async fn turn_page(app: &App) {
         tracing::warn!(%error, "cannot read a page of prompts, using the cached ones");
     });
     match page {
-        Ok(Some(texts)) => app.prompts.turn_to(texts),
+        Ok(Some((texts, is_part))) => app.prompts.turn_to(texts, is_part),
         Ok(None) | Err(_) => app.prompts.turn_next_at(now.plus_secs(rules.retry_secs)),
     }
 }
 
 /// Reads one page's worth of consecutive prompts from a random position, wrapping around at the end of the batch.
 /// Picking a stored page instead would overuse the prompts of the last page, which can be very short.
-async fn random_window(app: &App) -> PortResult<Option<Vec<String>>> {
+/// Also returns whether the batch has further prompts.
+async fn random_window(app: &App) -> PortResult<Option<(Vec<String>, bool)>> {
     let Some(batch) = prompt_shelf(app).await?.current else { return Ok(None) };
     let mut window = Vec::new();
     for (number, range) in window_parts(batch.prompts as usize, app.random()) {
@@ -195,7 +197,8 @@ async fn random_window(app: &App) -> PortResult<Option<Vec<String>>> {
         let Some(part) = texts.as_deref().and_then(|texts| texts.get(range)) else { return Ok(None) };
         window.extend_from_slice(part);
     }
-    Ok((!window.is_empty()).then_some(window))
+    let is_part = batch.prompts as usize > window.len();
+    Ok((!window.is_empty()).then_some((window, is_part)))
 }
 
 /// Returns the number of each page that a window covers, with the covered range of that page.
@@ -248,6 +251,9 @@ async fn write_batch(app: &App, folder: String, collector: &Collector) -> PortRe
     };
     put(blobs, &state(&batch.folder), json(collector)).await?;
     put(blobs, &whole(&batch), json(&PromptsReply { prompts: &prompts })).await?;
+    // Miners can fetch the whole batch. In its order, a prompt's page would show when and where the prompt was drawn (DU-3).
+    let mut random = SplitMix(u64::try_from(app.random() >> 64).unwrap_or_default());
+    prompts.sort_by_cached_key(|_| random.bits());
     let pages = prompts.chunks(PAGE_PROMPTS).zip(0..);
     let pages: Vec<(BlobKey, Bytes)> =
         pages.map(|(texts, number)| (page(&batch.folder, number), json(texts))).collect();

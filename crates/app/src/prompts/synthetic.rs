@@ -16,6 +16,8 @@ use crate::PromptCheck;
 const RESERVED_MAX: usize = 1_000;
 /// Number of latest prompts remembered per miner: a day of tasks at the original network's cooldown of 300 s.
 const GIVEN_MAX: usize = 288;
+/// Number of latest prompts that are not drawn again from a page: what 256 miners get before the page is turned.
+const PUBLISHED_MAX: usize = 450;
 
 /// A prepared picture for synthetic image tasks, already in the blob store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,6 +32,18 @@ pub struct PromptBook {
     own: Mutex<Own>,
     page: Mutex<Page>,
     miners: Mutex<BTreeMap<Hotkey, Miner>>,
+    /// The latest prompts that this process has given to any miner. Miners' histories publish them.
+    published: Mutex<Seen>,
+}
+
+/// Which prompts a draw avoids.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Avoid {
+    /// The prompts that the miner has had recently.
+    MinersRepeats,
+    /// Nothing that would tell a synthetic task from a duel (DU-3). A duel's prompt is drawn before its miners are known, perhaps by
+    /// another process from another page. So a miner's repeats must be allowed, and the repeats within a page must not.
+    SignsOfDuels,
 }
 
 /// The operator's own prompts.
@@ -37,6 +51,8 @@ pub struct PromptBook {
 struct Own {
     texts: Vec<String>,
     images: Vec<PromptImage>,
+    /// Whether these are one page of many.
+    is_part: bool,
 }
 
 /// A miner's reserved and recent prompts: some ten kilobytes.
@@ -58,6 +74,8 @@ impl Default for Miner {
 #[derive(Debug, Default)]
 struct Page {
     texts: Vec<String>,
+    /// Whether the batch has further prompts.
+    is_part: bool,
     turn_at: UnixMs,
 }
 
@@ -65,12 +83,17 @@ impl PromptBook {
     /// Creates a book of these prompts. Texts of the collector's current batch take precedence over `texts`. Without
     /// either, the grammar writes the prompts, so the book is never empty.
     pub fn new(texts: Vec<String>, images: Vec<PromptImage>) -> Self {
-        Self { own: Mutex::new(Own { texts, images }), page: Mutex::default(), miners: Mutex::default() }
+        Self {
+            own: Mutex::new(Own { texts, images, is_part: false }),
+            page: Mutex::default(),
+            miners: Mutex::default(),
+            published: Mutex::new(Seen::new(PUBLISHED_MAX)),
+        }
     }
 
     /// Puts these in the place of those that the book was made of.
-    pub(crate) fn replace_own(&self, texts: Vec<String>, images: Vec<PromptImage>) {
-        *self.own.lock() = Own { texts, images };
+    pub(crate) fn replace_own(&self, texts: Vec<String>, images: Vec<PromptImage>, is_part: bool) {
+        *self.own.lock() = Own { texts, images, is_part };
     }
 
     /// Reserves a prompt for a miner's next synthetic task; the oldest are dropped beyond a thousand.
@@ -91,20 +114,46 @@ impl PromptBook {
     /// Draws a prompt: one reserved for this miner, else a text with probability `text_share`, else a picture if
     /// there is any.
     ///
-    /// It does not repeat the last 288 prompts that this process gave the miner, as long as there are more texts or
-    /// pictures than that to choose from. Texts that `check` does not allow are left out.
-    pub(crate) fn draw(&self, hotkey: Hotkey, random: u128, text_share: f64, check: &PromptCheck) -> Prompt {
+    /// It avoids repeats only as long as there are more than 288 texts or pictures to choose from. Texts that `check` does not
+    /// allow are left out.
+    pub(crate) fn draw(
+        &self,
+        hotkey: Hotkey,
+        avoid: Avoid,
+        random: u128,
+        text_share: f64,
+        check: &PromptCheck,
+    ) -> Prompt {
         let miners = self.miners();
-        let Some(miner) = miners.get(&hotkey) else { return self.draw_any(random, text_share, check) };
-        if let Some(prompt) = miner.reserved.front() {
+        let miner = miners.get(&hotkey);
+        if let Some(prompt) = miner.and_then(|miner| miner.reserved.front()) {
             return prompt.clone();
         }
-        self.draw_new(random, text_share, check, |name| !miner.given.contains(name))
+        match miner.filter(|_| avoid == Avoid::MinersRepeats) {
+            Some(miner) => self.draw_new(random, text_share, check, |name| !miner.given.contains(name)),
+            None => self.draw_any(avoid, random, text_share, check),
+        }
     }
 
     /// Draws a prompt for any miner: a text with probability `text_share`, else a picture if there is any.
-    pub(crate) fn draw_any(&self, random: u128, text_share: f64, check: &PromptCheck) -> Prompt {
+    pub(crate) fn draw_any(
+        &self,
+        avoid: Avoid,
+        random: u128,
+        text_share: f64,
+        check: &PromptCheck,
+    ) -> Prompt {
+        if avoid == Avoid::SignsOfDuels && self.holds_a_part() {
+            let published = self.published.lock();
+            return self.draw_new(random, text_share, check, |name| !published.contains(name));
+        }
         self.draw_new(random, text_share, check, |_| true)
+    }
+
+    /// Whether other processes draw from other texts.
+    fn holds_a_part(&self) -> bool {
+        let (own, page) = (self.own.lock(), self.page());
+        if page.texts.is_empty() { own.is_part } else { page.is_part }
     }
 
     /// Picks a random prompt and takes the first new one from there on, or the picked one if none of the next 288 is
@@ -161,8 +210,9 @@ impl PromptBook {
     }
 
     /// Draws from these texts from now on.
-    pub(crate) fn turn_to(&self, texts: Vec<String>) {
-        self.page().texts = texts;
+    pub(crate) fn turn_to(&self, texts: Vec<String>, is_part: bool) {
+        let mut page = self.page();
+        (page.texts, page.is_part) = (texts, is_part);
     }
 
     /// Sets the time to load another page.
@@ -177,10 +227,12 @@ impl PromptBook {
         let mut miners = self.miners();
         let miner = miners.entry(hotkey).or_default();
         miner.reserved.pop_front_if(|first| *first == *prompt);
-        miner.given.insert(match prompt {
+        let name = match prompt {
             Prompt::Text(text) => text,
             Prompt::Image { blob, .. } => blob,
-        });
+        };
+        miner.given.insert(name);
+        self.published.lock().insert(name);
     }
 }
 

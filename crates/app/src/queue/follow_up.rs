@@ -4,6 +4,7 @@
 
 use sn17_core::state::{Key, Task};
 use sn17_core::{Hotkey, TaskId, task};
+use sn17_domain::decisions::shortfalls;
 use sn17_domain::model::event::Event;
 use sn17_domain::model::task::Retention;
 use sn17_domain::transaction::{Decision, Transaction};
@@ -73,12 +74,18 @@ async fn end_unless_improvable(app: &App, id: TaskId, idle: &Task) -> PortResult
     Ok(())
 }
 
-/// Ends a task that is due. Returns the task's previous state if the task is kept or in the library.
+/// Ends a task that is due, and charges its poor results. Returns the task's previous state if the task is kept or in the library.
 pub(crate) async fn finalise(app: &App, id: TaskId) -> PortResult<Option<Task>> {
-    transact_and_follow_up(app, move |tx| {
+    let (retained, to_review) = transact_and_follow_up(app, move |tx| {
         let retained = tx.task_item(id)?.filter(|task| Retention::of(task) != Retention::Expires);
         tx.apply(task::finalise(tx.load_keys([Key::Task(id)])?, id, tx.now, tx.policy))?;
-        Ok(retained.cloned())
+        Ok((retained.cloned(), shortfalls::task_to_review(tx, id)?))
     })
-    .await
+    .await?;
+    if let Some(task) = to_review
+        && let Err(error) = transact(app, move |tx| shortfalls::review_task(tx, id, &task)).await
+    {
+        tracing::warn!(task.id = %id, %error, "a task's results could not be reviewed, so no miner is charged for them");
+    }
+    Ok(retained)
 }

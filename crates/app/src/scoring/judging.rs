@@ -13,7 +13,7 @@ use sn17_core::ledger::{Contest, Effect, LoadSpec};
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, Key, Prompt, TaskState, Verdict};
 use sn17_core::task::Comparison;
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::decisions::{competition, judge_wait, knockout};
+use sn17_domain::decisions::{duel_verdict, judge_wait, knockout};
 use sn17_domain::model::event::Judging;
 use sn17_domain::model::ranking::{self, Ranking, Rankings};
 use sn17_teams::decisions::ratings;
@@ -129,7 +129,7 @@ impl App {
             Judging { began, reason: ground.label(), outcome: (ground != Ground::Failed).then_some(outcome) };
         match case {
             Case::Duel { nonce, ruling } => {
-                if transact(self, move |tx| competition::rule_duel(tx, nonce, &ruling, judging)).await?
+                if transact(self, move |tx| duel_verdict::rule(tx, nonce, &ruling, judging)).await?
                     == Ruled::Now
                 {
                     self.judging.note_verdict(ground, outcome);

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use futures_util::future::try_join_all;
 use parking_lot::Mutex;
 use sn17_core::UnixMs;
+use sn17_core::internal::IncentiveRules;
 use sn17_core::ledger::{DecisionId, LoadSpec, Step, Stored, View};
 use sn17_core::policy::Policy;
 use sn17_core::regime::Regime;
@@ -27,6 +28,7 @@ pub(super) struct Decider {
     pub(super) now: UnixMs,
     pub(super) policy: Policy,
     pub(super) regime: Regime,
+    pub(super) incentives: IncentiveRules,
 }
 
 /// How the last run inside the ledger ended.
@@ -120,7 +122,9 @@ async fn run_in_ledger(
 
 impl Decider {
     fn run(&self, snapshot: &Snapshot, items: &View) -> Decision<Changes> {
-        let mut tx = Transaction::new(snapshot, self.now, &self.policy, &self.regime).with_items(items);
+        let mut tx = Transaction::new(snapshot, self.now, &self.policy, &self.regime)
+            .with_incentives(&self.incentives)
+            .with_items(items);
         (self.decide)(&mut tx)?;
         Ok(tx.into_changes())
     }

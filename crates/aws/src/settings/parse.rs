@@ -1,6 +1,7 @@
 //! Parsers for the texts of the variables. No error message repeats a text that may be a secret.
 
 use sn17_core::Hotkey;
+use sn17_core::internal::IncentiveRules;
 use sn17_core::policy::FullPolicy;
 use sn17_core::typed::bare;
 use sn17_wire::prompt::RefusedWords;
@@ -91,11 +92,20 @@ pub(super) fn edge_shards(text: &str) -> Result<u16, String> {
     ))
 }
 
-pub(super) fn policy(text: &str) -> Result<FullPolicy, String> {
-    let policy = FullPolicy::named(text).map_or_else(|| sn17_wire::policy::full_from_json(text), Ok);
-    let policy = policy.map_err(|error| format!("is not a valid policy: {error}"))?;
-    policy.validate().map_err(|error| format!("is not a valid policy: {error}"))?;
-    Ok(policy)
+pub(super) fn policy(text: &str) -> Result<(FullPolicy, IncentiveRules), String> {
+    let named = FullPolicy::named(text).map(|policy| (policy, IncentiveRules::DEFAULT));
+    let parsed = named.map_or_else(|| policy_of_json(text), Ok);
+    let (policy, incentives) = parsed.map_err(|error| format!("is not a valid policy: {error}"))?;
+    policy
+        .validate()
+        .and(incentives.validate())
+        .map_err(|error| format!("is not a valid policy: {error}"))?;
+    Ok((policy, incentives))
+}
+
+fn policy_of_json(text: &str) -> serde_json::Result<(FullPolicy, IncentiveRules)> {
+    let policy = sn17_wire::policy::full_from_json(text)?;
+    Ok((policy, IncentiveRules::of_file(&serde_json::from_str::<serde_json::Value>(text)?)?))
 }
 
 pub(super) fn judge(text: &str) -> Result<JudgeChoice, String> {

@@ -39,7 +39,7 @@ pub fn rated(
             [(pair[0], pair[1], left, ratings.0, score), (pair[1], pair[0], right, ratings.1, 1.0 - score)];
         for (hotkey, opponent, (row, record), rating, score) in sides {
             let (nonce, rating) = (DuelNonce(u64::from(record.duels) + 1), rating.clamped(&policy.glicko));
-            let played = Played { nonce, now, opponent, owner: None, score, rating };
+            let played = Played { nonce, now, opponent, owner: None, score, rating, charged_share: 0.0 };
             writes.extend(played.writes(hotkey, row, record, view, policy));
         }
     }

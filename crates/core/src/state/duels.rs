@@ -10,8 +10,8 @@ use crate::glicko::{Outcome, Rating};
 use crate::state::{ModelSet, Prompt};
 use crate::{Hotkey, TaskId, UnixMs};
 
-/// A duel's id, which also seeds the choice of its two miners. It is the time of creation in Unix seconds, increased
-/// where two duels would get the same one; the original's `timestamp_nonce`.
+/// A duel's id, which also seeds the choice of its two miners; the original's `timestamp_nonce`. It is the time of creation in
+/// Unix seconds, increased where two duels would get the same one. Balanced pairing appends six unpredictable digits.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct DuelNonce(pub u64);
 
@@ -53,7 +53,7 @@ pub struct Side {
     pub coldkey: Option<Hotkey>,
     /// Its uid when the duel was made.
     pub uid: u16,
-    /// When the miner got the task; none if it has not pulled it yet.
+    /// When the miner got the task; none if it has not pulled it yet. A network that hides its duels sets this with the entry.
     pub pulled: Option<UnixMs>,
     /// The miner's result.
     pub entry: Entry,

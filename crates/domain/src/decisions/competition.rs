@@ -1,7 +1,6 @@
 //! Runs the competition's rules of `sn17-core` that have a stage to report.
 
-use sn17_core::duel::{self, Ruled, Ruling};
-use sn17_core::internal::{MatchmakingRule, PullRule};
+use sn17_core::internal::{MatchmakingRule, Owners, PullRule};
 use sn17_core::ledger::OpenPage;
 use sn17_core::lending::{self, ReturnReply, Returned};
 use sn17_core::matchmaking::{self, Draw, Pace};
@@ -9,7 +8,7 @@ use sn17_core::pull::{self, Pull, PullReply};
 use sn17_core::state::{BorrowedTask, DuelNonce, Item, Key, Prompt, Session, TaskKind};
 use sn17_core::{Hotkey, TaskId, borrowing};
 
-use crate::model::event::{Event, Judging, Stage};
+use crate::model::event::{Event, Stage};
 use crate::model::pull::Pulled;
 use crate::model::slowdown::{Slowdown, retry_time};
 use crate::transaction::{Decision, Transaction, is_commit};
@@ -25,11 +24,20 @@ pub struct PullMode {
     pub slowdown: Option<(Slowdown, u128)>,
 }
 
-pub fn pull(tx: &mut Transaction<'_>, request: &Pull, mode: PullMode) -> Decision<Pulled> {
+pub fn pull(tx: &mut Transaction<'_>, request: &Pull, mode: PullMode, owners: &Owners) -> Decision<Pulled> {
     let hotkey = request.hotkey;
     let view = tx.load(pull::load(hotkey))?;
     let PullMode { is_scripted, replaces_overdue, slowdown } = mode;
-    let mut rule = PullRule { is_scripted, replaces_overdue, ..PullRule::default() };
+    let mut rule = PullRule {
+        is_scripted,
+        replaces_overdue,
+        hides_duels: tx.incentives.hidden_duels,
+        duel_share: tx.incentives.duel_share,
+        young_task_share: tx.incentives.young_task_share,
+        owners: Some(owners),
+        other_owners_secs: tx.incentives.other_owners_secs,
+        ..PullRule::default()
+    };
     if let Some((slowdown, random)) = slowdown {
         rule.withheld = slowdown.withheld;
         rule.retry_at = retry_time(tx.now, random, tx.policy);
@@ -60,21 +68,6 @@ pub fn make_duel(
         });
     }
     Ok(made)
-}
-
-/// Commits the verdict on a duel (DU-1).
-pub fn rule_duel(
-    tx: &mut Transaction<'_>,
-    nonce: DuelNonce,
-    ruling: &Ruling,
-    judging: Judging,
-) -> Decision<Ruled> {
-    let view = tx.load_keys([Key::Duel(nonce)])?;
-    let ruled = tx.apply(duel::rule(view, nonce, ruling, tx.now, tx.policy))?;
-    if let Some((_, duel)) = view.duel(nonce).filter(|_| ruled == Ruled::Now) {
-        tx.emit(Event::Stage { task: duel.task, kind: TaskKind::Duel(nonce), stage: Stage::Judged(judging) });
-    }
-    Ok(ruled)
 }
 
 /// Lends the text tasks on one page of a queue to a validator.

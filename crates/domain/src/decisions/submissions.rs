@@ -3,7 +3,7 @@
 use sn17_core::internal::{ResendRule, SettleRule, SubmitRule};
 use sn17_core::ledger::View;
 use sn17_core::settle::{self, Finding, Remarks};
-use sn17_core::state::{Item, Key};
+use sn17_core::state::{Item, Key, Submission, SubmissionState};
 use sn17_core::submit::{self, Submit, SubmitReply};
 use sn17_core::verdicts::{self, Note};
 use sn17_core::{Hotkey, TaskId, UnixMs};
@@ -11,6 +11,7 @@ use sn17_wire::history::verdict_of;
 use sn17_wire::ss58;
 use sn17_wire::status::SettledSubmission;
 
+use super::{first_result, shortfalls};
 use crate::model::event::{Event, Stage};
 use crate::model::ranking::Ranking;
 use crate::transaction::{Decision, Transaction, written_by};
@@ -63,8 +64,17 @@ pub fn settle(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<boo
     let rule = SettleRule {
         stacks_penalty: is_slowed,
         waives_threshold: remarks.is_placeholder && !tx.regime.rejects_by_placeholder_scores(),
+        extra_wait_secs: 0,
     };
-    let step = rule.decide(view, (id, hotkey), finding, remarks, tx.now, tx.policy);
+    let decide = |rule: SettleRule| rule.decide(view, (id, hotkey), finding, remarks, tx.now, tx.policy);
+    let mut step = decide(rule);
+    // Only the rule knows whether the result is accepted, and only then does the wait need the other miners' records.
+    if let Some((Item::Task(task), (_, submission))) =
+        written_by(&step, Key::Task(id)).zip(view.submission(id, &hotkey))
+        && let extra_wait_secs @ 1.. = first_result::extra_wait_secs(tx, task, hotkey, submission)?
+    {
+        step = decide(SettleRule { extra_wait_secs, ..rule });
+    }
     // The ranking is stored first, because the same step may end the task and pick its best result.
     if let Some(ranking) = ranking
         && tx.regime.judges_by_stored_metrics()
@@ -76,8 +86,19 @@ pub fn settle(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<boo
         tx.put_metadata(&task)?;
     }
     let is_first = tx.apply(verdicts::keeping(view, step, note, tx.now, tx.policy))?;
+    review_if_late(tx, view, id, hotkey)?;
     report_verdict(tx, view, id, hotkey, began);
     Ok(is_first)
+}
+
+/// Reviews the result that this decision has accepted, if its client's task no longer takes results.
+fn review_if_late(tx: &mut Transaction<'_>, view: &View, id: TaskId, hotkey: Hotkey) -> Decision<()> {
+    let settled = tx.staged(Key::Submission(id, hotkey));
+    let Some(Item::Submission(Submission { state: SubmissionState::Accepted(verdict), .. })) = settled else {
+        return Ok(());
+    };
+    let Some((_, task)) = view.task(id).filter(|_| tx.staged(Key::Task(id)).is_none()) else { return Ok(()) };
+    shortfalls::review_late_result(tx, id, task, hotkey, verdict.score.min(1.0))
 }
 
 /// Sends an overdue submission to scoring again, or gives up on the submission. Returns whether it did either.

@@ -54,8 +54,10 @@ impl Season {
     /// Makes the duels that are due, as every host does.
     pub(super) fn make_duels(&mut self) -> Result<(), Fault> {
         loop {
-            let rule =
-                MatchmakingRule { cooldown_factor: self.slowdown().map(|slowdown| slowdown.cooldown_factor) };
+            let rule = MatchmakingRule {
+                cooldown_factor: self.slowdown().map(|slowdown| slowdown.cooldown_factor),
+                balanced: None,
+            };
             let pace = self.pace(rule);
             let prompts =
                 (0..pace.draws).map(|_| self.prompts[self.random.index(self.prompts.len())].clone());

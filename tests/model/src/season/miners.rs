@@ -1,5 +1,6 @@
 //! Miners: most of them work and wait as they should; some are early, late, gone, forgetful or careless.
 
+use sn17_core::internal::Owners;
 use sn17_core::ledger::{LoadSpec, View};
 use sn17_core::miner::{self, Figures};
 use sn17_core::pull::{Pull, PullReply};
@@ -63,7 +64,8 @@ impl Season {
         self.laws.lost.extend(lost.map(|task| (task, hotkey)));
         let slowdown = self.slowdown().map(|slowdown| (slowdown, self.random.wide()));
         let mode = PullMode { is_scripted: false, replaces_overdue, slowdown };
-        let reply = self.transact("pull", &|tx| Ok(competition::pull(tx, &request, mode)?.reply))?;
+        let reply = self
+            .transact("pull", &|tx| Ok(competition::pull(tx, &request, mode, &Owners::default())?.reply))?;
         let checked = self.laws.check_pull(&self.ledger, now, hotkey, &reply);
         self.lawful(checked.and(Laws::check_replaced(lost, &reply)))?;
         match reply {

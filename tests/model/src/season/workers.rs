@@ -8,7 +8,7 @@ use sn17_core::state::{DuelState, Entry, Item, Key, ModelSet, SubmissionState};
 use sn17_core::task::{self, Comparison};
 use sn17_core::{Hotkey, TaskId};
 use sn17_domain::decisions::submissions::{self, Settlement};
-use sn17_domain::decisions::{competition, knockout};
+use sn17_domain::decisions::{duel_verdict, knockout};
 use sn17_domain::model::event::Judging;
 
 use super::{Event, Fault, MINUTE_MS, NOTE, SWEEP_MAX, SWEEP_MS, Season};
@@ -133,7 +133,7 @@ impl Season {
             }
         };
         let judging = self.judging();
-        self.transact("rule", &|tx| competition::rule_duel(tx, nonce, &ruling, judging))?;
+        self.transact("rule", &|tx| duel_verdict::rule(tx, nonce, &ruling, judging))?;
         if self.is_point_due {
             self.note_point();
         }

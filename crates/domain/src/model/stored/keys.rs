@@ -17,6 +17,7 @@ use crate::model::record::{ONLY, Record, RecordKey};
 use crate::model::task::call_limit::{CallLimit, RetryAllowance};
 use crate::model::task::metadata::{DeletedTask, MeshMode, TaskMetadata};
 use crate::model::task::source_mesh::SourceMesh;
+use crate::model::track_record::TrackRecord;
 
 /// The records of one owner are adjacent. A task id begins with its time, so the inverted id lists the latest task first.
 pub fn metadata(owner: KeyHash, task: TaskId) -> RecordKey<TaskMetadata> {
@@ -103,6 +104,18 @@ pub fn performance(hotkey: Hotkey) -> RecordKey<Performance> {
 
 impl Record for Performance {
     const KIND: &'static str = "performance";
+}
+
+pub fn track_record(hotkey: Hotkey) -> RecordKey<TrackRecord> {
+    RecordKey::new(ss58::encode(&hotkey))
+}
+
+impl Record for TrackRecord {
+    const KIND: &'static str = "track-record";
+
+    fn expires(&self) -> Option<UnixMs> {
+        Some(self.until)
+    }
 }
 
 pub fn membership(key: KeyHash) -> RecordKey<Membership> {

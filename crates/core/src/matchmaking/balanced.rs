@@ -1,0 +1,203 @@
+//! Balanced pairing: every active miner has the same chance of a duel, whatever its rating, uid or past duels.
+//!
+//! The matchmaker takes a random sample of the miners. In most duels, two miners of the sample's upper or lower half by rating
+//! meet, because a close duel says more about both. Every miner has equally many possible opponents in its half, so an extreme
+//! rating does not keep a miner out of duels. The other duels ignore ratings, and so correct a lucky rating quickly.
+//!
+//! The prompt is drawn first, like a synthetic task's. The matchmaker then searches for a nonce whose hash gives one of the
+//! possible pairs (DU-2). The prompt therefore says nothing about the pair to somebody who lacks the nonce (DU-3).
+
+use alloc::format;
+use alloc::vec::Vec;
+
+use super::{Match, Pace, Pair, may_meet, rating, slots};
+use crate::UnixMs;
+use crate::duel::{pair_of_hash, published_prompt};
+use crate::internal::{BalancedPairing, MatchmakingRule, NONCES_PER_SEC, scale};
+use crate::ledger::{LoadSpec, View};
+use crate::policy::Policy;
+use crate::random::SplitMix;
+use crate::state::{DuelNonce, Key, Neuron, Prompt, Roster};
+
+/// The numbers of miners that have been read after the first and the second load. Each miner takes two items.
+const CANDIDATES: [usize; 2] = [16, 64];
+/// A smaller sample is not divided into halves.
+const SAMPLE_MIN: usize = 8;
+/// The decimal digits of a number below [`NONCES_PER_SEC`].
+const REMAINDER_DIGITS: usize = 6;
+
+/// The inputs of one search for a pair.
+pub(super) struct Search<'a> {
+    pub(super) rule: MatchmakingRule,
+    pub(super) options: BalancedPairing,
+    pub(super) view: &'a View,
+    pub(super) roster: &'a Roster,
+    pub(super) pace: &'a Pace,
+    pub(super) now: UnixMs,
+    pub(super) policy: &'a Policy,
+}
+
+/// The miners that may get the duel.
+struct Sample<'a> {
+    /// In random order.
+    miners: Vec<&'a Neuron>,
+    /// Whether most active miners have no waiting duel, so that decoys take no place from duels.
+    has_spare_miners: bool,
+}
+
+impl<'a> Search<'a> {
+    /// The duel for this prompt, with a nonce of the second `secs`. The error is what must be loaded first.
+    pub(super) fn run(&self, prompt: &'a Prompt, secs: u64) -> Result<Option<Match<'a>>, LoadSpec> {
+        let mut random = SplitMix(self.options.seed);
+        let Sample { miners, has_spare_miners } = self.sample(&self.shuffled(&mut random))?;
+        let is_open = random.bits() % 1000 < scale(1000, self.options.open_share);
+        let mut pairs = if is_open { Vec::new() } else { self.pairs_within_halves(&miners) };
+        if pairs.is_empty() {
+            pairs = self.pairs_among(&miners);
+        }
+        // A miner with a uid beyond the policy's slots duels too.
+        let highest_uid = miners.iter().map(|miner| miner.uid).max().unwrap_or_default();
+        let slots = slots(self.roster, self.pace.slots).max(u32::from(highest_uid) + 1);
+        let Some((nonce, uids)) = find_nonce(secs, random.bits(), prompt, slots, &pairs) else {
+            return Ok(None);
+        };
+        let miner = |uid| miners.iter().copied().find(|miner| miner.uid == uid);
+        let Some((left, right)) = miner(uids.0).zip(miner(uids.1)) else { return Ok(None) };
+        let others = miners.iter().copied().filter(|miner| miner.uid != left.uid && miner.uid != right.uid);
+        let decoys = others.take(if self.options.has_decoys && has_spare_miners { 2 } else { 0 }).collect();
+        Ok(Some(Match { nonce, slots, pair: Pair { prompt, left, right }, decoys }))
+    }
+
+    /// The first candidates of a Fisher-Yates shuffle.
+    fn shuffled(&self, random: &mut SplitMix) -> Vec<&'a Neuron> {
+        let is_listed =
+            |neuron: &&Neuron| self.pace.ready.as_ref().is_none_or(|uids| uids.contains(&neuron.uid));
+        let mut neurons: Vec<&Neuron> = self.roster.neurons.iter().filter(is_listed).collect();
+        let count = neurons.len().min(CANDIDATES[1]);
+        for place in 0..count {
+            let offset = random.bits() % (neurons.len() - place) as u64;
+            neurons.swap(place, place + usize::try_from(offset).unwrap_or_default());
+        }
+        neurons.truncate(count);
+        neurons
+    }
+
+    /// Among many miners, the sample has those without a waiting duel. A queue of duels would make a duel likelier after a duel.
+    /// Where nearly every task is a duel, the few free miners would meet again and again, so a second duel may wait.
+    fn sample(&self, shuffled: &[&'a Neuron]) -> Result<Sample<'a>, LoadSpec> {
+        let has_few_miners = self.pace.ready.is_some();
+        let mut active = Vec::new();
+        for count in CANDIDATES {
+            active = self.active(&shuffled[..count.min(shuffled.len())])?;
+            let free = with_room(
+                &active,
+                if has_few_miners { self.pace.pending_max } else { self.pace.pending_max.min(1) },
+            );
+            if free.len() >= SAMPLE_MIN || has_few_miners {
+                let has_spare_miners = !has_few_miners && 2 * free.len() > active.len();
+                return Ok(Sample { miners: free, has_spare_miners });
+            }
+        }
+        Ok(Sample { miners: with_room(&active, self.pace.pending_max.min(2)), has_spare_miners: false })
+    }
+
+    /// The active candidates, each with the number of its waiting duels.
+    fn active(&self, candidates: &[&'a Neuron]) -> Result<Vec<(&'a Neuron, usize)>, LoadSpec> {
+        let keys =
+            candidates.iter().flat_map(|neuron| [Key::Session(neuron.hotkey), Key::Record(neuron.hotkey)]);
+        let unseen = LoadSpec::keys(keys.filter(|key| !self.view.has_loaded(key)));
+        if !unseen.keys.is_empty() {
+            return Err(unseen);
+        }
+        let waiting = |&neuron: &&'a Neuron| {
+            let (_, session) = self.view.session(&neuron.hotkey)?;
+            self.rule
+                .is_active(session, self.now, self.policy)
+                .then(|| (neuron, session.duels_waiting(self.now)))
+        };
+        Ok(candidates.iter().filter_map(waiting).collect())
+    }
+
+    fn pairs_within_halves(&self, sample: &[&Neuron]) -> Vec<(u16, u16)> {
+        if sample.len() < SAMPLE_MIN {
+            return Vec::new();
+        }
+        let half = sample.len() / 2;
+        let mut ranked = sample[..2 * half].to_vec();
+        ranked
+            .sort_by(|a, b| rating(self.view, a, self.policy).total_cmp(&rating(self.view, b, self.policy)));
+        ranked.chunks(half).flat_map(|miners| self.pairs_among(miners)).collect()
+    }
+
+    /// The uids of all pairs that may meet, in both orders.
+    fn pairs_among(&self, miners: &[&Neuron]) -> Vec<(u16, u16)> {
+        let mut pairs = Vec::new();
+        for left in miners {
+            let opponents = miners.iter().filter(|right| may_meet(left, right, self.policy));
+            pairs.extend(opponents.map(|right| (left.uid, right.uid)));
+        }
+        pairs
+    }
+}
+
+fn with_room<'a>(active: &[(&'a Neuron, usize)], waiting_max: usize) -> Vec<&'a Neuron> {
+    active.iter().filter(|(_, waiting)| *waiting < waiting_max).map(|(neuron, _)| *neuron).collect()
+}
+
+/// The first nonce of this second, from a random remainder on, whose hash gives one of the pairs.
+///
+/// Among 256 slots, a usual sample takes about a thousand hashes, and a single pair of miners about 33,000.
+fn find_nonce(
+    secs: u64,
+    random: u64,
+    prompt: &Prompt,
+    slots: u32,
+    pairs: &[(u16, u16)],
+) -> Option<(DuelNonce, (u16, u16))> {
+    let highest_left = pairs.iter().map(|(left, _)| *left).max()?;
+    let mut may_be_left = alloc::vec![false; usize::from(highest_left) + 1];
+    for (left, _) in pairs {
+        may_be_left[usize::from(*left)] = true;
+    }
+    let first = secs.saturating_mul(NONCES_PER_SEC);
+    let start = random % NONCES_PER_SEC;
+    let mut text = format!("{}:{}", first.saturating_add(start), published_prompt(prompt)).into_bytes();
+    let colon = text.iter().position(|byte| *byte == b':')?;
+    let remainder = colon.checked_sub(REMAINDER_DIGITS)?..colon;
+    for step in 0..NONCES_PER_SEC {
+        let uids = pair_of_hash(&blake3::hash(&text), slots);
+        if may_be_left.get(usize::from(uids.0)) == Some(&true) && pairs.contains(&uids) {
+            return Some((DuelNonce(first.saturating_add((start + step) % NONCES_PER_SEC)), uids));
+        }
+        increment(&mut text[remainder.clone()]);
+    }
+    None
+}
+
+/// Adds one to a decimal number, which wraps around. Formatting each nonce would take longer than hashing it.
+fn increment(digits: &mut [u8]) {
+    for digit in digits.iter_mut().rev() {
+        if *digit != b'9' {
+            *digit += 1;
+            return;
+        }
+        *digit = b'0';
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::duel::pair;
+
+    #[test]
+    fn du_2_a_search_that_wraps_around_gives_a_nonce_that_passes_the_published_check() {
+        let (secs, prompt) = (1_800_000_000, Prompt::Text("a: b".into()));
+        let (nonce, uids) =
+            find_nonce(secs, NONCES_PER_SEC - 2, &prompt, 256, &[(3, 255), (255, 3)]).unwrap();
+        assert_eq!(pair(nonce, "a: b", 256), uids);
+        assert_eq!(nonce.0 / NONCES_PER_SEC, secs);
+        assert!(nonce.0 % NONCES_PER_SEC < NONCES_PER_SEC - 2, "{nonce}");
+        assert_eq!(find_nonce(secs, 0, &prompt, 256, &[]), None);
+    }
+}

@@ -1,0 +1,142 @@
+//! The settings that make a miner's best work its most profitable strategy.
+
+use serde::{Deserialize, Deserializer, Serialize};
+
+use super::checks::setting;
+use super::{PairChoice, PolicyError, SECS_MAX};
+
+/// The section `incentives` of a policy file. It applies only to a competition.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct IncentiveRules {
+    /// Gives every active miner the same chance of a duel, in place of `duels.choice` `closest`.
+    pub balanced_pairing: bool,
+    /// Share of the balanced duels whose pair is drawn regardless of ratings.
+    pub open_pairs_share: f64,
+    /// Gives duels and synthetic tasks random ids, the same prompts and the same store calls.
+    pub hidden_duels: bool,
+    /// A duel goes ahead of a task's extra copies while duels are less than this share of the miner's recent tasks. 0 for never.
+    pub duel_share: f64,
+    /// A duel that has waited for half of `duels.pull_secs` leaves a task's first copy to the next miner, if the task has used less
+    /// than this share of the time in which it can be assigned. Otherwise a miner could avoid all duels by ordering tasks.
+    pub young_task_share: f64,
+    /// Weight of the latest duel in a miner's usual score and usual time.
+    pub usual_alpha: f64,
+    /// How far a result for a client may score below its miner's usual score, beyond what the task's other results explain.
+    pub shortfall_tolerance: f64,
+    /// How many accepted results' reward a result costs that falls short by twice the tolerance. 0 for none.
+    pub shortfall_cost: f64,
+    /// One miner's results can be the evidence for charges on at most this share of a reward window's results.
+    pub witness_share: f64,
+    /// The same limit for one owner's evidence against one miner.
+    pub witness_pair_share: f64,
+    /// A task waits longer after a first result that scores below this.
+    pub weak_score: f64,
+    /// A task waits longer after a first result that took fewer seconds than this, or half of its other miners' usual time.
+    pub fast_result_secs: u64,
+    /// The longest additional wait in seconds. It is also limited to twice `tasks.first_result_secs`.
+    pub extra_wait_secs: u64,
+    /// Seconds for which a task's extra copies are reserved for the coldkeys that have no copy yet.
+    pub other_owners_secs: u64,
+}
+
+/// A policy file, of which only the section `incentives` is read.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct IncentivesSection {
+    /// The section as it is written.
+    pub incentives: IncentiveRules,
+}
+
+/// The two settings of a policy file that choose the pairing, if the file names them.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct NamedPairing {
+    duels: NamedSettings,
+    incentives: NamedSettings,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct NamedSettings {
+    choice: Option<PairChoice>,
+    balanced_pairing: Option<bool>,
+}
+
+impl Default for IncentiveRules {
+    fn default() -> Self {
+        Self::DEFAULT
+    }
+}
+
+impl IncentiveRules {
+    /// The settings of a policy file without this section.
+    pub const DEFAULT: Self = Self {
+        balanced_pairing: true,
+        open_pairs_share: 0.25,
+        hidden_duels: true,
+        duel_share: 0.4,
+        young_task_share: 0.2,
+        usual_alpha: 0.1,
+        shortfall_tolerance: 0.06,
+        shortfall_cost: 1.0,
+        witness_share: 0.1,
+        witness_pair_share: 0.04,
+        weak_score: 0.8,
+        fast_result_secs: 15,
+        extra_wait_secs: 60,
+        other_owners_secs: 20,
+    };
+
+    /// The rules of release 0.8.0, and of every on-demand network.
+    pub const OFF: Self = Self {
+        balanced_pairing: false,
+        hidden_duels: false,
+        duel_share: 0.0,
+        shortfall_cost: 0.0,
+        extra_wait_secs: 0,
+        other_owners_secs: 0,
+        ..Self::DEFAULT
+    };
+
+    /// The incentives of a parsed policy file. A file that names `closest` keeps that pairing, unless the file also names
+    /// `balanced_pairing`, as a copy of all settings does.
+    ///
+    /// # Errors
+    /// If the section has an unknown setting, or a value of the wrong type.
+    pub fn of_file<'de, D: Deserializer<'de> + Copy>(file: D) -> Result<Self, D::Error> {
+        let IncentivesSection { incentives } = IncentivesSection::deserialize(file)?;
+        let named = NamedPairing::deserialize(file)?;
+        let names_closest = named.duels.choice == Some(PairChoice::Closest);
+        Ok(Self {
+            balanced_pairing: named.incentives.balanced_pairing.unwrap_or(!names_closest),
+            ..incentives
+        })
+    }
+
+    /// Like [`Policy::validate`](super::Policy::validate).
+    ///
+    /// # Errors
+    /// Names the first setting that is out of range.
+    pub fn validate(&self) -> Result<(), PolicyError> {
+        let file = IncentivesSection { incentives: *self };
+        let shares = [
+            setting!(file, incentives.open_pairs_share),
+            setting!(file, incentives.duel_share),
+            setting!(file, incentives.young_task_share),
+            setting!(file, incentives.usual_alpha),
+            setting!(file, incentives.witness_share),
+            setting!(file, incentives.witness_pair_share),
+            setting!(file, incentives.weak_score),
+        ];
+        shares.into_iter().try_for_each(|share| share.within(0.0, 1.0))?;
+        setting!(file, incentives.shortfall_tolerance).within(0.001, 1.0)?;
+        setting!(file, incentives.shortfall_cost).within(0.0, 10.0)?;
+        let times = [
+            setting!(file, incentives.fast_result_secs),
+            setting!(file, incentives.extra_wait_secs),
+            setting!(file, incentives.other_owners_secs),
+        ];
+        times.into_iter().try_for_each(|time| time.at_most_a_year(SECS_MAX))
+    }
+}

@@ -1,0 +1,69 @@
+//! What a pull does about a duel that waits for the miner (DU-3, DU-4).
+
+use alloc::vec::Vec;
+
+use crate::internal::{PullRule, scale};
+use crate::ledger::View;
+use crate::policy::Policy;
+use crate::state::{DuelNonce, Key, PendingDuel, Task};
+use crate::{Hotkey, UnixMs};
+
+/// No duel has this nonce. A pull without a duel reads it, so that the response time reveals nothing.
+const PLACEHOLDER: DuelNonce = DuelNonce(0);
+/// A miner's share of duels is measured over this many cooldowns. Its history is twice as long by default.
+const RECENT_ROUNDS: u64 = 24;
+
+impl PullRule<'_> {
+    /// The items to read before the miner gets a duel or a synthetic task. The history is needed only to choose between a duel and
+    /// an extra copy.
+    pub(super) fn duel_keys(
+        self,
+        hotkey: Hotkey,
+        pending: Option<PendingDuel>,
+        may_displace: bool,
+    ) -> Vec<Key> {
+        let nonce = pending.map(|pending| pending.nonce).or(self.hides_duels.then_some(PLACEHOLDER));
+        nonce.map(Key::Duel).into_iter().chain(may_displace.then_some(Key::History(hotkey))).collect()
+    }
+
+    /// Whether the miner gets this task in spite of its waiting duel.
+    ///
+    /// A miner could order a task before each pull, and never duel. An overdue duel therefore leaves a young task to the next miner.
+    pub(super) fn precedes_duel(
+        self,
+        task: &Task,
+        pending: PendingDuel,
+        now: UnixMs,
+        policy: &Policy,
+    ) -> bool {
+        let young_ms = scale(task.assignable_until.ms_since(task.created), self.young_task_share);
+        let is_young = now.ms_since(task.created) < young_ms;
+        needs_first_copy(task) && !(is_young && is_overdue(pending, now, policy))
+    }
+
+    /// Whether the waiting duel goes ahead of a task's extra copy. In a small network most tasks are duels, so clients would hardly
+    /// ever get a second result without the limit on the share.
+    pub(super) fn displaces_extra_copy(
+        self,
+        view: &View,
+        hotkey: &Hotkey,
+        pending: PendingDuel,
+        now: UnixMs,
+        policy: &Policy,
+    ) -> bool {
+        let recent_secs = policy.miners.cooldown_secs.saturating_mul(RECENT_ROUNDS);
+        let points = view.history(hotkey).map_or(&[][..], |(_, history)| &history.points);
+        let recent_duels = points.iter().filter(|point| point.at.plus_secs(recent_secs) > now).count();
+        is_overdue(pending, now, policy) || (recent_duels as u64) < scale(RECENT_ROUNDS, self.duel_share)
+    }
+}
+
+/// Whether half of the time has passed in which the miner can get the duel.
+fn is_overdue(pending: PendingDuel, now: UnixMs, policy: &Policy) -> bool {
+    now.plus_secs(policy.duels.pull_secs / 2) >= pending.pull_until
+}
+
+/// Whether the next miner would be the task's only hope: the task has no result, and nobody works on it.
+pub(super) fn needs_first_copy(task: &Task) -> bool {
+    task.results.is_empty() && !task.is_worked_on()
+}

@@ -1,0 +1,98 @@
+//! What a competition remembers about a miner besides its rating: its usual work, and its poor results for clients (RW-2).
+
+use serde::{Deserialize, Serialize};
+use sn17_core::internal::IncentiveRules;
+use sn17_core::policy::Policy;
+use sn17_core::state::Record;
+use sn17_core::{Hotkey, TaskId, UnixMs};
+
+/// The record expires this long after the miner's last duel, so a departed miner needs no clean-up.
+const LIFETIME_SECS: u64 = 30 * 24 * 3600;
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct TrackRecord {
+    /// The miner's coldkey at its last duel.
+    pub owner: Option<Hotkey>,
+    /// `None` until the miner has delivered in a duel.
+    pub usual: Option<UsualWork>,
+    /// The miner's poor results for clients, within the reward window.
+    pub charges: Vec<Charge>,
+    /// The charges on other miners for which this miner's results were the evidence, within the reward window.
+    pub testimonies: Vec<Testimony>,
+    pub deduction: Deduction,
+    pub until: UnixMs,
+}
+
+/// Moving averages over a miner's duels. Clients' tasks are left out, because a miner can recognise them and even order them.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub struct UsualWork {
+    pub score: f64,
+    /// From the assignment to the submission.
+    pub secs: f64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Charge {
+    pub task: TaskId,
+    pub at: UnixMs,
+    /// How poor the result was, up to 1.
+    pub amount: f64,
+    /// The owner of the result that showed that the prompt could be done better.
+    pub witness: Hotkey,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Testimony {
+    pub at: UnixMs,
+    pub amount: f64,
+}
+
+/// The points by which the stored rating is below the miner's Glicko-2 rating.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Deduction {
+    pub points: f64,
+    /// The miner's number of duels when the points were deducted.
+    pub duels: u32,
+}
+
+impl TrackRecord {
+    /// The points that are deducted from this record's rating. A record that was restored or created since has no deduction.
+    pub const fn deducted_from(&self, record: &Record) -> f64 {
+        if self.deduction.duels == record.duels { self.deduction.points } else { 0.0 }
+    }
+
+    /// The share of the rating to deduct, so that the charged results earn nothing.
+    pub fn charged_share(
+        &self,
+        record: &Record,
+        now: UnixMs,
+        policy: &Policy,
+        rules: &IncentiveRules,
+    ) -> f64 {
+        let recent = self.charges.iter().filter(|charge| is_in_window(charge.at, now, policy));
+        let charged: f64 = recent.map(|charge| charge.amount).sum();
+        let accepted = u32::try_from(record.accepted.count(now, &policy.rewards)).unwrap_or(u32::MAX);
+        (rules.shortfall_cost * charged / f64::from(accepted.max(1))).min(1.0)
+    }
+
+    pub fn note_duel_result(&mut self, latest: UsualWork, rules: &IncentiveRules) {
+        let average = |usual: f64, latest: f64| usual + rules.usual_alpha * (latest - usual);
+        let usual = self.usual.unwrap_or(latest);
+        self.usual = Some(UsualWork {
+            score: average(usual.score, latest.score),
+            secs: average(usual.secs, latest.secs),
+        });
+    }
+
+    /// Drops what has left the reward window, and postpones the record's expiry.
+    pub fn renew(&mut self, now: UnixMs, policy: &Policy) {
+        self.charges.retain(|charge| is_in_window(charge.at, now, policy));
+        self.testimonies.retain(|testimony| is_in_window(testimony.at, now, policy));
+        self.until = now.plus_secs(LIFETIME_SECS);
+    }
+}
+
+pub const fn is_in_window(at: UnixMs, now: UnixMs, policy: &Policy) -> bool {
+    at.plus_secs(policy.rewards.window_secs).0 > now.0
+}
