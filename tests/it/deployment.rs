@@ -180,6 +180,7 @@ impl Deployment {
 
     pub(crate) async fn admit(&self, neuron: Value) {
         let mut neurons = self.neurons.lock().await;
+        neurons.retain(|listed| listed["hotkey"] != neuron["hotkey"]);
         neurons.push(neuron);
         self.register(&neurons).await;
     }

@@ -49,6 +49,7 @@ mod host;
 mod hostile;
 mod http3;
 mod in_process;
+mod incentives;
 mod judges;
 mod large_files;
 mod large_splats;

@@ -211,6 +211,16 @@ impl Server {
         }
     }
 
+    /// Gives the network's only miner another uid, as the chain does when it trims a subnet.
+    pub(crate) async fn renumber(&self, miner: &Miner, uid: u16) {
+        let mut neuron = miner.neuron();
+        neuron["uid"] = json!(uid);
+        match &self.backing {
+            Backing::Process(process) => write_metagraph(&process.data(), &[neuron]),
+            Backing::Deployment(turn) => turn.deployment.admit(neuron).await,
+        }
+    }
+
     /// A place that no miner of the start has.
     pub(crate) fn free_uid(&self) -> u16 {
         match &self.backing {

@@ -275,8 +275,7 @@ impl RulingRule {
         else {
             return end("a miner has left the subnet");
         };
-        let (left, right) =
-            (&without_deduction(left, self.deducted[0]), &without_deduction(right, self.deducted[1]));
+        let (left, right) = (&self.before_duel(left, 0), &self.before_duel(right, 1));
         let (new_left, new_right) = glicko::duel(left.rating, right.rating, outcome, &policy.glicko);
         let new_left = held(new_left, left.rating, &duel.right, view.history(&hotkeys[0]), now, policy);
         let new_right = held(new_right, right.rating, &duel.left, view.history(&hotkeys[1]), now, policy);
@@ -306,10 +305,17 @@ impl RulingRule {
         writes.extend(right_played.writes(hotkeys[1], right_row, right, view, policy));
         Step::Commit { writes, reply: Ruled::Now }
     }
-}
 
-fn without_deduction(record: &Record, deducted: f64) -> Record {
-    Record { rating: Rating { rating: record.rating.rating + deducted, ..record.rating }, ..record.clone() }
+    /// The record of the left (0) or right (1) miner, as Glicko-2 gets it.
+    fn before_duel(self, record: &Record, side: usize) -> Record {
+        let Rating { rating, deviation, volatility } = record.rating;
+        let rating = Rating {
+            rating: rating + self.deducted[side],
+            deviation: deviation.max(self.deviation_min[side]),
+            volatility,
+        };
+        Record { rating, ..record.clone() }
+    }
 }
 
 fn voided(

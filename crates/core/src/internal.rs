@@ -5,6 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::policy::Policy;
 use crate::state::DuelNonce;
 use crate::{TaskId, UnixMs};
 
@@ -12,7 +13,7 @@ pub use crate::policy::incentives::{IncentiveRules, IncentivesSection};
 pub use crate::pull::owners::Owners;
 
 /// The options of [`crate::pull::decide`].
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug)]
 pub struct PullRule<'a> {
     /// A simulation has scripted the miner's next prompt, which takes the place of a duel.
     pub is_scripted: bool,
@@ -22,16 +23,23 @@ pub struct PullRule<'a> {
     pub withheld: Withheld,
     /// When a miner whose task is withheld may pull again.
     pub retry_at: UnixMs,
-    /// The pull of a duel and the pull of a synthetic task read and write the same kinds of item, so they take equally long (DU-3).
-    pub hides_duels: bool,
-    /// As [`IncentiveRules::duel_share`] (DU-4).
-    pub duel_share: f64,
-    /// As [`IncentiveRules::young_task_share`].
-    pub young_task_share: f64,
+    /// How duels are hidden and kept going, and how long a task waits.
+    pub incentives: &'a IncentiveRules,
     /// Set if a task's copies go to different coldkeys (AS-2).
     pub owners: Option<&'a Owners>,
-    /// As [`IncentiveRules::other_owners_secs`].
-    pub other_owners_secs: u64,
+}
+
+impl Default for PullRule<'_> {
+    fn default() -> Self {
+        Self {
+            is_scripted: false,
+            replaces_overdue: false,
+            withheld: Withheld::Nothing,
+            retry_at: UnixMs(0),
+            incentives: &IncentiveRules::OFF,
+            owners: None,
+        }
+    }
 }
 
 /// The tasks that miners do not get, because the scoring backlog has reached a limit. The slowdown's record stores this value.
@@ -67,13 +75,33 @@ pub struct SettleRule {
     pub extra_wait_secs: u64,
 }
 
-/// The options of [`crate::duel::rule`], for the left and the right miner (RW-2).
+/// The options of [`crate::duel::rule`], for the left and the right miner.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct RulingRule {
-    /// The points that are deducted from the stored rating. Glicko-2 runs on the rating without the deduction.
+    /// Raises the rating deviation before Glicko-2 runs, because the miner has changed (DU-5).
+    pub deviation_min: [f64; 2],
+    /// The points that are deducted from the stored rating (RW-2). Glicko-2 runs on the rating without the deduction.
     pub deducted: [f64; 2],
     /// The share of the new rating to deduct.
     pub charged_share: [f64; 2],
+}
+
+/// The options of [`crate::verdicts::list`].
+#[derive(Clone, Copy, Debug, Default)]
+pub struct ListingRule {
+    /// Younger accepted results of open duels and of synthetic tasks look alike (DU-3).
+    pub concealed_secs: u64,
+}
+
+impl ListingRule {
+    /// The options for a network with this many registered miners.
+    ///
+    /// A miner that watches its rivals' histories could tell from their open duels how likely its own task is to be a duel. In a
+    /// small network most tasks are duels anyway, so its miners see their prompts and thumbnails at once.
+    pub const fn of(incentives: &IncentiveRules, miners: usize, policy: &Policy) -> Self {
+        let conceals = policy.judge.enabled && miners >= policy.duels.few_miners.below;
+        Self { concealed_secs: if conceals { incentives.concealed_secs } else { 0 } }
+    }
 }
 
 /// The options of [`crate::settle::resend`].

@@ -97,7 +97,7 @@ impl PullRule<'_> {
         let hotkey = pull.hotkey;
         let pending = session.next_duel(now).filter(|_| !self.is_scripted);
         // DU-4: only a first copy goes ahead of such a duel.
-        let reserved = pending.filter(|_| self.duel_share > 0.0);
+        let reserved = pending.filter(|_| self.incentives.duel_share > 0.0);
         let may_take = |task: &Task| self.may_take(task, &hotkey, session, now);
         let goes_before_duel = |task: &Task| {
             may_take(task) && reserved.is_none_or(|pending| self.precedes_duel(task, pending, now, policy))
@@ -136,7 +136,7 @@ impl PullRule<'_> {
             self.hand_out(stored, session, hotkey, assignment, cursor, Vec::from_iter(write))
         };
         let hand_out_copy = |candidate| {
-            let (assignment, write) = copy_of(candidate, hotkey, session, now);
+            let (assignment, write) = self.copy_of(candidate, hotkey, session, now, policy);
             hand_out(assignment, Some(write))
         };
         if let Some(candidate) = first_in_turn(view, &candidates, &goes_before_duel, pages.is_empty()) {
@@ -148,7 +148,7 @@ impl PullRule<'_> {
             reserved.is_some() && has_first_pages && (extra_copy.is_some() || !pages.is_empty());
         let mut keys = self.duel_keys(hotkey, pending, may_displace);
         // A hidden duel is read after the first pages, so that a client's task does not pay for the placeholder.
-        keys.retain(|key| !view.has_loaded(key) && (has_first_pages || !self.hides_duels));
+        keys.retain(|key| !view.has_loaded(key) && (has_first_pages || !self.incentives.hidden_duels));
         if !pages.is_empty() || !keys.is_empty() {
             return Step::Load(LoadSpec { keys, open_tasks: pages });
         }
@@ -165,7 +165,7 @@ impl PullRule<'_> {
                 prompt: duel.prompt.clone(),
             };
             // The session drops the duel from its list, so the miner gets the duel only once even without this write.
-            let write = (!self.hides_duels).then(|| duel::assign(nonce, row, duel, &hotkey, now));
+            let write = (!self.incentives.hidden_duels).then(|| duel::assign(nonce, row, duel, &hotkey, now));
             return hand_out(assignment, write);
         }
         let assignment = Assignment {
@@ -177,9 +177,28 @@ impl PullRule<'_> {
         hand_out(assignment, None)
     }
 
+    /// The assignment of a client's task, and the write that records the assignment in the task.
+    fn copy_of(
+        self,
+        (position, row, task): Candidate<'_>,
+        hotkey: Hotkey,
+        session: &Session,
+        now: UnixMs,
+        policy: &Policy,
+    ) -> (Assignment, Write) {
+        let id = position.task;
+        let mut assigned = task::assign(task, hotkey, session.strong, now);
+        let timer = assigned.wait_for_new_miner(id, self.incentives, now, policy);
+        let write = Write::replace(Key::Task(id), row, Item::Task(assigned));
+        let assignment =
+            Assignment { task: id, assigned_at: now, kind: TaskKind::Organic, prompt: task.prompt.clone() };
+        (assignment, timer.into_iter().fold(write, Write::causing))
+    }
+
     /// AS-2: whether the miner may get a copy of the task.
     fn may_take(self, task: &Task, hotkey: &Hotkey, session: &Session, now: UnixMs) -> bool {
-        let is_reserved = now < task.created.plus_secs(self.other_owners_secs) && !needs_first_copy(task);
+        let is_reserved =
+            now < task.created.plus_secs(self.incentives.other_owners_secs) && !needs_first_copy(task);
         let owners = self.owners.filter(|_| is_reserved);
         task.is_assignable(hotkey, session.strong, now)
             && !owners.is_some_and(|owners| owners.would_crowd_out(hotkey, task))
@@ -284,23 +303,6 @@ fn first_in_turn<'a>(
     let in_turn = horizon(view, &[OpenQueue::Anyone, OpenQueue::StrongOnly]);
     let is_certain = if task.is_surplus() { in_turn.is_none() } else { is_within(position, in_turn) };
     (has_all_pages || is_certain).then_some(first)
-}
-
-/// The assignment of a client's task, and the write that records the assignment in the task.
-fn copy_of(
-    (position, row, task): Candidate<'_>,
-    hotkey: Hotkey,
-    session: &Session,
-    now: UnixMs,
-) -> (Assignment, Write) {
-    let assigned = task::assign(task, hotkey, session.strong, now);
-    let assignment = Assignment {
-        task: position.task,
-        assigned_at: now,
-        kind: TaskKind::Organic,
-        prompt: task.prompt.clone(),
-    };
-    (assignment, Write::replace(Key::Task(position.task), row, Item::Task(assigned)))
 }
 
 /// The open tasks loaded so far from queues that this miner may take tasks from, oldest first.

@@ -2,6 +2,7 @@
 
 mod comparison;
 mod early_end;
+mod extra_wait;
 #[doc(hidden)]
 pub mod times;
 
@@ -301,8 +302,7 @@ impl SettleRule {
             task.set_progress(Some(now));
             if task.first_result_due.is_none() {
                 let at = now.plus_secs(policy.tasks.first_result_secs).plus_secs(self.extra_wait_secs);
-                task.first_result_due = Some(at);
-                timer = (at < task.deadline).then_some(Effect::Timer { task: id, at });
+                timer = task.end_wait_at(id, at);
             }
         }
         // One request to the judge at a time: its answer triggers the next one.
@@ -312,6 +312,7 @@ impl SettleRule {
             task.state = task.end(now);
             return Some(ended(id, stored, task, now, policy));
         }
+        let timer = timer.or_else(|| task.drop_extra_wait(id, now, policy));
         let judge = asks_judge.then_some(Effect::Judge(Contest::Task(id)));
         let write = Write::replace(Key::Task(id), stored, Item::Task(task));
         Some(timer.into_iter().chain(judge).fold(write, Write::causing))

@@ -74,6 +74,27 @@ mod tests {
         assert!(weights[2] > weights[0] && weights[0] > weights[1] && weights[1] > weights[3], "{weights:?}");
     }
 
+    /// The weights of the two worst miners together, of the lower middle miner and of the best, with ratings from 1000 to 2000.
+    fn two_poor_average_and_best(miners: u32, rules: &WeightRules) -> [f64; 3] {
+        let rating = |rank| 1000.0 + 1000.0 * f64::from(rank) / f64::from(miners - 1);
+        let rewards: Vec<f64> = (0..miners).map(|rank| 48.0 * rating(rank)).collect();
+        let weights = weights(&rewards, rules);
+        [weights[0] + weights[1], weights[weights.len() / 2 - 1], weights[weights.len() - 1]]
+    }
+
+    /// The settings and figures of "Paying for quality" in `docs/operators/competition.md`.
+    #[test]
+    fn a_steep_rank_curve_pays_two_poor_hotkeys_less_than_one_average_miner() {
+        for (miners, curve_slope, documented) in [(10, 0.5, "0.59 2.27"), (256, 0.02, "0.36 1.84")] {
+            let [two_poor, _, best] = two_poor_average_and_best(miners, &WeightRules::default());
+            assert!(two_poor > best, "the default's limit: {two_poor} against {best}");
+            let scheme = WeightScheme::RankCurve;
+            let steep = WeightRules { scheme, curve_base: 0.0001, curve_slope, ..WeightRules::default() };
+            let [two_poor, average, best] = two_poor_average_and_best(miners, &steep);
+            assert_eq!(alloc::format!("{:.2} {:.2}", two_poor / average, best / average), documented);
+        }
+    }
+
     #[test]
     fn the_floor_itself_earns_nothing() {
         assert_eq!(by_rank(&[5.0, 5.1]), [0.0, 1.0]);

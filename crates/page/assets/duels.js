@@ -109,7 +109,7 @@ function sideOf(duel, name) {
     );
 }
 
-/** How anybody can check that nobody chose the pair. @param {Duel} duel */
+/** How anybody can check that the pair follows from the record. @param {Duel} duel */
 function drawing({ slots, timestamp_nonce, prompt }) {
     const words = `The BLAKE3 hash of this text names both miners. Its first four bytes, as a big-endian number modulo ${slots}, are the left miner's uid; the next four give the right one's.`;
     const hashed = element("pre", { tabindex: 0 }, element("code", {}, `${timestamp_nonce}:${prompt}`));

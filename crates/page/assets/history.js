@@ -15,6 +15,14 @@ import { attempts, modelsLabel, table, verdictCell, verdictTable } from "./parts
 
 /** @type {Record<string, string>} What stands for a prompt that is not shown. */
 const UNSAID = { client: "A client's task", open_duel: "A duel that has not ended" };
+/**
+ * A large network shows the prompt and the thumbnail of a synthetic task only after some minutes.
+ * @param {Past} past
+ */
+function unsaid({ task, picture }) {
+    return UNSAID[task] ?? (task === "synthetic" && !picture ? "Not shown" : "An image");
+}
+
 const COLUMNS = ["Verdict", "Image", "Prompt", "Score", ...(IS_ON_DEMAND ? [] : ["Cooldown"]), "When"];
 
 /**
@@ -63,7 +71,7 @@ function row(past) {
     return [
         verdictCell(past),
         picture ? element("img", settings) : "–",
-        prompt === null ? span("soft", UNSAID[past.task] ?? "An image") : span("reason", prompt),
+        prompt === null ? span("soft", unsaid(past)) : span("reason", prompt),
         typeof score === "number" ? [score.toFixed(2), " ", modelsLabel(past.models)] : "–",
         ...(IS_ON_DEMAND ? [] : [`${count(past.cooldown_secs)} s`]),
         ago(past.time),

@@ -43,7 +43,7 @@ pub struct MinerVerdict {
     pub models: Option<String>,
     /// Why it was not accepted.
     pub reason: Option<String>,
-    /// The prompt of a `synthetic` task or a `duel`.
+    /// The prompt of a `synthetic` task or a `duel`. A large network shows an accepted result's prompt and thumbnail after ten minutes.
     pub prompt: Option<String>,
     /// The URL of a thumbnail, while the thumbnail is stored.
     pub picture: Option<String>,
@@ -61,7 +61,7 @@ pub struct MinerAlert {
     pub id: String,
     /// The time of the last verdict up to it, in Unix seconds.
     pub time: u64,
-    /// `unregistered`, `refusals`, `cooldowns`, `generator_away` or `new_rules`.
+    /// `unregistered`, `refusals`, `cooldowns`, `generator_away`, `new_rules` or `poor_client_results`.
     pub kind: String,
     /// What has happened.
     pub message: String,

@@ -10,6 +10,7 @@ mod clients;
 mod digest;
 mod guests;
 mod hosts;
+mod incentives;
 mod link;
 mod load;
 mod miners;

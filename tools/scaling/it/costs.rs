@@ -172,12 +172,17 @@ pub(crate) async fn measure() -> Vec<Operation> {
     ];
     // Both were accepted in the same millisecond, so their ids say which comes first.
     let mut first = task;
-    for (miner, [pulling, submitting, settling]) in names.into_iter().enumerate() {
+    // All miners are at work when the first result arrives, so the task reads their usual times.
+    let mut held = Vec::new();
+    for (miner, [pulling, ..]) in names.into_iter().enumerate() {
         let pulled = pull(&network, miner).await;
         first = pulled.id;
         assert!([task, other].contains(&pulled.id), "a client's task");
         push(&mut operations, network.measure(pulling).await);
-        drop(submit(&app, &network, miner, &pulled).await);
+        held.push(pulled);
+    }
+    for (miner, (pulled, [_, submitting, settling])) in held.iter().zip(names).enumerate() {
+        drop(submit(&app, &network, miner, pulled).await);
         push(&mut operations, network.measure(submitting).await);
         settle(&app, pulled.id, network.hotkey(miner)).await;
         push(&mut operations, network.measure(settling).await);
@@ -195,6 +200,8 @@ pub(crate) async fn measure() -> Vec<Operation> {
     network.time.pass(600_000);
     app.timer(Effect::Timer { task: open, at: network.time.now() }).await.expect("it ends");
     operations.push(network.measure("end a task by its timer").await);
+    app.timer(Effect::Timer { task: first, at: network.time.now() }).await.expect("it is reviewed");
+    operations.push(network.measure("review a client's results").await);
     operations.push(with_a_profile().await);
     operations.push(idle_on_demand().await);
     operations.extend(crate::waiting::measure().await);

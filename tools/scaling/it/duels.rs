@@ -7,6 +7,7 @@ use sn17_app::ports::{Delivery, Receipt};
 use sn17_app::{Disposition, Judge, JudgeError, Question};
 use sn17_core::judging::{Answer, Worst};
 use sn17_core::ledger::{Contest, Effect};
+use sn17_core::matchmaking;
 use sn17_core::state::DuelNonce;
 use sn17_scaling::costs::Operation;
 use sn17_store::conformance::work;
@@ -95,7 +96,9 @@ async fn make(network: &mut Network) -> (DuelNonce, Operation) {
         network.measure("").await;
         if network.app.make_duels().await.expect("an answer") == 1 {
             let making = network.measure("make a duel, and see that no other is due").await;
-            return (DuelNonce(network.time.now().0 / 1000), making);
+            let view = network.app.ports().ledger.read(network.time.now(), matchmaking::load()).await;
+            let nonce = view.expect("a view").matchmaker().expect("it has run").1.last_nonce;
+            return (nonce, making);
         }
     }
     panic!("no prompt has drawn two miners");

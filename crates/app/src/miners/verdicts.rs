@@ -3,20 +3,30 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use sn17_core::Hotkey;
+use sn17_core::internal::ListingRule;
 use sn17_core::ledger::{LoadSpec, View};
 use sn17_core::state::Item;
 use sn17_core::verdicts::{self, Listing, Note, WATCHED, Warning};
+use sn17_domain::model::stored::keys;
+use sn17_domain::model::track_record::TrackRecord;
+use sn17_wire::history::MinerAlert;
 
 use crate::App;
 use crate::ports::PortResult;
-use crate::roster::is_registered;
+use crate::roster::{current_owners, is_registered};
+
+/// The kind of the alert about a deduction.
+const DEDUCTION: &str = "poor_client_results";
+/// A smaller deduction is usually the noise of an honest miner's scores.
+const ALERT_POINTS_MIN: f64 = 50.0;
 
 impl App {
     /// At most `limit` of a miner's verdicts whose numbers are below `before`, the latest first.
     pub async fn miner_verdicts(&self, hotkey: Hotkey, before: u64, limit: u64) -> PortResult<Listing> {
+        let rule = ListingRule::of(self.incentives(), current_owners(self).await.miners(), &self.policy);
         let (now, mut view) = (self.now(), View::default());
         loop {
-            let load = match verdicts::list(&view, hotkey, before, limit, now, &self.policy) {
+            let load = match rule.list(&view, hotkey, before, limit, now, &self.policy) {
                 Ok(listing) => return Ok(listing),
                 Err(load) => load,
             };
@@ -31,6 +41,21 @@ impl App {
     pub async fn miner_alerts(&self, hotkey: Hotkey) -> PortResult<Vec<Warning>> {
         let listing = self.miner_verdicts(hotkey, u64::MAX, WATCHED).await?;
         Ok(verdicts::warnings(&listing, is_registered(self, hotkey).await?, self.rules_version))
+    }
+
+    /// Tells a miner why its rating is below the rating in its history of duels (RW-2). The alert names no task, because clients'
+    /// tasks are private.
+    pub async fn deduction_alert(&self, hotkey: Hotkey) -> PortResult<Option<MinerAlert>> {
+        let track = self.record::<TrackRecord>(&keys::track_record(hotkey).id).await?.unwrap_or_default();
+        let Some(latest) = track.charges.iter().map(|charge| charge.at).max() else { return Ok(None) };
+        let points = track.deduction.points;
+        let message = format!(
+            "{points:.0} points are deducted from the rating, because results for clients scored well below this miner's usual \
+             score in duels. Each such result counts for {} minutes. Use the same generator and settings for every task.",
+            self.policy.rewards.window_secs / 60
+        );
+        let (id, kind) = (format!("{DEDUCTION}-{}", latest.0), DEDUCTION.to_owned());
+        Ok((points >= ALERT_POINTS_MIN).then_some(MinerAlert { id, time: latest.secs(), kind, message }))
     }
 
     /// The thumbnail of a miner's verdict, WebP. None if it has none that everybody may see.

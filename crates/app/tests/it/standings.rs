@@ -133,12 +133,8 @@ async fn who_is_refused_keeps_nobody_else_from_being_restored() {
     let restored =
         world.restore(vec![earned(1, now), stranger, moved, earned(4, now)], RestoreMode::Apply).await;
     let refused = |refusal| Restored::Refused(refusal);
-    let expected = [
-        Restored::Changed,
-        refused(RestoreRefusal::NotRegistered),
-        refused(RestoreRefusal::OtherUid(6)),
-        Restored::Changed,
-    ];
+    let expected =
+        [Restored::Changed, refused(RestoreRefusal::NotRegistered), Restored::Changed, Restored::Changed];
     assert_eq!(restored, expected);
 }
 

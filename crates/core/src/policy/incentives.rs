@@ -15,6 +15,12 @@ pub struct IncentiveRules {
     pub open_pairs_share: f64,
     /// Gives duels and synthetic tasks random ids, the same prompts and the same store calls.
     pub hidden_duels: bool,
+    /// Seconds for which a large network's public history shows an open duel's result and a synthetic result alike.
+    pub concealed_secs: u64,
+    /// A miner has changed if its recent duels differ from what its rating predicts by this many standard deviations.
+    pub change_deviations: f64,
+    /// The rating deviation of a miner that has changed, which lets its rating move quickly. 0 for no effect.
+    pub changed_rating_deviation: f64,
     /// A duel goes ahead of a task's extra copies while duels are less than this share of the miner's recent tasks. 0 for never.
     pub duel_share: f64,
     /// A duel that has waited for half of `duels.pull_secs` leaves a task's first copy to the next miner, if the task has used less
@@ -75,6 +81,9 @@ impl IncentiveRules {
         balanced_pairing: true,
         open_pairs_share: 0.25,
         hidden_duels: true,
+        concealed_secs: 600,
+        change_deviations: 3.0,
+        changed_rating_deviation: 120.0,
         duel_share: 0.4,
         young_task_share: 0.2,
         usual_alpha: 0.1,
@@ -92,6 +101,8 @@ impl IncentiveRules {
     pub const OFF: Self = Self {
         balanced_pairing: false,
         hidden_duels: false,
+        concealed_secs: 0,
+        changed_rating_deviation: 0.0,
         duel_share: 0.0,
         shortfall_cost: 0.0,
         extra_wait_secs: 0,
@@ -132,7 +143,10 @@ impl IncentiveRules {
         shares.into_iter().try_for_each(|share| share.within(0.0, 1.0))?;
         setting!(file, incentives.shortfall_tolerance).within(0.001, 1.0)?;
         setting!(file, incentives.shortfall_cost).within(0.0, 10.0)?;
+        setting!(file, incentives.change_deviations).at_least(1.0)?;
+        setting!(file, incentives.changed_rating_deviation).within(0.0, 1000.0)?;
         let times = [
+            setting!(file, incentives.concealed_secs),
             setting!(file, incentives.fast_result_secs),
             setting!(file, incentives.extra_wait_secs),
             setting!(file, incentives.other_owners_secs),

@@ -10,6 +10,7 @@ use crate::state::{Neuron, Task};
 pub struct Owners {
     coldkeys: BTreeMap<Hotkey, Hotkey>,
     count: usize,
+    miners: usize,
 }
 
 impl Owners {
@@ -18,7 +19,12 @@ impl Owners {
         let coldkeys = neurons.iter().filter_map(|neuron| Some((neuron.hotkey, neuron.coldkey?))).collect();
         let owners: BTreeSet<Hotkey> =
             neurons.iter().map(|neuron| neuron.coldkey.unwrap_or(neuron.hotkey)).collect();
-        Self { coldkeys, count: owners.len() }
+        Self { coldkeys, count: owners.len(), miners: neurons.len() }
+    }
+
+    /// The number of registered hotkeys.
+    pub const fn miners(&self) -> usize {
+        self.miners
     }
 
     /// Whether the miner's owner already has a copy, and other owners could use all the copies that are left.

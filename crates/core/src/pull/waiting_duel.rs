@@ -22,7 +22,8 @@ impl PullRule<'_> {
         pending: Option<PendingDuel>,
         may_displace: bool,
     ) -> Vec<Key> {
-        let nonce = pending.map(|pending| pending.nonce).or(self.hides_duels.then_some(PLACEHOLDER));
+        let nonce =
+            pending.map(|pending| pending.nonce).or(self.incentives.hidden_duels.then_some(PLACEHOLDER));
         nonce.map(Key::Duel).into_iter().chain(may_displace.then_some(Key::History(hotkey))).collect()
     }
 
@@ -36,7 +37,7 @@ impl PullRule<'_> {
         now: UnixMs,
         policy: &Policy,
     ) -> bool {
-        let young_ms = scale(task.assignable_until.ms_since(task.created), self.young_task_share);
+        let young_ms = scale(task.assignable_until.ms_since(task.created), self.incentives.young_task_share);
         let is_young = now.ms_since(task.created) < young_ms;
         needs_first_copy(task) && !(is_young && is_overdue(pending, now, policy))
     }
@@ -54,7 +55,8 @@ impl PullRule<'_> {
         let recent_secs = policy.miners.cooldown_secs.saturating_mul(RECENT_ROUNDS);
         let points = view.history(hotkey).map_or(&[][..], |(_, history)| &history.points);
         let recent_duels = points.iter().filter(|point| point.at.plus_secs(recent_secs) > now).count();
-        is_overdue(pending, now, policy) || (recent_duels as u64) < scale(RECENT_ROUNDS, self.duel_share)
+        is_overdue(pending, now, policy)
+            || (recent_duels as u64) < scale(RECENT_ROUNDS, self.incentives.duel_share)
     }
 }
 

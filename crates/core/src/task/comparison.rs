@@ -78,9 +78,13 @@ pub fn compared(
         task.state = task.end(now);
         return Step::Commit { writes: alloc::vec![ended(id, stored, task, now, policy)], reply: () };
     }
+    let timer = task.drop_extra_wait(id, now, policy);
     let judge = task.judging.then_some(Effect::Judge(Contest::Task(id)));
     let write = Write::replace(key, stored, Item::Task(task));
-    Step::Commit { writes: alloc::vec![judge.into_iter().fold(write, Write::causing)], reply: () }
+    Step::Commit {
+        writes: alloc::vec![timer.into_iter().chain(judge).fold(write, Write::causing)],
+        reply: (),
+    }
 }
 
 /// Marks the results that drew with `loser` as lost.

@@ -3,9 +3,10 @@
 use alloc::vec::Vec;
 
 use super::PAGE_VERDICTS;
+use crate::internal::ListingRule;
 use crate::ledger::{LoadSpec, View};
 use crate::policy::Policy;
-use crate::state::{DuelState, Key, PastVerdict, TaskKind};
+use crate::state::{DuelState, Key, PastVerdict, SubmissionState, TaskKind};
 use crate::{Hotkey, UnixMs};
 
 /// A verdict as everybody may see it.
@@ -15,7 +16,7 @@ pub struct Shown {
     pub number: u64,
     /// It has a thumbnail only if that is still kept.
     pub verdict: PastVerdict,
-    /// Whether its duel has not ended. It has neither prompt nor thumbnail then.
+    /// Whether its duel has not ended, or it could be the result of such a duel. It has neither prompt nor thumbnail then.
     pub is_withheld: bool,
 }
 
@@ -40,44 +41,77 @@ pub fn list(
     now: UnixMs,
     policy: &Policy,
 ) -> Result<Listing, LoadSpec> {
-    let rules = &policy.history;
-    require(view, alloc::vec![Key::Verdicts(hotkey, None)])?;
-    let Some(latest) = view.verdicts(hotkey, None) else { return Ok(Listing::default()) };
-    let end = before.min(latest.end());
-    let start = end.saturating_sub(limit);
-    // One more tells whether there are older ones.
-    let numbers = start.saturating_sub(1).max(latest.end().saturating_sub(rules.verdicts_max))..end;
-    let page_of = |number: u64| (number < latest.first).then_some(number - number % PAGE_VERDICTS);
-    let mut pages: Vec<Key> = numbers.clone().map(|number| Key::Verdicts(hotkey, page_of(number))).collect();
-    pages.dedup();
-    require(view, pages)?;
+    ListingRule::default().list(view, hotkey, before, limit, now, policy)
+}
 
-    let (mut listing, mut duels) = (Listing::default(), Vec::new());
-    for number in numbers.rev() {
-        let page = view.verdicts(hotkey, page_of(number));
-        let found = page.and_then(|page| page.verdicts.get((number % PAGE_VERDICTS) as usize));
-        let Some(found) = found.filter(|found| now < found.at.plus_secs(rules.lifetime_secs)) else { break };
-        if number < start {
-            listing.next = Some(start);
-            break;
-        }
-        let mut verdict = found.clone();
-        let is_withheld = match verdict.kind {
-            // Older duels have ended, and need not be read.
-            TaskKind::Duel(nonce) if now < verdict.at.plus_secs(policy.duel_secs_max()) => {
-                duels.push(Key::Duel(nonce));
-                let state = view.duel(nonce).map(|(_, duel)| &duel.state);
-                matches!(state, Some(DuelState::Open | DuelState::Awaiting { .. }))
+impl ListingRule {
+    /// As [`list`], with these options.
+    ///
+    /// # Errors
+    /// As [`list`].
+    pub fn list(
+        self,
+        view: &View,
+        hotkey: Hotkey,
+        before: u64,
+        limit: u64,
+        now: UnixMs,
+        policy: &Policy,
+    ) -> Result<Listing, LoadSpec> {
+        let rules = &policy.history;
+        require(view, alloc::vec![Key::Verdicts(hotkey, None)])?;
+        let Some(latest) = view.verdicts(hotkey, None) else { return Ok(Listing::default()) };
+        let end = before.min(latest.end());
+        let start = end.saturating_sub(limit);
+        // One more tells whether there are older ones.
+        let numbers = start.saturating_sub(1).max(latest.end().saturating_sub(rules.verdicts_max))..end;
+        let page_of = |number: u64| (number < latest.first).then_some(number - number % PAGE_VERDICTS);
+        let mut pages: Vec<Key> =
+            numbers.clone().map(|number| Key::Verdicts(hotkey, page_of(number))).collect();
+        pages.dedup();
+        require(view, pages)?;
+
+        let (mut listing, mut duels) = (Listing::default(), Vec::new());
+        for number in numbers.rev() {
+            let page = view.verdicts(hotkey, page_of(number));
+            let found = page.and_then(|page| page.verdicts.get((number % PAGE_VERDICTS) as usize));
+            let Some(found) = found.filter(|found| now < found.at.plus_secs(rules.lifetime_secs)) else {
+                break;
+            };
+            if number < start {
+                listing.next = Some(start);
+                break;
             }
-            TaskKind::Duel(_) | TaskKind::Organic | TaskKind::Synthetic => false,
-        };
-        let oldest_kept = latest.thumbnails[verdict.series()].saturating_sub(rules.thumbnails_max);
-        verdict.thumbnail.take_if(|count| is_withheld || *count < oldest_kept);
-        verdict.prompt.take_if(|_| is_withheld);
-        listing.verdicts.push(Shown { number, verdict, is_withheld });
+            let mut verdict = found.clone();
+            let is_withheld = match verdict.kind {
+                // Older duels have ended, and need not be read.
+                TaskKind::Duel(nonce) if now < verdict.at.plus_secs(policy.duel_secs_max()) => {
+                    duels.push(Key::Duel(nonce));
+                    let state = view.duel(nonce).map(|(_, duel)| &duel.state);
+                    matches!(state, Some(DuelState::Open | DuelState::Awaiting { .. }))
+                }
+                TaskKind::Duel(_) | TaskKind::Organic | TaskKind::Synthetic => false,
+            };
+            let oldest_kept = latest.thumbnails[verdict.series()].saturating_sub(rules.thumbnails_max);
+            let is_concealed =
+                (is_withheld || verdict.kind == TaskKind::Synthetic) && self.conceals(&verdict, now);
+            if is_concealed {
+                verdict.kind = TaskKind::Synthetic;
+            }
+            let is_withheld = is_withheld || is_concealed;
+            verdict.thumbnail.take_if(|count| is_withheld || *count < oldest_kept);
+            verdict.prompt.take_if(|_| is_withheld);
+            listing.verdicts.push(Shown { number, verdict, is_withheld });
+        }
+        require(view, duels)?;
+        Ok(listing)
     }
-    require(view, duels)?;
-    Ok(listing)
+
+    /// Rejections are rare, and their miners need the prompt and the thumbnail at once.
+    fn conceals(self, verdict: &PastVerdict, now: UnixMs) -> bool {
+        let is_young = self.concealed_secs > 0 && now < verdict.at.plus_secs(self.concealed_secs);
+        is_young && matches!(verdict.state, SubmissionState::Accepted(_))
+    }
 }
 
 fn require(view: &View, mut keys: Vec<Key>) -> Result<(), LoadSpec> {

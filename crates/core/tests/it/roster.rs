@@ -52,10 +52,10 @@ fn strong_miners_have_the_highest_incentive_and_the_higher_uid_among_equals() {
 }
 
 #[test]
-fn departed_are_those_who_left_or_moved() {
+fn departed_are_those_who_left_and_not_those_with_a_new_uid() {
     let old = given(vec![neuron(0, 10, 0.0), neuron(1, 11, 0.0), neuron(2, 12, 0.0)]);
     let new = given(vec![neuron(0, 10, 0.5), neuron(1, 13, 0.0), neuron(2, 14, 0.0), neuron(3, 12, 0.0)]);
-    assert_eq!(departed(&old, &new), [hotkey(11), hotkey(12)]);
+    assert_eq!(departed(&old, &new), [hotkey(11)]);
     assert!(departed(&Roster::default(), &new).is_empty());
 }
 

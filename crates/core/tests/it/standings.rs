@@ -166,17 +166,15 @@ fn what_the_policy_would_have_forgotten_is_left_out() {
 }
 
 #[test]
-fn strangers_and_those_who_have_moved_are_refused() {
+fn a_stranger_is_refused_and_a_miner_with_a_new_uid_is_restored() {
     let mut world = World::new();
-    world.weak_miner();
-    for (standing, refusal) in [
-        (MinerStanding { hotkey: hotkey(7), ..earned() }, RestoreRefusal::NotRegistered),
-        (MinerStanding { uid: 4, ..earned() }, RestoreRefusal::OtherUid(0)),
-    ] {
-        let decisions = world.decisions;
-        assert_eq!(world.restore(&standing), Restored::Refused(refusal));
-        assert_eq!(world.decisions, decisions, "nothing is written");
-    }
+    let alice = world.weak_miner();
+    let decisions = world.decisions;
+    let stranger = MinerStanding { hotkey: hotkey(7), ..earned() };
+    assert_eq!(world.restore(&stranger), Restored::Refused(RestoreRefusal::NotRegistered));
+    assert_eq!(world.decisions, decisions, "nothing is written");
+    assert_eq!(world.restore(&MinerStanding { uid: 4, ..earned() }), Restored::Changed);
+    assert_eq!(world.session(&alice).uid, 0);
 }
 
 /// Checks that a change of [`earned`] is refused, and for which reason.

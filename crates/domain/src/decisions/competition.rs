@@ -31,11 +31,8 @@ pub fn pull(tx: &mut Transaction<'_>, request: &Pull, mode: PullMode, owners: &O
     let mut rule = PullRule {
         is_scripted,
         replaces_overdue,
-        hides_duels: tx.incentives.hidden_duels,
-        duel_share: tx.incentives.duel_share,
-        young_task_share: tx.incentives.young_task_share,
+        incentives: tx.incentives,
         owners: Some(owners),
-        other_owners_secs: tx.incentives.other_owners_secs,
         ..PullRule::default()
     };
     if let Some((slowdown, random)) = slowdown {

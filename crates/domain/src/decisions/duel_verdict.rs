@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
+use sn17_core::TaskId;
 use sn17_core::duel::{Ruled, Ruling};
 use sn17_core::internal::RulingRule;
 use sn17_core::ledger::View;
-use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, Item, Key, Side, TaskKind};
+use sn17_core::state::{DuelNonce, DuelState, Entry, Item, Key, RatingChange, Side, TaskKind};
 
 use super::shortfalls::track_record;
 use crate::model::event::{Event, Judging, Stage};
@@ -31,36 +32,40 @@ pub fn rule(
     for (place, hotkey) in hotkeys.into_iter().enumerate() {
         let Some((_, record)) = view.record(&hotkey) else { continue };
         let track = track_record(tx, hotkey)?;
+        if track.form.has_changed(tx.incentives) {
+            rule.deviation_min[place] = tx.incentives.changed_rating_deviation;
+        }
         rule.deducted[place] = track.deducted_from(record);
         rule.charged_share[place] = track.charged_share(record, tx.now, tx.policy, tx.incentives);
     }
     let ruled = tx.apply(rule.decide(view, nonce, ruling, tx.now, tx.policy))?;
-    if let Some(Item::Duel(Duel { state: DuelState::Judged { left, right, .. }, .. })) =
-        tx.staged(Key::Duel(nonce))
+    if let Some(Item::Duel(judged)) = tx.staged(Key::Duel(nonce))
+        && let DuelState::Judged { outcome, left, right, .. } = judged.state
     {
-        for (side, change) in duel.sides().into_iter().zip([*left, *right]) {
-            note_verdict(tx, view, duel, side, change.after.rating)?;
-        }
+        note_verdict(tx, view, duel.task, &duel.left, outcome.left_score(), [left, right])?;
+        note_verdict(tx, view, duel.task, &duel.right, 1.0 - outcome.left_score(), [right, left])?;
     }
     tx.emit(Event::Stage { task: duel.task, kind: TaskKind::Duel(nonce), stage: Stage::Judged(judging) });
     Ok(ruled)
 }
 
-/// `rating` is the side's new Glicko-2 rating, without a deduction.
+/// `outcome` is 1 if this side has won. The ratings have no deductions.
 fn note_verdict(
     tx: &mut Transaction<'_>,
     view: &View,
-    duel: &Duel,
+    task: TaskId,
     side: &Side,
-    rating: f64,
+    outcome: f64,
+    [own, opponents]: [RatingChange; 2],
 ) -> Decision<()> {
     let mut track = track_record(tx, side.hotkey)?;
     track.owner = side.coldkey;
+    track.form.note(outcome, own.before.rating - opponents.before.rating);
     if let Some(Item::Record(record)) = tx.staged(Key::Record(side.hotkey)) {
-        track.deduction = Deduction { points: rating - record.rating.rating, duels: record.duels };
+        track.deduction = Deduction { points: own.after.rating - record.rating.rating, duels: record.duels };
     }
     if let Entry::Delivered { score, .. } = side.entry
-        && let Some((_, submission)) = view.submission(duel.task, &side.hotkey)
+        && let Some((_, submission)) = view.submission(task, &side.hotkey)
     {
         let took = Duration::from_millis(submission.submitted_at.ms_since(submission.assigned_at));
         track.note_duel_result(UsualWork { score, secs: took.as_secs_f64() }, tx.incentives);

@@ -9,8 +9,6 @@ use crate::transaction::{Decision, Transaction};
 
 /// A miner may take this many times its usual time.
 const USUAL_TIME_FACTOR: f64 = 1.5;
-/// The extra wait is at most this many times the policy's `first_result_secs`, so that a short wait stays short.
-const WAIT_FACTOR_MAX: u64 = 2;
 
 /// The seconds to add to the wait of a task that has just accepted this miner's submission. `task` includes the result.
 pub(super) fn extra_wait_secs(
@@ -19,29 +17,27 @@ pub(super) fn extra_wait_secs(
     hotkey: Hotkey,
     submission: &Submission,
 ) -> Decision<u64> {
-    let base_secs = tx.policy.tasks.first_result_secs;
-    let limit_secs = tx.incentives.extra_wait_secs.min(base_secs.saturating_mul(WAIT_FACTOR_MAX));
+    let limit_secs = tx.incentives.extra_wait_limit(task, tx.policy);
     let [result] = &task.results[..] else { return Ok(0) };
-    // The gateway that lent a task does not wait, and a validator's result is already the best of several.
-    let can_wait = task.state == TaskState::Open && !task.owner.is_gateway() && !task.has_loan(&hotkey);
+    // A validator's result is already the best of several.
+    let can_wait = task.state == TaskState::Open && !task.has_loan(&hotkey);
     if limit_secs == 0 || result.hotkey != hotkey || !can_wait {
         return Ok(0);
     }
     let working = working_miners(tx, task)?;
     let took_ms = submission.submitted_at.ms_since(submission.assigned_at);
     let quickest_other_ms = working.iter().filter_map(|(_, usual_ms)| *usual_ms).min().unwrap_or_default();
-    let is_fast = took_ms / 1000 < tx.incentives.fast_result_secs || took_ms < quickest_other_ms / 2;
-    if !is_fast && result.score >= tx.incentives.weak_score {
+    if !tx.incentives.is_doubtful(result.score, took_ms) && took_ms >= quickest_other_ms / 2 {
         return Ok(0);
     }
-    let base_end = tx.now.plus_secs(base_secs);
-    let scoring_ms = tx.now.ms_since(submission.submitted_at);
-    // The miner that takes a free copy is not known yet. The protocol expects a result within the throttle period.
-    let has_free_copy = task.holders.len() < usize::from(task.copies);
-    let mut wait_secs = if has_free_copy { tx.policy.miners.throttle_secs } else { 0 };
+    let base_end = tx.now.plus_secs(tx.policy.tasks.first_result_secs);
+    // A result counts only once it is scored, and wins only once it is judged.
+    let judging_ms = tx.policy.tasks.first_result_secs.saturating_mul(1000) / 2;
+    let review_ms = tx.now.ms_since(submission.submitted_at) + judging_ms;
+    let mut wait_secs = 0;
     for (holder, usual_ms) in working {
         let Some(usual_ms) = usual_ms else { return Ok(limit_secs) };
-        let expected = holder.assigned_at.plus_ms(scale(usual_ms, USUAL_TIME_FACTOR)).plus_ms(scoring_ms);
+        let expected = holder.assigned_at.plus_ms(scale(usual_ms, USUAL_TIME_FACTOR)).plus_ms(review_ms);
         wait_secs = wait_secs.max(expected.ms_since(base_end).div_ceil(1000));
     }
     Ok(wait_secs.min(limit_secs))

@@ -8,7 +8,7 @@
 //!
 //! A charge lowers the rating from the miner's next duel on: see [`super::duel_verdict`].
 
-use sn17_core::state::{Item, Key, Task, TaskRank, TaskState};
+use sn17_core::state::{Item, Key, Task, TaskRank, TaskResult, TaskState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
 use crate::model::stored::keys;
@@ -46,14 +46,7 @@ pub fn review_task(tx: &mut Transaction<'_>, id: TaskId, task: &Task) -> Decisio
         return Ok(());
     };
     let entrants = entrants(tx, scores(task).collect())?;
-    // The judge sees more than the score does, so a result that the judge has found as good as any is not poor.
-    let is_cleared = |hotkey| {
-        let mut results = task.results.iter();
-        results.any(|result| {
-            result.hotkey == hotkey && matches!(result.standing, TaskRank::Won | TaskRank::Drew)
-        })
-    };
-    for entrant in entrants.iter().filter(|entrant| !is_cleared(entrant.hotkey)) {
+    for entrant in entrants.iter().filter(|entrant| !is_cleared(task, entrant.hotkey)) {
         charge(tx, id, ended, entrant, &entrants)?;
     }
     Ok(())
@@ -73,6 +66,13 @@ pub(super) fn review_late_result(
     let entrants = entrants(tx, scores(task).chain([(hotkey, score)]).collect())?;
     let late = entrants.iter().find(|entrant| entrant.hotkey == hotkey);
     late.map_or(Ok(()), |late| charge(tx, id, tx.now, late, &entrants))
+}
+
+/// The judge sees more than the score does, so a result that the judge has found as good as all others is not poor.
+fn is_cleared(task: &Task, hotkey: Hotkey) -> bool {
+    let is_among_best = |result: &TaskResult| matches!(result.standing, TaskRank::Won | TaskRank::Drew);
+    task.results.iter().all(|result| result.standing != TaskRank::NotJudged)
+        && task.results.iter().any(|result| result.hotkey == hotkey && is_among_best(result))
 }
 
 /// A cancelled task charges nobody, because its client could have cancelled it to keep out all but its own witnesses.

@@ -1,4 +1,5 @@
-//! What a competition remembers about a miner besides its rating: its usual work, and its poor results for clients (RW-2).
+//! What a competition remembers about a miner besides its rating: its usual work, its recent form (DU-5), and its poor results for
+//! clients (RW-2).
 
 use serde::{Deserialize, Serialize};
 use sn17_core::internal::IncentiveRules;
@@ -8,6 +9,10 @@ use sn17_core::{Hotkey, TaskId, UnixMs};
 
 /// The record expires this long after the miner's last duel, so a departed miner needs no clean-up.
 const LIFETIME_SECS: u64 = 30 * 24 * 3600;
+/// Each duel counts this much less than the next one, so about ten duels make up a miner's form.
+const FORM_DECAY: f64 = 0.9;
+/// Even the judge of a foregone duel errs now and then, which must not count as a change.
+const OUTCOME_VARIANCE_MIN: f64 = 0.1;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -16,6 +21,7 @@ pub struct TrackRecord {
     pub owner: Option<Hotkey>,
     /// `None` until the miner has delivered in a duel.
     pub usual: Option<UsualWork>,
+    pub form: Form,
     /// The miner's poor results for clients, within the reward window.
     pub charges: Vec<Charge>,
     /// The charges on other miners for which this miner's results were the evidence, within the reward window.
@@ -30,6 +36,32 @@ pub struct UsualWork {
     pub score: f64,
     /// From the assignment to the submission.
     pub secs: f64,
+}
+
+/// How a miner's recent duels compare with what its rating predicted.
+///
+/// An established rating moves by a few points per duel, which ranks steady miners well but takes days to follow a new generator.
+/// Glicko-2's volatility cannot tell the two apart, because it sees only one duel per rating period.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Form {
+    /// The decaying sum of the outcomes minus the expected outcomes.
+    surprise: f64,
+    /// The variance of that sum, if the rating is right.
+    variance: f64,
+}
+
+impl Form {
+    /// Adds a duel. `outcome` is 1 for a win, and `lead` is the miner's rating minus its opponent's.
+    pub fn note(&mut self, outcome: f64, lead: f64) {
+        let expected = 1.0 / (1.0 + libm::pow(10.0, -lead / 400.0));
+        self.surprise = FORM_DECAY * self.surprise + outcome - expected;
+        self.variance =
+            FORM_DECAY * FORM_DECAY * self.variance + (expected * (1.0 - expected)).max(OUTCOME_VARIANCE_MIN);
+    }
+
+    pub fn has_changed(self, rules: &IncentiveRules) -> bool {
+        self.surprise.abs() > rules.change_deviations * libm::sqrt(self.variance)
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]

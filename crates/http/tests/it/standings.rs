@@ -75,7 +75,7 @@ async fn who_cannot_be_restored_is_told_apart_with_a_reason() {
     let rows = [
         row(1, 9, "it is not registered here"),
         row(3, 3, "its rating lies outside the policy's bounds"),
-        row(77, 2, "it is registered at uid 2 here"),
+        json!({ "uid": 77, "hotkey": ss58::encode(&miner(2).hotkey()), "outcome": "unchanged" }),
     ];
     assert_eq!((answer.status, answer.json()), (200, json!({ "dry_run": false, "miners": rows })));
 }

@@ -61,6 +61,7 @@ fn lines(operations: &[Operation], stack: &Stack) -> Vec<Line> {
         table("score and settle, a client's first result", 1.0),
         table("score and settle, a client's later result", COPIES - 2.0),
         table("score and settle, a client's last result", 1.0),
+        table("review a client's results", 1.0),
         table("status", STATUSES),
         table("result", 1.0),
         // A timer of the deadline, one of the first result, and a score for each copy; sent, received, deleted.

@@ -11,7 +11,7 @@ use futures_util::{StreamExt as _, stream};
 use sn17_app::App;
 use sn17_app::ports::{BlobRead, PortResult};
 use sn17_core::Hotkey;
-use sn17_wire::history::{MinerReply, MinerVerdict, csv, feed};
+use sn17_wire::history::{MinerAlert, MinerReply, MinerVerdict, csv, feed};
 use sn17_wire::ss58;
 
 use super::number;
@@ -48,9 +48,9 @@ pub(super) async fn miner(
     let given = |name, most| parameter(&parts, name).map(|text| number(name, &text, most)).transpose();
     let (before, limit) = (given("before", NUMBER_MAX)?, given("limit", PAGE_MAX)?);
     let (verdicts, next) = page(app, hotkey, before.unwrap_or(u64::MAX), limit.unwrap_or(PAGE)).await?;
-    let alerts = if before.is_none() { app.miner_alerts(hotkey).await? } else { Vec::new() };
+    let alerts = if before.is_none() { current_alerts(app, hotkey).await? } else { Vec::new() };
     let since = app.now().secs().saturating_sub(app.policy().history.lifetime_secs);
-    Ok(json(&MinerReply { since, verdicts, next, alerts: alerts.into_iter().map(Into::into).collect() }))
+    Ok(json(&MinerReply { since, verdicts, next, alerts }))
 }
 
 /// Get all of a miner's verdicts as CSV
@@ -114,6 +114,14 @@ pub(super) async fn alerts(
     let warnings = app.miner_alerts(hotkey).await?;
     let feed = feed::of(&ss58::encode(&app.validator()), &ss58::encode(&hotkey), &warnings);
     Ok(file(feed.into(), "application/atom+xml"))
+}
+
+async fn current_alerts(app: &App, hotkey: Hotkey) -> PortResult<Vec<MinerAlert>> {
+    let mut alerts: Vec<MinerAlert> = app.miner_alerts(hotkey).await?.into_iter().map(Into::into).collect();
+    if let Some(deduction) = app.deduction_alert(hotkey).await? {
+        alerts.insert(alerts.partition_point(|alert| alert.time > deduction.time), deduction);
+    }
+    Ok(alerts)
 }
 
 async fn page(

@@ -1,0 +1,215 @@
+//! How duels are paired, hidden and kept going.
+
+use sn17_core::TaskId;
+use sn17_core::duel::pair;
+use sn17_core::internal::{IncentiveRules, nonce_secs};
+use sn17_core::ledger::Contest;
+use sn17_core::state::{DuelNonce, TaskKind};
+use sn17_wire::history::MinerVerdict;
+
+use super::network::Network;
+
+fn uuid_version(id: TaskId) -> char {
+    id.to_string().chars().nth(14).unwrap()
+}
+
+/// Two active miners with a waiting duel.
+async fn two_duelists(incentives: IncentiveRules) -> (Network, DuelNonce) {
+    let network = Network::start(&[0, 1], incentives).await;
+    network.play_round(0.9).await;
+    let nonce = network.make_duel().await;
+    (network, nonce)
+}
+
+async fn fight(network: &Network, nonce: DuelNonce) {
+    network.play_round(0.9).await;
+    network.judge(Contest::Duel(nonce)).await;
+}
+
+#[tokio::test]
+async fn du_3_a_duel_has_an_id_like_a_synthetic_task_and_a_clients_task_keeps_its_time() {
+    let network = Network::of(2).await;
+    assert_eq!(uuid_version(network.pull(0).await.id), '4');
+    network.play_round(0.9).await;
+    let nonce = network.make_duel().await;
+    assert_eq!(network.pull_kind(0).await, TaskKind::Duel(nonce));
+    assert_eq!(uuid_version(network.pull(0).await.id), '4');
+    assert_eq!(uuid_version(network.add_task().await), '7');
+}
+
+#[tokio::test]
+async fn du_2_the_published_check_gives_the_pair_but_the_time_does_not_give_the_nonce() {
+    let (network, nonce) = two_duelists(IncentiveRules::DEFAULT).await;
+    let created = network.app.now().secs();
+    fight(&network, nonce).await;
+    let record = network.app.duel_record(nonce).await.unwrap().unwrap();
+    let published = pair(DuelNonce(record.timestamp_nonce), &record.prompt, record.slots);
+    assert_eq!(published, (record.left.uid, record.right.uid));
+    assert_eq!(nonce_secs(nonce), created);
+    assert_ne!(nonce.0 % 1_000_000, 0);
+    assert!(nonce.0 < 1 << 53, "JavaScript reads the nonce exactly");
+}
+
+#[tokio::test]
+async fn duels_are_listed_latest_first_across_changes_of_the_pairing() {
+    let (mut network, short) = two_duelists(IncentiveRules::OFF).await;
+    fight(&network, short).await;
+    let mut nonces = vec![short.0];
+    for incentives in [IncentiveRules::DEFAULT, IncentiveRules::OFF] {
+        network.app = network.app.with_incentives(incentives);
+        network.pass(100);
+        let (nonce, created) = (network.make_duel().await, network.app.now().secs());
+        assert_eq!(nonce_secs(nonce), created);
+        fight(&network, nonce).await;
+        nonces.insert(0, nonce.0);
+    }
+    let listed = async |before: Option<u64>, limit| -> Vec<u64> {
+        let records = network.app.duels(before.map(DuelNonce), limit).await.unwrap();
+        records.iter().map(|record| record.timestamp_nonce).collect()
+    };
+    assert_eq!(listed(None, 10).await, nonces);
+    assert_eq!(listed(None, 2).await, nonces[..2]);
+    assert_eq!(listed(Some(nonces[1]), 2).await, nonces[2..]);
+}
+
+#[tokio::test]
+async fn du_4_a_duel_displaces_an_extra_copy_but_not_the_first() {
+    let (network, nonce) = two_duelists(IncentiveRules::DEFAULT).await;
+    network.add_task().await;
+    assert_eq!(network.pull_kind(0).await, TaskKind::Organic);
+    assert_eq!(network.pull_kind(1).await, TaskKind::Duel(nonce));
+
+    let (network, _) = two_duelists(IncentiveRules::OFF).await;
+    network.add_task().await;
+    assert_eq!([network.pull_kind(0).await, network.pull_kind(1).await], [TaskKind::Organic; 2]);
+}
+
+#[tokio::test]
+async fn du_4_a_first_copy_behind_a_page_of_extra_copies_precedes_the_duel() {
+    let (network, _) = two_duelists(IncentiveRules::DEFAULT).await;
+    for _ in 0..=sn17_core::pull::PAGE {
+        network.add_served_task().await;
+        network.pass(1);
+    }
+    let unserved = network.add_task().await;
+    assert_eq!(network.pull(0).await.id, unserved);
+}
+
+#[tokio::test]
+async fn du_4_a_miner_cannot_avoid_its_duel_by_ordering_a_task_before_each_pull() {
+    let (network, nonce) = two_duelists(IncentiveRules::DEFAULT).await;
+    for _ in 0..3 {
+        network.add_task().await;
+        assert_eq!(network.pull_kind(0).await, TaskKind::Organic);
+        network.deliver(0, 0.9).await;
+        network.pass(300);
+    }
+    let left_behind = network.add_task().await;
+    assert_eq!(network.pull_kind(0).await, TaskKind::Duel(nonce));
+    // A task that has used a fifth of its time precedes even an overdue duel.
+    network.pass(60);
+    assert_eq!(network.pull(1).await.id, left_behind);
+}
+
+#[tokio::test]
+async fn du_4_a_miner_that_mostly_duels_serves_extra_copies_first() {
+    let network = Network::of(2).await;
+    network.play_round(0.9).await;
+    for _ in 0..10 {
+        network.pass(100);
+        let nonce = network.make_duel().await;
+        fight(&network, nonce).await;
+    }
+    network.pass(100);
+    network.make_duel().await;
+    network.add_task().await;
+    assert_eq!([network.pull_kind(0).await, network.pull_kind(1).await], [TaskKind::Organic; 2]);
+}
+
+#[tokio::test]
+async fn du_3_under_client_load_half_of_the_other_tasks_are_decoys() {
+    let network = Network::of(80).await;
+    network.play_round(0.9).await;
+    let duels = network.app.make_duels().await.unwrap();
+    let (mut sides, mut decoys) = (0, 0);
+    for miner in 0..80 {
+        if network.session(miner).await.duels.is_empty() {
+            continue;
+        }
+        network.add_served_task().await;
+        match network.pull_kind(miner).await {
+            TaskKind::Duel(_) => sides += 1,
+            TaskKind::Synthetic => decoys += 1,
+            TaskKind::Organic => panic!("miner {miner} got an extra copy"),
+        }
+    }
+    assert!(duels >= 6, "a minute's duels");
+    assert_eq!((sides, decoys), (2 * duels, 2 * duels));
+}
+
+#[tokio::test]
+async fn as_2_extra_copies_are_reserved_for_other_coldkeys_for_a_while() {
+    let network = Network::start(&[0, 0, 0, 1, 2, 3], IncentiveRules::DEFAULT).await;
+    let task = network.add_task().await;
+    assert_eq!(network.pull(0).await.id, task);
+    network.pass(19);
+    assert_eq!(network.pull_kind(1).await, TaskKind::Synthetic);
+    assert_eq!(network.pull(3).await.id, task);
+    network.pass(1);
+    assert_eq!(network.pull(2).await.id, task);
+}
+
+#[tokio::test]
+async fn as_2_one_coldkey_gets_the_copies_that_no_other_could_use() {
+    let network = Network::start(&[0, 0, 0, 0, 1], IncentiveRules::DEFAULT).await;
+    let task = network.add_task().await;
+    let mut has_copy = Vec::new();
+    for miner in 0..5 {
+        has_copy.push(network.pull(miner).await.id == task);
+    }
+    assert_eq!(has_copy, [true, true, true, false, true]);
+}
+
+#[tokio::test]
+async fn du_3_a_large_networks_history_shows_an_open_duel_like_a_synthetic_task() {
+    let network = Network::of(64).await;
+    network.play_round(0.9).await;
+    network.app.make_duels().await.unwrap();
+    let (mut duelist, mut other) = (0, 0);
+    for miner in 0..64 {
+        *(if network.pull_kind(miner).await == TaskKind::Synthetic { &mut other } else { &mut duelist }) =
+            miner;
+    }
+    let latest = async |miner| {
+        let shown =
+            network.app.miner_verdicts(network.hotkey(miner), u64::MAX, 1).await.unwrap().verdicts.remove(0);
+        MinerVerdict::of("a miner", shown)
+    };
+    network.deliver(duelist, 0.9).await;
+    network.deliver(other, 0.9).await;
+    network.pass(599);
+    assert_eq!(latest(duelist).await, latest(other).await);
+    network.pass(1);
+    assert_eq!(latest(duelist).await.task, "open_duel");
+    assert!(latest(other).await.prompt.is_some());
+}
+
+#[tokio::test]
+async fn du_5_a_run_of_surprises_raises_the_deviation() {
+    let network = Network::of(2).await;
+    network.play_round(0.9).await;
+    let mut deviations = Vec::new();
+    for score in [0.99; 40].into_iter().chain([0.62; 10]) {
+        network.pass(100);
+        let nonce = network.make_duel().await;
+        network.deliver(0, score).await;
+        network.deliver(1, 0.9).await;
+        network.pass(300);
+        network.judge(Contest::Duel(nonce)).await;
+        deviations
+            .push(network.app.history(network.hotkey(0)).await.unwrap().points.last().unwrap().deviation);
+    }
+    let (steady, changed) = deviations.split_at(40);
+    assert!(steady.is_sorted_by(|earlier, later| earlier > later), "{steady:?}");
+    assert!(changed.iter().any(|deviation| *deviation > steady[39] + 10.0), "{deviations:?}");
+}
