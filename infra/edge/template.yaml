@@ -88,6 +88,7 @@ Resources:
                   - "Z#performance"
                   - "Z#presence"
                   - "Z#retry-allowance"
+                  - "Z#track-record"
           - Sid: Uploads
             Effect: Allow
             Action: [s3:AbortMultipartUpload, s3:DeleteObject, s3:GetObject, s3:PutObject]

@@ -34,7 +34,7 @@ pub struct IncentiveRules {
     pub shortfall_cost: f64,
     /// One miner's results can be the evidence for charges on at most this share of a reward window's results.
     pub witness_share: f64,
-    /// The same limit for one owner's evidence against one miner.
+    /// One owner's evidence costs one miner at most this share of its results.
     pub witness_pair_share: f64,
     /// A task waits longer after a first result that scores below this.
     pub weak_score: f64,
@@ -79,11 +79,11 @@ impl IncentiveRules {
     /// The settings of a policy file without this section.
     pub const DEFAULT: Self = Self {
         balanced_pairing: true,
-        open_pairs_share: 0.25,
+        open_pairs_share: 0.1,
         hidden_duels: true,
         concealed_secs: 600,
-        change_deviations: 3.0,
-        changed_rating_deviation: 120.0,
+        change_deviations: 3.5,
+        changed_rating_deviation: 100.0,
         duel_share: 0.4,
         young_task_share: 0.2,
         usual_alpha: 0.1,

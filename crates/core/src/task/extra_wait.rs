@@ -25,6 +25,23 @@ impl IncentiveRules {
     pub fn is_doubtful(&self, score: f64, took_ms: u64) -> bool {
         score < self.weak_score || took_ms / 1000 < self.fast_result_secs
     }
+
+    /// Until when the task waits for a miner that took the task at `assigned_at`, after the first result. `None` unless that result
+    /// is doubtful.
+    ///
+    /// The task does not store when its first result was accepted, and a miner chooses the time that it signs. The limit therefore
+    /// counts from that result's assignment.
+    pub fn end_for_later_miner(&self, task: &Task, assigned_at: UnixMs, policy: &Policy) -> Option<UnixMs> {
+        let (due, first) = task.first_result_due.zip(task.results.first())?;
+        let began = task.holders.iter().find(|holder| holder.hotkey == first.hotkey)?.assigned_at;
+        let base_secs = policy.tasks.first_result_secs;
+        let signed = UnixMs(u64::try_from(first.submit_time).unwrap_or_default() / 1_000_000);
+        let accepted_by = UnixMs(due.0.saturating_sub(base_secs.saturating_mul(1000)));
+        let limit_secs = self.extra_wait_limit(task, policy);
+        let waits = limit_secs > 0 && self.is_doubtful(first.score, signed.min(accepted_by).ms_since(began));
+        let expected = assigned_at.plus_secs(policy.miners.throttle_secs.saturating_mul(THROTTLE_PERIODS));
+        waits.then(|| expected.min(began.plus_secs(base_secs).plus_secs(limit_secs)))
+    }
 }
 
 impl Task {
@@ -36,17 +53,9 @@ impl Task {
         now: UnixMs,
         policy: &Policy,
     ) -> Option<Effect> {
-        let (due, [result]) = (self.first_result_due?, &self.results[..]) else { return None };
-        let maker = self.holders.iter().find(|holder| holder.hotkey == result.hotkey)?;
-        // The miner chooses the time that it signs, but the task's end shows by when the result had been accepted.
-        let base_secs = policy.tasks.first_result_secs;
-        let signed = UnixMs(u64::try_from(result.submit_time).unwrap_or_default() / 1_000_000);
-        let delivered = signed.min(UnixMs(due.0.saturating_sub(base_secs.saturating_mul(1000))));
-        let limit = delivered.plus_secs(base_secs).plus_secs(rules.extra_wait_limit(self, policy));
-        let end = now.plus_secs(policy.miners.throttle_secs.saturating_mul(THROTTLE_PERIODS)).min(limit);
+        let (due, end) = self.first_result_due.zip(rules.end_for_later_miner(self, now, policy))?;
         let can_extend = end > due && due.ms_since(now) >= COMMIT_MARGIN_MS;
-        let is_doubtful = rules.is_doubtful(result.score, delivered.ms_since(maker.assigned_at));
-        (can_extend && is_doubtful).then(|| self.end_wait_at(id, end)).flatten()
+        can_extend.then(|| self.end_wait_at(id, end)).flatten()
     }
 
     /// Takes back an extra wait once nobody works on the task any more. Returns the timer for the new end.

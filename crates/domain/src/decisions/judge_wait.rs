@@ -71,8 +71,17 @@ pub fn await_retry(tx: &mut Transaction<'_>, id: TaskId, retry_after_secs: u64) 
 pub fn abandon(tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
     let Some(mut task) = open_task(tx, id)? else { return Ok(()) };
     let Some(due) = task.metadata.due_without_judge.take() else { return Ok(()) };
-    let end = due.max(tx.now);
+    let end = due.max(tx.now).max(end_for_working_miners(tx, id)?);
     reschedule(tx, task, end)
+}
+
+/// A miner may have taken the task while the task waited for the judge, and still has its extra time (TK-3).
+fn end_for_working_miners(tx: &Transaction<'_>, id: TaskId) -> Decision<UnixMs> {
+    let Some(task) = tx.task_item(id)? else { return Ok(tx.now) };
+    let working = task.holders.iter().filter(|holder| !holder.finished);
+    let ends =
+        working.filter_map(|holder| tx.incentives.end_for_later_miner(task, holder.assigned_at, tx.policy));
+    Ok(ends.max().unwrap_or(tx.now))
 }
 
 fn open_task(tx: &Transaction<'_>, id: TaskId) -> Decision<Option<TaskModel>> {

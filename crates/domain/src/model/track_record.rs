@@ -1,6 +1,8 @@
 //! What a competition remembers about a miner besides its rating: its usual work, its recent form (DU-5), and its poor results for
 //! clients (RW-2).
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use sn17_core::internal::IncentiveRules;
 use sn17_core::policy::Policy;
@@ -89,9 +91,10 @@ pub struct Deduction {
 }
 
 impl TrackRecord {
-    /// The points that are deducted from this record's rating. A record that was restored or created since has no deduction.
+    /// The points that are deducted from this record's rating. A record with fewer duels has replaced the one that had the deduction.
+    /// A record with more duels was rated by an older release, which leaves the deduction in place.
     pub const fn deducted_from(&self, record: &Record) -> f64 {
-        if self.deduction.duels == record.duels { self.deduction.points } else { 0.0 }
+        if self.deduction.duels <= record.duels { self.deduction.points } else { 0.0 }
     }
 
     /// The share of the rating to deduct, so that the charged results earn nothing.
@@ -102,10 +105,14 @@ impl TrackRecord {
         policy: &Policy,
         rules: &IncentiveRules,
     ) -> f64 {
-        let recent = self.charges.iter().filter(|charge| is_in_window(charge.at, now, policy));
-        let charged: f64 = recent.map(|charge| charge.amount).sum();
         let accepted = u32::try_from(record.accepted.count(now, &policy.rewards)).unwrap_or(u32::MAX);
-        (rules.shortfall_cost * charged / f64::from(accepted.max(1))).min(1.0)
+        let mut by_witness: BTreeMap<Hotkey, f64> = BTreeMap::new();
+        for charge in self.charges.iter().filter(|charge| is_in_window(charge.at, now, policy)) {
+            *by_witness.entry(charge.witness).or_default() += charge.amount / f64::from(accepted.max(1));
+        }
+        // A witness's budget assumes a full window, which a new, returning or slow miner does not have.
+        let charged: f64 = by_witness.values().map(|share| share.min(rules.witness_pair_share)).sum();
+        (rules.shortfall_cost * charged).min(1.0)
     }
 
     pub fn note_duel_result(&mut self, latest: UsualWork, rules: &IncentiveRules) {

@@ -101,10 +101,15 @@ impl Network {
 
     /// Submits a result for the miner's current or next task, and gives the result this score.
     pub(super) async fn deliver(&self, miner: usize, score: f64) {
+        self.deliver_signed_at(miner, score, self.app.now()).await;
+    }
+
+    pub(super) async fn deliver_signed_at(&self, miner: usize, score: f64, signed: UnixMs) {
         let task = self.pull(miner).await;
         let file = format!("{}/{miner}", task.id);
-        let request = signed_submission(&self.keys[miner], &task, file.as_bytes(), self.app.now());
-        let caller = verified(&self.app, &request).unwrap();
+        let sign = |time| signed_submission(&self.keys[miner], &task, file.as_bytes(), time);
+        // The headers must be recent, and their signature does not cover the body.
+        let (caller, request) = (verified(&self.app, &sign(self.app.now())).unwrap(), sign(signed));
         let body = stream::iter([Ok::<_, Infallible>(Bytes::from(request.body))]);
         Box::pin(self.app.submit(caller, &SubmitNotes::default(), body, || Some(()))).await.unwrap();
         // Equal views add 0.05 to the score, and the other two metrics weigh 0.95.

@@ -114,7 +114,8 @@ async fn draw_duel(network: &Network) -> (f64, f64) {
 
 #[tokio::test]
 async fn rw_2_a_charged_result_earns_nothing_until_it_leaves_the_window() {
-    let network = Network::of(2).await;
+    let network =
+        Network::start(&[0, 1], IncentiveRules { witness_pair_share: 1.0, ..IncentiveRules::DEFAULT }).await;
     network.play_round(0.9).await;
     assert_eq!(draw_duel(&network).await, (1500.0, 1500.0));
     network.play_round(0.9).await;
@@ -127,4 +128,11 @@ async fn rw_2_a_charged_result_earns_nothing_until_it_leaves_the_window() {
     network.play_round(0.9).await;
     assert_eq!(draw_duel(&network).await, (1500.0, 1500.0));
     assert_eq!(network.app.deduction_alert(network.hotkey(0)).await.unwrap(), None);
+}
+
+#[tokio::test]
+async fn rw_2_one_coldkey_costs_a_new_miner_at_most_four_percent_too() {
+    let network = established(&[0, 1]).await;
+    serve_client(&network, &[0.62, 0.9]).await;
+    assert_eq!(draw_duel(&network).await, (1500.0, 1440.0));
 }

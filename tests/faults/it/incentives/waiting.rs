@@ -1,5 +1,6 @@
 //! How long a task waits after its first result.
 
+use sn17_core::UnixMs;
 use sn17_core::ledger::Contest;
 use sn17_core::state::TaskState;
 
@@ -72,4 +73,16 @@ async fn tk_3_a_miner_that_comes_after_an_instant_result_gets_its_time_too() {
     network.deliver(1, 0.9).await;
     network.judge(Contest::Task(id)).await;
     assert_eq!(due_secs().await, 45, "the extra wait was only for that miner");
+}
+
+#[tokio::test]
+async fn tk_3_neither_a_second_instant_result_nor_a_backdated_one_shuts_out_a_later_miner() {
+    let network = Network::of(3).await;
+    network.play_round(0.9).await;
+    let (id, start) = (network.add_task().await, network.app.now());
+    network.deliver_signed_at(0, 0.62, UnixMs(start.0 - 55_000)).await;
+    network.deliver(1, 0.62).await;
+    network.pass(12);
+    network.pull(2).await;
+    assert_eq!(network.task(id).await.due(), start.plus_secs(72));
 }
