@@ -58,9 +58,13 @@ pub(crate) async fn measure() -> Vec<Operation> {
     let sides = duel.sides().map(|side| {
         (0..network.miners()).find(|&miner| network.hotkey(miner) == side.hotkey).expect("one of the five")
     });
-    // So that no pull has to refresh the hints.
+    // So that no pull has to refresh the miners' owners or the hints.
+    app.apply_roster(app.roster().await.expect("a roster")).await.expect("it is the same");
     app.ports().ledger.open_tasks().await.expect("the hints are taken");
     network.measure("").await;
+    let bystander = (0..network.miners()).find(|miner| !sides.contains(miner)).expect("one of three");
+    pull(&network, bystander).await;
+    let synthetic = network.measure("").await;
     let names = [
         ["pull, a duel's task", "submit, a duel's task", "score and settle, a duel's first side"],
         ["", "", "score and settle, a duel's second side"],
@@ -68,7 +72,9 @@ pub(crate) async fn measure() -> Vec<Operation> {
     for (miner, [pulling, submitting, settling]) in sides.into_iter().zip(names) {
         let task = pull(&network, miner).await;
         assert_eq!(task.id, duel.task, "the duel's task");
-        push(&mut operations, network.measure(pulling).await);
+        let pulled = network.measure(pulling).await;
+        assert_eq!(pulled.calls, synthetic.calls, "DU-3: as many round trips as for a synthetic task");
+        push(&mut operations, pulled);
         drop(submit(&app, &network, miner, &task).await);
         push(&mut operations, network.measure(submitting).await);
         settle(&app, task.id, network.hotkey(miner)).await;

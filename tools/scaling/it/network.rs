@@ -312,8 +312,8 @@ impl Network {
         let changed = places.into_iter().filter(|place| self.before.get(place) != after.get(place));
         let reckoned = changed.map(|place| {
             // Nonces, quota windows and the like are never part of a transaction.
-            let joins_commits =
-                place.key().is_some() || place.partition == Place::of_record("entry", "").partition;
+            let is_record = |kind| place.partition == Place::of_record(kind, "").partition;
+            let joins_commits = place.key().is_some() || is_record("entry") || is_record("track-record");
             let commit = if joins_commits { commit } else { Commit::Single };
             write(self.before.get(place), after.get(place), commit).write
         });
