@@ -13,25 +13,25 @@ use std::fmt;
 use std::ops::Range;
 
 use serde::Serialize;
-use sn17_core::ledger::{Contest, DecisionId, Effect, LoadSpec, Step, View, Write};
+use sn17_core::ledger::{Contest, Effect};
 use sn17_core::policy::Policy;
 use sn17_core::state::{Item, Key, Prompt, Record};
 use sn17_core::submit::Submit;
 use sn17_core::verdicts::Note;
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_domain::model::record::{RecordName, RecordWrite};
-use sn17_domain::transaction::{Decision, Interrupt, Transaction};
+use sn17_domain::transaction::Interrupt;
 
 use crate::digest::StateDigest;
 use crate::judge::ModelJudge;
-use crate::laws::{Before, Broken, Laws, SWEEP_MS};
-use crate::ledger::{Committed, ContractError, MapLedger};
+use crate::laws::{Broken, Laws, SWEEP_MS};
+use crate::ledger::{ContractError, MapLedger};
 use crate::miners::{Miner, Truth};
 use crate::random::Random;
 use crate::setup::Setup;
 
-use decisions::{Answer, Decisions};
-use transactions::Decided;
+use decisions::Decisions;
+use transactions::ATTEMPTS_MAX;
 
 pub use competition::{Played, Point};
 pub use decisions::Hour;
@@ -47,8 +47,6 @@ const MATCHMAKER_MS: u64 = 10_000;
 const ROSTER_MS: u64 = 600_000;
 /// So many overdue items are looked at in one sweep.
 const SWEEP_MAX: usize = 1000;
-/// A decision that loses so many races in a row is a fault of the simulation.
-const ATTEMPTS_MAX: u8 = 3;
 /// What a miner's history keeps with each verdict.
 const NOTE: Note = Note { rules: 1, thumbnail: None };
 
@@ -426,150 +424,6 @@ impl Season {
     /// Whether something happens that only eventful seasons have, in so many of a thousand cases.
     const fn has(&mut self, per_mille: u64) -> bool {
         self.setup.is_eventful && self.random.per_mille(per_mille)
-    }
-
-    /// Makes a decision that consists of one rule of `sn17-core`.
-    fn decide<R: Answer>(
-        &mut self,
-        kind: &'static str,
-        first: &LoadSpec,
-        decide: &impl Fn(&View) -> Step<R>,
-    ) -> Result<R, Fault> {
-        self.transact(kind, &|tx| tx.apply(decide(tx.load(first.clone())?)))
-    }
-
-    /// Makes a decision; now and then another host makes the same.
-    fn transact<R: Answer>(
-        &mut self,
-        kind: &'static str,
-        decide: &impl Fn(&mut Transaction<'_>) -> Decision<R>,
-    ) -> Result<R, Fault> {
-        let id = DecisionId(self.random.wide());
-        let races = if self.setup.is_eventful { 80 } else { 5 };
-        let is_race = self.random.per_mille(races);
-        self.decide_as(id, kind, decide, is_race)
-    }
-
-    /// Makes a decision; now and then its host dies before the answer, and it is made again as it was.
-    fn decide_as<R: Answer>(
-        &mut self,
-        id: DecisionId,
-        kind: &'static str,
-        decide: &impl Fn(&mut Transaction<'_>) -> Decision<R>,
-        is_race: bool,
-    ) -> Result<R, Fault> {
-        let reply = self.attempt(id, kind, decide, is_race)?;
-        if !self.random.per_mille(5) {
-            return Ok(reply);
-        }
-        self.tally.hosts_died += 1;
-        self.attempt(id, kind, decide, false)
-    }
-
-    /// Commits a decision. In a race the same request is decided on another host between this one's look and its commit.
-    fn attempt<R: Answer>(
-        &mut self,
-        id: DecisionId,
-        kind: &'static str,
-        decide: &impl Fn(&mut Transaction<'_>) -> Decision<R>,
-        mut is_race: bool,
-    ) -> Result<R, Fault> {
-        for _ in 0..ATTEMPTS_MAX {
-            self.tally.decisions += 1;
-            let decided = self.run_decision(decide)?;
-            let is_raced = std::mem::take(&mut is_race);
-            if is_raced && self.run_decision(decide)? != decided {
-                return Err(Fault::Impure);
-            }
-            let Decided { asked, writes, records, reply } = decided;
-            if let Some(event) = self.meanwhile.take() {
-                self.happen(event)?;
-            }
-            if is_raced {
-                let rival = DecisionId(self.random.wide());
-                self.attempt(rival, kind, decide, false)?;
-                if self.commit_with(id, &writes, records)? == Committed::Conflict {
-                    self.tally.conflicts += 1;
-                }
-                // Whatever became of it, the host asks again, as after a lost answer.
-                continue;
-            }
-            if self.commit_with(id, &writes, records)? != Committed::Conflict {
-                self.note(kind, &asked, &writes, &reply)?;
-                return Ok(reply);
-            }
-            self.tally.conflicts += 1;
-        }
-        Err(Fault::Conflicts)
-    }
-
-    /// Notes a decision. Seasons that compare policies are quicker without that.
-    fn note<R: Answer>(
-        &mut self,
-        kind: &'static str,
-        asked: &LoadSpec,
-        writes: &[Write],
-        reply: &R,
-    ) -> Result<(), Fault> {
-        if self.setup.is_eventful {
-            self.decisions.note(kind, asked, writes, reply)?;
-        }
-        Ok(())
-    }
-
-    /// Answers a question, which changes nothing.
-    fn answer<R: Answer>(
-        &mut self,
-        kind: &'static str,
-        asked: &LoadSpec,
-        answer: impl Fn(&View) -> R,
-    ) -> Result<R, Fault> {
-        let (_, reply) = self.ledger.decide(self.now, asked.clone(), |view| Step::Reply(answer(view)))?;
-        self.note(kind, asked, &[], &reply)?;
-        Ok(reply)
-    }
-
-    /// Commits items and records together.
-    fn commit_with(
-        &mut self,
-        id: DecisionId,
-        writes: &[Write],
-        records: Vec<RecordWrite>,
-    ) -> Result<Committed, Fault> {
-        if !records.iter().all(|record| self.is_current(record)) {
-            return Ok(Committed::Conflict);
-        }
-        let committed = if writes.is_empty() { Committed::Now } else { self.commit(id, writes)? };
-        if committed == Committed::Now {
-            self.records.extend(records.into_iter().map(|record| ((record.kind, record.id.clone()), record)));
-        }
-        Ok(committed)
-    }
-
-    /// Commits, checks the laws and sends what follows from it.
-    fn commit(&mut self, id: DecisionId, writes: &[Write]) -> Result<Committed, Fault> {
-        let item = |write: &Write| {
-            // Histories are long, and no law speaks of their past.
-            let is_needed = !matches!(write.key, Key::History(_));
-            let stored = self.ledger.live(self.now, &write.key).filter(|_| is_needed);
-            (write.key, stored.map(|stored| stored.item.clone()))
-        };
-        let before: Vec<Before> = writes.iter().map(item).collect();
-        let committed = self.ledger.commit(id, self.now, writes);
-        if committed != Committed::Now {
-            return Ok(committed);
-        }
-        self.laws.slowdown.published = self.slowdown();
-        let checked = self.laws.check_commit(&self.ledger, self.now, &self.setup.policy, &before, writes);
-        self.lawful(checked)?;
-        for write in writes {
-            self.digest.touch(write.key);
-            self.note_played(write);
-            for effect in &write.effects {
-                self.send(*effect);
-            }
-        }
-        Ok(committed)
     }
 
     /// Sends a message: it arrives, or twice, or never.

@@ -1,11 +1,12 @@
 //! What happens in seasons, that it is lawful, and that the laws notice what they forbid.
 
-use sn17_core::ledger::Change;
+use sn17_core::ledger::{Change, DecisionId, View, Write};
 use sn17_core::policy::{DuelRules, MinerRules};
 use sn17_core::settle::{self, Finding};
 use sn17_core::state::{DuelState, Entry, Side, SubmissionState, TaskState};
 
 use super::*;
+use crate::ledger::Committed;
 
 /// A season as policies are compared over, by the default rules.
 fn usual(seed: u64, miners: u16, hours: u64) -> Setup {

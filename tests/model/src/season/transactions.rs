@@ -1,24 +1,175 @@
-//! Runs a decision as the use cases do: in a transaction that loads the items and records that the decision asks for.
+//! Runs and commits a decision as the use cases do: in a transaction that loads the items and records that the decision asks for.
 
-use sn17_core::ledger::{LoadSpec, Step, View, Write};
+use sn17_core::ledger::{DecisionId, LoadSpec, Step, View, Write};
 use sn17_core::regime::Regime;
+use sn17_core::state::Key;
 use sn17_domain::model::record::{RecordName, RecordWrite, Versioned};
 use sn17_domain::transaction::{Changes, Decision, Interrupt, Snapshot, Transaction};
 
+use super::decisions::Answer;
 use super::{Fault, Season};
+use crate::laws::Before;
+use crate::ledger::Committed;
+
+/// A decision that loses so many races in a row is a fault of the simulation.
+pub(super) const ATTEMPTS_MAX: u8 = 3;
 
 /// A decision that is not committed yet.
 #[derive(PartialEq)]
-pub(super) struct Decided<R> {
+struct Decided<R> {
     /// The first load.
-    pub(super) asked: LoadSpec,
-    pub(super) writes: Vec<Write>,
-    pub(super) records: Vec<RecordWrite>,
-    pub(super) reply: R,
+    asked: LoadSpec,
+    writes: Vec<Write>,
+    records: Vec<RecordWrite>,
+    reply: R,
 }
 
 impl Season {
-    pub(super) fn run_decision<R>(
+    /// Makes a decision that consists of one rule of `sn17-core`.
+    pub(super) fn decide<R: Answer>(
+        &mut self,
+        kind: &'static str,
+        first: &LoadSpec,
+        decide: &impl Fn(&View) -> Step<R>,
+    ) -> Result<R, Fault> {
+        self.transact(kind, &|tx| tx.apply(decide(tx.load(first.clone())?)))
+    }
+
+    /// Makes a decision; now and then another host makes the same.
+    pub(super) fn transact<R: Answer>(
+        &mut self,
+        kind: &'static str,
+        decide: &impl Fn(&mut Transaction<'_>) -> Decision<R>,
+    ) -> Result<R, Fault> {
+        let id = DecisionId(self.random.wide());
+        let races = if self.setup.is_eventful { 80 } else { 5 };
+        let is_race = self.random.per_mille(races);
+        self.decide_as(id, kind, decide, is_race)
+    }
+
+    /// Makes a decision; now and then its host dies before the answer, and it is made again as it was.
+    pub(super) fn decide_as<R: Answer>(
+        &mut self,
+        id: DecisionId,
+        kind: &'static str,
+        decide: &impl Fn(&mut Transaction<'_>) -> Decision<R>,
+        is_race: bool,
+    ) -> Result<R, Fault> {
+        let reply = self.attempt(id, kind, decide, is_race)?;
+        if !self.random.per_mille(5) {
+            return Ok(reply);
+        }
+        self.tally.hosts_died += 1;
+        self.attempt(id, kind, decide, false)
+    }
+
+    /// Commits a decision. In a race the same request is decided on another host between this one's look and its commit.
+    fn attempt<R: Answer>(
+        &mut self,
+        id: DecisionId,
+        kind: &'static str,
+        decide: &impl Fn(&mut Transaction<'_>) -> Decision<R>,
+        mut is_race: bool,
+    ) -> Result<R, Fault> {
+        for _ in 0..ATTEMPTS_MAX {
+            self.tally.decisions += 1;
+            let decided = self.run_decision(decide)?;
+            let is_raced = std::mem::take(&mut is_race);
+            if is_raced && self.run_decision(decide)? != decided {
+                return Err(Fault::Impure);
+            }
+            let Decided { asked, writes, records, reply } = decided;
+            if let Some(event) = self.meanwhile.take() {
+                self.happen(event)?;
+            }
+            if is_raced {
+                let rival = DecisionId(self.random.wide());
+                self.attempt(rival, kind, decide, false)?;
+                if self.commit_with(id, &writes, records)? == Committed::Conflict {
+                    self.tally.conflicts += 1;
+                }
+                // Whatever became of it, the host asks again, as after a lost answer.
+                continue;
+            }
+            if self.commit_with(id, &writes, records)? != Committed::Conflict {
+                self.note(kind, &asked, &writes, &reply)?;
+                return Ok(reply);
+            }
+            self.tally.conflicts += 1;
+        }
+        Err(Fault::Conflicts)
+    }
+
+    /// Notes a decision. Seasons that compare policies are quicker without that.
+    fn note<R: Answer>(
+        &mut self,
+        kind: &'static str,
+        asked: &LoadSpec,
+        writes: &[Write],
+        reply: &R,
+    ) -> Result<(), Fault> {
+        if self.setup.is_eventful {
+            self.decisions.note(kind, asked, writes, reply)?;
+        }
+        Ok(())
+    }
+
+    /// Answers a question, which changes nothing.
+    pub(super) fn answer<R: Answer>(
+        &mut self,
+        kind: &'static str,
+        asked: &LoadSpec,
+        answer: impl Fn(&View) -> R,
+    ) -> Result<R, Fault> {
+        let (_, reply) = self.ledger.decide(self.now, asked.clone(), |view| Step::Reply(answer(view)))?;
+        self.note(kind, asked, &[], &reply)?;
+        Ok(reply)
+    }
+
+    /// Commits items and records together.
+    fn commit_with(
+        &mut self,
+        id: DecisionId,
+        writes: &[Write],
+        records: Vec<RecordWrite>,
+    ) -> Result<Committed, Fault> {
+        if !records.iter().all(|record| self.is_current(record)) {
+            return Ok(Committed::Conflict);
+        }
+        let committed = if writes.is_empty() { Committed::Now } else { self.commit(id, writes)? };
+        if committed == Committed::Now {
+            self.records.extend(records.into_iter().map(|record| ((record.kind, record.id.clone()), record)));
+        }
+        Ok(committed)
+    }
+
+    /// Commits, checks the laws and sends what follows from it.
+    pub(super) fn commit(&mut self, id: DecisionId, writes: &[Write]) -> Result<Committed, Fault> {
+        let item = |write: &Write| {
+            // Histories are long, and no law speaks of their past.
+            let is_needed = !matches!(write.key, Key::History(_));
+            let stored = self.ledger.live(self.now, &write.key).filter(|_| is_needed);
+            (write.key, stored.map(|stored| stored.item.clone()))
+        };
+        let before: Vec<Before> = writes.iter().map(item).collect();
+        let committed = self.ledger.commit(id, self.now, writes);
+        if committed != Committed::Now {
+            return Ok(committed);
+        }
+        self.laws.slowdown.published = self.slowdown();
+        let checked = self.laws.check_commit(&self.ledger, self.now, &self.setup.policy, &before, writes);
+        self.lawful(checked)?;
+        for write in writes {
+            self.digest.touch(write.key);
+            self.note_played(write);
+            for effect in &write.effects {
+                self.send(*effect);
+            }
+        }
+        Ok(committed)
+    }
+
+    fn run_decision<R>(
         &self,
         decision: &impl Fn(&mut Transaction<'_>) -> Decision<R>,
     ) -> Result<Decided<R>, Fault> {
@@ -72,7 +223,7 @@ impl Season {
     }
 
     /// Whether the record is still as the decision has read it.
-    pub(super) fn is_current(&self, write: &RecordWrite) -> bool {
+    fn is_current(&self, write: &RecordWrite) -> bool {
         self.stored_record(&(write.kind, write.id.clone())).map(|stored| stored.rev) == write.expect
     }
 }
