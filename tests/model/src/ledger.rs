@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
+use std::sync::Arc;
 
 use sn17_core::UnixMs;
 use sn17_core::index::{OpenPosition, OpenQueue, due_entry, open_entry};
@@ -25,7 +26,7 @@ pub enum ContractError {
 /// Every item, and the indexes that follow from them.
 #[derive(Debug, Default)]
 pub struct MapLedger {
-    items: BTreeMap<Key, Stored>,
+    items: BTreeMap<Key, Arc<Stored>>,
     open: BTreeMap<OpenQueue, BTreeSet<OpenPosition>>,
     due: BTreeSet<(UnixMs, Key)>,
 }
@@ -70,18 +71,23 @@ impl MapLedger {
 
     /// Commits all `writes` if every condition holds, else none.
     pub fn commit(&mut self, id: DecisionId, now: UnixMs, writes: &[Write]) -> Committed {
-        if writes.iter().any(|write| self.items.get(&write.key).is_some_and(|old| old.decision == id)) {
-            return Committed::Before;
+        let mut has_conflict = false;
+        for write in writes {
+            let old = self.items.get(&write.key);
+            if old.is_some_and(|old| old.decision == id) {
+                return Committed::Before;
+            }
+            let live = old.filter(|old| !old.is_expired(now));
+            has_conflict |= write.expect != live.map_or(Expect::Absent, |live| Expect::Rev(live.rev));
         }
-        let holds = |write: &Write| match write.expect {
-            Expect::Absent => self.live(now, &write.key).is_none(),
-            Expect::Rev(rev) => self.live(now, &write.key).is_some_and(|live| live.rev == rev),
-        };
-        if !writes.iter().all(holds) {
+        if has_conflict {
             return Committed::Conflict;
         }
         for write in writes {
-            let rev = self.live(now, &write.key).map_or(0, |live| live.rev) + 1;
+            let rev = match write.expect {
+                Expect::Absent => 1,
+                Expect::Rev(rev) => rev + 1,
+            };
             let new = match &write.change {
                 Change::Put(item, expires) => {
                     Some(Stored { rev, decision: id, expires: *expires, item: item.clone() })
@@ -110,23 +116,27 @@ impl MapLedger {
 
     /// Every item that is there, those not yet purged included.
     pub fn items(&self) -> impl Iterator<Item = (&Key, &Stored)> {
-        self.items.iter()
+        self.items.iter().map(|(key, stored)| (key, &**stored))
     }
 
     /// The item of `key`, unless it has expired.
     pub fn live(&self, now: UnixMs, key: &Key) -> Option<&Stored> {
+        self.shared(now, key).map(Arc::as_ref)
+    }
+
+    fn shared(&self, now: UnixMs, key: &Key) -> Option<&Arc<Stored>> {
         self.items.get(key).filter(|stored| !stored.is_expired(now))
     }
 
-    fn load(&self, now: UnixMs, spec: &LoadSpec, view: &mut View) {
+    pub(crate) fn load(&self, now: UnixMs, spec: &LoadSpec, view: &mut View) {
         for key in &spec.keys {
-            view.insert(*key, self.live(now, key).cloned());
+            view.share(*key, self.shared(now, key).cloned());
         }
         for page in &spec.open_tasks {
             let positions = self.page(page);
             for position in &positions {
                 let key = Key::Task(position.task);
-                view.insert(key, self.live(now, &key).cloned());
+                view.share(key, self.shared(now, &key).cloned());
             }
             view.insert_page(*page, positions);
         }
@@ -146,13 +156,13 @@ impl MapLedger {
         let new_open = new.as_ref().and_then(places);
         let new_due = new.as_ref().and_then(|stored| due_entry(&stored.item));
         let old = match new {
-            Some(stored) => self.items.insert(key, stored),
+            Some(stored) => self.items.insert(key, Arc::new(stored)),
             None => self.items.remove(&key),
         };
-        if let Some((queue, position)) = old.as_ref().and_then(places) {
+        if let Some((queue, position)) = old.as_deref().and_then(places) {
             self.open.entry(queue).or_default().remove(&position);
         }
-        if let Some(at) = old.as_ref().and_then(|stored| due_entry(&stored.item)) {
+        if let Some(at) = old.as_deref().and_then(|stored| due_entry(&stored.item)) {
             self.due.remove(&(at, key));
         }
         if let Some((queue, position)) = new_open {

@@ -147,8 +147,8 @@ impl Season {
     pub(super) fn commit(&mut self, id: DecisionId, writes: &[Write]) -> Result<Committed, Fault> {
         let item = |write: &Write| {
             // Histories are long, and no law speaks of their past.
-            let is_needed = !matches!(write.key, Key::History(_));
-            let stored = self.ledger.live(self.now, &write.key).filter(|_| is_needed);
+            let is_needed = !matches!(write.key, Key::History(_) | Key::Verdicts(..));
+            let stored = if is_needed { self.ledger.live(self.now, &write.key) } else { None };
             (write.key, stored.map(|stored| stored.item.clone()))
         };
         let before: Vec<Before> = writes.iter().map(item).collect();
