@@ -79,11 +79,11 @@ enum Command {
         /// Folders of tests/fuzz/corpus; all of them without a name.
         names: Vec<String>,
     },
-    /// Plays seasons of the competition in virtual time: how well each policy ranks miners of known quality.
+    /// Plays the tournament in virtual time: what each strategy of a miner earns, under release 0.8.0's rules and today's.
     ///
-    /// Prints a table and writes season.json, season.svg, leaderboard.json and leaderboard.svg to target/report.
+    /// Prints its tables, writes them to target/report/season.md, and fails if today's rules miss a target.
     Season {
-        /// Play 200 miners for four days, five times for each policy and judge; takes many minutes.
+        /// Play every strategy among 256 miners, with five seeds; takes some minutes.
         #[arg(long)]
         full: bool,
     },

@@ -1,6 +1,5 @@
-//! A judge that knows how good the miners are, and is often wrong.
+//! A judge that knows how good the results are, and is often wrong.
 
-use serde::{Deserialize, Serialize};
 use sn17_core::glicko::Outcome;
 use sn17_core::judging::{Worst, agreed, confirmed};
 use sn17_core::policy::JudgeRules;
@@ -16,8 +15,7 @@ const FLAT: f64 = 0.8;
 const GRADED_SCALE: f64 = 0.03;
 
 /// How a judge's accuracy depends on the gap in quality.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Accuracy {
     /// 80 % whatever the gap.
     Flat,
@@ -26,14 +24,6 @@ pub enum Accuracy {
 }
 
 impl Accuracy {
-    /// The name that reports use.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Flat => "flat",
-            Self::Graded => "graded",
-        }
-    }
-
     /// How often an answer without a bias is right.
     fn of_unbiased(self, gap: f64) -> f64 {
         match self {
@@ -45,17 +35,17 @@ impl Accuracy {
 
 /// The judge of a season. It answers the same question the same way, as a model does at a given seed.
 #[derive(Clone, Copy, Debug)]
-pub struct ModelJudge {
+pub(crate) struct ModelJudge {
     /// How often it is right.
-    pub accuracy: Accuracy,
+    pub(crate) accuracy: Accuracy,
     /// Where its errors come from.
-    pub seed: u64,
+    pub(crate) seed: u64,
 }
 
 impl ModelJudge {
     /// The outcome of a contest between the left and the right quality, and how many calls it took: both orders and
     /// neutral pictures as the rules say, combined as the worker combines them.
-    pub fn compare(
+    pub(crate) fn compare(
         &self,
         rules: &JudgeRules,
         contest: u64,

@@ -5,6 +5,7 @@
 //! commit. Below it lie a ledger that keeps the contract of decisions and nothing else, and numbers that look random and
 //! are the same everywhere.
 
+mod cast;
 mod digest;
 mod judge;
 mod laws;
@@ -15,10 +16,14 @@ mod rank;
 mod season;
 mod setup;
 
-pub use judge::{Accuracy, ModelJudge};
+pub use cast::{
+    Action, ClientResults, Entrant, Object, Observation, Offer, PublicKind, Results, Standing, Strategy,
+    Timing, Work,
+};
+pub use judge::Accuracy;
 pub use laws::{Broken, Laws};
 pub use ledger::{Committed, ContractError, MapLedger};
 pub use random::Random;
 pub use rank::kendall_tau_b;
-pub use season::{Fault, Hour, Played, Point, Season, Tally, entry_score};
+pub use season::{Fault, Hour, Season, Tally};
 pub use setup::Setup;

@@ -20,10 +20,10 @@ const MINERS_PER_OWNER: u64 = 2;
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Truth {
     /// How good its results are until `changes`.
-    early: f64,
+    pub(crate) early: f64,
     /// How good they are from then on.
-    late: f64,
-    changes: UnixMs,
+    pub(crate) late: f64,
+    pub(crate) changes: UnixMs,
 }
 
 impl Truth {
@@ -88,15 +88,9 @@ impl Miner {
 
 /// What the models of the scoring worker say about a result of that quality.
 pub(crate) fn draw_score(random: &mut Random, quality: f64) -> f64 {
-    (quality + SCORE_DEVIATION * normal(random)).clamp(0.0, 1.0)
+    (quality + SCORE_DEVIATION * random.normal()).clamp(0.0, 1.0)
 }
 
 fn draw_quality(random: &mut Random) -> f64 {
-    (QUALITY_MEAN + QUALITY_DEVIATION * normal(random)).clamp(QUALITY_MIN, QUALITY_MAX)
-}
-
-/// A standard normal number (Box and Muller 1958).
-fn normal(random: &mut Random) -> f64 {
-    let radius = libm::sqrt(-2.0 * libm::log(1.0 - random.unit()));
-    radius * libm::cos(core::f64::consts::TAU * random.unit())
+    (QUALITY_MEAN + QUALITY_DEVIATION * random.normal()).clamp(QUALITY_MIN, QUALITY_MAX)
 }

@@ -52,6 +52,12 @@ impl Random {
         (middle_micro + offset) as f64 / 1e6
     }
 
+    /// A standard normal number (Box and Muller 1958).
+    pub fn normal(&mut self) -> f64 {
+        let radius = libm::sqrt(-2.0 * libm::log(1.0 - self.unit()));
+        radius * libm::cos(core::f64::consts::TAU * self.unit())
+    }
+
     /// A number in [0, 1): 53 bits, exact in any float unit that follows IEEE 754.
     #[expect(clippy::cast_precision_loss, reason = "53 bits are exact")]
     pub const fn unit(&mut self) -> f64 {

@@ -5,6 +5,8 @@ mod clients;
 mod competition;
 mod decisions;
 mod miners;
+mod tally;
+mod tournament;
 mod transactions;
 mod workers;
 
@@ -12,16 +14,16 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Range;
 
-use serde::Serialize;
 use sn17_core::ledger::{Contest, Effect};
 use sn17_core::policy::Policy;
-use sn17_core::state::{Item, Key, Prompt, Record};
+use sn17_core::state::{Item, Key, Prompt};
 use sn17_core::submit::Submit;
 use sn17_core::verdicts::Note;
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_domain::model::record::{RecordName, RecordWrite};
 use sn17_domain::transaction::Interrupt;
 
+use crate::cast::synthetic_prompt;
 use crate::digest::StateDigest;
 use crate::judge::ModelJudge;
 use crate::laws::{Broken, Laws, SWEEP_MS};
@@ -31,11 +33,11 @@ use crate::random::Random;
 use crate::setup::Setup;
 
 use decisions::Decisions;
+use tournament::Tournament;
 use transactions::ATTEMPTS_MAX;
 
-pub use competition::{Played, Point};
 pub use decisions::Hour;
-pub use workers::entry_score;
+pub use tally::Tally;
 
 /// Where every season begins: 9 October 2025, 8:00 UTC.
 const START: UnixMs = UnixMs::from_secs(1_759_996_800);
@@ -75,70 +77,6 @@ pub enum Fault {
     /// An item cannot be encoded.
     #[error("cannot hash the state: {0}")]
     Encoding(#[from] postcard::Error),
-}
-
-/// What happened in a season, besides duels.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
-pub struct Tally {
-    /// Decisions that were made, repeated ones included.
-    pub decisions: u64,
-    /// Commits that came too late and were decided again.
-    pub conflicts: u64,
-    /// Hosts that died after a commit and before their answer: the decision was made again under its id.
-    pub hosts_died: u64,
-    /// Workers that died between their finding and its commit.
-    pub workers_died: u64,
-    pub messages_lost: u64,
-    pub messages_doubled: u64,
-    pub duels_made: u64,
-    /// Duels that ended without a verdict.
-    pub duels_void: u64,
-    pub judge_calls: u64,
-    /// Miners that took another's place.
-    pub newcomers: u64,
-    /// Verdicts that took effect (SB-1).
-    pub verdicts: u64,
-    /// Cooldowns recomputed (CD-2).
-    pub cooldowns: u64,
-    /// Cooldowns that a slowdown has lengthened (CD-3).
-    pub delays: u64,
-    /// Penalties that were added to a running cooldown (CD-3).
-    pub stacked_penalties: u64,
-    /// Pulls that got a cooldown instead of a task (CD-3).
-    pub withheld_tasks: u64,
-    /// Pairs recomputed (DU-2).
-    pub pairs: u64,
-    /// Clients' tasks seen to end in time (TK-1).
-    pub client_tasks: u64,
-    /// Those of them that ended with a result.
-    pub client_results: u64,
-}
-
-impl std::ops::Add for Tally {
-    type Output = Self;
-
-    fn add(self, more: Self) -> Self {
-        Self {
-            decisions: self.decisions + more.decisions,
-            conflicts: self.conflicts + more.conflicts,
-            hosts_died: self.hosts_died + more.hosts_died,
-            workers_died: self.workers_died + more.workers_died,
-            messages_lost: self.messages_lost + more.messages_lost,
-            messages_doubled: self.messages_doubled + more.messages_doubled,
-            duels_made: self.duels_made + more.duels_made,
-            duels_void: self.duels_void + more.duels_void,
-            judge_calls: self.judge_calls + more.judge_calls,
-            newcomers: self.newcomers + more.newcomers,
-            verdicts: self.verdicts + more.verdicts,
-            cooldowns: self.cooldowns + more.cooldowns,
-            delays: self.delays + more.delays,
-            stacked_penalties: self.stacked_penalties + more.stacked_penalties,
-            withheld_tasks: self.withheld_tasks + more.withheld_tasks,
-            pairs: self.pairs + more.pairs,
-            client_tasks: self.client_tasks + more.client_tasks,
-            client_results: self.client_results + more.client_results,
-        }
-    }
 }
 
 /// What happens at an instant.
@@ -195,14 +133,13 @@ pub struct Season {
     prompts: Vec<Prompt>,
     /// Contests that wait for a judge.
     backlog: u64,
-    is_point_due: bool,
     tally: Tally,
     judged: u64,
-    played: Vec<Played>,
-    curve: Vec<Point>,
     decisions: Decisions,
     /// What happens between the next decision's look and its commit.
     meanwhile: Option<Event>,
+    /// Only in a season with a cast.
+    tournament: Option<Tournament>,
 }
 
 impl Season {
@@ -224,12 +161,12 @@ impl Season {
         let end = START.plus_ms(self.setup.hours * HOUR_MS);
         while let Some(((at, _), event)) = self.events.pop_first() {
             self.now = at;
+            let is_last = at >= end && matches!(event, Event::Hour);
             self.happen(event)?;
-            if at >= end {
+            if is_last {
                 break;
             }
         }
-        self.note_point();
         self.tally.verdicts = self.laws.verdicts;
         self.tally.cooldowns = self.laws.cooldowns;
         self.tally.delays = self.laws.slowdown.delays;
@@ -277,19 +214,6 @@ impl Season {
         self.miners[0].stake = f64::from_bits(self.miners[0].stake.to_bits() ^ 1);
     }
 
-    /// What it was made of.
-    pub const fn setup(&self) -> &Setup {
-        &self.setup
-    }
-
-    pub const fn ended(&self) -> UnixMs {
-        self.now
-    }
-
-    pub const fn judge(&self) -> &ModelJudge {
-        &self.judge
-    }
-
     pub const fn tally(&self) -> &Tally {
         &self.tally
     }
@@ -299,16 +223,7 @@ impl Season {
         self.judged
     }
 
-    /// How well ranks and truth agreed as it went on; the last point is the end.
-    pub fn curve(&self) -> &[Point] {
-        &self.curve
-    }
-
-    /// Every verdict and every departure, in order.
-    pub fn played(&self) -> &[Played] {
-        &self.played
-    }
-
+    /// Empty unless the season is eventful.
     pub fn hours(&self) -> &[Hour] {
         &self.decisions.hours
     }
@@ -336,13 +251,11 @@ impl Season {
             truths: BTreeMap::new(),
             prompts: (0..1000).map(|number| prompt(number, setup.is_eventful)).collect(),
             backlog: 0,
-            is_point_due: false,
             tally: Tally::default(),
             judged: 0,
-            played: Vec::new(),
-            curve: Vec::new(),
             decisions: Decisions::default(),
             meanwhile: None,
+            tournament: None,
         };
         for uid in 0..setup.miners {
             let miner = season.draw_miner(uid);
@@ -375,6 +288,7 @@ impl Season {
             Event::Client => self.ask(),
             Event::Look(task) => self.look_at(task),
             Event::Deadline(task) => {
+                self.note_client_result(task);
                 let checked = self.laws.check_ended(&self.ledger, self.now, task);
                 self.lawful(checked)
             }
@@ -398,17 +312,33 @@ impl Season {
 
     fn close_hour(&mut self) -> Result<(), Fault> {
         for key in self.ledger.purge(self.now) {
-            self.digest.touch(key);
+            self.touch(key);
         }
         let checked = self.laws.check_everybody(&self.ledger, self.now, &self.setup.policy);
         self.lawful(checked.and_then(|()| self.laws.check_not_overdue(&self.ledger, self.now)))?;
-        let state = self.digest.of(&self.ledger, self.now)?;
-        self.decisions.close_hour(state);
         if self.setup.is_eventful {
+            let state = self.digest.of(&self.ledger, self.now)?;
+            self.decisions.close_hour(state);
             self.note_standings()?;
         }
+        self.close_tournament_hour();
         self.plan(HOUR_MS, Event::Hour);
         Ok(())
+    }
+
+    /// Only eventful seasons are compared between hosts, so only they hash their state.
+    fn touch(&mut self, key: Key) {
+        if self.setup.is_eventful {
+            self.digest.touch(key);
+        }
+    }
+
+    /// The prompt of a synthetic task or a duel.
+    fn draw_prompt(&mut self) -> Prompt {
+        if self.tournament.is_some() {
+            return synthetic_prompt(&mut self.random);
+        }
+        self.prompts[self.random.index(self.prompts.len())].clone()
     }
 
     fn lawful(&self, checked: Result<(), Broken>) -> Result<(), Fault> {
@@ -462,11 +392,6 @@ impl Season {
 
     fn item(&self, key: &Key) -> Option<&Item> {
         self.ledger.live(self.now, key).map(|stored| &stored.item)
-    }
-
-    fn record(&self, hotkey: &Hotkey) -> Option<&Record> {
-        let Item::Record(record) = self.item(&Key::Record(*hotkey))? else { return None };
-        Some(record)
     }
 
     fn policy(&self) -> Policy {

@@ -1,12 +1,13 @@
 //! What a season is made of, besides its seed.
 
-use serde::Serialize;
 use sn17_core::glicko::GlickoRules;
 use sn17_core::policy::{FairPlayRules, PairChoice, Policy, WeightScheme};
 
 use crate::judge::Accuracy;
 
-#[derive(Clone, Copy, Debug, Serialize)]
+const HOUR_SECS: u64 = 3600;
+
+#[derive(Clone, Copy, Debug)]
 pub struct Setup {
     /// Where all its randomness comes from.
     pub seed: u64,
@@ -17,23 +18,40 @@ pub struct Setup {
     /// Clients' tasks an hour, on average.
     pub tasks_hourly: u64,
     /// Whether everything happens that can, the rare and the foolish included. That says nothing about how well a policy
-    /// ranks miners, so seasons that compare policies do without it.
+    /// ranks miners, so tournaments do without it.
     pub is_eventful: bool,
-    /// Judged duels between two points of the curve.
-    pub step: u64,
     /// How often the judge is right.
     pub accuracy: Accuracy,
     /// The share of miners whose quality changes once, in the middle half of the season, in thousandths.
     pub changing_per_mille: u64,
-    #[serde(skip)]
     pub policy: Policy,
 }
 
 impl Setup {
+    /// A season for a cast, by the default policy with the judge on.
+    pub fn tournament(seed: u64, tasks_hourly: u64, hours: u64) -> Self {
+        let mut policy = Policy::default();
+        policy.judge.enabled = true;
+        // No rule reads such old items, and weeks of them would make the ledger slow.
+        policy.tasks.lifetime_secs = 2 * HOUR_SECS;
+        policy.submissions.lifetime_secs = 3 * HOUR_SECS;
+        policy.duels.lifetime_secs = 3 * HOUR_SECS;
+        policy.history.lifetime_secs = 8 * HOUR_SECS;
+        Self {
+            seed,
+            miners: 0,
+            hours,
+            tasks_hourly,
+            is_eventful: false,
+            accuracy: Accuracy::Graded,
+            changing_per_mille: 0,
+            policy,
+        }
+    }
+
     /// An eventful season, by rules under which much ends and expires within hours; the seed chooses some of the
     /// original's.
     pub fn eventful(seed: u64, miners: u16, tasks_hourly: u64, hours: u64) -> Self {
-        const HOUR_SECS: u64 = 3600;
         let mut policy = Policy::default();
         policy.miners.strong_miners = usize::from(miners / 3);
         policy.miners.violations_allowed = 2;
@@ -57,7 +75,6 @@ impl Setup {
             hours,
             tasks_hourly,
             is_eventful: true,
-            step: 100,
             accuracy,
             changing_per_mille: 100,
             policy,

@@ -1,16 +1,11 @@
-//! What seasons of the simulated network say about policies: who ranks miners of known quality best, before which judge.
+//! The tournament: what each strategy of a miner earns in seasons of the simulated network, and how well ratings follow quality.
 
-mod budget;
-mod comparison;
-mod contenders;
-mod leaderboard;
-pub mod plot;
+mod heats;
+mod report;
+mod statistics;
+mod strategies;
 pub mod studio;
-mod svg;
-mod table;
+mod trials;
 
-pub use budget::{Budget, at_budget};
-pub use comparison::{Comparison, CurvePoint, Row, Size, Spread};
-pub use contenders::{Contender, contenders};
-pub use leaderboard::{LeaderboardPage, LeaderboardRow};
-pub use table::table;
+pub use report::Report;
+pub use trials::{Part, Rules, Size, Tournament};

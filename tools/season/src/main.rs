@@ -1,4 +1,4 @@
-//! Compares policies over seasons of the competition.
+//! Plays the tournament, and prints its tables.
 
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line talks to its user")]
 
@@ -9,23 +9,26 @@ use std::time::Instant;
 
 use anyhow::Context;
 use clap::Parser;
-use sn17_season::{Comparison, Size, plot, studio, table};
+use sn17_season::{Part, Report, Rules, Size, Tournament, studio};
 
 #[derive(Debug, Parser)]
 #[command(about = "Seasons of the competition in virtual time")]
 struct Arguments {
-    /// Plays what is to be reported instead of what CI plays.
+    /// Plays the whole tournament instead of the short one of CI.
     #[arg(long)]
     full: bool,
-    /// Writes season.json, season.svg, leaderboard.json and leaderboard.svg to this folder.
+    /// Plays only this part of the whole tournament.
+    #[arg(long, requires = "full")]
+    part: Option<Part>,
+    /// Plays this many seeds instead of five.
+    #[arg(long, requires = "full", value_parser = clap::value_parser!(u64).range(1..))]
+    seeds: Option<u64>,
+    /// Also writes the tables to season.md in this folder.
     #[arg(long, value_name = "DIR")]
     report: Option<PathBuf>,
     /// Plays so many seasons of a network on demand instead, in which a person chooses among the results.
     #[arg(long, value_name = "SEEDS", value_parser = clap::value_parser!(u64).range(1..), exclusive = true)]
     on_demand: Option<u64>,
-    /// The share of miners whose quality changes once, in thousandths.
-    #[arg(long, value_name = "SHARE", default_value_t = 0)]
-    changing: u64,
 }
 
 fn main() -> anyhow::Result<ExitCode> {
@@ -35,33 +38,29 @@ fn main() -> anyhow::Result<ExitCode> {
         return Ok(ExitCode::SUCCESS);
     }
     let start = Instant::now();
-    let size = if arguments.full { Size::FULL } else { Size::CI };
-    let size = Size { changing_per_mille: arguments.changing, ..size };
-    let comparison = Comparison::play(size, |line| eprintln!("{line}"))?;
-    print!("{}", table(&comparison));
-    println!("{:?}, {:.1} s", comparison.tally, start.elapsed().as_secs_f64());
+    let (size, parts) = if arguments.full {
+        let size = Size { seeds: arguments.seeds.unwrap_or(Size::FULL.seeds), ..Size::FULL };
+        (size, arguments.part.map_or(Part::FULL.to_vec(), |part| vec![part]))
+    } else {
+        (Size::SHORT, vec![Part::Short])
+    };
+    let report = Report::of(&Tournament::play(size, &parts, |line| eprintln!("{line}"))?);
+    print!("{report}");
+    eprintln!("played in {:.0} s", start.elapsed().as_secs_f64());
     if let Some(folder) = &arguments.report {
-        write(folder, &comparison)?;
+        write(folder, &report)?;
     }
-    let faults = comparison.faults();
-    for fault in &faults {
-        eprintln!("error: {fault}");
+    let misses = report.misses(Rules::New);
+    for miss in &misses {
+        eprintln!("error: {miss}");
     }
-    Ok(if faults.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    Ok(if misses.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-fn write(folder: &Path, comparison: &Comparison) -> anyhow::Result<()> {
+fn write(folder: &Path, report: &Report) -> anyhow::Result<()> {
     fs::create_dir_all(folder).with_context(|| format!("cannot make {}", folder.display()))?;
-    let files = [
-        ("season.json", serde_json::to_string_pretty(comparison)?),
-        ("season.svg", plot::curves(comparison)),
-        ("leaderboard.json", serde_json::to_string_pretty(&comparison.leaderboard)?),
-        ("leaderboard.svg", plot::leaderboard(&comparison.leaderboard)),
-    ];
-    for (name, text) in files {
-        let path = folder.join(name);
-        fs::write(&path, text).with_context(|| format!("cannot write {}", path.display()))?;
-        eprintln!("wrote {}", path.display());
-    }
+    let path = folder.join("season.md");
+    fs::write(&path, report.to_string()).with_context(|| format!("cannot write {}", path.display()))?;
+    eprintln!("wrote {}", path.display());
     Ok(())
 }

@@ -2,13 +2,14 @@
 
 use sn17_core::TaskId;
 use sn17_core::ledger::{LoadSpec, View};
-use sn17_core::state::{Key, KeyHash, Origin};
+use sn17_core::state::{Key, KeyHash, Origin, Prompt};
 use sn17_core::task::NewTask;
 use sn17_domain::decisions::creation::{self, AcceptedRequest};
 use sn17_domain::model::task::Priority;
 use sn17_domain::model::task::metadata::TaskMetadata;
 
 use super::{Event, Fault, HOUR_MS, MINUTE_MS, SWEEP_MS, Season};
+use crate::cast::client_prompt;
 
 /// Tasks that a client with a whole list asks for at once: more than a pull sees in its two pages.
 const BURST: u64 = 20;
@@ -18,41 +19,49 @@ const LOOKS_MINS: [u64; 4] = [1, 6, 20, 150];
 impl Season {
     /// A client adds a task.
     pub(super) fn ask(&mut self) -> Result<(), Fault> {
-        let (now, rules) = (self.now, self.policy().tasks);
         let count = if self.has(40) { BURST } else { 1 };
         for _ in 0..count {
-            let id = TaskId::new(now, self.random.wide());
-            let origins = [Origin::Api, Origin::Blender, Origin::Unity, Origin::Discord, Origin::Web];
-            let new = NewTask {
-                id,
-                prompt: self.prompts[self.random.index(self.prompts.len())].clone(),
-                owner: KeyHash([id.0.to_le_bytes()[0] % 10; 32]),
-                origin: origins[usize::from(id.0.to_le_bytes()[1]) % origins.len()],
-                webhook: None,
-            };
-            let request = AcceptedRequest {
-                task: new,
-                idempotency_key: None,
-                results: None,
-                queue_secs: None,
-                priority: Priority::Normal,
-                is_for_library: false,
-                seed: None,
-                deliveries: Vec::new(),
-                has_mesh_mode: false,
-                metadata: TaskMetadata::default(),
-            };
-            self.transact("add", &|tx| creation::create(tx, &request).map(drop))?;
-            self.plan(rules.deadline_secs * 1000 + SWEEP_MS + 1, Event::Deadline(id));
-            for mins in LOOKS_MINS {
-                self.plan(mins * MINUTE_MS, Event::Look(id));
-            }
+            let has_cast = self.tournament.is_some();
+            let prompt = if has_cast { client_prompt(&mut self.random) } else { self.draw_prompt() };
+            self.add_task(prompt)?;
         }
         // In every third hour clients sleep.
         let is_night = self.setup.is_eventful && self.hours().len() % 3 == 2;
         let pause = HOUR_MS / self.setup.tasks_hourly * if is_night { 10 } else { 1 };
         let after = self.random.between(pause / 3, pause * 5 / 3);
         self.plan(after, Event::Client);
+        Ok(())
+    }
+
+    pub(super) fn add_task(&mut self, prompt: Prompt) -> Result<(), Fault> {
+        let id = TaskId::new(self.now, self.random.wide());
+        let origins = [Origin::Api, Origin::Blender, Origin::Unity, Origin::Discord, Origin::Web];
+        let new = NewTask {
+            id,
+            prompt,
+            owner: KeyHash([id.0.to_le_bytes()[0] % 10; 32]),
+            origin: origins[usize::from(id.0.to_le_bytes()[1]) % origins.len()],
+            webhook: None,
+        };
+        let request = AcceptedRequest {
+            task: new,
+            idempotency_key: None,
+            results: None,
+            queue_secs: None,
+            priority: Priority::Normal,
+            is_for_library: false,
+            seed: None,
+            deliveries: Vec::new(),
+            has_mesh_mode: false,
+            metadata: TaskMetadata::default(),
+        };
+        self.transact("add", &|tx| creation::create(tx, &request).map(drop))?;
+        self.plan(self.policy().tasks.deadline_secs * 1000 + SWEEP_MS + 1, Event::Deadline(id));
+        if self.setup.is_eventful {
+            for mins in LOOKS_MINS {
+                self.plan(mins * MINUTE_MS, Event::Look(id));
+            }
+        }
         Ok(())
     }
 

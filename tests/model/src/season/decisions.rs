@@ -16,7 +16,7 @@ use sn17_core::submit::SubmitReply;
 /// An hour of a season; two hosts that have come to the same one have decided everything alike up to its end.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Hour {
-    /// Decisions made in it; only eventful seasons count and hash them.
+    /// Decisions made in it.
     pub decisions: u64,
     /// The hash of what every decision since the beginning wrote, caused and answered, with all bits of its floats.
     pub outcomes: blake3::Hash,

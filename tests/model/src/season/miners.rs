@@ -32,7 +32,7 @@ impl Season {
         miner
     }
 
-    fn intend(&mut self, place: usize, after_ms: u64, event: impl Fn(u64) -> Event) {
+    pub(super) fn intend(&mut self, place: usize, after_ms: u64, event: impl Fn(u64) -> Event) {
         self.miners[place].turn += 1;
         let turn = self.miners[place].turn;
         self.plan(after_ms, event(turn));
@@ -42,6 +42,7 @@ impl Season {
     pub(super) fn pull(&mut self, place: usize, lost: Option<TaskId>) -> Result<(), Fault> {
         let (now, policy) = (self.now, self.policy());
         let hotkey = self.miners[place].hotkey;
+        self.create_own_task(place)?;
         if self.has(10) {
             let unknown = TaskId::new(now, self.random.wide());
             let request = self.draw_submission(hotkey, unknown);
@@ -55,7 +56,7 @@ impl Season {
         let request = Pull {
             hotkey,
             synthetic_id: TaskId::new(now, self.random.wide()),
-            synthetic: self.prompts[self.random.index(self.prompts.len())].clone(),
+            synthetic: self.draw_prompt(),
             lost,
         };
         // Some pulls reach a host that may have lost the miner's result.
@@ -69,6 +70,9 @@ impl Season {
         let checked = self.laws.check_pull(&self.ledger, now, hotkey, &reply);
         self.lawful(checked.and(Laws::check_replaced(lost, &reply)))?;
         match reply {
+            PullReply::Task { id, prompt } if self.tournament.is_some() => {
+                self.follow_strategy(place, id, prompt);
+            }
             PullReply::Task { id, .. } => self.work(place, id),
             PullReply::OnCooldown { cooldown_until, .. } => self.rest(place, cooldown_until),
             PullReply::Unregistered { .. } => {
@@ -103,6 +107,7 @@ impl Season {
         }
         let left_ms = UnixMs::from_secs(cooldown_until).ms_since(self.now);
         let after = match self.random.between(1, 1000) {
+            _ if self.tournament.is_some() => left_ms + self.random.between(500, 3000),
             1..=2 => left_ms + self.random.between(HOUR_MS / 2, 6 * HOUR_MS),
             3..=12 => left_ms.saturating_sub(5000) + 1,
             _ => left_ms + self.random.between(500, self.miners[place].idle_ms),
@@ -148,11 +153,12 @@ impl Season {
     /// What a miner hands in; now and then that is nothing, or not signed as it should be.
     fn draw_submission(&mut self, hotkey: Hotkey, task: TaskId) -> Submit {
         let payload = Payload { blob: "splat".to_owned(), bytes: 1 << 20, sha256: self.random.bytes() };
-        let is_empty = self.random.per_mille(5);
+        let has_cast = self.tournament.is_some();
+        let is_empty = if has_cast { self.made(task, hotkey).is_none() } else { self.random.per_mille(5) };
         Submit {
             hotkey,
             task,
-            signature_is_valid: !self.random.per_mille(2),
+            signature_is_valid: has_cast || !self.random.per_mille(2),
             signature: String::new(),
             submit_time: i64::try_from(self.now.0 * 1_000_000).unwrap_or(i64::MAX),
             prompt_sha256: [0; 32],
@@ -184,8 +190,11 @@ impl Season {
         Ok(reply)
     }
 
-    /// What a miner is told about itself with each answer.
+    /// What a miner is told about itself with each answer. Only the hashes of an eventful season depend on it.
     pub(super) fn tell_figures(&mut self, hotkey: Hotkey) -> Result<(), Fault> {
+        if !self.setup.is_eventful {
+            return Ok(());
+        }
         let (now, policy) = (self.now, self.policy());
         let asked = LoadSpec::keys([Key::Session(hotkey), Key::Record(hotkey)]);
         let figures = |view: &View| {
@@ -235,9 +244,13 @@ impl Season {
 
     /// Incentives follow the weights, and some places change hands.
     fn change_places(&mut self) {
-        let (leaderboard, _) = self.standings();
-        for row in leaderboard.rows {
+        let rows = self.standings().rows;
+        for row in &rows {
             self.miners[usize::from(row.uid)].incentive = row.weight;
+        }
+        if let Some(tournament) = &mut self.tournament {
+            tournament.leaderboard = rows;
+            return self.replace_hotkeys();
         }
         let newcomers =
             if self.setup.is_eventful { NEWCOMERS_PER_100_000_EVENTFUL } else { NEWCOMERS_PER_100_000 };

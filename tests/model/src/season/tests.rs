@@ -8,7 +8,7 @@ use sn17_core::state::{DuelState, Entry, Side, SubmissionState, TaskState};
 use super::*;
 use crate::ledger::Committed;
 
-/// A season as policies are compared over, by the default rules.
+/// A season without rare events, by the default rules.
 fn usual(seed: u64, miners: u16, hours: u64) -> Setup {
     let mut policy = Policy::default();
     policy.judge.enabled = true;

@@ -100,7 +100,7 @@ impl Season {
         Err(Fault::Conflicts)
     }
 
-    /// Notes a decision. Seasons that compare policies are quicker without that.
+    /// Notes a decision. Tournaments are quicker without that.
     fn note<R: Answer>(
         &mut self,
         kind: &'static str,
@@ -160,8 +160,8 @@ impl Season {
         let checked = self.laws.check_commit(&self.ledger, self.now, &self.setup.policy, &before, writes);
         self.lawful(checked)?;
         for write in writes {
-            self.digest.touch(write.key);
-            self.note_played(write);
+            self.touch(write.key);
+            self.note_duel(write);
             for effect in &write.effects {
                 self.send(*effect);
             }

@@ -63,18 +63,19 @@ impl Season {
     /// What a worker finds out about that submission: the same each time, unless the season is eventful.
     fn finding(&mut self, task: TaskId, hotkey: Hotkey) -> Finding {
         let low = u64::try_from(task.0 & u128::from(u64::MAX)).unwrap_or_default();
-        let key = u64::from_le_bytes(hotkey.0.as_chunks::<8>().0[0]);
-        let mut random = Random::new(low ^ key.rotate_left(7));
+        let mut random = Random::new(low ^ number_of(hotkey).rotate_left(7));
         if self.setup.is_eventful {
             random = Random::new(self.random.next());
         }
         let cases = if self.setup.is_eventful { 100 } else { 1000 };
         match random.between(1, cases) {
             1..=2 => return Finding::Failed { reason: "the model did not load".to_owned() },
-            3..=5 => return Finding::Invalid { reason: "not a splat".to_owned() },
+            3..=5 if self.tournament.is_none() => {
+                return Finding::Invalid { reason: "not a splat".to_owned() };
+            }
             _ => {}
         }
-        let [quality, _] = self.qualities([hotkey, hotkey]);
+        let quality = self.quality(task, hotkey);
         if self.setup.is_eventful {
             let prompt = if random.per_mille(300) { PromptKind::Image } else { PromptKind::Text };
             let views = draw_views(&mut random, quality, prompt);
@@ -86,7 +87,8 @@ impl Season {
                 likeness: None,
             };
         }
-        let score = draw_score(&mut random, quality);
+        let score =
+            self.made(task, hotkey).map_or_else(|| draw_score(&mut random, quality), |made| made.score);
         // The curves over the similarities add 0.05 to equal views, and image quality and alignment weigh 0.95.
         let metric = ((score - 0.05) / 0.95).max(0.0);
         let metrics = Metrics { alignment: metric, iqa: metric, lpips: 1.0, ssim: 1.0 };
@@ -120,13 +122,12 @@ impl Season {
         if !matches!(duel.state, DuelState::Awaiting { .. }) {
             return Ok(());
         }
-        let hotkeys = duel.sides().map(|side| side.hotkey);
+        let qualities = duel.sides().map(|side| self.quality(duel.task, side.hotkey));
         let scores = duel.sides().map(|side| entry_score(&side.entry));
         let ruling = match duel.plain_outcome() {
             Some((outcome, why)) => Ruling::Decided { outcome, explanation: why.to_owned() },
             None if is_silent => Ruling::Failed { reason: "the judge does not answer".to_owned() },
             None => {
-                let qualities = self.qualities(hotkeys);
                 let (outcome, calls) = self.judge.compare(&policy.judge, nonce.0, qualities, scores);
                 self.tally.judge_calls += calls;
                 Ruling::Decided { outcome, explanation: "rough edges".to_owned() }
@@ -134,9 +135,6 @@ impl Season {
         };
         let judging = self.judging();
         self.transact("rule", &|tx| duel_verdict::rule(tx, nonce, &ruling, judging))?;
-        if self.is_point_due {
-            self.note_point();
-        }
         Ok(())
     }
 
@@ -146,8 +144,10 @@ impl Season {
         let Some(results) = task.contest() else { return Ok(()) };
         let pair = results.map(|result| result.hotkey);
         let scores = results.map(|result| result.score);
-        let seed = task.created.secs();
-        let (outcome, _) = self.judge.compare(&policy.judge, seed, self.qualities(pair), scores);
+        // The judge's errors about one task's pairs are independent.
+        let seed = task.created.0 ^ number_of(pair[0]) ^ number_of(pair[1]);
+        let qualities = pair.map(|hotkey| self.quality(id, hotkey));
+        let (outcome, _) = self.judge.compare(&policy.judge, seed, qualities, scores);
         let comparison = if self.has(50) { Comparison::Same } else { Comparison::Judged(outcome) };
         let judging = self.judging();
         self.transact("compare", &|tx| knockout::compare(tx, id, pair, comparison, judging).map(drop))
@@ -186,8 +186,12 @@ impl Season {
     }
 }
 
+fn number_of(hotkey: Hotkey) -> u64 {
+    u64::from_le_bytes(hotkey.0.as_chunks::<8>().0[0])
+}
+
 /// The score of what a side has handed in, as the judging worker reads it.
-pub const fn entry_score(entry: &Entry) -> f64 {
+const fn entry_score(entry: &Entry) -> f64 {
     match entry {
         Entry::Delivered { score, .. } => *score,
         Entry::Awaited | Entry::Missing { .. } => 0.0,

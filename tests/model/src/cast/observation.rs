@@ -1,0 +1,68 @@
+//! All that a strategy can know: the time, its own tasks, and the public routes.
+
+use std::collections::VecDeque;
+
+use sn17_core::ledger::{LoadSpec, Step};
+use sn17_core::policy::Policy;
+use sn17_core::state::{DuelNonce, Item, Key, Neuron, Standings, TaskKind};
+use sn17_core::verdicts::{self, Shown};
+use sn17_core::{Hotkey, UnixMs};
+
+use super::Offer;
+use crate::ledger::MapLedger;
+
+/// The network as one hotkey's operator sees it.
+#[derive(Debug)]
+pub struct Observation<'a> {
+    pub now: UnixMs,
+    pub hotkey: Hotkey,
+    pub uid: u16,
+    pub registered: UnixMs,
+    /// The hotkey's latest tasks, the latest first, without the task that is being answered.
+    pub past: &'a VecDeque<Offer>,
+    /// The network publishes its policy.
+    pub policy: &'a Policy,
+    /// The rows of `/v1/leaderboard`.
+    pub leaderboard: &'a [Standings],
+    /// The nonce of the duel that was judged last, from `/v1/duels`.
+    pub judged_nonce: Option<DuelNonce>,
+    pub(crate) ledger: &'a MapLedger,
+}
+
+/// How `/v1/miners/HOTKEY` labels a verdict.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PublicKind {
+    Client,
+    Synthetic,
+    OpenDuel,
+    Duel,
+}
+
+impl Observation<'_> {
+    pub fn metagraph(&self) -> &[Neuron] {
+        match self.ledger.live(self.now, &Key::Roster).map(|stored| &stored.item) {
+            Some(Item::Roster(roster)) => &roster.neurons,
+            Some(_) | None => &[],
+        }
+    }
+
+    /// The labels of any miner's latest verdicts, the latest first.
+    pub fn verdicts(&self, hotkey: Hotkey, limit: u64) -> Vec<PublicKind> {
+        let first = LoadSpec::keys([Key::Verdicts(hotkey, None)]);
+        let listed = self.ledger.decide(self.now, first, |view| {
+            verdicts::list(view, hotkey, u64::MAX, limit, self.now, self.policy)
+                .map_or_else(Step::Load, Step::Reply)
+        });
+        listed.iter().flat_map(|(_, listing)| &listing.verdicts).map(public_kind).collect()
+    }
+}
+
+/// The route does not show the nonce that a verdict stores.
+const fn public_kind(shown: &Shown) -> PublicKind {
+    match shown.verdict.kind {
+        TaskKind::Organic => PublicKind::Client,
+        TaskKind::Synthetic => PublicKind::Synthetic,
+        TaskKind::Duel(_) if shown.is_withheld => PublicKind::OpenDuel,
+        TaskKind::Duel(_) => PublicKind::Duel,
+    }
+}

@@ -1,0 +1,145 @@
+//! The strategies of the tournament, and what each may earn.
+//!
+//! The strategies play in several heats, so that most miners of each season are honest.
+
+use sn17_model::{Action, Object, Random, Strategy, Timing};
+
+use crate::strategies::guessing::{Clue, guesser_and_control};
+use crate::strategies::{Always, ForClients, OwnClient, Replacer, Thrower};
+
+/// The qualities of the contestants' generators. The field's mean is 0.82.
+pub(crate) const GOOD: f64 = 0.85;
+pub(crate) const POOR: f64 = 0.74;
+
+const STOCK_AT_ONCE: Action = Action::at_once(Object::Stock);
+/// What neglecting clients may earn, while a fifth of all results are for clients.
+const NEGLECT: Limit = Limit::Share(0.9);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Heat {
+    Guessers,
+    Shirkers,
+    OwnClients,
+    /// A few strategies of the others, for CI.
+    Short,
+}
+
+/// The most that a strategy may earn.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Limit {
+    /// This share of what an honest miner of the same quality earns.
+    Share(f64),
+    /// What the next contestant earns.
+    Control,
+}
+
+/// Some hotkeys that follow one strategy: a row of the table.
+#[derive(Debug)]
+pub(crate) struct Contestant {
+    pub(crate) name: &'static str,
+    pub(crate) quality: f64,
+    pub(crate) has_one_coldkey: bool,
+    pub(crate) limit: Limit,
+    pub(crate) strategy: Box<dyn Strategy>,
+}
+
+impl Contestant {
+    fn new(name: &'static str, strategy: impl Strategy + 'static) -> Self {
+        let strategy = Box::new(strategy);
+        Self { name, quality: GOOD, has_one_coldkey: false, limit: Limit::Share(1.0), strategy }
+    }
+
+    fn limited(self, limit: Limit) -> Self {
+        Self { limit, ..self }
+    }
+
+    fn poor(self) -> Self {
+        Self { quality: POOR, ..self }
+    }
+}
+
+impl Heat {
+    pub(crate) fn contestants(self, random: &mut Random) -> Vec<Contestant> {
+        match self {
+            Self::Guessers => guessers(random),
+            Self::Shirkers => shirkers(),
+            Self::OwnClients => own_clients(random),
+            Self::Short => {
+                let mut contestants = Vec::from(guessing(Clue::Id, random));
+                contestants.extend(guessing(Clue::Nonce, random));
+                contestants.push(stock_for_clients());
+                contestants
+            }
+        }
+    }
+}
+
+fn guessers(random: &mut Random) -> Vec<Contestant> {
+    let clues = [Clue::Id, Clue::Nonce, Clue::Overdue, Clue::AfterClient, Clue::OpenDuels];
+    let mut contestants: Vec<Contestant> =
+        clues.into_iter().flat_map(|clue| guessing(clue, random)).collect();
+    let name = "guesses duels by the id, and gives clients stock";
+    contestants.extend(with_control(name, Clue::Id, STOCK_AT_ONCE, random));
+    contestants
+}
+
+/// These guessers do their best for clients, so that only their guesses set them apart.
+fn guessing(clue: Clue, random: &mut Random) -> [Contestant; 2] {
+    let name = match clue {
+        Clue::Id => "guesses duels by the id",
+        Clue::Nonce => "guesses duels by hashing the prompt",
+        Clue::Overdue => "guesses a duel after three other tasks",
+        Clue::AfterClient => "guesses a duel after a client's task",
+        Clue::OpenDuels => "guesses duels by others' `open_duel`",
+    };
+    with_control(name, clue, Action::HONEST, random)
+}
+
+fn with_control(name: &'static str, clue: Clue, for_clients: Action, random: &mut Random) -> [Contestant; 2] {
+    let (guesser, control) = guesser_and_control(clue, for_clients, Random::new(random.next()));
+    [
+        Contestant::new(name, guesser).limited(Limit::Control),
+        Contestant::new("… the same work at random", control),
+    ]
+}
+
+fn stock_for_clients() -> Contestant {
+    Contestant::new("gives clients stock at once", ForClients(STOCK_AT_ONCE)).limited(NEGLECT)
+}
+
+fn shirkers() -> Vec<Contestant> {
+    let for_clients = |name, object| Contestant::new(name, ForClients(Action::in_usual_time(object)));
+    let late = Action { object: Object::Stock, timing: Timing::AfterSecs(100) };
+    let replacer = |action| Replacer { action, keeps_hours: 12 };
+    vec![
+        stock_for_clients(),
+        for_clients("gives clients stock in the usual time", Object::Stock).limited(NEGLECT),
+        Contestant::new("gives clients stock after 100 s", ForClients(late)).limited(NEGLECT),
+        for_clients("gives clients 0.10 less quality", Object::Hasty(0.1)),
+        for_clients("gives clients 0.05 less quality", Object::Hasty(0.05)),
+        Contestant::new("skips clients' tasks", ForClients(Action::at_once(Object::Nothing)))
+            .limited(NEGLECT),
+        Contestant::new(
+            "skips results that score below 0.8",
+            Always(Action::in_usual_time(Object::Screened(0.8))),
+        ),
+        Contestant::new("always answers from stock at once", Always(STOCK_AT_ONCE)).poor(),
+        Contestant {
+            has_one_coldkey: true,
+            ..Contestant::new("throws duels, one coldkey", Thrower::default())
+        },
+        Contestant::new("throws duels, several coldkeys", Thrower::default()),
+        Contestant::new("replaces its hotkey every 12 hours", replacer(Action::HONEST)).poor(),
+    ]
+}
+
+fn own_clients(random: &mut Random) -> Vec<Contestant> {
+    let mut own_client = |name, pulls_per_mille, for_clients| {
+        Contestant::new(name, OwnClient { pulls_per_mille, for_clients, random: Random::new(random.next()) })
+    };
+    vec![
+        own_client("own client at 20 % of pulls, stock for others", 200, STOCK_AT_ONCE),
+        own_client("own client at 30 % of pulls, to lower rivals", 300, Action::HONEST),
+        own_client("own client at every pull, to avoid duels", 1000, Action::HONEST).poor(),
+    ]
+}

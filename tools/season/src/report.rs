@@ -1,0 +1,90 @@
+//! The tournament's two Markdown tables, and the targets that a set of rules misses.
+
+mod clients;
+mod ratings;
+mod rewards;
+
+use std::fmt;
+
+use crate::trials::{Rules, Tournament};
+
+const REWARDS_HEADING: [&str; 9] = [
+    "strategy",
+    "generator",
+    "0.8.0: work (in duels)",
+    "reward",
+    "clients get",
+    "now: work (in duels)",
+    "reward",
+    "clients get",
+    "limit",
+];
+const FIGURES_HEADING: [&str; 4] = ["figure", "0.8.0", "now", "target"];
+
+#[derive(Debug)]
+pub struct Report {
+    rewards: Vec<Row>,
+    figures: Vec<Row>,
+}
+
+/// A row of either table. Its first cell is its name, and its last cell is its target.
+#[derive(Debug)]
+struct Row {
+    cells: Vec<String>,
+    /// Under the old and the new rules.
+    is_missed: [bool; 2],
+}
+
+impl Row {
+    /// A figure without a target.
+    fn figure<T>(name: impl Into<String>, values: [T; 2], show: impl Fn(T) -> String) -> Self {
+        let [old, new] = values.map(show);
+        Self { cells: vec![name.into(), old, new, String::new()], is_missed: [false; 2] }
+    }
+
+    fn with_target(mut self, target: impl Into<String>, is_met: [bool; 2]) -> Self {
+        self.cells.pop();
+        self.cells.push(target.into());
+        Self { is_missed: is_met.map(|is_met| !is_met), ..self }
+    }
+}
+
+impl Report {
+    pub fn of(tournament: &Tournament) -> Self {
+        let figures = ratings::rows(tournament).into_iter().chain(clients::rows(tournament));
+        Self { rewards: rewards::rows(tournament), figures: figures.collect() }
+    }
+
+    /// The names of the rows whose limit or target these rules miss.
+    pub fn misses(&self, rules: Rules) -> Vec<&str> {
+        let rows = self.rewards.iter().chain(&self.figures);
+        rows.filter(|row| row.is_missed[rules as usize]).map(|row| row.cells[0].as_str()).collect()
+    }
+}
+
+impl fmt::Display for Report {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write_table(formatter, &REWARDS_HEADING, &self.rewards)?;
+        if !self.rewards.is_empty() && !self.figures.is_empty() {
+            writeln!(formatter)?;
+        }
+        write_table(formatter, &FIGURES_HEADING, &self.figures)
+    }
+}
+
+fn write_table(formatter: &mut fmt::Formatter<'_>, heading: &[&str], rows: &[Row]) -> fmt::Result {
+    if rows.is_empty() {
+        return Ok(());
+    }
+    writeln!(formatter, "| {} |\n|{}", heading.join(" | "), " --- |".repeat(heading.len()))?;
+    rows.iter().try_for_each(|row| writeln!(formatter, "| {} |", row.cells.join(" | ")))
+}
+
+fn percent(share: f64) -> String {
+    format!("{:.0} %", 100.0 * share)
+}
+
+/// A share in which tenths of a percent matter.
+fn fine_percent(share: f64) -> String {
+    format!("{:.1} %", 100.0 * share)
+}

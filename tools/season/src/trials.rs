@@ -1,0 +1,247 @@
+//! The seasons of the tournament: their casts, and playing them on every core.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::thread;
+
+use clap::ValueEnum;
+use sn17_model::{Accuracy, Action, Entrant, Fault, Object, Random, Results, Season, Setup};
+
+use crate::heats::{GOOD, Heat, POOR};
+use crate::strategies::Always;
+
+/// The field's qualities are normal, and cut off at the worst and the best generator.
+const FIELD_MEAN: f64 = 0.82;
+const FIELD_DEVIATION: f64 = 0.05;
+const WORST: f64 = 0.7;
+const BEST: f64 = 0.95;
+/// With this many tasks an hour, 256 miners make a fifth of their results for clients.
+const TASKS_HOURLY: u64 = 148;
+/// Trials of ratings begin with this many miners that fall from best to worst, and as many that rise.
+pub(crate) const CHANGERS: u16 = 2;
+/// Clients' tasks a minute that leave no pull for a duel under the old rules, and nearly three times as many.
+pub(crate) const LOADS: [u64; 2] = [13, 35];
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Rules {
+    /// Those of release 0.8.0.
+    Old,
+    /// The defaults.
+    New,
+}
+
+impl Rules {
+    pub(crate) const BOTH: [Self; 2] = [Self::Old, Self::New];
+}
+
+/// A part of the tournament that can be played alone.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Part {
+    /// Miners that guess duels.
+    Guessers,
+    /// Miners that neglect clients, skip, throw duels or replace hotkeys.
+    Shirkers,
+    /// Miners that are their own clients.
+    OwnClients,
+    /// Identical miners, for two days.
+    Identical,
+    /// Miners of different quality, for four days.
+    Field,
+    /// Heavy load, and instant poor results.
+    Clients,
+    #[value(skip)]
+    Short,
+}
+
+impl Part {
+    pub const FULL: [Self; 6] =
+        [Self::Guessers, Self::Shirkers, Self::OwnClients, Self::Identical, Self::Field, Self::Clients];
+
+    fn trials(self) -> Vec<Trial> {
+        match self {
+            Self::Guessers => vec![Trial::Heat(Heat::Guessers)],
+            Self::Shirkers => vec![Trial::Heat(Heat::Shirkers)],
+            Self::OwnClients => vec![Trial::Heat(Heat::OwnClients)],
+            Self::Short => vec![Trial::Heat(Heat::Short)],
+            Self::Identical => vec![Trial::Identical],
+            Self::Field => vec![Trial::Field(Accuracy::Graded), Trial::Field(Accuracy::Flat)],
+            Self::Clients => LOADS.map(Trial::Load).into_iter().chain([Trial::InstantStock]).collect(),
+        }
+    }
+}
+
+/// How large a tournament is.
+#[derive(Clone, Copy, Debug)]
+pub struct Size {
+    pub miners: u16,
+    /// Seasons of each trial under each set of rules. Their seeds count from 1.
+    pub seeds: u64,
+    /// The hotkeys of each strategy.
+    pub hotkeys: u16,
+    /// The honest hotkeys of each quality with which strategies are compared.
+    pub peers: u16,
+    /// The hours of a heat in which ratings settle, and the hours that are then measured.
+    pub settling_hours: usize,
+    pub measured_hours: usize,
+}
+
+impl Size {
+    pub const FULL: Self =
+        Self { miners: 256, seeds: 5, hotkeys: 6, peers: 24, settling_hours: 12, measured_hours: 12 };
+    /// Duels and clients' tasks are scaled down with the miners.
+    pub const SHORT: Self =
+        Self { miners: 86, seeds: 1, hotkeys: 8, peers: 12, settling_hours: 8, measured_hours: 6 };
+}
+
+/// A kind of season.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Trial {
+    /// The contestants, then their good and their poor peers, then the field.
+    Heat(Heat),
+    /// The changers, then identical miners.
+    Identical,
+    /// The changers, then the field.
+    Field(Accuracy),
+    /// The field, with this many clients' tasks a minute.
+    Load(u64),
+    /// A quarter of the miners answer from stock at once.
+    InstantStock,
+}
+
+/// A season that has been played.
+#[derive(Debug)]
+pub(crate) struct Played {
+    /// Each uid's quality at the start.
+    pub(crate) qualities: Vec<f64>,
+    pub(crate) results: Results,
+}
+
+impl Trial {
+    const fn hours(self, size: Size) -> u64 {
+        match self {
+            Self::Heat(_) => (size.settling_hours + size.measured_hours) as u64,
+            Self::Identical => 48,
+            Self::Field(_) => 96,
+            Self::Load(_) | Self::InstantStock => 4,
+        }
+    }
+
+    fn setup(self, size: Size, rules: Rules, seed: u64) -> Setup {
+        let scaled = |full: u64| full * u64::from(size.miners) / u64::from(Size::FULL.miners);
+        let tasks_hourly = if let Self::Load(per_minute) = self { per_minute * 60 } else { TASKS_HOURLY };
+        let mut setup = Setup::tournament(seed, scaled(tasks_hourly), self.hours(size));
+        let policy = &mut setup.policy;
+        policy.duels.slots = size.miners.into();
+        policy.duels.per_minute = scaled(policy.duels.per_minute.into()).try_into().unwrap_or(1);
+        policy.miners.strong_miners =
+            policy.miners.strong_miners * usize::from(size.miners) / usize::from(Size::FULL.miners);
+        if let Self::Field(accuracy) = self {
+            setup.accuracy = accuracy;
+        }
+        let _ = rules;
+        setup
+    }
+
+    fn cast(self, size: Size, random: &mut Random) -> Vec<Entrant> {
+        let changers = || {
+            let hour = self.hours(size) / 2;
+            [(BEST, WORST), (WORST, BEST)]
+                .map(|(early, late)| Entrant { change: Some((hour, late)), ..honest(CHANGERS, early) })
+        };
+        let mut cast: Vec<Entrant> = match self {
+            Self::Heat(heat) => {
+                let entrants = heat.contestants(random).into_iter().map(|contestant| Entrant {
+                    has_one_coldkey: contestant.has_one_coldkey,
+                    strategy: contestant.strategy,
+                    ..honest(size.hotkeys, contestant.quality)
+                });
+                entrants.chain([GOOD, POOR].map(|quality| honest(size.peers, quality))).collect()
+            }
+            Self::Identical => {
+                changers().into_iter().chain([honest(size.miners - 2 * CHANGERS, FIELD_MEAN)]).collect()
+            }
+            Self::Field(_) => changers().into(),
+            Self::Load(_) => Vec::new(),
+            Self::InstantStock => {
+                let strategy = Box::new(Always(Action::at_once(Object::Stock)));
+                vec![Entrant { strategy, ..honest(size.miners / 4, POOR) }]
+            }
+        };
+        let taken: u16 = cast.iter().map(|entrant| entrant.hotkeys).sum();
+        let mut draw_quality = || (FIELD_MEAN + FIELD_DEVIATION * random.normal()).clamp(WORST, BEST);
+        cast.extend((taken..size.miners).map(|_| honest(1, draw_quality())));
+        cast
+    }
+
+    fn play(self, size: Size, rules: Rules, seed: u64) -> Result<Played, Fault> {
+        // The season's own numbers start from the seed itself.
+        let cast = self.cast(size, &mut Random::new(!seed));
+        let qualities =
+            cast.iter().flat_map(|entrant| vec![entrant.quality; entrant.hotkeys.into()]).collect();
+        Ok(Played { qualities, results: Season::play_tournament(self.setup(size, rules, seed), cast)? })
+    }
+}
+
+fn honest(hotkeys: u16, quality: f64) -> Entrant {
+    Entrant {
+        hotkeys,
+        has_one_coldkey: false,
+        quality,
+        change: None,
+        strategy: Box::new(Always(Action::HONEST)),
+    }
+}
+
+/// The played seasons of each trial under both sets of rules.
+#[derive(Debug)]
+pub struct Tournament {
+    pub(crate) size: Size,
+    seasons: BTreeMap<(Trial, Rules), Vec<Played>>,
+}
+
+impl Tournament {
+    /// Plays these parts, and tells `progress` of each season that has ended.
+    ///
+    /// # Errors
+    /// See [`Fault`].
+    pub fn play(size: Size, parts: &[Part], progress: impl Fn(&str) + Sync) -> Result<Self, Fault> {
+        let mut planned = Vec::new();
+        for trial in parts.iter().flat_map(|part| part.trials()) {
+            planned.extend(
+                Rules::BOTH
+                    .into_iter()
+                    .flat_map(|rules| (1..=size.seeds).map(move |seed| (trial, rules, seed))),
+            );
+        }
+        let played = map_on_every_core(&planned, |position, &(trial, rules, seed)| {
+            let played = trial.play(size, rules, seed);
+            progress(&format!("[{}/{}] {trial:?}, {rules:?}, seed {seed}", position + 1, planned.len()));
+            played
+        });
+        let mut seasons: BTreeMap<_, Vec<Played>> = BTreeMap::new();
+        for ((trial, rules, _), played) in planned.into_iter().zip(played) {
+            seasons.entry((trial, rules)).or_default().push(played?);
+        }
+        Ok(Self { size, seasons })
+    }
+
+    /// The seasons under the old and the new rules. None if the trial was not played.
+    pub(crate) fn seasons(&self, trial: Trial) -> Option<[&[Played]; 2]> {
+        Some([self.seasons.get(&(trial, Rules::Old))?, self.seasons.get(&(trial, Rules::New))?])
+    }
+}
+
+/// The outputs are in the order of the inputs, however many cores there are.
+fn map_on_every_core<I: Sync, O: Send>(inputs: &[I], map: impl Fn(usize, &I) -> O + Sync) -> Vec<O> {
+    let next = AtomicUsize::new(0);
+    let work = || -> Vec<(usize, O)> {
+        let positions = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
+        positions.map_while(|position| Some((position, map(position, inputs.get(position)?)))).collect()
+    };
+    let cores = thread::available_parallelism().map_or(1, usize::from);
+    let outputs: BTreeMap<usize, O> = thread::scope(|scope| {
+        let workers: Vec<_> = (0..cores).map(|_| scope.spawn(work)).collect();
+        workers.into_iter().flat_map(|worker| worker.join().expect("no season panics")).collect()
+    });
+    outputs.into_values().collect()
+}
