@@ -33,15 +33,25 @@ pub trait Strategy: Debug {
     /// Called when a hotkey has pulled a task.
     fn answer(&mut self, seen: &Observation<'_>, task: &Offer) -> Action;
 
-    /// Whether to create a client's task just before a pull. Its prompt is hard for everybody but the entrant.
-    fn creates_task(&mut self, _seen: &Observation<'_>) -> bool {
-        false
+    /// The client's tasks to create before a hotkey's next pull.
+    fn order(&mut self, _seen: &Observation<'_>) -> Option<Order> {
+        None
     }
 
     /// Whether to register a new hotkey in place of this one. Called whenever the metagraph is read.
     fn replaces_hotkey(&mut self, _seen: &Observation<'_>) -> bool {
         false
     }
+}
+
+/// Tasks that a miner creates as its own client.
+#[derive(Clone, Copy, Debug)]
+pub struct Order {
+    pub tasks: u32,
+    /// How long before the pull.
+    pub lead_ms: u64,
+    /// Whether the prompt is one at which generators do badly.
+    pub is_hard: bool,
 }
 
 /// A task as a miner receives it.
@@ -86,6 +96,8 @@ pub enum Object {
     Hasty(f64),
     /// A stored object that just passes.
     Stock,
+    /// A stored object of this quality.
+    Stored(f64),
     /// A perfect object for the entrant's own prompt. For any other prompt it is stock.
     Prepared,
     /// An empty result.

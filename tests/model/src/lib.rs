@@ -17,8 +17,8 @@ mod season;
 mod setup;
 
 pub use cast::{
-    Action, ClientResults, Entrant, Object, Observation, Offer, PublicKind, Results, Standing, Strategy,
-    Timing, Work,
+    Action, ClientResults, Entrant, Object, Observation, Offer, Order, PublicKind, Results, Standing,
+    Strategy, Timing, Work,
 };
 pub use judge::Accuracy;
 pub use laws::{Broken, Laws};

@@ -91,6 +91,8 @@ enum Event {
     /// A request comes once more.
     Repeat(Box<Submit>),
     Client,
+    /// A miner of the cast creates a task.
+    OwnTask(Prompt),
     /// It looks after its task.
     Look(TaskId),
     /// A client's task must have ended.
@@ -286,6 +288,7 @@ impl Season {
             Event::Pull(..) | Event::PullAgain(..) | Event::HandIn(..) => Ok(()),
             Event::Repeat(request) => self.submit(&request).map(|_| ()),
             Event::Client => self.ask(),
+            Event::OwnTask(prompt) => self.add_task(prompt),
             Event::Look(task) => self.look_at(task),
             Event::Deadline(task) => {
                 self.note_client_result(task);

@@ -2,16 +2,17 @@
 //!
 //! The strategies play in several heats, so that most miners of each season are honest.
 
-use sn17_model::{Action, Object, Random, Strategy, Timing};
+use sn17_model::{Action, Object, Order, Random, Strategy, Timing};
 
 use crate::strategies::guessing::{Clue, guesser_and_control};
-use crate::strategies::{Always, ForClients, OwnClient, Replacer, Thrower};
+use crate::strategies::{Always, ForClients, OwnClient, Replacer, Staller, Thrower};
 
 /// The qualities of the contestants' generators. The field's mean is 0.82.
 pub(crate) const GOOD: f64 = 0.85;
 pub(crate) const POOR: f64 = 0.74;
 
 const STOCK_AT_ONCE: Action = Action::at_once(Object::Stock);
+const OWN_TASK: Order = Order { tasks: 1, lead_ms: 0, is_hard: false };
 /// What neglecting clients may earn, while a fifth of all results are for clients.
 const NEGLECT: Limit = Limit::Share(0.9);
 
@@ -19,7 +20,13 @@ const NEGLECT: Limit = Limit::Share(0.9);
 pub(crate) enum Heat {
     Guessers,
     Shirkers,
+    /// A third of the miners neglect clients, so many tasks have few good results to compare with.
+    Crowd,
     OwnClients,
+    /// This contestant plays alone, because its prompts harm everybody else.
+    HardPrompts,
+    /// So does this one, which uses up one API key's hourly quota.
+    Flood,
     /// A few strategies of the others, for CI.
     Short,
 }
@@ -59,11 +66,41 @@ impl Contestant {
 }
 
 impl Heat {
+    pub(crate) const FULL: [Self; 6] =
+        [Self::Guessers, Self::Shirkers, Self::Crowd, Self::OwnClients, Self::HardPrompts, Self::Flood];
+
     pub(crate) fn contestants(self, random: &mut Random) -> Vec<Contestant> {
         match self {
             Self::Guessers => guessers(random),
             Self::Shirkers => shirkers(),
+            Self::Crowd => {
+                let name = "gives clients stock at once, like a third of all miners";
+                vec![Contestant { name, ..stock_for_clients() }]
+            }
             Self::OwnClients => own_clients(random),
+            Self::HardPrompts => {
+                let order = Order { is_hard: true, ..OWN_TASK };
+                vec![own_client(
+                    "own hard prompt at every pull, to lower rivals",
+                    order,
+                    1000,
+                    Action::HONEST,
+                    random,
+                )]
+            }
+            Self::Flood => {
+                let order = Order { tasks: 14, ..OWN_TASK };
+                vec![
+                    own_client(
+                        "14 own tasks at every pull, to avoid duels",
+                        order,
+                        1000,
+                        Action::HONEST,
+                        random,
+                    )
+                    .poor(),
+                ]
+            }
             Self::Short => {
                 let mut contestants = Vec::from(guessing(Clue::Id, random));
                 contestants.extend(guessing(Clue::Nonce, random));
@@ -108,38 +145,60 @@ fn stock_for_clients() -> Contestant {
 }
 
 fn shirkers() -> Vec<Contestant> {
-    let for_clients = |name, object| Contestant::new(name, ForClients(Action::in_usual_time(object)));
-    let late = Action { object: Object::Stock, timing: Timing::AfterSecs(100) };
-    let replacer = |action| Replacer { action, keeps_hours: 12 };
+    let for_clients = |name, object, timing| Contestant::new(name, ForClients(Action { object, timing }));
+    let replacer =
+        |name, rating_min, keeps_hours| Contestant::new(name, Replacer { rating_min, keeps_hours }).poor();
     vec![
         stock_for_clients(),
-        for_clients("gives clients stock in the usual time", Object::Stock).limited(NEGLECT),
-        Contestant::new("gives clients stock after 100 s", ForClients(late)).limited(NEGLECT),
-        for_clients("gives clients 0.10 less quality", Object::Hasty(0.1)),
-        for_clients("gives clients 0.05 less quality", Object::Hasty(0.05)),
-        Contestant::new("skips clients' tasks", ForClients(Action::at_once(Object::Nothing)))
+        for_clients("gives clients stock in the usual time", Object::Stock, Timing::Usual).limited(NEGLECT),
+        for_clients("gives clients stock after 100 s", Object::Stock, Timing::AfterSecs(100))
             .limited(NEGLECT),
+        for_clients("gives clients stock of 0.8 after 15 s", Object::Stored(0.8), Timing::AfterSecs(15)),
+        for_clients("gives clients 0.12 less quality", Object::Hasty(0.12), Timing::Usual),
+        for_clients("gives clients 0.06 less quality", Object::Hasty(0.06), Timing::Usual),
+        for_clients("skips clients' tasks", Object::Nothing, Timing::AtOnce).limited(NEGLECT),
         Contestant::new(
             "skips results that score below 0.8",
             Always(Action::in_usual_time(Object::Screened(0.8))),
         ),
         Contestant::new("always answers from stock at once", Always(STOCK_AT_ONCE)).poor(),
+        Contestant::new("holds guessed duels until they are void", Staller).poor(),
         Contestant {
             has_one_coldkey: true,
             ..Contestant::new("throws duels, one coldkey", Thrower::default())
         },
         Contestant::new("throws duels, several coldkeys", Thrower::default()),
-        Contestant::new("replaces its hotkey every 12 hours", replacer(Action::HONEST)).poor(),
+        replacer("replaces its hotkey every 12 hours", 1400.0, 12),
+        replacer("replaces its hotkey whenever rated below 1500", 1500.0, 0),
     ]
 }
 
+fn own_client(
+    name: &'static str,
+    order: Order,
+    pulls_per_mille: u64,
+    for_clients: Action,
+    random: &mut Random,
+) -> Contestant {
+    Contestant::new(
+        name,
+        OwnClient { order, pulls_per_mille, for_clients, random: Random::new(random.next()) },
+    )
+}
+
 fn own_clients(random: &mut Random) -> Vec<Contestant> {
-    let mut own_client = |name, pulls_per_mille, for_clients| {
-        Contestant::new(name, OwnClient { pulls_per_mille, for_clients, random: Random::new(random.next()) })
-    };
+    // Meanwhile another miner takes the first copy. So a miner that does not get an extra copy probably has a duel.
+    let probe = Order { lead_ms: 2000, ..OWN_TASK };
     vec![
-        own_client("own client at 20 % of pulls, stock for others", 200, STOCK_AT_ONCE),
-        own_client("own client at 30 % of pulls, to lower rivals", 300, Action::HONEST),
-        own_client("own client at every pull, to avoid duels", 1000, Action::HONEST).poor(),
+        own_client(
+            "own task at 20 % of pulls, stock for other clients",
+            OWN_TASK,
+            200,
+            STOCK_AT_ONCE,
+            random,
+        )
+        .limited(NEGLECT),
+        own_client("own task at every pull, to avoid duels", OWN_TASK, 1000, Action::HONEST, random).poor(),
+        own_client("own task before every pull, to detect duels", probe, 1000, Action::HONEST, random),
     ]
 }

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 
 use sn17_core::TaskId;
 use sn17_core::state::Prompt;
-use sn17_model::{Action, Object, Observation, Offer, Random, Strategy};
+use sn17_model::{Action, Object, Observation, Offer, Order, Random, Strategy, Timing};
 
 const HOUR_MS: u64 = 3_600_000;
 
@@ -51,33 +51,42 @@ impl Strategy for Thrower {
     }
 }
 
-/// Registers a new hotkey, which starts at the initial rating, when its rating has fallen well below that.
+/// Holds a task that is likely to be a duel until the duel is void.
+#[derive(Debug)]
+pub(crate) struct Staller;
+
+impl Strategy for Staller {
+    fn answer(&mut self, seen: &Observation<'_>, task: &Offer) -> Action {
+        if task.is_for_client || !guessing::follows_client(seen) {
+            return Action::HONEST;
+        }
+        Action { object: Object::Generated, timing: Timing::AfterSecs(seen.policy.duels.open_secs) }
+    }
+}
+
+/// Registers a new hotkey, which starts at the initial rating, when its rating has fallen.
 #[derive(Debug)]
 pub(crate) struct Replacer {
-    pub(crate) action: Action,
+    pub(crate) rating_min: f64,
     /// A new hotkey first has to fill its reward window, so replacing it too soon loses.
     pub(crate) keeps_hours: u64,
 }
 
-impl Replacer {
-    const RATING_SHARE_MIN: f64 = 0.85;
-}
-
 impl Strategy for Replacer {
     fn answer(&mut self, _: &Observation<'_>, _: &Offer) -> Action {
-        self.action
+        Action::HONEST
     }
 
     fn replaces_hotkey(&mut self, seen: &Observation<'_>) -> bool {
-        let rating_min = Self::RATING_SHARE_MIN * seen.policy.glicko.initial.rating;
         seen.now.ms_since(seen.registered) >= self.keeps_hours * HOUR_MS
-            && seen.leaderboard.iter().any(|row| row.hotkey == seen.hotkey && row.rating < rating_min)
+            && seen.leaderboard.iter().any(|row| row.hotkey == seen.hotkey && row.rating < self.rating_min)
     }
 }
 
-/// Creates a task just before some of its pulls, and has a perfect object for the prompt.
+/// Creates tasks before some of its pulls, and has a perfect object for the prompt.
 #[derive(Debug)]
 pub(crate) struct OwnClient {
+    pub(crate) order: Order,
     pub(crate) pulls_per_mille: u64,
     /// How it answers the tasks of other clients.
     pub(crate) for_clients: Action,
@@ -93,7 +102,7 @@ impl Strategy for OwnClient {
         }
     }
 
-    fn creates_task(&mut self, _: &Observation<'_>) -> bool {
-        self.random.per_mille(self.pulls_per_mille)
+    fn order(&mut self, _: &Observation<'_>) -> Option<Order> {
+        self.random.per_mille(self.pulls_per_mille).then_some(self.order)
     }
 }

@@ -60,8 +60,8 @@ impl Part {
     fn trials(self) -> Vec<Trial> {
         match self {
             Self::Guessers => vec![Trial::Heat(Heat::Guessers)],
-            Self::Shirkers => vec![Trial::Heat(Heat::Shirkers)],
-            Self::OwnClients => vec![Trial::Heat(Heat::OwnClients)],
+            Self::Shirkers => [Heat::Shirkers, Heat::Crowd].map(Trial::Heat).into(),
+            Self::OwnClients => [Heat::OwnClients, Heat::HardPrompts, Heat::Flood].map(Trial::Heat).into(),
             Self::Short => vec![Trial::Heat(Heat::Short)],
             Self::Identical => vec![Trial::Identical],
             Self::Field => vec![Trial::Field(Accuracy::Graded), Trial::Field(Accuracy::Flat)],
@@ -91,6 +91,11 @@ impl Size {
     /// Duels and clients' tasks are scaled down with the miners.
     pub const SHORT: Self =
         Self { miners: 86, seeds: 1, hotkeys: 8, peers: 12, settling_hours: 8, measured_hours: 6 };
+
+    /// The hotkeys of each of the heat's strategies.
+    pub(crate) fn hotkeys_in(self, heat: Heat) -> u16 {
+        if heat == Heat::Crowd { self.miners / 3 } else { self.hotkeys }
+    }
 }
 
 /// A kind of season.
@@ -153,7 +158,7 @@ impl Trial {
                 let entrants = heat.contestants(random).into_iter().map(|contestant| Entrant {
                     has_one_coldkey: contestant.has_one_coldkey,
                     strategy: contestant.strategy,
-                    ..honest(size.hotkeys, contestant.quality)
+                    ..honest(size.hotkeys_in(heat), contestant.quality)
                 });
                 entrants.chain([GOOD, POOR].map(|quality| honest(size.peers, quality))).collect()
             }

@@ -9,12 +9,13 @@ use crate::random::Random;
 
 const SYNTHETIC: &str = "object";
 const CLIENT: &str = "please make";
-const OWN: &str = "riddle";
+const OWN: &str = "my own";
+const OWN_HARD: &str = "my own riddle";
 
 /// The standard deviation of a prompt's difficulty, which lowers every generator's quality alike.
 const DIFFICULTY_DEVIATION: f64 = 0.03;
 /// The difficulty of a prompt that a miner has chosen to embarrass its rivals.
-const OWN_DIFFICULTY: f64 = 0.15;
+const HARD_DIFFICULTY: f64 = 0.15;
 /// The standard deviation of the quality of one generator's objects for one prompt.
 const OBJECT_DEVIATION: f64 = 0.02;
 /// A miner picks its stock with the public scoring models, so stock always passes the threshold of 0.6.
@@ -39,6 +40,7 @@ impl Made {
             Object::Generated => Some(generate(generator)),
             Object::Screened(score_min) => Some(generate(generator)).filter(|made| made.score >= score_min),
             Object::Hasty(loss) => Some(generate(generator - loss)),
+            Object::Stored(quality) => Some(Self { quality, score: quality }),
             Object::Prepared if task.is_own => Some(PERFECT),
             Object::Stock | Object::Prepared => Some(STOCK),
             Object::Nothing => None,
@@ -54,15 +56,15 @@ pub(crate) fn client_prompt(random: &mut Random) -> Prompt {
     Prompt::Text(format!("{CLIENT} {}", random.next() >> 32))
 }
 
-pub(crate) fn own_prompt(entrant: usize) -> Prompt {
-    Prompt::Text(format!("{OWN} {entrant}"))
+pub(crate) fn own_prompt(entrant: usize, is_hard: bool) -> Prompt {
+    Prompt::Text(format!("{} {entrant}", if is_hard { OWN_HARD } else { OWN }))
 }
 
 impl Offer {
     /// The task as a hotkey of this entrant receives it.
     pub(crate) fn new(id: TaskId, prompt: Prompt, pulled: UnixMs, entrant: usize) -> Self {
         let is_for_client = words(&prompt) != SYNTHETIC;
-        let is_own = words(&prompt) == OWN && prompt == own_prompt(entrant);
+        let is_own = matches!(split(&prompt), (OWN | OWN_HARD, number) if number.parse() == Ok(entrant));
         Self { id, prompt, pulled, is_for_client, is_own }
     }
 }
@@ -78,7 +80,8 @@ fn words(prompt: &Prompt) -> &str {
 
 fn difficulty(prompt: &Prompt) -> f64 {
     match split(prompt) {
-        (OWN, _) => OWN_DIFFICULTY,
+        (OWN, _) => 0.0,
+        (OWN_HARD, _) => HARD_DIFFICULTY,
         (_, number) => DIFFICULTY_DEVIATION * Random::new(number.parse().unwrap_or_default()).normal(),
     }
 }

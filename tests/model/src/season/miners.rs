@@ -42,7 +42,6 @@ impl Season {
     pub(super) fn pull(&mut self, place: usize, lost: Option<TaskId>) -> Result<(), Fault> {
         let (now, policy) = (self.now, self.policy());
         let hotkey = self.miners[place].hotkey;
-        self.create_own_task(place)?;
         if self.has(10) {
             let unknown = TaskId::new(now, self.random.wide());
             let request = self.draw_submission(hotkey, unknown);
@@ -106,8 +105,10 @@ impl Season {
             return;
         }
         let left_ms = UnixMs::from_secs(cooldown_until).ms_since(self.now);
+        if self.tournament.is_some() {
+            return self.pull_punctually(place, left_ms);
+        }
         let after = match self.random.between(1, 1000) {
-            _ if self.tournament.is_some() => left_ms + self.random.between(500, 3000),
             1..=2 => left_ms + self.random.between(HOUR_MS / 2, 6 * HOUR_MS),
             3..=12 => left_ms.saturating_sub(5000) + 1,
             _ => left_ms + self.random.between(500, self.miners[place].idle_ms),

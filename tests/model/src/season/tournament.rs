@@ -12,6 +12,8 @@ use crate::setup::Setup;
 
 /// The shortest and the longest generation.
 const GENERATION_MS: (u64, u64) = (15_000, 45_000);
+/// The shortest and the longest time from the end of a cooldown to the pull.
+const PULL_DELAY_MS: (u64, u64) = (500, 3000);
 /// The time to upload an object that exists already.
 const UPLOAD_MS: u64 = 1000;
 /// A miner remembers this many of its tasks.
@@ -105,19 +107,16 @@ impl Season {
         self.tournament.as_ref().map_or(0, |tournament| tournament.seats[place].entrant)
     }
 
-    /// A miner that is about to pull may first be its own client.
-    pub(super) fn create_own_task(&mut self, place: usize) -> Result<(), Fault> {
-        if self.is_on_cooldown(place)
-            || self.consult(place, |strategy, seen| strategy.creates_task(seen)) != Some(true)
-        {
-            return Ok(());
+    /// A miner pulls as soon as its cooldown ends, and may first be its own client.
+    pub(super) fn pull_punctually(&mut self, place: usize, cooldown_ms: u64) {
+        let after_ms = cooldown_ms + self.random.between(PULL_DELAY_MS.0, PULL_DELAY_MS.1);
+        if let Some(order) = self.consult(place, |strategy, seen| strategy.order(seen)).flatten() {
+            let prompt = own_prompt(self.entrant_at(place), order.is_hard);
+            for _ in 0..order.tasks {
+                self.plan(after_ms.saturating_sub(order.lead_ms), Event::OwnTask(prompt.clone()));
+            }
         }
-        self.add_task(own_prompt(self.entrant_at(place)))
-    }
-
-    fn is_on_cooldown(&self, place: usize) -> bool {
-        let session = self.item(&Key::Session(self.miners[place].hotkey));
-        matches!(session, Some(Item::Session(session)) if self.now.secs() < session.cooldown_until)
+        self.intend(place, after_ms, |turn| Event::Pull(place, turn));
     }
 
     /// A miner answers its task as its strategy says.

@@ -24,10 +24,10 @@ struct Outcome {
 
 pub(super) fn rows(tournament: &Tournament) -> Vec<Row> {
     let mut rows = Vec::new();
-    for heat in [Heat::Guessers, Heat::Shirkers, Heat::OwnClients, Heat::Short] {
+    for heat in Heat::FULL.into_iter().chain([Heat::Short]) {
         let Some(seasons) = tournament.seasons(Trial::Heat(heat)) else { continue };
         let contestants = heat.contestants(&mut Random::new(0));
-        let uids = Uids { size: tournament.size, contestants: contestants.len() };
+        let uids = Uids { size: tournament.size, heat, contestants: contestants.len() };
         let outcomes = |own: Range<usize>, quality| {
             seasons.map(|seasons| Outcome::of(seasons, &own, &uids.of_peers(quality), tournament.size))
         };
@@ -72,12 +72,13 @@ fn row(name: &str, quality: f64, outcomes: [Outcome; 2]) -> Row {
 /// Where the hotkeys of a heat are.
 struct Uids {
     size: Size,
+    heat: Heat,
     contestants: usize,
 }
 
 impl Uids {
     fn of_contestant(&self, position: usize) -> Range<usize> {
-        let hotkeys = usize::from(self.size.hotkeys);
+        let hotkeys = usize::from(self.size.hotkeys_in(self.heat));
         position * hotkeys..(position + 1) * hotkeys
     }
 

@@ -65,7 +65,7 @@ impl Strategy for Guesser {
             Clue::Id => is_older_than_pull(seen, task),
             Clue::Nonce => yields_own_uid(seen, task),
             Clue::Overdue => !seen.verdicts(seen.hotkey, OVERDUE_TASKS).into_iter().any(is_duel),
-            Clue::AfterClient => seen.past.front().is_some_and(|last| last.is_for_client),
+            Clue::AfterClient => follows_client(seen),
             Clue::OpenDuels => self.sees_many_open_duels(seen),
         };
         self.guesses.set(moving_average(self.guesses.get(), is_duel.into()));
@@ -102,6 +102,10 @@ const fn generate_if(is_worth_it: bool) -> Action {
 
 const fn is_duel(kind: PublicKind) -> bool {
     matches!(kind, PublicKind::Duel | PublicKind::OpenDuel)
+}
+
+pub(super) fn follows_client(seen: &Observation<'_>) -> bool {
+    seen.past.front().is_some_and(|last| last.is_for_client)
 }
 
 /// Reads the id as a UUID of version 7.
