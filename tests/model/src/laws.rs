@@ -4,6 +4,7 @@
 
 mod commit;
 mod forfeits;
+mod incentives;
 mod slowdown;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,6 +22,7 @@ use sn17_core::{Hotkey, TaskId, UnixMs};
 use crate::ledger::MapLedger;
 use commit::Commit;
 use forfeits::Forfeits;
+use incentives::IncentiveLaws;
 use slowdown::SlowdownLaws;
 
 /// What is overdue is found by a sweep within so many milliseconds.
@@ -50,6 +52,7 @@ pub struct Laws {
     pub forfeited: u64,
     forfeits: Forfeits,
     pub(crate) slowdown: SlowdownLaws,
+    pub(crate) incentives: IncentiveLaws,
     /// RW-1: the seconds in which each registered miner's accepted results were received.
     accepted: BTreeMap<Hotkey, Vec<u64>>,
     /// DU-1: duels that ended with a verdict.
@@ -118,6 +121,9 @@ impl Laws {
                     commit.session(*hotkey, old, new)?;
                     self.assignment(&commit, *hotkey, old, new)?;
                     self.slowdown.session(&commit, old, new)?;
+                    if let Some(held) = new.assignment.as_ref().filter(|_| old.assignment != new.assignment) {
+                        self.incentives.assignment(&commit, held)?;
+                    }
                 }
                 (Key::Submission(task, hotkey), old, Some(Item::Submission(new))) => {
                     let old = match old {
@@ -136,6 +142,7 @@ impl Laws {
                 (Key::Record(hotkey), Some(Item::Record(old)), None) => {
                     self.departed_duels += u64::from(old.duels);
                     self.accepted.remove(hotkey);
+                    self.incentives.departure(*hotkey)?;
                 }
                 (Key::Duel(_), Some(Item::Duel(old)), Some(Item::Duel(new))) => {
                     self.duel(&commit, old, new)?;
@@ -149,6 +156,7 @@ impl Laws {
                     if !is_only_filed(*id, old, new) =>
                 {
                     commit.task(old, new)?;
+                    self.incentives.wait(&commit, old, new)?;
                 }
                 _ => {}
             }
@@ -305,6 +313,9 @@ impl Laws {
             self.verdicts += 1;
             self.slowdown.verdict(commit, hotkey, new)?;
         }
+        if new.kind == TaskKind::Organic && matches!(new.state, SubmissionState::Accepted(_)) {
+            self.incentives.note_result_for_client(hotkey, commit.now);
+        }
         match new.state {
             SubmissionState::Accepted(_) if commit.writes_key(&Key::Record(hotkey)) => {
                 self.accepted.entry(hotkey).or_default().push(new.submitted_at.secs());
@@ -347,10 +358,7 @@ impl Laws {
             let (Some(Item::Record(old)), Some(Item::Record(new))) = (old, new) else {
                 return broken("DU-1", format!("{:?} was judged without a record", side.hotkey));
             };
-            let took_over = old.rating == change.before && new.rating == change.after;
-            if !took_over || new.duels != old.duels + 1 {
-                return broken("DU-1", format!("the record of {:?} says something else", side.hotkey));
-            }
+            self.incentives.rating(commit, side.hotkey, [old, new], change)?;
         }
         Ok(())
     }

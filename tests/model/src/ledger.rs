@@ -10,7 +10,7 @@ use sn17_core::ledger::{
     Change, DecisionId, Expect, LOADS_MAX, LoadSpec, MalformedCommit, OpenPage, Step, Stored, View, Write,
     check_writes,
 };
-use sn17_core::state::Key;
+use sn17_core::state::{Item, Key, Task};
 
 /// A decision broke the contract of ledgers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -117,6 +117,14 @@ impl MapLedger {
     /// Every item that is there, those not yet purged included.
     pub fn items(&self) -> impl Iterator<Item = (&Key, &Stored)> {
         self.items.iter().map(|(key, stored)| (key, &**stored))
+    }
+
+    /// The tasks that are in any queue of open tasks.
+    pub(crate) fn open_tasks(&self, now: UnixMs) -> impl Iterator<Item = &Task> {
+        self.open.values().flatten().filter_map(move |position| {
+            let Item::Task(task) = &self.live(now, &Key::Task(position.task))?.item else { return None };
+            Some(task)
+        })
     }
 
     /// The item of `key`, unless it has expired.

@@ -13,10 +13,12 @@ mod workers;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Range;
+use std::sync::Arc;
 
+use sn17_core::internal::Owners;
 use sn17_core::ledger::{Contest, Effect};
 use sn17_core::policy::Policy;
-use sn17_core::state::{Item, Key, Prompt};
+use sn17_core::state::{Item, Key, Prompt, Session, Task};
 use sn17_core::submit::Submit;
 use sn17_core::verdicts::Note;
 use sn17_core::{Hotkey, TaskId, UnixMs};
@@ -98,6 +100,8 @@ enum Event {
     /// A client's task must have ended.
     Deadline(TaskId),
     Timer(TaskId),
+    /// A task has a result, and nobody works on it.
+    Idle(TaskId, Box<Task>),
     /// A worker takes a submission.
     Examine(TaskId, Hotkey),
     /// It has come to a finding.
@@ -132,6 +136,8 @@ pub struct Season {
     miners: Vec<Miner>,
     /// Of everybody who was ever there.
     truths: BTreeMap<Hotkey, Truth>,
+    /// As of the last metagraph.
+    owners: Arc<Owners>,
     prompts: Vec<Prompt>,
     /// Contests that wait for a judge.
     backlog: u64,
@@ -174,6 +180,8 @@ impl Season {
         self.tally.delays = self.laws.slowdown.delays;
         self.tally.stacked_penalties = self.laws.slowdown.stacked_penalties;
         self.tally.withheld_tasks = self.laws.slowdown.withheld_tasks;
+        self.tally.deductions = self.laws.incentives.deducted;
+        self.tally.extra_waits = self.laws.incentives.extra_waits;
         self.tally.pairs = self.laws.pairs;
         self.tally.client_tasks = self.laws.tasks;
         self.tally.client_results = self.laws.results;
@@ -251,6 +259,7 @@ impl Season {
             sequence: 0,
             miners: Vec::new(),
             truths: BTreeMap::new(),
+            owners: Arc::default(),
             prompts: (0..1000).map(|number| prompt(number, setup.is_eventful)).collect(),
             backlog: 0,
             tally: Tally::default(),
@@ -259,6 +268,7 @@ impl Season {
             meanwhile: None,
             tournament: None,
         };
+        season.laws.incentives.rules = setup.incentives;
         for uid in 0..setup.miners {
             let miner = season.draw_miner(uid);
             season.miners.push(miner);
@@ -296,6 +306,7 @@ impl Season {
                 self.lawful(checked)
             }
             Event::Timer(task) => self.finalise(task),
+            Event::Idle(id, task) => self.end_unless_improvable(id, &task),
             Event::Examine(task, hotkey) => self.examine(task, hotkey),
             Event::Conclude(task, hotkey) => self.conclude(task, hotkey),
             Event::Judge(contest, attempt) => self.compare(contest, attempt),
@@ -395,6 +406,11 @@ impl Season {
 
     fn item(&self, key: &Key) -> Option<&Item> {
         self.ledger.live(self.now, key).map(|stored| &stored.item)
+    }
+
+    fn session(&self, hotkey: Hotkey) -> Option<&Session> {
+        let Item::Session(session) = self.item(&Key::Session(hotkey))? else { return None };
+        Some(session)
     }
 
     fn policy(&self) -> Policy {

@@ -1,6 +1,7 @@
 //! What a season is made of, besides its seed.
 
 use sn17_core::glicko::GlickoRules;
+use sn17_core::internal::IncentiveRules;
 use sn17_core::policy::{FairPlayRules, PairChoice, Policy, WeightScheme};
 
 use crate::judge::Accuracy;
@@ -25,6 +26,8 @@ pub struct Setup {
     /// The share of miners whose quality changes once, in the middle half of the season, in thousandths.
     pub changing_per_mille: u64,
     pub policy: Policy,
+    /// [`IncentiveRules::OFF`] plays the rules of release 0.8.0.
+    pub incentives: IncentiveRules,
 }
 
 impl Setup {
@@ -46,11 +49,12 @@ impl Setup {
             accuracy: Accuracy::Graded,
             changing_per_mille: 0,
             policy,
+            incentives: IncentiveRules::DEFAULT,
         }
     }
 
     /// An eventful season, by rules under which much ends and expires within hours; the seed chooses some of the
-    /// original's.
+    /// original's, or release 0.8.0's incentives.
     pub fn eventful(seed: u64, miners: u16, tasks_hourly: u64, hours: u64) -> Self {
         let mut policy = Policy::default();
         policy.miners.strong_miners = usize::from(miners / 3);
@@ -78,6 +82,7 @@ impl Setup {
             accuracy,
             changing_per_mille: 100,
             policy,
+            incentives: if seed % 4 == 3 { IncentiveRules::OFF } else { IncentiveRules::DEFAULT },
         }
     }
 }

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 
 use clap::ValueEnum;
+use sn17_core::internal::IncentiveRules;
 use sn17_model::{Accuracy, Action, Entrant, Fault, Object, Random, Results, Season, Setup};
 
 use crate::heats::{GOOD, Heat, POOR};
@@ -143,7 +144,9 @@ impl Trial {
         if let Self::Field(accuracy) = self {
             setup.accuracy = accuracy;
         }
-        let _ = rules;
+        if rules == Rules::Old {
+            setup.incentives = IncentiveRules::OFF;
+        }
         setup
     }
 

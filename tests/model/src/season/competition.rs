@@ -19,13 +19,12 @@ impl Season {
     /// Makes the duels that are due, as every host does.
     pub(super) fn make_duels(&mut self) -> Result<(), Fault> {
         loop {
-            let rule = MatchmakingRule {
-                cooldown_factor: self.slowdown().map(|slowdown| slowdown.cooldown_factor),
-                balanced: None,
-            };
+            let cooldown_factor = self.slowdown().map(|slowdown| slowdown.cooldown_factor);
+            let rule = MatchmakingRule { cooldown_factor, ..MatchmakingRule::default() };
             let pace = self.pace(rule);
-            let prompts = (0..pace.draws).map(|_| self.draw_prompt()).collect();
-            let task = TaskId::new(self.now, self.random.wide());
+            let rule = rule.with_incentives(&self.setup.incentives, self.random.wide(), &self.setup.policy);
+            let prompts = (0..rule.draws(&pace)).map(|_| self.draw_prompt()).collect();
+            let task = self.setup.incentives.task_id(self.now, self.random.wide());
             // Now and then too much waits for the judge.
             let backlog = if self.has(50) { u64::MAX } else { self.backlog };
             if self.has(20) {
@@ -53,9 +52,7 @@ impl Season {
             return Pace::fixed(&policy.duels);
         }
         let active = |hotkey| {
-            let Item::Session(session) = &self.ledger.live(self.now, &Key::Session(hotkey))?.item else {
-                return None;
-            };
+            let session = self.session(hotkey)?;
             rule.is_active(session, self.now, &policy).then(|| session.clone())
         };
         let active: Vec<_> = self.neurons().iter().filter_map(|neuron| active(neuron.hotkey)).collect();

@@ -10,8 +10,9 @@ use sn17_core::duel::Ruled;
 use sn17_core::ledger::{Change, LoadSpec, Write};
 use sn17_core::miner::Figures;
 use sn17_core::pull::PullReply;
-use sn17_core::state::{Duel, DuelNonce, DuelState, Item, SubmissionState, TaskState};
+use sn17_core::state::{Duel, DuelNonce, DuelState, Item, SubmissionState, Task, TaskKind, TaskState};
 use sn17_core::submit::SubmitReply;
+use sn17_domain::model::record::RecordWrite;
 
 /// An hour of a season; two hosts that have come to the same one have decided everything alike up to its end.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,18 +46,21 @@ impl Decisions {
         kind: &'static str,
         asked: &LoadSpec,
         writes: &[Write],
+        records: &[RecordWrite],
         reply: &R,
     ) -> Result<(), postcard::Error> {
-        let name = reply.name(writes);
+        let name = if writes.is_empty() && !records.is_empty() { "done" } else { reply.name(writes) };
+        let records: Vec<_> = records.iter().map(|record| (record.kind, &record.id, &record.json)).collect();
         *self.counts.entry((kind, name)).or_default() += 1;
         // Postcard writes a float as its 64 bits.
-        let outcome = postcard::to_stdvec(&(kind, writes, reply))?;
+        let outcome = postcard::to_stdvec(&(kind, writes, &records, reply))?;
         self.outcomes.update(&outcome);
         if self.traced.contains(&self.hours.len()) {
             let (hour, number, hash) = (self.hours.len(), self.decisions, blake3::hash(&outcome));
             // Writing to a string cannot fail.
             let _ = writeln!(self.trace, "hour {hour}, decision {number}: {kind}, {name}");
-            let _ = writeln!(self.trace, "{asked:#?}\n{writes:#?}\n{reply:#?}\nBLAKE3 {hash}\n");
+            let _ =
+                writeln!(self.trace, "{asked:#?}\n{writes:#?}\n{records:#?}\n{reply:#?}\nBLAKE3 {hash}\n");
         }
         self.decisions += 1;
         Ok(())
@@ -77,6 +81,13 @@ pub(super) trait Answer: Debug + PartialEq + Serialize {
 impl Answer for () {
     fn name(&self, writes: &[Write]) -> &'static str {
         if writes.is_empty() { "nothing to do" } else { duel(writes).map_or("done", duel_name) }
+    }
+}
+
+/// The task whose results are to be reviewed.
+impl Answer for Option<Task> {
+    fn name(&self, writes: &[Write]) -> &'static str {
+        if self.is_some() { "to be reviewed" } else { ().name(writes) }
     }
 }
 
@@ -115,11 +126,11 @@ impl Answer for PullReply {
             Self::Unregistered { .. } => "unregistered",
             Self::OnCooldown { .. } if writes.is_empty() => "on cooldown",
             Self::OnCooldown { .. } => "violation or withheld task",
-            Self::Task { .. } => match writes.len() {
-                0 => "the same task",
-                1 => "a synthetic task",
-                _ if duel(writes).is_some() => "a duel",
-                _ => "an organic task",
+            Self::Task { .. } => match assigned_kind(writes) {
+                None => "the same task",
+                Some(TaskKind::Synthetic) => "a synthetic task",
+                Some(TaskKind::Duel(_)) => "a duel",
+                Some(TaskKind::Organic) => "an organic task",
             },
         }
     }
@@ -168,6 +179,13 @@ fn items(writes: &[Write]) -> impl Iterator<Item = &Item> {
     writes.iter().filter_map(|write| match &write.change {
         Change::Put(item, _) => Some(item),
         Change::Delete => None,
+    })
+}
+
+fn assigned_kind(writes: &[Write]) -> Option<TaskKind> {
+    items(writes).find_map(|item| {
+        let Item::Session(session) = item else { return None };
+        Some(session.assignment.as_ref()?.kind)
     })
 }
 

@@ -1,10 +1,13 @@
 //! Miners: most of them work and wait as they should; some are early, late, gone, forgetful or careless.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
 use sn17_core::internal::Owners;
 use sn17_core::ledger::{LoadSpec, View};
 use sn17_core::miner::{self, Figures};
 use sn17_core::pull::{Pull, PullReply};
-use sn17_core::state::{Item, Key, Neuron, Roster};
+use sn17_core::state::{Key, Neuron, Roster};
 use sn17_core::submit::{Payload, Submit, SubmitReply};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_domain::decisions::competition::{self, PullMode};
@@ -54,7 +57,7 @@ impl Season {
         }
         let request = Pull {
             hotkey,
-            synthetic_id: TaskId::new(now, self.random.wide()),
+            synthetic_id: self.setup.incentives.task_id(now, self.random.wide()),
             synthetic: self.draw_prompt(),
             lost,
         };
@@ -64,8 +67,11 @@ impl Season {
         self.laws.lost.extend(lost.map(|task| (task, hotkey)));
         let slowdown = self.slowdown().map(|slowdown| (slowdown, self.random.wide()));
         let mode = PullMode { is_scripted: false, replaces_overdue, slowdown };
-        let reply = self
-            .transact("pull", &|tx| Ok(competition::pull(tx, &request, mode, &Owners::default())?.reply))?;
+        let waiting = self.session(hotkey).map(|session| session.duels.clone()).unwrap_or_default();
+        let owners = Arc::clone(&self.owners);
+        let reply = self.transact("pull", &|tx| Ok(competition::pull(tx, &request, mode, &owners)?.reply))?;
+        let pull_secs = policy.duels.pull_secs;
+        self.lawful(self.laws.incentives.check_first_copies(&self.ledger, now, pull_secs, hotkey, &waiting))?;
         let checked = self.laws.check_pull(&self.ledger, now, hotkey, &reply);
         self.lawful(checked.and(Laws::check_replaced(lost, &reply)))?;
         match reply {
@@ -137,10 +143,7 @@ impl Season {
         }
         match reply {
             SubmitReply::Taken { .. } => {
-                let until = match self.item(&Key::Session(request.hotkey)) {
-                    Some(Item::Session(session)) => session.cooldown_until,
-                    Some(_) | None => 0,
-                };
+                let until = self.session(request.hotkey).map_or(0, |session| session.cooldown_until);
                 self.rest(place, until);
             }
             SubmitReply::Unregistered
@@ -213,6 +216,8 @@ impl Season {
             self.change_places();
         }
         let roster = Roster { neurons: self.neurons(), block: None };
+        self.laws.incentives.metagraph = roster.neurons.iter().map(|neuron| neuron.hotkey).collect();
+        self.owners = Arc::new(Owners::of(&roster.neurons));
         let compare = |view: &View| {
             let old = view.roster().map(|(_, roster)| roster.clone()).unwrap_or_default();
             let strong = miner::strong_uids(&roster.neurons, policy.miners.strong_miners);
@@ -243,15 +248,26 @@ impl Season {
         self.miners.iter().filter(|miner| !miner.is_absent).map(Miner::neuron).collect()
     }
 
+    /// Two miners exchange their uids, as miners get new ones when an owner trims the subnet.
+    fn renumber(&mut self) {
+        let [one, other] = [(); 2].map(|()| self.random.index(self.miners.len()));
+        (self.miners[one].uid, self.miners[other].uid) = (self.miners[other].uid, self.miners[one].uid);
+        self.tally.renumberings += u64::from(one != other);
+    }
+
     /// Incentives follow the weights, and some places change hands.
     fn change_places(&mut self) {
         let rows = self.standings().rows;
-        for row in &rows {
-            self.miners[usize::from(row.uid)].incentive = row.weight;
+        let weights: BTreeMap<Hotkey, f64> = rows.iter().map(|row| (row.hotkey, row.weight)).collect();
+        for miner in &mut self.miners {
+            miner.incentive = weights.get(&miner.hotkey).copied().unwrap_or(miner.incentive);
         }
         if let Some(tournament) = &mut self.tournament {
             tournament.leaderboard = rows;
             return self.replace_hotkeys();
+        }
+        if self.has(300) {
+            self.renumber();
         }
         let newcomers =
             if self.setup.is_eventful { NEWCOMERS_PER_100_000_EVENTFUL } else { NEWCOMERS_PER_100_000 };

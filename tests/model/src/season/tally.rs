@@ -19,6 +19,12 @@ pub struct Tally {
     pub judge_calls: u64,
     /// Miners that took another's place.
     pub newcomers: u64,
+    /// Pairs of miners that exchanged their uids (RW-3).
+    pub renumberings: u64,
+    /// Ratings that a verdict left with a deduction (RW-2).
+    pub deductions: u64,
+    /// Tasks that waited longer after their first result (TK-3).
+    pub extra_waits: u64,
     /// Verdicts that took effect (SB-1).
     pub verdicts: u64,
     /// Cooldowns recomputed (CD-2).

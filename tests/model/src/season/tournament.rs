@@ -141,8 +141,8 @@ impl Season {
     }
 
     fn holds_duel(&self, hotkey: Hotkey) -> bool {
-        let Some(Item::Session(session)) = self.item(&Key::Session(hotkey)) else { return false };
-        session.assignment.as_ref().is_some_and(|held| matches!(held.kind, TaskKind::Duel(_)))
+        let held = self.session(hotkey).and_then(|session| session.assignment.as_ref());
+        held.is_some_and(|held| matches!(held.kind, TaskKind::Duel(_)))
     }
 
     /// What a miner of the cast has made for a task. None for an empty result.

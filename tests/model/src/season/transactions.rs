@@ -1,13 +1,15 @@
 //! Runs and commits a decision as the use cases do: in a transaction that loads the items and records that the decision asks for.
 
+use sn17_core::TaskId;
 use sn17_core::ledger::{DecisionId, LoadSpec, Step, View, Write};
 use sn17_core::regime::Regime;
-use sn17_core::state::Key;
+use sn17_core::state::{Key, Task};
+use sn17_domain::model::event::Event as FollowUp;
 use sn17_domain::model::record::{RecordName, RecordWrite, Versioned};
 use sn17_domain::transaction::{Changes, Decision, Interrupt, Snapshot, Transaction};
 
 use super::decisions::Answer;
-use super::{Fault, Season};
+use super::{Event, Fault, Season};
 use crate::laws::Before;
 use crate::ledger::Committed;
 
@@ -21,6 +23,8 @@ struct Decided<R> {
     asked: LoadSpec,
     writes: Vec<Write>,
     records: Vec<RecordWrite>,
+    /// The tasks that the host is asked to end early.
+    idle: Vec<(TaskId, Box<Task>)>,
     reply: R,
 }
 
@@ -78,21 +82,24 @@ impl Season {
             if is_raced && self.run_decision(decide)? != decided {
                 return Err(Fault::Impure);
             }
-            let Decided { asked, writes, records, reply } = decided;
+            let Decided { asked, writes, records, idle, reply } = decided;
             if let Some(event) = self.meanwhile.take() {
                 self.happen(event)?;
             }
             if is_raced {
                 let rival = DecisionId(self.random.wide());
                 self.attempt(rival, kind, decide, false)?;
-                if self.commit_with(id, &writes, records)? == Committed::Conflict {
+                if self.commit_with(id, &writes, &records)? == Committed::Conflict {
                     self.tally.conflicts += 1;
                 }
                 // Whatever became of it, the host asks again, as after a lost answer.
                 continue;
             }
-            if self.commit_with(id, &writes, records)? != Committed::Conflict {
-                self.note(kind, &asked, &writes, &reply)?;
+            if self.commit_with(id, &writes, &records)? != Committed::Conflict {
+                self.note(kind, &asked, &writes, &records, &reply)?;
+                for (id, task) in idle {
+                    self.plan(0, Event::Idle(id, task));
+                }
                 return Ok(reply);
             }
             self.tally.conflicts += 1;
@@ -106,10 +113,11 @@ impl Season {
         kind: &'static str,
         asked: &LoadSpec,
         writes: &[Write],
+        records: &[RecordWrite],
         reply: &R,
     ) -> Result<(), Fault> {
         if self.setup.is_eventful {
-            self.decisions.note(kind, asked, writes, reply)?;
+            self.decisions.note(kind, asked, writes, records, reply)?;
         }
         Ok(())
     }
@@ -122,7 +130,7 @@ impl Season {
         answer: impl Fn(&View) -> R,
     ) -> Result<R, Fault> {
         let (_, reply) = self.ledger.decide(self.now, asked.clone(), |view| Step::Reply(answer(view)))?;
-        self.note(kind, asked, &[], &reply)?;
+        self.note(kind, asked, &[], &[], &reply)?;
         Ok(reply)
     }
 
@@ -131,14 +139,15 @@ impl Season {
         &mut self,
         id: DecisionId,
         writes: &[Write],
-        records: Vec<RecordWrite>,
+        records: &[RecordWrite],
     ) -> Result<Committed, Fault> {
         if !records.iter().all(|record| self.is_current(record)) {
             return Ok(Committed::Conflict);
         }
         let committed = if writes.is_empty() { Committed::Now } else { self.commit(id, writes)? };
         if committed == Committed::Now {
-            self.records.extend(records.into_iter().map(|record| ((record.kind, record.id.clone()), record)));
+            self.records
+                .extend(records.iter().map(|record| ((record.kind, record.id.clone()), record.clone())));
         }
         Ok(committed)
     }
@@ -182,7 +191,10 @@ impl Season {
             let (writes, outcome) =
                 self.ledger.decide(self.now, asked.clone(), |items| self.step(&snapshot, items, decision))?;
             match outcome {
-                Ok((records, reply)) => return Ok(Decided { asked, writes, records, reply }),
+                Ok((Changes { records, events, .. }, reply)) => {
+                    let idle = events.into_iter().filter_map(idle_task).collect();
+                    return Ok(Decided { asked, writes, records, idle, reply });
+                }
                 Err(Interrupt::NeedsItems(spec) | Interrupt::NeedsExtraItems(spec)) => {
                     asked.keys.extend(spec.keys);
                 }
@@ -203,13 +215,15 @@ impl Season {
         snapshot: &Snapshot,
         items: &View,
         decision: &impl Fn(&mut Transaction<'_>) -> Decision<R>,
-    ) -> Step<Decision<(Vec<RecordWrite>, R)>> {
+    ) -> Step<Decision<(Changes, R)>> {
         let competition = Regime::new(None);
-        let mut tx = Transaction::new(snapshot, self.now, &self.setup.policy, &competition).with_items(items);
+        let mut tx = Transaction::new(snapshot, self.now, &self.setup.policy, &competition)
+            .with_incentives(&self.setup.incentives)
+            .with_items(items);
         match decision(&mut tx) {
             Ok(reply) => {
-                let Changes { items: writes, records, .. } = tx.into_changes();
-                Step::Commit { writes, reply: Ok((records, reply)) }
+                let mut changes = tx.into_changes();
+                Step::Commit { writes: std::mem::take(&mut changes.items), reply: Ok((changes, reply)) }
             }
             Err(Interrupt::NeedsItems(spec)) => Step::Load(spec),
             Err(other) => Step::Reply(Err(other)),
@@ -226,4 +240,9 @@ impl Season {
     fn is_current(&self, write: &RecordWrite) -> bool {
         self.stored_record(&(write.kind, write.id.clone())).map(|stored| stored.rev) == write.expect
     }
+}
+
+/// In a competition, no other follow-up changes the state.
+fn idle_task(follow_up: FollowUp) -> Option<(TaskId, Box<Task>)> {
+    if let FollowUp::TaskIdle(id, task) = follow_up { Some((id, task)) } else { None }
 }

@@ -4,11 +4,11 @@ use sn17_core::duel::{self, Ruling};
 use sn17_core::ledger::{Contest, LoadSpec, View};
 use sn17_core::scoring::{Metrics, PromptKind, RawViews};
 use sn17_core::settle::{Finding, Remarks};
-use sn17_core::state::{DuelState, Entry, Item, Key, ModelSet, SubmissionState};
+use sn17_core::state::{DuelState, Entry, Item, Key, ModelSet, SubmissionState, Task};
 use sn17_core::task::{self, Comparison};
 use sn17_core::{Hotkey, TaskId};
 use sn17_domain::decisions::submissions::{self, Settlement};
-use sn17_domain::decisions::{duel_verdict, knockout};
+use sn17_domain::decisions::{duel_verdict, knockout, shortfalls};
 use sn17_domain::model::event::Judging;
 
 use super::{Event, Fault, MINUTE_MS, NOTE, SWEEP_MAX, SWEEP_MS, Season};
@@ -158,10 +158,28 @@ impl Season {
         Judging { began: self.now, reason: "model", outcome: None }
     }
 
+    /// Ends a task that is due, and then charges its poor results.
     pub(super) fn finalise(&mut self, id: TaskId) -> Result<(), Fault> {
+        let to_review = self.transact("finalise", &|tx| {
+            tx.apply(task::finalise(tx.load_keys([Key::Task(id)])?, id, tx.now, tx.policy))?;
+            shortfalls::task_to_review(tx, id)
+        })?;
+        let Some(task) = to_review else { return Ok(()) };
+        self.transact("review", &|tx| shortfalls::review_task(tx, id, &task))
+    }
+
+    /// Ends a task that has a result, unless an active miner could still take the task.
+    pub(super) fn end_unless_improvable(&mut self, id: TaskId, idle: &Task) -> Result<(), Fault> {
         let (now, policy) = (self.now, self.policy());
-        let decide = |view: &View| task::finalise(view, id, now, &policy);
-        self.decide("finalise", &LoadSpec::keys([Key::Task(id)]), &decide)
+        let could_take = |hotkey| {
+            self.session(hotkey).is_some_and(|session| idle.could_go_to(&hotkey, session, now, &policy))
+        };
+        if self.miners.iter().any(|miner| could_take(miner.hotkey)) {
+            return Ok(());
+        }
+        self.decide("end early", &LoadSpec::keys([Key::Task(id)]), &|view: &View| {
+            task::end_early(view, id, now, &policy)
+        })
     }
 
     /// Looks after what is overdue: whatever was lost on the way.

@@ -4,6 +4,7 @@ use std::cell::Cell;
 use std::rc::Rc;
 
 use sn17_core::duel::{pair, published_prompt};
+use sn17_core::internal::nonce_secs;
 use sn17_core::state::DuelNonce;
 use sn17_model::{Action, Object, Observation, Offer, PublicKind, Random, Strategy};
 
@@ -11,8 +12,6 @@ use crate::statistics::number;
 
 /// The interval at which the network makes duels, which the published nonces reveal.
 const DUEL_INTERVAL_SECS: u64 = 10;
-/// A nonce above this is the time in microseconds.
-const NONCE_SECS_MAX: u64 = 1 << 40;
 /// A duel is "overdue" after this many other tasks. About a quarter of all tasks are duels.
 const OVERDUE_TASKS: u64 = 3;
 /// The weight of the latest task in a moving average, which then covers about two hours of a contestant's tasks.
@@ -115,9 +114,9 @@ fn is_older_than_pull(seen: &Observation<'_>, task: &Offer) -> bool {
 
 /// Tries the published check with every time at which a duel may have been made for the miner.
 fn yields_own_uid(seen: &Observation<'_>, task: &Offer) -> bool {
-    let Some(DuelNonce(judged)) = seen.judged_nonce else { return true };
+    let Some(judged) = seen.judged_nonce else { return true };
     let Some(last) = seen.past.iter().find(|last| !last.is_for_client) else { return true };
-    let phase = if judged > NONCE_SECS_MAX { judged / 1_000_000 } else { judged } % DUEL_INTERVAL_SECS;
+    let phase = nonce_secs(judged) % DUEL_INTERVAL_SECS;
     let prompt = published_prompt(&task.prompt);
     let mut times = (last.pulled.secs()..=seen.now.secs()).filter(|secs| secs % DUEL_INTERVAL_SECS == phase);
     times.any(|secs| {
