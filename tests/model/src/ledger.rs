@@ -1,6 +1,7 @@
 //! Maps in memory that keep the contract of decisions and nothing else.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::hash::{BuildHasherDefault, DefaultHasher};
 use std::ops::Bound;
 use std::sync::Arc;
 
@@ -26,7 +27,8 @@ pub enum ContractError {
 /// Every item, and the indexes that follow from them.
 #[derive(Debug, Default)]
 pub struct MapLedger {
-    items: BTreeMap<Key, Arc<Stored>>,
+    /// Comparing keys in a tree took a sixth of a season's time. Whatever lists the items sorts them.
+    items: HashMap<Key, Arc<Stored>, BuildHasherDefault<DefaultHasher>>,
     open: BTreeMap<OpenQueue, BTreeSet<OpenPosition>>,
     due: BTreeSet<(UnixMs, Key)>,
 }
@@ -107,16 +109,19 @@ impl MapLedger {
     /// Removes what has expired, as a store does some time later; answers which items that were.
     pub fn purge(&mut self, now: UnixMs) -> Vec<Key> {
         let expired = self.items.iter().filter(|(_, stored)| stored.is_expired(now));
-        let keys: Vec<Key> = expired.map(|(key, _)| *key).collect();
+        let mut keys: Vec<Key> = expired.map(|(key, _)| *key).collect();
+        keys.sort_unstable();
         for key in &keys {
             self.replace(*key, None);
         }
         keys
     }
 
-    /// Every item that is there, those not yet purged included.
+    /// Every item in the order of the keys, those not yet purged included.
     pub fn items(&self) -> impl Iterator<Item = (&Key, &Stored)> {
-        self.items.iter().map(|(key, stored)| (key, &**stored))
+        let mut items: Vec<_> = self.items.iter().map(|(key, stored)| (key, &**stored)).collect();
+        items.sort_unstable_by_key(|(key, _)| *key);
+        items.into_iter()
     }
 
     /// The tasks that are in any queue of open tasks.

@@ -11,6 +11,10 @@ use anyhow::Context;
 use clap::Parser;
 use sn17_season::{Part, Report, Rules, Size, Tournament, studio};
 
+/// With the system's allocator, a fifth of a season's time is allocation.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 #[derive(Debug, Parser)]
 #[command(about = "Seasons of the competition in virtual time")]
 struct Arguments {
