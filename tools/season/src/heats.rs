@@ -18,6 +18,8 @@ const NEGLECT: Limit = Limit::Share(0.9);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Heat {
+    /// Nobody follows a strategy. This shows what an honest miner earns when no rival is harmed.
+    Honest,
     Guessers,
     Shirkers,
     /// A third of the miners neglect clients, so many tasks have few good results to compare with.
@@ -66,11 +68,25 @@ impl Contestant {
 }
 
 impl Heat {
-    pub(crate) const FULL: [Self; 6] =
-        [Self::Guessers, Self::Shirkers, Self::Crowd, Self::OwnClients, Self::HardPrompts, Self::Flood];
+    pub(crate) const FULL: [Self; 7] = [
+        Self::Honest,
+        Self::Guessers,
+        Self::Shirkers,
+        Self::Crowd,
+        Self::OwnClients,
+        Self::HardPrompts,
+        Self::Flood,
+    ];
+
+    /// The heat with whose honest miners the contestants are compared. Harm to weak miners raises the share of every good miner,
+    /// so a comparison within the heat of the hard prompts would hide that gain.
+    pub(crate) fn baseline(self) -> Self {
+        if self == Self::HardPrompts { Self::Honest } else { self }
+    }
 
     pub(crate) fn contestants(self, random: &mut Random) -> Vec<Contestant> {
         match self {
+            Self::Honest => vec![Contestant::new("honest", Always(Action::HONEST))],
             Self::Guessers => guessers(random),
             Self::Shirkers => shirkers(),
             Self::Crowd => {

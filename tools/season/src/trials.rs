@@ -1,6 +1,7 @@
 //! The seasons of the tournament: their casts, and playing them on every core.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 
@@ -62,7 +63,9 @@ impl Part {
         match self {
             Self::Guessers => vec![Trial::Heat(Heat::Guessers)],
             Self::Shirkers => [Heat::Shirkers, Heat::Crowd].map(Trial::Heat).into(),
-            Self::OwnClients => [Heat::OwnClients, Heat::HardPrompts, Heat::Flood].map(Trial::Heat).into(),
+            Self::OwnClients => {
+                [Heat::Honest, Heat::OwnClients, Heat::HardPrompts, Heat::Flood].map(Trial::Heat).into()
+            }
             Self::Short => vec![Trial::Heat(Heat::Short)],
             Self::Identical => vec![Trial::Identical],
             Self::Field => vec![Trial::Field(Accuracy::Graded), Trial::Field(Accuracy::Flat)],
@@ -81,17 +84,23 @@ pub struct Size {
     pub hotkeys: u16,
     /// The honest hotkeys of each quality with which strategies are compared.
     pub peers: u16,
-    /// The hours of a heat in which ratings settle, and the hours that are then measured.
+    /// The first hours of a heat, which are not measured.
     pub settling_hours: usize,
-    pub measured_hours: usize,
 }
 
 impl Size {
-    pub const FULL: Self =
-        Self { miners: 256, seeds: 5, hotkeys: 6, peers: 24, settling_hours: 12, measured_hours: 12 };
+    pub const FULL: Self = Self { miners: 256, seeds: 5, hotkeys: 6, peers: 24, settling_hours: 10 };
     /// Duels and clients' tasks are scaled down with the miners.
-    pub const SHORT: Self =
-        Self { miners: 86, seeds: 1, hotkeys: 8, peers: 12, settling_hours: 8, measured_hours: 6 };
+    pub const SHORT: Self = Self { miners: 86, seeds: 1, hotkeys: 8, peers: 12, settling_hours: 10 };
+
+    pub(crate) const fn measured_hours(self, heat: Heat) -> Range<usize> {
+        let hours = match heat {
+            // Guessers' ratings vary more, and some shirkers act only twice a day.
+            Heat::Guessers | Heat::Shirkers | Heat::Short => 12,
+            Heat::Honest | Heat::Crowd | Heat::OwnClients | Heat::HardPrompts | Heat::Flood => 4,
+        };
+        self.settling_hours..self.settling_hours + hours
+    }
 
     /// The hotkeys of each of the heat's strategies.
     pub(crate) fn hotkeys_in(self, heat: Heat) -> u16 {
@@ -125,7 +134,7 @@ pub(crate) struct Played {
 impl Trial {
     const fn hours(self, size: Size) -> u64 {
         match self {
-            Self::Heat(_) => (size.settling_hours + size.measured_hours) as u64,
+            Self::Heat(heat) => size.measured_hours(heat).end as u64,
             Self::Identical => 48,
             Self::Field(_) => 96,
             Self::Load(_) | Self::InstantStock => 4,
@@ -158,11 +167,12 @@ impl Trial {
         };
         let mut cast: Vec<Entrant> = match self {
             Self::Heat(heat) => {
-                let entrants = heat.contestants(random).into_iter().map(|contestant| Entrant {
-                    has_one_coldkey: contestant.has_one_coldkey,
-                    strategy: contestant.strategy,
-                    ..honest(size.hotkeys_in(heat), contestant.quality)
-                });
+                let entrants =
+                    heat.contestants(&mut Random::new(random.next())).into_iter().map(|contestant| Entrant {
+                        has_one_coldkey: contestant.has_one_coldkey,
+                        strategy: contestant.strategy,
+                        ..honest(size.hotkeys_in(heat), contestant.quality)
+                    });
                 entrants.chain([GOOD, POOR].map(|quality| honest(size.peers, quality))).collect()
             }
             Self::Identical => {

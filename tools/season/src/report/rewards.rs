@@ -5,7 +5,7 @@ use std::ops::Range;
 use sn17_model::{Random, Work};
 
 use super::{Row, percent};
-use crate::heats::{GOOD, Heat, Limit, POOR};
+use crate::heats::{Contestant, GOOD, Heat, Limit, POOR};
 use crate::statistics::{Estimate, mean};
 use crate::trials::{Played, Size, Tournament, Trial};
 
@@ -18,43 +18,113 @@ struct Outcome {
     /// The share of the weights per hotkey, relative to the honest peers.
     reward: Estimate,
     /// The same without the peers' error, for a comparison within the heat.
-    unpaired_reward: Estimate,
+    weight: Estimate,
     quality_for_clients: f64,
 }
 
 pub(super) fn rows(tournament: &Tournament) -> Vec<Row> {
-    let mut rows = Vec::new();
-    for heat in Heat::FULL.into_iter().chain([Heat::Short]) {
-        let Some(seasons) = tournament.seasons(Trial::Heat(heat)) else { continue };
-        let contestants = heat.contestants(&mut Random::new(0));
-        let uids = Uids { size: tournament.size, heat, contestants: contestants.len() };
-        let outcomes = |own: Range<usize>, quality| {
-            seasons.map(|seasons| Outcome::of(seasons, &own, &uids.of_peers(quality), tournament.size))
-        };
-        if rows.is_empty() {
+    let played =
+        Heat::FULL.into_iter().chain([Heat::Short]).filter_map(|heat| PlayedHeat::of(tournament, heat));
+    played.flat_map(|played| played.rows()).collect()
+}
+
+/// The seasons of a heat under the old and the new rules.
+struct PlayedHeat<'a> {
+    heat: Heat,
+    size: Size,
+    contestants: Vec<Contestant>,
+    seasons: [&'a [Played]; 2],
+    baseline: [&'a [Played]; 2],
+}
+
+impl<'a> PlayedHeat<'a> {
+    fn of(tournament: &'a Tournament, heat: Heat) -> Option<Self> {
+        Some(Self {
+            heat,
+            size: tournament.size,
+            contestants: heat.contestants(&mut Random::new(0)),
+            seasons: tournament.seasons(Trial::Heat(heat))?,
+            baseline: tournament.seasons(Trial::Heat(heat.baseline()))?,
+        })
+    }
+
+    fn rows(&self) -> Vec<Row> {
+        if self.heat == Heat::Honest {
             let honest = [("honest", GOOD), ("honest, relative to the row above", POOR)];
-            rows.extend(
-                honest.map(|(name, quality)| row(name, quality, outcomes(uids.of_peers(quality), GOOD))),
-            );
+            return honest
+                .map(|(name, quality)| row(name, quality, self.outcomes(&self.peers(quality), GOOD)))
+                .into();
         }
-        for (position, contestant) in contestants.iter().enumerate() {
-            let own = outcomes(uids.of_contestant(position), contestant.quality);
-            let row = row(contestant.name, contestant.quality, own);
-            rows.push(match contestant.limit {
-                Limit::Share(share) => row.with_target(
-                    format!("{share:.2}"),
-                    own.map(|own| !own.reward.exceeds(Estimate::exact(share))),
-                ),
-                Limit::Control => {
-                    let control = outcomes(uids.of_contestant(position + 1), contestant.quality);
-                    let is_met = [0, 1]
-                        .map(|rules| !own[rules].unpaired_reward.exceeds(control[rules].unpaired_reward));
-                    row.with_target("next row", is_met)
-                }
-            });
+        (0..self.contestants.len()).map(|position| self.row_of(position)).collect()
+    }
+
+    fn row_of(&self, position: usize) -> Row {
+        let Contestant { name, quality, limit, .. } = self.contestants[position];
+        let own = self.outcomes(&self.uids(position), quality);
+        match limit {
+            Limit::Share(share) => {
+                let is_met = own.map(|own| !own.reward.exceeds(Estimate::exact(share)));
+                row(name, quality, own).with_target(format!("{share:.2}"), is_met)
+            }
+            Limit::Control => {
+                let control = self.outcomes(&self.uids(position + 1), quality);
+                let is_met = [0, 1].map(|rules| !own[rules].weight.exceeds(control[rules].weight));
+                row(name, quality, own).with_target("next row", is_met)
+            }
         }
     }
-    rows
+
+    fn uids(&self, position: usize) -> Range<usize> {
+        let hotkeys = usize::from(self.size.hotkeys_in(self.heat));
+        position * hotkeys..(position + 1) * hotkeys
+    }
+
+    /// The uids of the honest miners of this quality.
+    fn peers(&self, quality: f64) -> Range<usize> {
+        let peers = usize::from(self.size.peers);
+        let first = self.uids(self.contestants.len()).start + if quality < GOOD { peers } else { 0 };
+        first..first + peers
+    }
+
+    fn outcomes(&self, uids: &Range<usize>, peers_quality: f64) -> [Outcome; 2] {
+        let (peers, hours) = (self.peers(peers_quality), self.size.measured_hours(self.heat));
+        [0, 1].map(|rules| {
+            let (seasons, baseline) = (self.seasons[rules], self.baseline[rules]);
+            let sum = |count: fn(&Work) -> f64| {
+                let until = |hour: usize| -> f64 {
+                    let standings =
+                        seasons.iter().flat_map(|season| &season.results.hours[hour - 1][uids.clone()]);
+                    standings.map(|standing| count(&standing.work)).sum()
+                };
+                until(hours.end) - until(hours.start)
+            };
+            let units: Vec<f64> =
+                baseline.iter().map(|season| mean(weights(season, &peers, &hours))).collect();
+            let weight = mean_weight(seasons, uids, &hours, &units);
+            Outcome {
+                work: sum(|work| work.generated.into()) / sum(|work| work.tasks.into()),
+                work_in_duels: sum(|work| work.generated_duels.into()) / sum(|work| work.duels.into()),
+                reward: weight.divided_by(mean_weight(baseline, &peers, &hours, &units)),
+                weight,
+                quality_for_clients: sum(|work| work.quality_for_clients)
+                    / sum(|work| work.for_clients.into()),
+            }
+        })
+    }
+}
+
+/// Each uid's mean weight over these hours.
+fn weights(season: &Played, uids: &Range<usize>, hours: &Range<usize>) -> Vec<f64> {
+    let hours = &season.results.hours[hours.clone()];
+    uids.clone().map(|uid| mean(hours.iter().map(|hour| hour[uid].weight))).collect()
+}
+
+/// Each uid of each season is one sample, in that season's unit.
+fn mean_weight(seasons: &[Played], uids: &Range<usize>, hours: &Range<usize>, units: &[f64]) -> Estimate {
+    let in_units = |(season, &unit): (&Played, &f64)| {
+        weights(season, uids, hours).into_iter().map(move |weight| weight / unit)
+    };
+    Estimate::of_mean(&seasons.iter().zip(units).flat_map(in_units).collect::<Vec<_>>())
 }
 
 fn row(name: &str, quality: f64, outcomes: [Outcome; 2]) -> Row {
@@ -67,57 +137,4 @@ fn row(name: &str, quality: f64, outcomes: [Outcome; 2]) -> Row {
     }
     cells.push(String::new());
     Row { cells, is_missed: [false; 2] }
-}
-
-/// Where the hotkeys of a heat are.
-struct Uids {
-    size: Size,
-    heat: Heat,
-    contestants: usize,
-}
-
-impl Uids {
-    fn of_contestant(&self, position: usize) -> Range<usize> {
-        let hotkeys = usize::from(self.size.hotkeys_in(self.heat));
-        position * hotkeys..(position + 1) * hotkeys
-    }
-
-    fn of_peers(&self, quality: f64) -> Range<usize> {
-        let peers = usize::from(self.size.peers);
-        let first = self.of_contestant(self.contestants).start + if quality < GOOD { peers } else { 0 };
-        first..first + peers
-    }
-}
-
-impl Outcome {
-    fn of(seasons: &[Played], own: &Range<usize>, peers: &Range<usize>, size: Size) -> Self {
-        let sum = |count: fn(&Work) -> f64| -> f64 {
-            let until = |hour: usize| -> f64 {
-                let standings =
-                    seasons.iter().flat_map(|season| &season.results.hours[hour - 1][own.clone()]);
-                standings.map(|standing| count(&standing.work)).sum()
-            };
-            until(size.settling_hours + size.measured_hours) - until(size.settling_hours)
-        };
-        let unpaired_reward = relative_weight(seasons, own, peers, size);
-        Self {
-            work: sum(|work| work.generated.into()) / sum(|work| work.tasks.into()),
-            work_in_duels: sum(|work| work.generated_duels.into()) / sum(|work| work.duels.into()),
-            reward: unpaired_reward.divided_by(relative_weight(seasons, peers, peers, size)),
-            unpaired_reward,
-            quality_for_clients: sum(|work| work.quality_for_clients) / sum(|work| work.for_clients.into()),
-        }
-    }
-}
-
-/// Each hotkey of each season is one sample: its mean weight over the measured hours, divided by the peers' mean.
-fn relative_weight(seasons: &[Played], own: &Range<usize>, peers: &Range<usize>, size: Size) -> Estimate {
-    let mut samples = Vec::new();
-    for season in seasons {
-        let measured = &season.results.hours[size.settling_hours..];
-        let weight = |uid: usize| mean(measured.iter().map(|hour| hour[uid].weight));
-        let peers_weight = mean(peers.clone().map(weight));
-        samples.extend(own.clone().map(|uid| weight(uid) / peers_weight));
-    }
-    Estimate::of_mean(&samples)
 }
