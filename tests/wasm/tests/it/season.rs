@@ -13,7 +13,7 @@ const SMALL: [u64; 3] = [24, 24, 8];
 const WHOLE: [u64; 3] = [200, 400, 24];
 
 /// What must happen in a season for it to be worth comparing.
-const EXPECTED: [(&str, &str); 51] = [
+const EXPECTED: [(&str, &str); 55] = [
     ("add", "done"),
     ("add", "nothing to do"),
     ("compare", "done"),
@@ -21,10 +21,12 @@ const EXPECTED: [(&str, &str); 51] = [
     ("compare roster", "compared"),
     ("deregister", "done"),
     ("deregister", "nothing to do"),
+    ("end early", "done"),
     ("figures", "absent"),
     ("figures", "told"),
     ("finalise", "done"),
     ("finalise", "nothing to do"),
+    ("finalise", "to be reviewed"),
     ("look after", "nothing to do"),
     ("look after", "to be judged"),
     ("look after", "void"),
@@ -50,6 +52,8 @@ const EXPECTED: [(&str, &str); 51] = [
     ("results", "failure"),
     ("results", "open"),
     ("results", "success"),
+    ("review", "done"),
+    ("review", "nothing to do"),
     ("rule", "judged"),
     ("rule", "nothing to do"),
     ("rule", "void"),
