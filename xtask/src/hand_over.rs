@@ -45,10 +45,11 @@ pub(crate) fn bench(
     succeed(&mut command)
 }
 
-/// Plays the seasons of `tools/season` in a release build.
+/// Plays the tournament of `tools/season`. It is optimised, but keeps the overflow checks of a development build.
 pub(crate) fn season(workspace: &Workspace, full: bool) -> anyhow::Result<bool> {
-    let mut command = workspace.cargo(&["run", "--release", "--quiet", "--package", "sn17-season", "--"]);
-    command.arg("--report").arg(workspace.keep().join("report"));
+    let mut command = workspace.cargo(&["run", "--quiet", "--package", "sn17-season"]);
+    command.args(["--config", "profile.dev.opt-level=2", "--config", "profile.dev.debug-assertions=false"]);
+    command.args(["--", "--report"]).arg(workspace.keep().join("report"));
     if full {
         command.arg("--full");
     }

@@ -50,7 +50,7 @@ enum Command {
         #[arg(long)]
         full: bool,
         /// Test these alone: packages by the names of their folders, `serve`, `miners`, `page`, `clients`,
-        /// `generators`, `season`, `hosts`, `overload`, `images` or `readme`.
+        /// `generators`, `hosts`, `overload`, `images` or `readme`.
         names: Vec<String>,
     },
     /// Runs the formatter, the dependency rule, clippy, and the checks of the manual, templates, licences and advisories.

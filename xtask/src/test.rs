@@ -22,14 +22,11 @@ pub(crate) mod suites;
 mod wasm;
 pub(crate) mod zips;
 
-use std::process::Command;
-
 use anyhow::Context;
 use clap::ValueEnum;
 
 use crate::edge;
 use crate::edge::kind::{Edge, Profile};
-use crate::process::{self, BESIDE_LIMIT};
 use crate::report::{NATIVE, Report};
 use crate::tools::{Variables, vulkan};
 use crate::workspace::Workspace;
@@ -54,8 +51,6 @@ enum Stage {
     Clients,
     /// The generators' presets, against real Gradio and Cog and against stand-ins.
     Generators,
-    /// Seasons of the competition in virtual time.
-    Season,
     /// The network on Lambda and at the edges, and the images.
     Hosts,
     /// A scoring backlog on the emulator, through Lambda and an unoptimised Cloudflare Worker.
@@ -97,7 +92,6 @@ pub(crate) fn test_tools(workspace: &Workspace, tools: &Programs, report: &Repor
     for program in tools.each() {
         program.run(workspace, &variables, report);
     }
-    season(workspace, report);
 }
 
 /// Runs others' programs against `sn17 serve`, which must be built.
@@ -164,10 +158,6 @@ impl Stage {
             Self::Hosts => test_hosts(workspace, report),
             Self::Overload => test_overload(workspace, &build(Packages::Aws), report),
             Self::Images => images::run(workspace, &build(Packages::Aws), report),
-            Self::Season => {
-                build(Packages::Named(&["sn17-season"]));
-                season(workspace, report);
-            }
             Self::Readme => readme::run(workspace, report),
         }
     }
@@ -197,13 +187,6 @@ fn test_overload(workspace: &Workspace, programs: &Programs, report: &Report) {
 fn lambda_and_edges<'a>(builds: &'a [edge::Build], report: &Report) -> Vec<EntryPoint<'a>> {
     let hosts = std::iter::once(None).chain(builds.iter().map(Some));
     hosts.map(|edge| EntryPoint { edge, report: report.clone() }).collect()
-}
-
-fn season(workspace: &Workspace, report: &Report) {
-    report.check("season", || {
-        // It writes no report: one of the full size stays as it is.
-        process::succeed(&mut Command::new(workspace.program("sn17-season")), BESIDE_LIMIT)
-    });
 }
 
 /// Tells the tests of the vectors where their programs and a runtime are.

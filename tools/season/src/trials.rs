@@ -91,7 +91,7 @@ pub struct Size {
 impl Size {
     pub const FULL: Self = Self { miners: 256, seeds: 5, hotkeys: 6, peers: 24, settling_hours: 10 };
     /// Duels and clients' tasks are scaled down with the miners.
-    pub const SHORT: Self = Self { miners: 86, seeds: 1, hotkeys: 8, peers: 12, settling_hours: 10 };
+    pub const SHORT: Self = Self { miners: 86, seeds: 3, hotkeys: 8, peers: 12, settling_hours: 10 };
 
     pub(crate) const fn measured_hours(self, heat: Heat) -> Range<usize> {
         let hours = match heat {

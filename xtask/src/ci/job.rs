@@ -8,7 +8,8 @@ pub(crate) enum Job {
     Product,
     /// As `cargo xtask lint`.
     Lint,
-    /// Paid jobs, some seeds of the fault simulation, released interfaces and scripts, and the web UI's types and smoke test.
+    /// Paid jobs, some seeds of the fault simulation, a short tournament, released interfaces and scripts, and the web UI's types
+    /// and smoke test.
     Guards,
     /// The functions and their adapters, on the emulator.
     Aws,

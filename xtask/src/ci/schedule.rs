@@ -126,9 +126,9 @@ impl Schedule<'_> {
         if let Some(report) = self.report_of(&[Job::Guards, Job::Tools]) {
             guards::test_interfaces(self.workspace, &report);
         }
-        // The job `tools` runs the same simulation, with more seeds.
+        // The job `tools` runs the same simulations, the faults with more seeds.
         if !self.has(Job::Tools) {
-            self.step(Job::Guards, guards::simulate_faults);
+            self.step(Job::Guards, guards::simulate);
         }
         self.step(Job::Lint, lint::with_compiler);
     }

@@ -47,7 +47,8 @@ pub(crate) enum Packages<'a> {
     Product,
     /// [`AWS_PACKAGES`], and the black-box suite with its tests of deployments.
     Aws,
-    /// The fault simulation, on the product's libraries as they are: a few seeds do not repay optimising the rules.
+    /// The fault simulation and the short tournament, on the product's libraries as they are: a few seeds do not repay
+    /// optimising the rules.
     Faults,
     /// The comparison of `sn17` with the model of lists.
     Lists,
@@ -122,7 +123,7 @@ impl Packages<'_> {
         match self {
             Self::Product => "sn17".into(),
             Self::Aws => "the AWS packages".into(),
-            Self::Faults => "the fault simulation".into(),
+            Self::Faults => "the fault simulation and the tournament".into(),
             Self::Lists => "the histories of lists".into(),
             Self::Scripts => "the released scripts".into(),
             Self::Surface => "the released surface".into(),
@@ -151,7 +152,7 @@ impl Packages<'_> {
         let mut command = workspace.cargo(&["test", "--no-fail-fast"]);
         self.select(workspace, &mut command);
         let arguments: &[&str] = match self {
-            Self::Faults => &["--test", "faults"],
+            Self::Faults => &["--test", "faults", "--test", "tournament"],
             Self::Lists => &["--test", "product"],
             Self::Surface => &["--test", "surface"],
             Self::Scripts => &["--test", "scripts"],
@@ -172,7 +173,7 @@ impl Packages<'_> {
                 AWS_PACKAGES.to_vec()
             }
             // `sn17-cli` only contributes its features.
-            Self::Faults => vec!["sn17-cli", "sn17-faults"],
+            Self::Faults => vec!["sn17-cli", "sn17-faults", "sn17-season"],
             Self::Lists => vec!["sn17-cli", "sn17-list-model"],
             Self::Scripts => vec!["sn17-cli", "sn17-scripts"],
             Self::Surface => vec!["sn17-cli", "sn17-surface"],

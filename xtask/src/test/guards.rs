@@ -52,7 +52,8 @@ pub(crate) fn play_list_histories(workspace: &Workspace, lists: &Programs, repor
     }
 }
 
-pub(crate) fn simulate_faults(workspace: &Workspace, report: &Report) {
+/// Runs some seeds of the fault simulation, and the short tournament.
+pub(crate) fn simulate(workspace: &Workspace, report: &Report) {
     for program in Programs::build(workspace, Packages::Faults, report).each() {
         let mut command = program.command(workspace);
         command.env("SN17_SEEDS", FAULT_SEEDS);

@@ -1,3 +1,0 @@
-//! Seasons of a network on demand.
-
-mod studio;
