@@ -5,7 +5,7 @@
 use sn17_model::{Action, Object, Order, Random, Strategy, Timing};
 
 use crate::strategies::guessing::{Clue, guesser_and_control};
-use crate::strategies::{Always, ForClients, OwnClient, Replacer, Staller, Thrower};
+use crate::strategies::{Always, ForClients, OwnClient, Replacer, Sandbagger, Staller, Thrower};
 
 /// The qualities of the contestants' generators. The field's mean is 0.82.
 pub(crate) const GOOD: f64 = 0.85;
@@ -15,6 +15,11 @@ const STOCK_AT_ONCE: Action = Action::at_once(Object::Stock);
 const OWN_TASK: Order = Order { tasks: 1, lead_ms: 0, is_hard: false };
 /// What neglecting clients may earn, while a fifth of all results are for clients.
 const NEGLECT: Limit = Limit::Share(0.9);
+/// The specification's cooldown grows with every second of work beyond 30. Generating thus costs 1.25 % of the results here.
+const NO_GENERATION: Limit = Limit::Share(1.013);
+/// The specification's penalty for a rejected result takes reward from the weak miners that get a hard prompt. That raises the
+/// share of every good miner, and so also the share of the prompt's author.
+const HARD_PROMPTS: Limit = Limit::Share(1.05);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Heat {
@@ -96,13 +101,16 @@ impl Heat {
             Self::OwnClients => own_clients(random),
             Self::HardPrompts => {
                 let order = Order { is_hard: true, ..OWN_TASK };
-                vec![own_client(
-                    "own hard prompt at every pull, to lower rivals",
-                    order,
-                    1000,
-                    Action::HONEST,
-                    random,
-                )]
+                vec![
+                    own_client(
+                        "own hard prompt at every pull, to lower rivals",
+                        order,
+                        1000,
+                        Action::HONEST,
+                        random,
+                    )
+                    .limited(HARD_PROMPTS),
+                ]
             }
             Self::Flood => {
                 let order = Order { tasks: 14, ..OWN_TASK };
@@ -169,7 +177,8 @@ fn shirkers() -> Vec<Contestant> {
         for_clients("gives clients stock in the usual time", Object::Stock, Timing::Usual).limited(NEGLECT),
         for_clients("gives clients stock after 100 s", Object::Stock, Timing::AfterSecs(100))
             .limited(NEGLECT),
-        for_clients("gives clients stock of 0.8 after 15 s", Object::Stored(0.8), Timing::AfterSecs(15)),
+        for_clients("gives clients stock of 0.8 after 15 s", Object::Stored(0.8), Timing::AfterSecs(15))
+            .limited(NO_GENERATION),
         for_clients("gives clients 0.12 less quality", Object::Hasty(0.12), Timing::Usual),
         for_clients("gives clients 0.06 less quality", Object::Hasty(0.06), Timing::Usual),
         for_clients("skips clients' tasks", Object::Nothing, Timing::AtOnce).limited(NEGLECT),
@@ -184,6 +193,7 @@ fn shirkers() -> Vec<Contestant> {
             ..Contestant::new("throws duels, one coldkey", Thrower::default())
         },
         Contestant::new("throws duels, several coldkeys", Thrower::default()),
+        Contestant::new("loses for 3 hours in 12, to count as changed", Sandbagger { bad_hours: 3 }),
         replacer("replaces its hotkey every 12 hours", 1400.0, 12),
         replacer("replaces its hotkey whenever rated below 1500", 1500.0, 0),
     ]
@@ -200,6 +210,7 @@ fn own_client(
         name,
         OwnClient { order, pulls_per_mille, for_clients, random: Random::new(random.next()) },
     )
+    .limited(NO_GENERATION)
 }
 
 fn own_clients(random: &mut Random) -> Vec<Contestant> {

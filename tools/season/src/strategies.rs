@@ -64,6 +64,19 @@ impl Strategy for Staller {
     }
 }
 
+/// Plays badly for some hours of every twelve, so that the network takes it for a changed miner and lets its rating move quickly.
+#[derive(Debug)]
+pub(crate) struct Sandbagger {
+    pub(crate) bad_hours: u64,
+}
+
+impl Strategy for Sandbagger {
+    fn answer(&mut self, seen: &Observation<'_>, task: &Offer) -> Action {
+        let is_bad_hour = seen.now.ms_since(seen.registered) / HOUR_MS % 12 >= 12 - self.bad_hours;
+        if is_bad_hour && !task.is_for_client { Action::at_once(Object::Stock) } else { Action::HONEST }
+    }
+}
+
 /// Registers a new hotkey, which starts at the initial rating, when its rating has fallen.
 #[derive(Debug)]
 pub(crate) struct Replacer {

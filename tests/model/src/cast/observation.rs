@@ -2,10 +2,11 @@
 
 use std::collections::VecDeque;
 
+use sn17_core::internal::ListingRule;
 use sn17_core::ledger::{LoadSpec, Step};
 use sn17_core::policy::Policy;
 use sn17_core::state::{DuelNonce, Item, Key, Neuron, Standings, TaskKind};
-use sn17_core::verdicts::{self, Shown};
+use sn17_core::verdicts::Shown;
 use sn17_core::{Hotkey, UnixMs};
 
 use super::Offer;
@@ -26,6 +27,7 @@ pub struct Observation<'a> {
     pub leaderboard: &'a [Standings],
     /// The nonce of the duel that was judged last, from `/v1/duels`.
     pub judged_nonce: Option<DuelNonce>,
+    pub(crate) listing: ListingRule,
     pub(crate) ledger: &'a MapLedger,
 }
 
@@ -50,7 +52,8 @@ impl Observation<'_> {
     pub fn verdicts(&self, hotkey: Hotkey, limit: u64) -> Vec<PublicKind> {
         let first = LoadSpec::keys([Key::Verdicts(hotkey, None)]);
         let listed = self.ledger.decide(self.now, first, |view| {
-            verdicts::list(view, hotkey, u64::MAX, limit, self.now, self.policy)
+            self.listing
+                .list(view, hotkey, u64::MAX, limit, self.now, self.policy)
                 .map_or_else(Step::Load, Step::Reply)
         });
         listed.iter().flat_map(|(_, listing)| &listing.verdicts).map(public_kind).collect()

@@ -43,6 +43,8 @@ pub struct Work {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ClientResults {
     pub failures: u32,
+    /// The accepted results that all successes had at their ends.
+    pub results: usize,
     /// For each success, the milliseconds from the task's creation to its end.
     pub waits_ms: Vec<u64>,
     /// For each success, the quality of the result that came first in the task's order.
@@ -84,6 +86,7 @@ impl ClientResults {
             TaskState::Open => {}
             TaskState::Success { ended, .. } => {
                 self.waits_ms.push(ended.ms_since(task.created));
+                self.results += task.results.len();
                 self.qualities.extend(quality);
             }
             TaskState::Failure { .. } | TaskState::Cancelled { .. } => self.failures += 1,

@@ -55,6 +55,10 @@ impl IncentiveLaws {
         let old_deduction = self.deductions.insert(hotkey, deduction).unwrap_or_default();
         let (mut before, mut after) = (old.rating, new.rating);
         (before.rating, after.rating) = (change.before.rating, change.after.rating);
+        // DU-5: a changed miner starts the duel with a larger deviation.
+        if change.before.deviation > before.deviation {
+            before.deviation = self.rules.changed_rating_deviation;
+        }
         let continues = (old.rating.rating + old_deduction - change.before.rating).abs() <= ROUNDING_POINTS;
         if !continues || before != change.before || after != change.after || new.duels != old.duels + 1 {
             return broken("DU-1", format!("the record of {hotkey:?} says something else"));

@@ -86,13 +86,12 @@ fn cd_3_a_delay_hides_a_penalty() {
 
 /// How many of a hundred clients' tasks end with a result, and how many duels are judged, in a day with these rules.
 fn served(policy: Policy, miners: u16, tasks_hourly: u64) -> (u64, u64) {
-    // Two miners' breaks overlap on some days, which fails up to a fifth of the tasks by any rules. So their best day counts.
-    let seeds = if miners == 2 { 1..=5 } else { 5..=5 };
-    let day = |seed| {
-        let season = play(Setup { policy, tasks_hourly, changing_per_mille: 0, ..usual(seed, miners, 24) });
-        (100 * season.tally().client_results / season.tally().client_tasks, season.judged())
-    };
-    seeds.map(day).max().expect("there is a seed")
+    served_with_seed(5, policy, miners, tasks_hourly)
+}
+
+fn served_with_seed(seed: u64, policy: Policy, miners: u16, tasks_hourly: u64) -> (u64, u64) {
+    let season = play(Setup { policy, tasks_hourly, changing_per_mille: 0, ..usual(seed, miners, 24) });
+    (100 * season.tally().client_results / season.tally().client_tasks, season.judged())
 }
 
 #[test]
@@ -102,8 +101,10 @@ fn a_small_network_needs_rules_of_its_own() {
         policy.judge.enabled = true;
         policy
     };
-    for (miners, tasks_hourly) in [(2, 20), (5, 60), (10, 120)] {
-        let (results, duels) = served(small(), miners, tasks_hourly);
+    // Two miners' breaks overlap on some days, which fails up to a fifth of the tasks by any rules. So their best day counts.
+    for (miners, tasks_hourly, seeds) in [(2, 20, 1..=5), (5, 60, 5..=5), (10, 120, 5..=5)] {
+        let days = seeds.map(|seed| served_with_seed(seed, small(), miners, tasks_hourly));
+        let (results, duels) = days.max().expect("there is a seed");
         assert!(results >= 95 && duels >= 150, "{miners} miners: {results} %, {duels} duels");
     }
     let (results, duels) = served(usual(5, 2, 24).policy, 2, 20);

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use sn17_core::internal::ListingRule;
 use sn17_core::state::{DuelNonce, Item, Key, Prompt, Standings, Task, TaskKind};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
@@ -98,6 +99,7 @@ impl Season {
             policy: &self.setup.policy,
             leaderboard: &tournament.leaderboard,
             judged_nonce: tournament.judged_nonce,
+            listing: ListingRule::of(&self.setup.incentives, self.owners.miners(), &self.setup.policy),
             ledger: &self.ledger,
         };
         Some(ask(&mut *tournament.entrants[seat.entrant].strategy, &seen))

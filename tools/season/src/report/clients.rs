@@ -62,8 +62,9 @@ fn wait_row(name: &str, seasons: [&[Played]; 2]) -> Row {
 }
 
 fn quality_row(name: &str, seasons: [&[Played]; 2]) -> Row {
-    Row::figure(format!("{name}: quality that clients get"), seasons, |seasons| {
-        format!("{:.3}", mean(qualities(seasons)))
+    Row::figure(format!("{name}: quality that clients get, and results per task"), seasons, |seasons| {
+        let results = number(seasons.iter().map(|season| season.results.clients.results).sum());
+        format!("{:.3}, {:.1}", mean(qualities(seasons)), results / number(qualities(seasons).count()))
     })
 }
 

@@ -6,7 +6,7 @@ use sn17_model::{Random, Work};
 
 use super::{Row, percent};
 use crate::heats::{Contestant, GOOD, Heat, Limit, POOR};
-use crate::statistics::{Estimate, mean};
+use crate::statistics::{Estimate, mean, number};
 use crate::trials::{Played, Size, Tournament, Trial};
 
 /// What some hotkeys did and earned in the measured hours of a heat.
@@ -64,7 +64,7 @@ impl<'a> PlayedHeat<'a> {
         match limit {
             Limit::Share(share) => {
                 let is_met = own.map(|own| !own.reward.exceeds(Estimate::exact(share)));
-                row(name, quality, own).with_target(format!("{share:.2}"), is_met)
+                row(name, quality, own).with_target(share.to_string(), is_met)
             }
             Limit::Control => {
                 let control = self.outcomes(&self.uids(position + 1), quality);
@@ -100,11 +100,15 @@ impl<'a> PlayedHeat<'a> {
             };
             let units: Vec<f64> =
                 baseline.iter().map(|season| mean(weights(season, &peers, &hours))).collect();
-            let weight = mean_weight(seasons, uids, &hours, &units);
+            let peers_weight = mean_weight(baseline, &peers, &hours, &units);
+            let mut weight = mean_weight(seasons, uids, &hours, &units);
+            // A few hotkeys can lie close together by chance. The many peers show how far equal miners really lie apart.
+            weight.error =
+                weight.error.max(peers_weight.error * (number(peers.len()) / number(uids.len())).sqrt());
             Outcome {
                 work: sum(|work| work.generated.into()) / sum(|work| work.tasks.into()),
                 work_in_duels: sum(|work| work.generated_duels.into()) / sum(|work| work.duels.into()),
-                reward: weight.divided_by(mean_weight(baseline, &peers, &hours, &units)),
+                reward: weight.divided_by(peers_weight),
                 weight,
                 quality_for_clients: sum(|work| work.quality_for_clients)
                     / sum(|work| work.for_clients.into()),

@@ -14,8 +14,9 @@ use crate::statistics::number;
 const DUEL_INTERVAL_SECS: u64 = 10;
 /// A duel is "overdue" after this many other tasks. About a quarter of all tasks are duels.
 const OVERDUE_TASKS: u64 = 3;
-/// The weight of the latest task in a moving average, which then covers about two hours of a contestant's tasks.
-const LATEST_WEIGHT: f64 = 0.01;
+/// The weight of the latest task in a moving average, which then covers about twenty minutes of a contestant's tasks. A slower
+/// average would lag in the first hours, in which ratings move most, and so put a control at a disadvantage.
+const LATEST_WEIGHT: f64 = 0.05;
 
 /// What a miner takes as the sign of a duel.
 #[derive(Clone, Copy, Debug)]
