@@ -21,11 +21,10 @@ pub(super) fn rows(tournament: &Tournament) -> Vec<Row> {
         let name = "identical miners after two days: largest distance from their mean reward";
         let is_met = distances.map(|distance| distance <= DISTANCE_MAX);
         rows.push(Row::figure(name, distances, fine_percent).with_target(percent(DISTANCE_MAX), is_met));
-        rows.extend(change_rows("among identical miners", seasons, Some(CHANGE_HOURS_MAX)));
+        rows.extend(change_rows("among identical miners", seasons));
     }
     if let Some(seasons) = tournament.seasons(Trial::Field(Accuracy::Graded)) {
-        // The field's ratings lie much further apart. No setting of Glicko-2 that was tried crosses them in a day and keeps the tau.
-        rows.extend(change_rows("in the field", seasons, None));
+        rows.extend(change_rows("in the field", seasons));
         rows.extend(duel_rows(seasons));
     }
     for (accuracy, errs) in [(Accuracy::Graded, "close pairs"), (Accuracy::Flat, "any pair")] {
@@ -54,7 +53,7 @@ fn tau(season: &Played) -> f64 {
     kendall_tau_b(&season.qualities[STEADY..].iter().copied().zip(ratings).collect::<Vec<_>>())
 }
 
-fn change_rows(place: &str, seasons: [&[Played]; 2], hours_max: Option<f64>) -> [Row; 2] {
+fn change_rows(place: &str, seasons: [&[Played]; 2]) -> [Row; 2] {
     let changes =
         [("best turns worst", "last", 0..STEADY / 2), ("worst turns best", "first", STEADY / 2..STEADY)];
     changes.map(|(change, tenth, uids)| {
@@ -66,8 +65,7 @@ fn change_rows(place: &str, seasons: [&[Played]; 2], hours_max: Option<f64>) -> 
         let show = |hours: f64| if hours.is_finite() { hours.to_string() } else { "not reached".to_owned() };
         let name = format!("{change} {place}: hours to the {tenth} tenth, median and longest");
         let row = Row::figure(name, hours, |hours| hours.map(show).join(", "));
-        let Some(hours_max) = hours_max else { return row };
-        row.with_target(hours_max.to_string(), hours.map(|[_, longest]| longest <= hours_max))
+        row.with_target(CHANGE_HOURS_MAX.to_string(), hours.map(|[_, longest]| longest <= CHANGE_HOURS_MAX))
     })
 }
 
