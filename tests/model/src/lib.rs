@@ -1,5 +1,6 @@
 //! A simulated network in virtual time: miners of known quality are paired, judged, rated and paid by the real decisions,
 //! while workers crash, messages get lost or come twice, scoring falls behind, and miners leave and come.
+//! In a tournament, the miners follow the [strategies](Strategy) of a cast.
 //!
 //! A season follows from its seed bit for bit, on every host. While it runs, the laws of the game are checked at every
 //! commit. Below it lie a ledger that keeps the contract of decisions and nothing else, and numbers that look random and

@@ -4,6 +4,7 @@ mod backlog;
 mod clients;
 mod competition;
 mod decisions;
+mod messages;
 mod miners;
 mod tally;
 mod tournament;
@@ -16,7 +17,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use sn17_core::internal::Owners;
-use sn17_core::ledger::{Contest, Effect};
+use sn17_core::ledger::Contest;
 use sn17_core::policy::Policy;
 use sn17_core::state::{Item, Key, Prompt, Session, Task};
 use sn17_core::submit::Submit;
@@ -368,40 +369,6 @@ impl Season {
     /// Whether something happens that only eventful seasons have, in so many of a thousand cases.
     const fn has(&mut self, per_mille: u64) -> bool {
         self.setup.is_eventful && self.random.per_mille(per_mille)
-    }
-
-    /// Sends a message: it arrives, or twice, or never.
-    fn send(&mut self, effect: Effect) {
-        let lost = if self.setup.is_eventful { 10 } else { 2 };
-        // Some submissions stop every worker that takes them.
-        let is_deadly = matches!(effect, Effect::Score { task, .. } if task.0 % 64 == 0);
-        let copies = match self.random.between(1, 200) {
-            _ if is_deadly && self.setup.is_eventful => 0,
-            drawn if drawn <= lost => 0,
-            drawn if drawn <= lost + 4 => 2,
-            _ => 1,
-        };
-        self.tally.messages_lost += u64::from(copies == 0);
-        self.tally.messages_doubled += u64::from(copies == 2);
-        for _ in 0..copies {
-            match effect {
-                Effect::Score { task, hotkey } => {
-                    let after = self.random.between(500, 10_000);
-                    self.plan(after, Event::Examine(task, hotkey));
-                }
-                Effect::Timer { task, at } => {
-                    let after = at.ms_since(self.now) + self.random.between(0, 1000);
-                    self.plan(after, Event::Timer(task));
-                }
-                // No client of the season has a server.
-                Effect::Notify { .. } => {}
-                Effect::Judge(contest) => {
-                    let after = self.random.between(1000, 20_000);
-                    self.backlog += 1;
-                    self.plan(after, Event::Judge(contest, 1));
-                }
-            }
-        }
     }
 
     fn item(&self, key: &Key) -> Option<&Item> {
