@@ -72,6 +72,8 @@ impl Setup {
             policy.fair_play = FairPlayRules::upstream();
             policy.duels.choice = PairChoice::First;
         }
+        // No miner of this season neglects clients, so only a small tolerance makes charges common.
+        let strict = IncentiveRules { shortfall_tolerance: 0.005, ..IncentiveRules::DEFAULT };
         let accuracy = Accuracy::Graded;
         Self {
             seed,
@@ -82,7 +84,7 @@ impl Setup {
             accuracy,
             changing_per_mille: 100,
             policy,
-            incentives: if seed % 4 == 3 { IncentiveRules::OFF } else { IncentiveRules::DEFAULT },
+            incentives: if seed % 4 == 3 { IncentiveRules::OFF } else { strict },
         }
     }
 }

@@ -2,6 +2,7 @@
 
 mod incentives;
 
+use sn17_core::internal::IncentiveRules;
 use sn17_core::ledger::{Change, DecisionId, View, Write};
 use sn17_core::policy::{DuelRules, MinerRules};
 use sn17_core::settle::{self, Finding};
@@ -14,7 +15,8 @@ use crate::ledger::Committed;
 fn usual(seed: u64, miners: u16, hours: u64) -> Setup {
     let mut policy = Policy::default();
     policy.judge.enabled = true;
-    Setup { is_eventful: false, policy, ..Setup::eventful(seed, miners, 20, hours) }
+    let incentives = IncentiveRules::DEFAULT;
+    Setup { is_eventful: false, policy, incentives, ..Setup::eventful(seed, miners, 20, hours) }
 }
 
 fn play(setup: Setup) -> Season {

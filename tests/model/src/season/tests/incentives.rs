@@ -1,7 +1,5 @@
 //! That seasons exercise the incentives, and that their laws notice what they forbid.
 
-use sn17_core::internal::IncentiveRules;
-
 use super::*;
 use crate::cast::{Action, Entrant, Object, Observation, Offer, Results, Strategy};
 
@@ -13,7 +11,7 @@ fn broken_law(result: Result<(), Fault>) -> &'static str {
     }
 }
 
-/// The law that an eventful season with the default incentives breaks, if the laws assume these instead.
+/// The law that an eventful season breaks, if the laws assume these incentives instead of its own.
 #[track_caller]
 fn law_broken_assuming(assumed: IncentiveRules) -> &'static str {
     let mut season = Season::new(Setup::eventful(1, 24, 24, 8));
