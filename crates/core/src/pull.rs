@@ -99,16 +99,16 @@ impl PullRule<'_> {
         // DU-4: only a first copy goes ahead of such a duel.
         let reserved = pending.filter(|_| self.incentives.duel_share > 0.0);
         let may_take = |task: &Task| self.may_take(task, &hotkey, session, now);
-        let goes_before_duel = |task: &Task| {
-            may_take(task) && reserved.is_none_or(|pending| self.precedes_duel(task, pending, now, policy))
+        let is_preferred = |task: &Task| {
+            may_take(task)
+                && match reserved {
+                    Some(pending) => self.precedes_duel(task, pending, now, policy),
+                    None => !self.would_come_too_late(task, now, policy),
+                }
         };
         let has_clients_tasks = policy.tasks.organic_route.has_miners();
         let next_pages = || {
-            if has_clients_tasks {
-                next_pages(view, session, &goes_before_duel, now, policy)
-            } else {
-                Vec::new()
-            }
+            if has_clients_tasks { next_pages(view, session, &is_preferred, now, policy) } else { Vec::new() }
         };
         let lost = overdue(view, &pull.hotkey, now, policy).filter(|_| self.replaces_overdue).or(pull.lost);
         if let Some(assignment) = session.assignment.as_ref().filter(|held| lost != Some(held.task)) {
@@ -139,7 +139,7 @@ impl PullRule<'_> {
             let (assignment, write) = self.copy_of(candidate, hotkey, session, now, policy);
             hand_out(assignment, Some(write))
         };
-        if let Some(candidate) = first_in_turn(view, &candidates, &goes_before_duel, pages.is_empty()) {
+        if let Some(candidate) = first_in_turn(view, &candidates, &is_preferred, pages.is_empty()) {
             return hand_out_copy(candidate);
         }
         let extra_copy = first_in_turn(view, &candidates, &may_take, pages.is_empty());

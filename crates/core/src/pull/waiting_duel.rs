@@ -1,4 +1,4 @@
-//! What a pull does about a duel that waits for the miner (DU-3, DU-4).
+//! How a pull chooses between a duel that waits for the miner and clients' tasks (DU-3, DU-4).
 
 use alloc::vec::Vec;
 
@@ -12,6 +12,8 @@ use crate::{Hotkey, UnixMs};
 const PLACEHOLDER: DuelNonce = DuelNonce(0);
 /// A miner's share of duels is measured over this many cooldowns. Its history is twice as long by default.
 const RECENT_ROUNDS: u64 = 24;
+/// A task is stalled if it has no result after this many times the expected working time.
+const STALL_FACTOR: u64 = 3;
 
 impl PullRule<'_> {
     /// The items to read before the miner gets a duel or a synthetic task. The history is needed only to choose between a duel and
@@ -40,6 +42,18 @@ impl PullRule<'_> {
         let young_ms = scale(task.assignable_until.ms_since(task.created), self.incentives.young_task_share);
         let is_young = now.ms_since(task.created) < young_ms;
         needs_first_copy(task) && !(is_young && is_overdue(pending, now, policy))
+    }
+
+    /// Whether an extra copy would start so long after the first that the task would probably end without its result. Such a copy is
+    /// the last choice. Miners with a waiting duel start the young tasks, so under load the oldest open tasks are all about to end.
+    pub(super) fn would_come_too_late(self, task: &Task, now: UnixMs, policy: &Policy) -> bool {
+        let Some((first, last)) = task.holders.first().zip(task.holders.last()) else { return false };
+        let usual_secs = policy.tasks.first_result_secs.max(policy.miners.throttle_secs);
+        let has_long_lead = now > first.assigned_at.plus_secs(usual_secs / 2);
+        // A task whose miners have vanished is not about to end, and needs the copy.
+        let is_stalled = task.results.is_empty()
+            && now > last.assigned_at.plus_secs(usual_secs.saturating_mul(STALL_FACTOR));
+        self.incentives.duel_share > 0.0 && has_long_lead && !is_stalled && !needs_first_copy(task)
     }
 
     /// Whether the waiting duel goes ahead of a task's extra copy. In a small network most tasks are duels, so clients would hardly

@@ -215,3 +215,24 @@ async fn du_5_a_run_of_surprises_raises_the_deviation() {
     assert!(steady.is_sorted_by(|earlier, later| earlier > later), "{steady:?}");
     assert!(changed.iter().any(|deviation| *deviation > steady[39]), "{deviations:?}");
 }
+
+#[tokio::test]
+async fn du_4_an_extra_copy_goes_to_a_task_that_can_still_use_it() {
+    for (lead_secs, gets_older) in [(15, true), (16, false), (90, false), (91, true)] {
+        let network = Network::of(2).await;
+        let older = network.add_task().await;
+        network.pull(0).await;
+        network.pass(lead_secs);
+        network.add_task().await;
+        assert_eq!(network.pull(1).await.id == older, gets_older, "after {lead_secs} s");
+    }
+}
+
+#[tokio::test]
+async fn du_4_a_late_extra_copy_still_precedes_a_synthetic_task() {
+    let network = Network::of(2).await;
+    let task = network.add_task().await;
+    network.pull(0).await;
+    network.pass(20);
+    assert_eq!(network.pull(1).await.id, task);
+}
