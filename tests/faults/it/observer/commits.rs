@@ -153,11 +153,26 @@ impl Observer {
         let got = self.task(new.task).filter(|_| new.kind == TaskKind::Organic);
         let (was_open, got) = (got.is_none_or(could_have), got.map(|task| rank(new.task, task)));
         let others = self.created.keys().filter(|id| !self.late.contains(id));
-        let others = others
-            .filter_map(|id| self.task(*id).filter(|task| could_have(task)).map(|task| rank(*id, task)));
+        let had_to_get =
+            |task: &&Task| could_have(task) && !self.may_pass_over(commit, hotkey, task, new.kind);
+        let others = others.filter_map(|id| self.task(*id).filter(had_to_get).map(|task| rank(*id, task)));
         let passed = others.min().filter(|first| got.is_none_or(|got| *first < got));
         self.expect("AS-2", was_open, || format!("{hotkey:?} gets {}, which is not open to it", new.task));
         self.expect("TK-2", passed.is_none(), || format!("{hotkey:?} gets {new:?} instead of {passed:?}"));
+    }
+
+    /// DU-4: whether a miner may get a task of the kind `instead`, although this client's task comes first.
+    fn may_pass_over(&self, commit: &Commit, hotkey: Hotkey, task: &Task, instead: TaskKind) -> bool {
+        let (now, policy) = (commit.now, &self.policy);
+        let is_extra_copy = !task.results.is_empty() || task.holders.iter().any(|holder| !holder.finished);
+        if let Some(duel) = self.session(hotkey).and_then(|session| session.next_duel(now)) {
+            let is_overdue = duel.pull_until.ms_since(now) <= policy.duels.pull_secs * 500;
+            let is_young = now.ms_since(task.created) * 5 <= task.assignable_until.ms_since(task.created);
+            return is_extra_copy || (is_overdue && is_young);
+        }
+        let lead_secs = policy.tasks.first_result_secs.max(policy.miners.throttle_secs) / 2;
+        let is_late = task.holders.first().is_some_and(|first| now > first.assigned_at.plus_secs(lead_secs));
+        is_extra_copy && is_late && instead == TaskKind::Organic
     }
 
     /// A submission is what its miner sent (AU-1), and ends as that deserves (SB-2, SB-4, SB-5).
