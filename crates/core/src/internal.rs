@@ -23,10 +23,12 @@ pub struct PullRule<'a> {
     pub withheld: Withheld,
     /// When a miner whose task is withheld may pull again.
     pub retry_at: UnixMs,
-    /// How duels are hidden and kept going, and how long a task waits.
+    /// How duels are hidden and kept going.
     pub incentives: &'a IncentiveRules,
     /// Set if a task's copies go to different coldkeys (AS-2).
     pub owners: Option<&'a Owners>,
+    /// The new end of the client's task that the miner gets, which waits for the miner (TK-3).
+    pub task_end: Option<UnixMs>,
 }
 
 impl Default for PullRule<'_> {
@@ -38,6 +40,7 @@ impl Default for PullRule<'_> {
             retry_at: UnixMs(0),
             incentives: &IncentiveRules::OFF,
             owners: None,
+            task_end: None,
         }
     }
 }

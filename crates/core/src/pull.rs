@@ -27,8 +27,7 @@ const CURSOR_AGE_MS: u64 = 10_000;
 /// Number of tasks of each queue that a pull looks at before it gives up: a page and, if the miner can have none of its
 /// tasks, one long page. Together with the session these are [`crate::ledger::LOADS_MAX`] loads.
 ///
-/// Only a miner that had more than [`PAGE`] open tasks in the last seconds, or has a waiting duel, needs the long page. On AWS, where each
-/// task is read by itself, it costs some 250 read units.
+/// The long page is needed only while more than [`PAGE`] tasks are open. On AWS each task is read by itself, and costs a read unit.
 pub const SEARCH_MAX: usize = 256;
 
 /// A miner's request, with a synthetic task that the host has generated in case no client's task is available.
@@ -136,7 +135,7 @@ impl PullRule<'_> {
             self.hand_out(stored, session, hotkey, assignment, cursor, Vec::from_iter(write))
         };
         let hand_out_copy = |candidate| {
-            let (assignment, write) = self.copy_of(candidate, hotkey, session, now, policy);
+            let (assignment, write) = self.copy_of(candidate, hotkey, session, now);
             hand_out(assignment, Some(write))
         };
         if let Some(candidate) = first_in_turn(view, &candidates, &is_preferred, pages.is_empty()) {
@@ -184,11 +183,10 @@ impl PullRule<'_> {
         hotkey: Hotkey,
         session: &Session,
         now: UnixMs,
-        policy: &Policy,
     ) -> (Assignment, Write) {
         let id = position.task;
         let mut assigned = task::assign(task, hotkey, session.strong, now);
-        let timer = assigned.wait_for_new_miner(id, self.incentives, now, policy);
+        let timer = self.task_end.and_then(|end| assigned.end_wait_at(id, end));
         let write = Write::replace(Key::Task(id), row, Item::Task(assigned));
         let assignment =
             Assignment { task: id, assigned_at: now, kind: TaskKind::Organic, prompt: task.prompt.clone() };

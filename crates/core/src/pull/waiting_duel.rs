@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use crate::internal::{PullRule, scale};
 use crate::ledger::View;
 use crate::policy::Policy;
-use crate::state::{DuelNonce, Key, PendingDuel, Task};
+use crate::state::{DuelNonce, Holder, Key, PendingDuel, Task};
 use crate::{Hotkey, UnixMs};
 
 /// No duel has this nonce. A pull without a duel reads it, so that the response time reveals nothing.
@@ -41,19 +41,39 @@ impl PullRule<'_> {
     ) -> bool {
         let young_ms = scale(task.assignable_until.ms_since(task.created), self.incentives.young_task_share);
         let is_young = now.ms_since(task.created) < young_ms;
-        needs_first_copy(task) && !(is_young && is_overdue(pending, now, policy))
+        needs_first_copy(task)
+            && !(is_young && is_overdue(pending, now, policy) && self.has_next_miner(task, now, policy))
+    }
+
+    /// Whether somebody will take the task in time if this miner does not: one of many miners, or this miner after its duel.
+    fn has_next_miner(self, task: &Task, now: UnixMs, policy: &Policy) -> bool {
+        let has_many_miners =
+            self.owners.is_some_and(|owners| owners.miners() >= policy.duels.few_miners.below);
+        has_many_miners
+            || now.plus_secs(policy.miners.cooldown_secs.saturating_mul(2)) <= task.assignable_until
     }
 
     /// Whether an extra copy would start so long after the first that the task would probably end without its result. Such a copy is
     /// the last choice. Miners with a waiting duel start the young tasks, so under load the oldest open tasks are all about to end.
     pub(super) fn would_come_too_late(self, task: &Task, now: UnixMs, policy: &Policy) -> bool {
-        let Some((first, last)) = task.holders.first().zip(task.holders.last()) else { return false };
-        let usual_secs = policy.tasks.first_result_secs.max(policy.miners.throttle_secs);
-        let has_long_lead = now > first.assigned_at.plus_secs(usual_secs / 2);
-        // A task whose miners have vanished is not about to end, and needs the copy.
-        let is_stalled = task.results.is_empty()
-            && now > last.assigned_at.plus_secs(usual_secs.saturating_mul(STALL_FACTOR));
-        self.incentives.duel_share > 0.0 && has_long_lead && !is_stalled && !needs_first_copy(task)
+        let has_delivered =
+            |holder: &Holder| task.results.iter().any(|result| result.hotkey == holder.hotkey);
+        let leader = task.holders.iter().find(|holder| !holder.finished || has_delivered(holder));
+        let has_long_lead =
+            leader.is_some_and(|leader| now > leader.assigned_at.plus_secs(working_secs(policy) / 2));
+        let still_needs_miners =
+            is_stalled(task, now, policy) || self.has_doubtful_first_result(task, policy);
+        self.incentives.duel_share > 0.0 && has_long_lead && !still_needs_miners
+    }
+
+    /// Such a task waits for a further miner (TK-3). Until a further miner has come, the task's end shows when the result came.
+    fn has_doubtful_first_result(self, task: &Task, policy: &Policy) -> bool {
+        let Some((due, first)) = task.first_result_due.zip(task.results.first()) else { return false };
+        let maker = task.holders.iter().find(|holder| holder.hotkey == first.hotkey);
+        let took_ms =
+            |maker: &Holder| due.ms_since(maker.assigned_at.plus_secs(policy.tasks.first_result_secs));
+        !task.is_worked_on()
+            && maker.is_some_and(|maker| self.incentives.is_doubtful(first.score, took_ms(maker)))
     }
 
     /// Whether the waiting duel goes ahead of a task's extra copy. In a small network most tasks are duels, so clients would hardly
@@ -72,6 +92,19 @@ impl PullRule<'_> {
         is_overdue(pending, now, policy)
             || (recent_duels as u64) < scale(RECENT_ROUNDS, self.incentives.duel_share)
     }
+}
+
+/// The time that a miner is expected to need.
+fn working_secs(policy: &Policy) -> u64 {
+    policy.tasks.first_result_secs.max(policy.miners.throttle_secs)
+}
+
+/// Whether a task without a result needs another miner, because its miners may have vanished and no later copy would help.
+fn is_stalled(task: &Task, now: UnixMs, policy: &Policy) -> bool {
+    let silent_secs = working_secs(policy).saturating_mul(STALL_FACTOR);
+    let is_silent = task.holders.last().is_some_and(|last| now > last.assigned_at.plus_secs(silent_secs));
+    let closes_soon = now.plus_secs(working_secs(policy)) >= task.assignable_until;
+    task.results.is_empty() && (is_silent || closes_soon)
 }
 
 /// Whether half of the time has passed in which the miner can get the duel.

@@ -8,10 +8,11 @@ use sn17_core::pull::{self, Pull, PullReply};
 use sn17_core::state::{BorrowedTask, DuelNonce, Item, Key, Prompt, Session, TaskKind};
 use sn17_core::{Hotkey, TaskId, borrowing};
 
+use super::first_result;
 use crate::model::event::{Event, Stage};
 use crate::model::pull::Pulled;
 use crate::model::slowdown::{Slowdown, retry_time};
-use crate::transaction::{Decision, Transaction, is_commit};
+use crate::transaction::{Decision, Transaction, is_commit, written_by};
 
 /// Variations of a pull.
 #[derive(Clone, Copy, Debug)]
@@ -39,7 +40,15 @@ pub fn pull(tx: &mut Transaction<'_>, request: &Pull, mode: PullMode, owners: &O
         rule.withheld = slowdown.withheld;
         rule.retry_at = retry_time(tx.now, random, tx.policy);
     }
-    let step = rule.decide(view, request, tx.now, tx.policy);
+    let mut step = rule.decide(view, request, tx.now, tx.policy);
+    // Only the rule knows which task the miner gets, and only a task with a result needs the records of its miners.
+    if let Some(Item::Session(Session { assignment: Some(new), .. })) =
+        written_by(&step, Key::Session(hotkey))
+        && let Some(Item::Task(task)) = written_by(&step, Key::Task(new.task))
+        && let Some(end) = first_result::end_for_new_miner(tx, new.task, task)?
+    {
+        step = PullRule { task_end: Some(end), ..rule }.decide(view, request, tx.now, tx.policy);
+    }
     let (reply, seed) = tx.apply(pull::with_seed(view, &hotkey, step))?;
     let PullReply::Task { id, .. } = reply else { return Ok(Pulled::without_task(reply)) };
     if let Some(Item::Session(Session { assignment: Some(new), .. })) = tx.staged(Key::Session(hotkey)) {

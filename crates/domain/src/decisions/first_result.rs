@@ -1,14 +1,21 @@
 //! Keeps a weak or implausibly fast first result from shutting out the task's other miners (TK-3).
+//!
+//! The result's times come from its submission, because a miner chooses the time that it signs.
 
-use sn17_core::Hotkey;
 use sn17_core::internal::scale;
-use sn17_core::state::{Holder, Submission, Task, TaskState};
+use sn17_core::ledger::LoadSpec;
+use sn17_core::state::{Holder, Key, Submission, Task, TaskState};
+use sn17_core::{Hotkey, TaskId, UnixMs};
 
 use crate::model::stored::keys;
-use crate::transaction::{Decision, Transaction};
+use crate::transaction::{Decision, Interrupt, Transaction};
 
 /// A miner may take this many times its usual time.
 const USUAL_TIME_FACTOR: f64 = 1.5;
+/// The extra wait is at most this many times the policy's `first_result_secs`, so that a short wait stays short.
+const WAIT_FACTOR_MAX: u64 = 2;
+/// A task that is about to end is not extended. Before the commit arrives, a reader could already have reported the task's end.
+pub(super) const COMMIT_MARGIN_MS: u64 = 2_000;
 
 /// The seconds to add to the wait of a task that has just accepted this miner's submission. `task` includes the result.
 pub(super) fn extra_wait_secs(
@@ -17,30 +24,70 @@ pub(super) fn extra_wait_secs(
     hotkey: Hotkey,
     submission: &Submission,
 ) -> Decision<u64> {
-    let limit_secs = tx.incentives.extra_wait_limit(task, tx.policy);
-    let [result] = &task.results[..] else { return Ok(0) };
-    // A validator's result is already the best of several.
-    let can_wait = task.state == TaskState::Open && !task.has_loan(&hotkey);
-    if limit_secs == 0 || result.hotkey != hotkey || !can_wait {
-        return Ok(0);
-    }
-    let working = working_miners(tx, task)?;
-    let took_ms = submission.submitted_at.ms_since(submission.assigned_at);
-    let quickest_other_ms = working.iter().filter_map(|(_, usual_ms)| *usual_ms).min().unwrap_or_default();
-    if !tx.incentives.is_doubtful(result.score, took_ms) && took_ms >= quickest_other_ms / 2 {
+    let is_first = matches!(&task.results[..], [result] if result.hotkey == hotkey);
+    if !is_first || !can_wait(tx, task) {
         return Ok(0);
     }
     let base_end = tx.now.plus_secs(tx.policy.tasks.first_result_secs);
-    // A result counts only once it is scored, and wins only once it is judged.
-    let judging_ms = tx.policy.tasks.first_result_secs.saturating_mul(1000) / 2;
-    let review_ms = tx.now.ms_since(submission.submitted_at) + judging_ms;
-    let mut wait_secs = 0;
-    for (holder, usual_ms) in working {
-        let Some(usual_ms) = usual_ms else { return Ok(limit_secs) };
-        let expected = holder.assigned_at.plus_ms(scale(usual_ms, USUAL_TIME_FACTOR)).plus_ms(review_ms);
-        wait_secs = wait_secs.max(expected.ms_since(base_end).div_ceil(1000));
+    let wanted = wanted_end(tx, task, submission, tx.now.ms_since(submission.submitted_at))?;
+    Ok(wanted.ms_since(base_end).div_ceil(1000).min(limit_secs(tx)))
+}
+
+/// The later end of a task that has just got a further miner. `None` if the end stays.
+pub(super) fn end_for_new_miner(tx: &Transaction<'_>, id: TaskId, task: &Task) -> Decision<Option<UnixMs>> {
+    let Some(due) = task.first_result_due.filter(|due| due.ms_since(tx.now) >= COMMIT_MARGIN_MS) else {
+        return Ok(None);
+    };
+    Ok(end_for_working_miners(tx, id, task)?.filter(|end| *end > due))
+}
+
+/// Until when a task waits for the miners that work on it now. `None` if the task cannot wait longer than usual.
+pub(super) fn end_for_working_miners(
+    tx: &Transaction<'_>,
+    id: TaskId,
+    task: &Task,
+) -> Decision<Option<UnixMs>> {
+    let Some(first) = task.results.first().filter(|_| can_wait(tx, task)) else { return Ok(None) };
+    // A pull may have used up its loads.
+    let load = LoadSpec::keys([Key::Submission(id, first.hotkey)]);
+    let Ok(view) = tx.load(load.clone()) else { return Err(Interrupt::NeedsExtraItems(load)) };
+    let Some((_, submission)) = view.submission(id, &first.hotkey) else { return Ok(None) };
+    let limit =
+        submission.submitted_at.plus_secs(tx.policy.tasks.first_result_secs).plus_secs(limit_secs(tx));
+    Ok(Some(wanted_end(tx, task, submission, 0)?.min(limit)))
+}
+
+fn limit_secs(tx: &Transaction<'_>) -> u64 {
+    tx.incentives.extra_wait_secs.min(tx.policy.tasks.first_result_secs.saturating_mul(WAIT_FACTOR_MAX))
+}
+
+/// The gateway that lent a task does not wait, and a validator's result is already the best of several.
+fn can_wait(tx: &Transaction<'_>, task: &Task) -> bool {
+    let is_from_miner = task.results.first().is_some_and(|first| !task.has_loan(&first.hotkey));
+    limit_secs(tx) > 0 && task.state == TaskState::Open && !task.owner.is_gateway() && is_from_miner
+}
+
+/// When the working miners' results should have been scored and judged. The epoch if `first`, the submission of the task's first
+/// result, gives no reason to wait for them.
+fn wanted_end(tx: &Transaction<'_>, task: &Task, first: &Submission, scoring_ms: u64) -> Decision<UnixMs> {
+    let working = working_miners(tx, task)?;
+    let mut usual_ms: Vec<u64> = working.iter().filter_map(|(_, usual_ms)| *usual_ms).collect();
+    usual_ms.sort_unstable();
+    let took_ms = first.submitted_at.ms_since(first.assigned_at);
+    let outruns_others = usual_ms.get(usual_ms.len() / 2).is_some_and(|median| took_ms < median / 2);
+    let is_doubtful =
+        task.results.first().is_some_and(|result| tx.incentives.is_doubtful(result.score, took_ms));
+    if !is_doubtful && !outruns_others {
+        return Ok(UnixMs(0));
     }
-    Ok(wait_secs.min(limit_secs))
+    // A result counts only once it is scored, and wins only once it is judged.
+    let review_ms = scoring_ms + tx.policy.tasks.first_result_secs.saturating_mul(1000) / 2;
+    let expected = |(holder, usual_ms): &(&Holder, Option<u64>)| {
+        usual_ms.map_or(UnixMs(u64::MAX), |usual_ms| {
+            holder.assigned_at.plus_ms(scale(usual_ms, USUAL_TIME_FACTOR)).plus_ms(review_ms)
+        })
+    };
+    Ok(working.iter().map(expected).max().unwrap_or_default())
 }
 
 /// The miners that have not finished the task, each with its usual time in milliseconds if it has delivered in a duel.

@@ -10,12 +10,10 @@ use sn17_core::ledger::{Effect, Write};
 use sn17_core::state::{Item, Key, TaskState};
 use sn17_core::{TaskId, UnixMs};
 
+use super::first_result::{self, COMMIT_MARGIN_MS};
 use crate::model::stored;
 use crate::model::task::{Schedule, TaskModel};
 use crate::transaction::{Decision, Transaction};
-
-/// A task that is about to end is not extended. Before the commit arrives, a reader could already have reported the task's end.
-const COMMIT_MARGIN_MS: u64 = 2_000;
 
 /// Gives the judge time for the rest of a comparison, whose responses take at least `response_ms`.
 ///
@@ -71,17 +69,11 @@ pub fn await_retry(tx: &mut Transaction<'_>, id: TaskId, retry_after_secs: u64) 
 pub fn abandon(tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
     let Some(mut task) = open_task(tx, id)? else { return Ok(()) };
     let Some(due) = task.metadata.due_without_judge.take() else { return Ok(()) };
-    let end = due.max(tx.now).max(end_for_working_miners(tx, id)?);
+    let Some(item) = tx.task_item(id)? else { return Ok(()) };
+    // A miner may have taken the task meanwhile, and still has its extra time (TK-3).
+    let for_miners = first_result::end_for_working_miners(tx, id, item)?;
+    let end = due.max(tx.now).max(for_miners.unwrap_or_default());
     reschedule(tx, task, end)
-}
-
-/// A miner may have taken the task while the task waited for the judge, and still has its extra time (TK-3).
-fn end_for_working_miners(tx: &Transaction<'_>, id: TaskId) -> Decision<UnixMs> {
-    let Some(task) = tx.task_item(id)? else { return Ok(tx.now) };
-    let working = task.holders.iter().filter(|holder| !holder.finished);
-    let ends =
-        working.filter_map(|holder| tx.incentives.end_for_later_miner(task, holder.assigned_at, tx.policy));
-    Ok(ends.max().unwrap_or(tx.now))
 }
 
 fn open_task(tx: &Transaction<'_>, id: TaskId) -> Decision<Option<TaskModel>> {

@@ -96,19 +96,36 @@ async fn du_4_a_first_copy_behind_a_page_of_extra_copies_precedes_the_duel() {
 }
 
 #[tokio::test]
-async fn du_4_a_miner_cannot_avoid_its_duel_by_ordering_a_task_before_each_pull() {
-    let (network, nonce) = two_duelists(IncentiveRules::DEFAULT).await;
+async fn du_4_among_many_a_miner_cannot_avoid_its_duel_by_ordering_a_task_before_each_pull() {
+    let (network, nonce) = after_three_own_tasks(64).await;
+    let left_behind = network.add_task().await;
+    assert_eq!(network.pull_kind(0).await, TaskKind::Duel(nonce));
+    // A task that has used a fifth of its time precedes even an overdue duel.
+    network.pass(60);
+    assert_eq!(network.pull(1).await.id, left_behind);
+}
+
+#[tokio::test]
+async fn du_4_among_few_a_task_is_not_left_to_a_miner_that_may_never_come() {
+    let (network, _) = after_three_own_tasks(63).await;
+    let task = network.add_task().await;
+    assert_eq!(network.pull(0).await.id, task);
+}
+
+/// Only miners 0 and 1 are active. Their duel is overdue, because miner 0 has taken three first copies.
+async fn after_three_own_tasks(registered: u8) -> (Network, DuelNonce) {
+    let network = Network::of(registered).await;
+    network.deliver(0, 0.9).await;
+    network.deliver(1, 0.9).await;
+    network.pass(300);
+    let nonce = network.make_duel().await;
     for _ in 0..3 {
         network.add_task().await;
         assert_eq!(network.pull_kind(0).await, TaskKind::Organic);
         network.deliver(0, 0.9).await;
         network.pass(300);
     }
-    let left_behind = network.add_task().await;
-    assert_eq!(network.pull_kind(0).await, TaskKind::Duel(nonce));
-    // A task that has used a fifth of its time precedes even an overdue duel.
-    network.pass(60);
-    assert_eq!(network.pull(1).await.id, left_behind);
+    (network, nonce)
 }
 
 #[tokio::test]
@@ -235,4 +252,15 @@ async fn du_4_a_late_extra_copy_still_precedes_a_synthetic_task() {
     network.pull(0).await;
     network.pass(20);
     assert_eq!(network.pull(1).await.id, task);
+}
+
+#[tokio::test]
+async fn du_4_a_task_with_an_instant_result_gets_a_further_miner_before_newer_tasks() {
+    let network = Network::of(2).await;
+    network.play_round(0.9).await;
+    let older = network.add_task().await;
+    network.deliver(0, 0.9).await;
+    network.pass(20);
+    network.add_task().await;
+    assert_eq!(network.pull(1).await.id, older);
 }

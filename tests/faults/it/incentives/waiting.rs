@@ -67,6 +67,7 @@ async fn tk_3_a_miner_that_comes_after_an_instant_result_gets_its_time_too() {
     network.deliver(0, 0.62).await;
     assert_eq!(due_secs().await, 30, "nobody else works on the task");
     network.pass(10);
+    network.set_usual_work(1, 0.9, 30.0).await;
     network.pull(1).await;
     assert_eq!(due_secs().await, 70);
     network.pass(5);
@@ -84,5 +85,21 @@ async fn tk_3_neither_a_second_instant_result_nor_a_backdated_one_shuts_out_a_la
     network.deliver(1, 0.62).await;
     network.pass(12);
     network.pull(2).await;
-    assert_eq!(network.task(id).await.due(), start.plus_secs(72));
+    assert_eq!(network.task(id).await.due(), start.plus_secs(90));
+}
+
+#[tokio::test]
+async fn tk_3_neither_holding_a_result_nor_signing_ahead_uses_up_the_wait() {
+    for (held_secs, score) in [(70, 0.62), (0, 0.82)] {
+        let network = Network::of(3).await;
+        network.play_round(0.9).await;
+        let id = network.add_task().await;
+        network.pull(0).await;
+        network.pass(held_secs);
+        let delivered = network.app.now();
+        network.deliver_signed_at(0, score, delivered.plus_secs(55)).await;
+        network.pass(24);
+        network.pull(1).await;
+        assert_eq!(network.task(id).await.due(), delivered.plus_secs(90), "held for {held_secs} s");
+    }
 }
