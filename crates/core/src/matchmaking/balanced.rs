@@ -13,11 +13,11 @@ use alloc::vec::Vec;
 use super::{Match, Pace, Pair, may_meet, rating, slots};
 use crate::UnixMs;
 use crate::duel::{pair_of_hash, published_prompt};
-use crate::internal::{BalancedPairing, MatchmakingRule, NONCES_PER_SEC, scale};
+use crate::internal::{BalancedPairing, MatchmakingRule, NONCES_PER_SEC, nonce_secs, scale};
 use crate::ledger::{LoadSpec, View};
 use crate::policy::Policy;
 use crate::random::SplitMix;
-use crate::state::{DuelNonce, Key, Neuron, Prompt, Roster};
+use crate::state::{DuelNonce, Key, Neuron, PendingDuel, Prompt, Roster, Session};
 
 /// The numbers of miners that have been read after the first and the second load. Each miner takes two items.
 const CANDIDATES: [usize; 2] = [16, 64];
@@ -85,37 +85,53 @@ impl<'a> Search<'a> {
     /// Among many miners, the sample has those without a waiting duel. A queue of duels would make a duel likelier after a duel.
     /// Where nearly every task is a duel, the few free miners would meet again and again, so a second duel may wait.
     fn sample(&self, shuffled: &[&'a Neuron]) -> Result<Sample<'a>, LoadSpec> {
-        let has_few_miners = self.pace.ready.is_some();
+        let pending_max = self.pace.pending_max;
         let mut active = Vec::new();
         for count in CANDIDATES {
             active = self.active(&shuffled[..count.min(shuffled.len())])?;
-            let free = with_room(
-                &active,
-                if has_few_miners { self.pace.pending_max } else { self.pace.pending_max.min(1) },
-            );
-            if free.len() >= SAMPLE_MIN || has_few_miners {
-                let has_spare_miners = !has_few_miners && 2 * free.len() > active.len();
-                return Ok(Sample { miners: free, has_spare_miners });
+            if self.pace.ready.is_some() {
+                return Ok(Sample { miners: self.with_room(&active, pending_max), has_spare_miners: false });
+            }
+            let mut miners = self.with_room(&active, pending_max.min(1));
+            let has_spare_miners = 2 * miners.len() > active.len();
+            if has_spare_miners {
+                miners = active
+                    .iter()
+                    .filter(|(_, session)| self.is_free_or_behind(session))
+                    .map(|(neuron, _)| *neuron)
+                    .collect();
+            }
+            if miners.len() >= SAMPLE_MIN {
+                return Ok(Sample { miners, has_spare_miners });
             }
         }
-        Ok(Sample { miners: with_room(&active, self.pace.pending_max.min(2)), has_spare_miners: false })
+        Ok(Sample { miners: self.with_room(&active, pending_max.min(2)), has_spare_miners: false })
     }
 
-    /// The active candidates, each with the number of its waiting duels.
-    fn active(&self, candidates: &[&'a Neuron]) -> Result<Vec<(&'a Neuron, usize)>, LoadSpec> {
+    fn active(&self, candidates: &[&'a Neuron]) -> Result<Vec<(&'a Neuron, &'a Session)>, LoadSpec> {
         let keys =
             candidates.iter().flat_map(|neuron| [Key::Session(neuron.hotkey), Key::Record(neuron.hotkey)]);
         let unseen = LoadSpec::keys(keys.filter(|key| !self.view.has_loaded(key)));
         if !unseen.keys.is_empty() {
             return Err(unseen);
         }
-        let waiting = |&neuron: &&'a Neuron| {
-            let (_, session) = self.view.session(&neuron.hotkey)?;
-            self.rule
-                .is_active(session, self.now, self.policy)
-                .then(|| (neuron, session.duels_waiting(self.now)))
+        let sessions =
+            candidates.iter().filter_map(|neuron| Some((*neuron, self.view.session(&neuron.hotkey)?.1)));
+        Ok(sessions.filter(|(_, session)| self.rule.is_active(session, self.now, self.policy)).collect())
+    }
+
+    fn with_room(&self, active: &[(&'a Neuron, &Session)], waiting_max: usize) -> Vec<&'a Neuron> {
+        let free = active.iter().filter(|(_, session)| session.duels_waiting(self.now) < waiting_max);
+        free.map(|(neuron, _)| *neuron).collect()
+    }
+
+    /// Whether no duel has come for the miner since its last pull. While others keep up with their duels, a miner that is behind
+    /// gets further duels. Otherwise a miner that orders a task before each pull would duel less often.
+    fn is_free_or_behind(&self, session: &Session) -> bool {
+        let is_new = |duel: &PendingDuel| {
+            self.now < duel.pull_until && nonce_secs(duel.nonce) >= session.last_pull.secs()
         };
-        Ok(candidates.iter().filter_map(waiting).collect())
+        !session.duels.iter().any(is_new) && session.duels_waiting(self.now) < self.pace.pending_max
     }
 
     fn pairs_within_halves(&self, sample: &[&Neuron]) -> Vec<(u16, u16)> {
@@ -138,10 +154,6 @@ impl<'a> Search<'a> {
         }
         pairs
     }
-}
-
-fn with_room<'a>(active: &[(&'a Neuron, usize)], waiting_max: usize) -> Vec<&'a Neuron> {
-    active.iter().filter(|(_, waiting)| *waiting < waiting_max).map(|(neuron, _)| *neuron).collect()
 }
 
 /// The first nonce of this second, from a random remainder on, whose hash gives one of the pairs.
