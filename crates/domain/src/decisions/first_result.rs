@@ -29,7 +29,7 @@ pub(super) fn extra_wait_secs(
         return Ok(0);
     }
     let base_end = tx.now.plus_secs(tx.policy.tasks.first_result_secs);
-    let wanted = wanted_end(tx, task, submission, tx.now.ms_since(submission.submitted_at))?;
+    let wanted = wanted_end(tx, task, &task.holders, submission, tx.now.ms_since(submission.submitted_at))?;
     Ok(wanted.ms_since(base_end).div_ceil(1000).min(limit_secs(tx)))
 }
 
@@ -38,23 +38,38 @@ pub(super) fn end_for_new_miner(tx: &Transaction<'_>, id: TaskId, task: &Task) -
     let Some(due) = task.first_result_due.filter(|due| due.ms_since(tx.now) >= COMMIT_MARGIN_MS) else {
         return Ok(None);
     };
-    Ok(end_for_working_miners(tx, id, task)?.filter(|end| *end > due))
+    let Some(first) = first_submission(tx, id, task)? else { return Ok(None) };
+    Ok(Some(limited_end(tx, task, &task.holders, first)?).filter(|end| *end > due))
 }
 
-/// Until when a task waits for the miners that work on it now. `None` if the task cannot wait longer than usual.
-pub(super) fn end_for_working_miners(
+/// Until when a task waits for the miners that came after its first result. `None` if the task cannot wait longer than usual.
+pub(super) fn end_for_later_miners(
     tx: &Transaction<'_>,
     id: TaskId,
     task: &Task,
 ) -> Decision<Option<UnixMs>> {
+    let Some(first) = first_submission(tx, id, task)? else { return Ok(None) };
+    let earlier = task.holders.partition_point(|holder| holder.assigned_at <= first.submitted_at);
+    limited_end(tx, task, &task.holders[earlier..], first).map(Some)
+}
+
+/// The submission of the task's first result, if the task can wait longer than usual.
+fn first_submission<'a>(tx: &Transaction<'a>, id: TaskId, task: &Task) -> Decision<Option<&'a Submission>> {
     let Some(first) = task.results.first().filter(|_| can_wait(tx, task)) else { return Ok(None) };
     // A pull may have used up its loads.
     let load = LoadSpec::keys([Key::Submission(id, first.hotkey)]);
     let Ok(view) = tx.load(load.clone()) else { return Err(Interrupt::NeedsExtraItems(load)) };
-    let Some((_, submission)) = view.submission(id, &first.hotkey) else { return Ok(None) };
-    let limit =
-        submission.submitted_at.plus_secs(tx.policy.tasks.first_result_secs).plus_secs(limit_secs(tx));
-    Ok(Some(wanted_end(tx, task, submission, 0)?.min(limit)))
+    Ok(view.submission(id, &first.hotkey).map(|(_, submission)| submission))
+}
+
+fn limited_end(
+    tx: &Transaction<'_>,
+    task: &Task,
+    holders: &[Holder],
+    first: &Submission,
+) -> Decision<UnixMs> {
+    let limit = first.submitted_at.plus_secs(tx.policy.tasks.first_result_secs).plus_secs(limit_secs(tx));
+    Ok(wanted_end(tx, task, holders, first, 0)?.min(limit))
 }
 
 fn limit_secs(tx: &Transaction<'_>) -> u64 {
@@ -67,10 +82,16 @@ fn can_wait(tx: &Transaction<'_>, task: &Task) -> bool {
     limit_secs(tx) > 0 && task.state == TaskState::Open && !task.owner.is_gateway() && is_from_miner
 }
 
-/// When the working miners' results should have been scored and judged. The epoch if `first`, the submission of the task's first
+/// When these miners' results should have been scored and judged. The epoch if `first`, the submission of the task's first
 /// result, gives no reason to wait for them.
-fn wanted_end(tx: &Transaction<'_>, task: &Task, first: &Submission, scoring_ms: u64) -> Decision<UnixMs> {
-    let working = working_miners(tx, task)?;
+fn wanted_end(
+    tx: &Transaction<'_>,
+    task: &Task,
+    holders: &[Holder],
+    first: &Submission,
+    scoring_ms: u64,
+) -> Decision<UnixMs> {
+    let working = working_miners(tx, holders)?;
     let mut usual_ms: Vec<u64> = working.iter().filter_map(|(_, usual_ms)| *usual_ms).collect();
     usual_ms.sort_unstable();
     let took_ms = first.submitted_at.ms_since(first.assigned_at);
@@ -91,8 +112,11 @@ fn wanted_end(tx: &Transaction<'_>, task: &Task, first: &Submission, scoring_ms:
 }
 
 /// The miners that have not finished the task, each with its usual time in milliseconds if it has delivered in a duel.
-fn working_miners<'a>(tx: &Transaction<'_>, task: &'a Task) -> Decision<Vec<(&'a Holder, Option<u64>)>> {
-    let working = task.holders.iter().filter(|holder| !holder.finished);
+fn working_miners<'a>(
+    tx: &Transaction<'_>,
+    holders: &'a [Holder],
+) -> Decision<Vec<(&'a Holder, Option<u64>)>> {
+    let working = holders.iter().filter(|holder| !holder.finished);
     tx.prefetch(working.clone().map(|holder| keys::track_record(holder.hotkey).name()))?;
     let with_usual_time = |holder: &'a Holder| {
         let usual = tx.get(&keys::track_record(holder.hotkey))?.and_then(|track| track.usual);

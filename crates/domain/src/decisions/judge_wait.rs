@@ -71,7 +71,7 @@ pub fn abandon(tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
     let Some(due) = task.metadata.due_without_judge.take() else { return Ok(()) };
     let Some(item) = tx.task_item(id)? else { return Ok(()) };
     // A miner may have taken the task meanwhile, and still has its extra time (TK-3).
-    let for_miners = first_result::end_for_working_miners(tx, id, item)?;
+    let for_miners = first_result::end_for_later_miners(tx, id, item)?;
     let end = due.max(tx.now).max(for_miners.unwrap_or_default());
     reschedule(tx, task, end)
 }
