@@ -201,7 +201,9 @@ async fn standings_that_nobody_should_be_paid_by_are_not_sent() {
     let poor = leaderboard(now, false, &[(WireNeuron::at(1).hotkey, 1, 0.0, 0.0)]);
     assert!(!check(true, poor, "nobody on the leaderboard has earned anything").await);
     let moved = leaderboard(now, false, &[(WireNeuron::at(1).hotkey, 2, 1500.0, 1.0)]);
-    assert!(!check(true, moved, "nobody on the leaderboard has earned anything").await);
+    assert!(check(false, moved, "uid   1  65535").await, "RW-3: a hotkey is paid at the uid that it has now");
+    let departed = leaderboard(now, false, &[([9; 32], 1, 1500.0, 1.0)]);
+    assert!(!check(true, departed, "nobody on the leaderboard has earned anything").await);
     let negative = leaderboard(now, false, &[(WireNeuron::at(1).hotkey, 1, 1500.0, -1.0)]);
     assert!(!check(true, negative, "the weight of uid 1 is negative or not a number").await);
     for (from, words) in [("http://example.com", "https://"), ("no/such.json", "cannot read")] {
