@@ -17,8 +17,8 @@ use crate::workspace::Workspace;
 const DEPLOYED_THREADS: &str = "64";
 /// The modules that use an edge's routes and IAM permissions with small requests. The job `edges` also runs the modules that
 /// send tens of megabytes, measure memory, or wait for timers.
-const DEV_EDGE_MODULES: [&str; 8] =
-    ["collector", "formats", "gallery", "mining", "public", "teams", "v1", "validators"];
+const DEV_EDGE_MODULES: [&str; 9] =
+    ["collector", "formats", "gallery", "incentives", "mining", "public", "teams", "v1", "validators"];
 
 /// Runs the black-box suite once more, its requests over HTTP/3: what every host must do, or in short what miners and
 /// validators do.
