@@ -162,8 +162,10 @@ impl IncentiveRules {
         if !self.hidden_duels {
             return TaskId::new(now, random);
         }
-        let (version, variant) = (0x4 << 76, 0b10 << 62);
-        TaskId(random & !(0xf << 76 | 0b11 << 62) | version | variant)
+        let fixed_bits = 0xf << 76 | 0b11 << 62;
+        let version = 0x4 << 76;
+        let variant = 0b10 << 62;
+        TaskId(random & !fixed_bits | version | variant)
     }
 }
 

@@ -143,11 +143,12 @@ impl PullRule<'_> {
         }
         let extra_copy = first_in_turn(view, &candidates, &may_take, pages.is_empty());
         let has_first_pages = pages.is_empty() || !view.pages().is_empty();
-        let may_displace =
-            reserved.is_some() && has_first_pages && (extra_copy.is_some() || !pages.is_empty());
-        let mut keys = self.duel_keys(hotkey, pending, may_displace);
+        let may_have_extra_copy = extra_copy.is_some() || !pages.is_empty();
+        let may_displace = reserved.is_some() && has_first_pages && may_have_extra_copy;
         // A hidden duel is read after the first pages, so that a client's task does not pay for the placeholder.
-        keys.retain(|key| !view.has_loaded(key) && (has_first_pages || !self.incentives.hidden_duels));
+        let reads_duel_now = has_first_pages || !self.incentives.hidden_duels;
+        let mut keys = self.duel_keys(hotkey, pending, may_displace);
+        keys.retain(|key| reads_duel_now && !view.has_loaded(key));
         if !pages.is_empty() || !keys.is_empty() {
             return Step::Load(LoadSpec { keys, open_tasks: pages });
         }

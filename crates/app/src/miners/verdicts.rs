@@ -54,7 +54,8 @@ impl App {
              score in duels. Each such result counts for {} minutes. Use the same generator and settings for every task.",
             self.policy.rewards.window_secs / 60
         );
-        let (id, kind) = (format!("{DEDUCTION}-{}", latest.0), DEDUCTION.to_owned());
+        let id = format!("{DEDUCTION}-{}", latest.0);
+        let kind = DEDUCTION.to_owned();
         Ok((points >= ALERT_POINTS_MIN).then_some(MinerAlert { id, time: latest.secs(), kind, message }))
     }
 

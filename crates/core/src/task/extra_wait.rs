@@ -19,7 +19,10 @@ impl Task {
         let end = now.plus_secs(policy.tasks.first_result_secs);
         let has_extra_wait =
             self.queue_times().is_none() && self.first_result_due.is_some_and(|due| due > end);
-        (has_extra_wait && !self.is_worked_on()).then(|| self.end_wait_at(id, end)).flatten()
+        if !has_extra_wait || self.is_worked_on() {
+            return None;
+        }
+        self.end_wait_at(id, end)
     }
 
     /// Sets the end of the wait for further results, and returns its timer. The deadline has a timer of its own.
