@@ -1341,23 +1341,25 @@ Resources:
           - !Ref AWS::NoValue
 
   # The sweeper logs this once a minute. Miners are slowed meanwhile, so the queue's length and age hide the shortage.
+  # The alarm counts the lines. Workers scale by their sum, to which an overdue result in a short queue adds 0.
   BehindLines:
     Type: AWS::Logs::MetricFilter
     Properties:
       LogGroupName: !Ref SweeperLogs
       FilterPattern: '{ $.message = "scoring is behind" }'
       MetricTransformations:
-        - { MetricNamespace: !Sub "sn17/${AWS::StackName}", MetricName: ScoringBehind, MetricValue: "1", Unit: Count }
+        - { MetricNamespace: !Sub "sn17/${AWS::StackName}", MetricName: ScoringBehind, MetricValue: $.shortage, Unit: Count }
 
   ScoringBehind:
     Type: AWS::CloudWatch::Alarm
     Properties:
       AlarmDescription: >-
-        Scoring has been behind for 15 minutes. Increase ScorerConcurrency, or WorkerMax if containers score.
+        For 15 minutes, many results have been waiting, or one result has been overdue. Check that the scorers work. Then
+        increase ScorerConcurrency, or WorkerMax if containers score.
         docs/runbooks/aws.md#scoring-behind
       Namespace: !Sub "sn17/${AWS::StackName}"
       MetricName: ScoringBehind
-      Statistic: Sum
+      Statistic: SampleCount
       Period: 300
       EvaluationPeriods: 3
       Threshold: 3

@@ -1,4 +1,4 @@
-//! A competition whose scoring falls behind, and recovers (CD-3).
+//! A competition whose scoring falls behind, and recovers (CD-3, LD-2).
 //!
 //! The test needs a stack of its own, with `overload_policy.json`. A slowdown would change other tests' cooldowns, and the shared
 //! stack resends waiting results after 30 seconds. The cooldown is an hour, so that a small backlog causes a measurable delay,
@@ -43,6 +43,8 @@ const SCORING_SECS: u64 = 10;
 const MINERS: u16 = 128;
 /// On a stack, each request for the status reads every miner's rows.
 const STATUS_INTERVAL: Duration = Duration::from_secs(2);
+/// The tasks that a greedy key adds at once. The network has places for about thirty.
+const BURST: usize = 10;
 const SPLAT: &[u8] = b"a splat";
 const PENDING: &str = "Success; verdict pending";
 
@@ -57,6 +59,8 @@ async fn cd_3_a_backlog_slows_miners_but_not_clients(host: Host) {
 
     complete_client_task(&server).await;
     assert_eq!(load.repeat_last().await.message(), PENDING, "the client waited for the backlog");
+
+    load.add_tasks_until_refused().await;
 
     load.speed_up_scorer().await;
     load.assert_all_accepted().await;
@@ -126,6 +130,36 @@ impl Load<'_> {
             is_delayed(server, &self.submit().await)
         })
         .await;
+    }
+
+    /// LD-2. No miner pulls the client's tasks, so they stay unfinished.
+    async fn add_tasks_until_refused(&self) {
+        let server = self.server;
+        // On a stack, the limit begins with the first sweep after a worker has reported its speed.
+        until("a greedy key is never refused", async || {
+            for _ in 0..BURST {
+                let answer =
+                    Answer::read(server.add_task_request("a lamp").send().await.unwrap()).await.unwrap();
+                if answer.status == 503 {
+                    assert!(
+                        answer.text().starts_with("Task queue is full: scoring is behind"),
+                        "{}",
+                        answer.text()
+                    );
+                    assert!(answer.header("retry-after").parse::<u64>().unwrap() >= 5);
+                    return true;
+                }
+                assert_eq!(answer.status, 200, "{}", answer.text());
+            }
+            assert!(poll_scoring_behind(server).await.is_object(), "the backlog is gone");
+            false
+        })
+        .await;
+        let quiet =
+            server.operate(reqwest::Method::POST, "/admin/keys", &json!({ "owner": "quiet" })).await.json();
+        let request = server.http.post(format!("{}/add_task", server.url));
+        let request = request.header("x-api-key", quiet["key"].as_str().unwrap());
+        assert_eq!(request.json(&json!({ "prompt": "a chair" })).send().await.unwrap().status(), 200);
     }
 
     async fn repeat_last(&self) -> Answer {

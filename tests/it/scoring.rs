@@ -9,6 +9,7 @@ use sn17_splat::procedural::{Quality, object};
 use sn17_test_support::harness::{Process, signal};
 
 use crate::binary;
+use crate::deployed::until;
 use crate::deployment::{Deployment, Paused};
 use crate::host::{Host, on_every_host};
 use crate::hostile::stored;
@@ -206,7 +207,7 @@ fn stat(pid: u32) -> Option<Vec<String>> {
 }
 
 #[tokio::test]
-async fn tk_1_sb_4_what_nobody_scores_is_given_up_as_a_failure_of_ours() {
+async fn ld_3_without_a_worker_results_wait_and_the_status_tells_their_age() {
     let policy = json!({
         "tasks": { "assignable_secs": 10, "deadline_secs": 10 },
         "submissions": { "wait_secs": 1, "resend_secs": 1, "resends_max": 2 },
@@ -221,9 +222,12 @@ async fn tk_1_sb_4_what_nobody_scores_is_given_up_as_a_failure_of_ours() {
     let pending = miner.submit(&server, &task, b"a splat").await;
     assert_eq!(pending.message(), "Success; verdict pending");
 
-    let given_up = verdict(&server, &miner, &task, b"a splat").await;
-    assert_eq!(given_up.message(), "Not scored: a failure of ours, without penalty");
-    assert_eq!(given_up.json()["feedback"]["validation_failed"], false);
-    assert_eq!(given_up.cooldown_until(), pending.cooldown_until(), "SB-4: nothing but the plain cooldown");
     assert_eq!(server.ended(&id).await["status"], "Failure", "TK-1");
+    until("the status never shows a result that is older than its last resend", async || {
+        let status = server.operate(reqwest::Method::GET, "/admin/status", &json!({})).await.json();
+        status["scoring_behind"]["oldest_secs"].as_u64() >= Some(10)
+    })
+    .await;
+    assert_eq!(miner.submit(&server, &task, b"a splat").await.message(), "Success; verdict pending");
+    assert_eq!(server.add_task_request(PROMPT).send().await.unwrap().status(), 200, "LD-2");
 }

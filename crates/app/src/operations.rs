@@ -1,5 +1,6 @@
 //! What an operator sets and sees, and the upkeep of a running network.
 
+mod backlog;
 pub(crate) mod network_info;
 mod pending;
 pub(crate) mod policy_kind;

@@ -240,6 +240,17 @@ pub struct Delivery {
     pub effect: Effect,
     /// How many times the message has been delivered, this time included.
     pub receive_count: u32,
+    /// When the message was sent. Meaningful only for a first delivery.
+    pub queued_at: UnixMs,
+    /// Whether the message was delivered ahead of background work.
+    pub has_priority: bool,
+}
+
+impl Delivery {
+    /// A delivery without priority.
+    pub const fn new(receipt: Receipt, effect: Effect, receive_count: u32) -> Self {
+        Self { receipt, effect, receive_count, queued_at: UnixMs(0), has_priority: false }
+    }
 }
 
 /// What a worker does with a delivery after it has processed it.
@@ -253,6 +264,8 @@ pub enum Disposition {
     GivenUp,
     /// It could not be tried yet: send it again after this many seconds, as a new message without failed attempts.
     PutOff(u64),
+    /// No client waits for it: send it again as background work.
+    Demoted,
     /// The worker is shutting down: return it to the queue unfinished.
     GivenBack,
 }
@@ -270,6 +283,11 @@ pub trait Queue: Send + Sync {
     /// Queues a delivery's effect as a new message with the same priority.
     async fn send_again(&self, delivery: &Delivery, not_before: UnixMs) -> PortResult<()> {
         self.send(delivery.effect, Some(not_before)).await
+    }
+
+    /// Queues an effect as background work, whatever its [`WorkClass`].
+    async fn send_to_background(&self, effect: Effect) -> PortResult<()> {
+        self.send(effect, None).await
     }
 
     /// Leases at most `max` messages, each hidden from other consumers for `visibility_secs` (the visibility
@@ -301,6 +319,11 @@ pub trait Queue: Send + Sync {
     /// The part of the backlog that a client's new message would wait for: all of it, where clients have no priority.
     async fn clients_backlog(&self, queue: QueueName) -> PortResult<u64> {
         self.backlog(queue).await
+    }
+
+    /// The messages that have the priority of this delivery, which must have priority.
+    async fn backlog_beside(&self, delivery: &Delivery) -> PortResult<u64> {
+        self.clients_backlog(delivery.effect.queue()).await
     }
 
     /// The dead letters of a queue, oldest first.

@@ -8,3 +8,4 @@ mod repeats;
 pub(crate) mod scorer;
 pub(crate) mod settling;
 mod source_meshes;
+mod triage;

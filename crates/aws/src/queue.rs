@@ -162,7 +162,10 @@ impl SqsQueue {
         match self.send_on_if_early(effect).await {
             Ok(false) => {
                 self.in_hand.note(&receipt, self.now().plus_secs(visibility_secs.into()));
-                return Some(Delivery { receipt, effect, receive_count: message.receive_count });
+                return Some(Delivery {
+                    queued_at: message.sent_at,
+                    ..Delivery::new(receipt, effect, message.receive_count)
+                });
             }
             Ok(true) => {
                 if let Err(error) = self.ack(&receipt).await {

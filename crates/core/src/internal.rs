@@ -29,6 +29,17 @@ pub struct PullRule<'a> {
     pub owners: Option<&'a Owners>,
     /// The new end of the client's task that the miner gets, which waits for the miner (TK-3).
     pub task_end: Option<UnixMs>,
+    /// Set while scoring is behind (LD-1).
+    pub rationing: Option<Rationing>,
+}
+
+/// What goes ahead of clients' first copies while scoring is behind (LD-1).
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Rationing {
+    /// Since this time, the matchmaker has made no more duels than their reserved share of the capacity allows.
+    pub duels_since: Option<UnixMs>,
+    /// Whether this pull is in the random sample that gets a task's second copy.
+    pub samples_second_copy: bool,
 }
 
 impl Default for PullRule<'_> {
@@ -41,6 +52,7 @@ impl Default for PullRule<'_> {
             incentives: &IncentiveRules::OFF,
             owners: None,
             task_end: None,
+            rationing: None,
         }
     }
 }
@@ -76,6 +88,8 @@ pub struct SettleRule {
     pub waives_threshold: bool,
     /// Added to the time for which a client's task waits after its first result (TK-3).
     pub extra_wait_secs: u64,
+    /// A client's task does not wait for miners that have not begun, because they would get other tasks' first copies (LD-1).
+    pub expects_no_more_miners: bool,
 }
 
 /// The options of [`crate::duel::rule`], for the left and the right miner.
@@ -110,9 +124,9 @@ impl ListingRule {
 /// The options of [`crate::settle::resend`].
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ResendRule {
-    /// While scoring is behind, resends are postponed and no submission is given up.
+    /// Many results are waiting, so an overdue submission's message is probably still queued.
     pub is_behind: bool,
-    /// Resends a submission as often as its counter allows, instead of the policy's `resends_max` times.
+    /// Resends a submission at the policy's interval however old it is, instead of only `resends_max` times.
     pub is_unlimited: bool,
 }
 
@@ -130,6 +144,8 @@ pub struct MatchmakingRule {
     /// Set while cooldowns are this many times as long as the policy's (CD-3). Miners then have more time to stay active, and to
     /// pull and finish their duels.
     pub cooldown_factor: Option<f64>,
+    /// The shortest time between two duels, while clients need the scorers' capacity (LD-1).
+    pub interval_ms_min: u64,
     /// Set if balanced pairing takes the place of [`PairChoice::Closest`](crate::policy::PairChoice::Closest).
     pub balanced: Option<BalancedPairing>,
 }

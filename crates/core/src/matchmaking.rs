@@ -132,7 +132,7 @@ impl MatchmakingRule {
             Ok(None) => return Step::Reply(None),
             Err(load) => return Step::Load(load),
         };
-        let interval_ms = pace.interval_ms;
+        let interval_ms = pace.interval_ms.max(self.interval_ms_min);
         let not_before = now.plus_ms(interval_ms).0.saturating_sub(BURST_MS);
         let next_at = UnixMs(matchmaker.next_at.plus_ms(interval_ms).0.max(not_before));
         let matchmaker = Matchmaker { last_nonce: nonce, next_at, ..*matchmaker };

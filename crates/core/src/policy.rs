@@ -205,7 +205,7 @@ pub struct SubmissionRules {
     pub wait_margin_secs: u64,
     /// Seconds after which an unsettled submission is sent to scoring again.
     pub resend_secs: u64,
-    /// How often it is sent again before it is settled as a failure to score, without a penalty.
+    /// How often it is sent again at that interval. Later, it is sent again whenever its age has doubled.
     pub resends_max: u8,
     /// Visibility timeout: seconds that a worker holds a submission before others may take it. A heartbeat extends it.
     pub visibility_secs: u32,

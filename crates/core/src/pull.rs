@@ -1,6 +1,7 @@
 //! The decision on a miner's request for a task (a pull).
 
 pub(crate) mod owners;
+mod rationing;
 mod waiting_duel;
 
 use alloc::vec;
@@ -98,16 +99,15 @@ impl PullRule<'_> {
         // DU-4: only a first copy goes ahead of such a duel.
         let reserved = pending.filter(|_| self.incentives.duel_share > 0.0);
         let may_take = |task: &Task| self.may_take(task, &hotkey, session, now);
-        let is_preferred = |task: &Task| {
-            may_take(task)
-                && match reserved {
-                    Some(pending) => self.precedes_duel(task, pending, now, policy),
-                    None => !self.would_come_too_late(task, now, policy),
-                }
-        };
+        let is_preferred =
+            |task: &Task| may_take(task) && self.is_preferred(task, session, reserved, now, policy);
         let has_clients_tasks = policy.tasks.organic_route.has_miners();
         let next_pages = || {
-            if has_clients_tasks { next_pages(view, session, &is_preferred, now, policy) } else { Vec::new() }
+            if has_clients_tasks {
+                self.next_pages(view, session, &is_preferred, now, policy)
+            } else {
+                Vec::new()
+            }
         };
         let lost = overdue(view, &pull.hotkey, now, policy).filter(|_| self.replaces_overdue).or(pull.lost);
         if let Some(assignment) = session.assignment.as_ref().filter(|held| lost != Some(held.task)) {
@@ -141,7 +141,14 @@ impl PullRule<'_> {
         if let Some(candidate) = first_in_turn(view, &candidates, &is_preferred, pages.is_empty()) {
             return hand_out_copy(candidate);
         }
-        let extra_copy = first_in_turn(view, &candidates, &may_take, pages.is_empty());
+        if let Some(unsampled) = self.without_sample().filter(|_| pages.is_empty()) {
+            return unsampled.decide(view, pull, now, policy);
+        }
+        let is_timely = |task: &Task| {
+            self.rationing.is_some() && may_take(task) && !self.would_come_too_late(task, now, policy)
+        };
+        let extra_copy = first_in_turn(view, &candidates, &is_timely, pages.is_empty())
+            .or_else(|| first_in_turn(view, &candidates, &may_take, pages.is_empty()));
         let has_first_pages = pages.is_empty() || !view.pages().is_empty();
         let may_have_extra_copy = extra_copy.is_some() || !pages.is_empty();
         let may_displace = reserved.is_some() && has_first_pages && may_have_extra_copy;
@@ -152,7 +159,10 @@ impl PullRule<'_> {
         if !pages.is_empty() || !keys.is_empty() {
             return Step::Load(LoadSpec { keys, open_tasks: pages });
         }
-        let displaces = |pending| self.displaces_extra_copy(view, &hotkey, pending, now, policy);
+        let displaces = |pending| {
+            self.has_rationed_duel(session, now)
+                || self.displaces_extra_copy(view, &hotkey, pending, now, policy)
+        };
         if let Some(candidate) = extra_copy.filter(|_| !reserved.is_some_and(displaces)) {
             return hand_out_copy(candidate);
         }
@@ -175,6 +185,24 @@ impl PullRule<'_> {
             prompt: pull.synthetic.clone(),
         };
         hand_out(assignment, None)
+    }
+
+    /// Whether the miner gets this task before its `reserved` duel, and before other tasks' extra copies.
+    fn is_preferred(
+        self,
+        task: &Task,
+        session: &Session,
+        reserved: Option<PendingDuel>,
+        now: UnixMs,
+        policy: &Policy,
+    ) -> bool {
+        match (self.rationing, reserved) {
+            (Some(rationing), _) => self.is_rationed_first(rationing, task, session, reserved, now, policy),
+            (None, Some(pending)) => {
+                needs_first_copy(task) && !self.yields_to_duel(task, pending, now, policy)
+            }
+            (None, None) => !self.would_come_too_late(task, now, policy),
+        }
     }
 
     /// The assignment of a client's task, and the write that records the assignment in the task.
@@ -321,45 +349,48 @@ fn candidates(view: &View, strong: bool) -> Vec<Candidate<'_>> {
     positions.into_iter().filter_map(with_task).collect()
 }
 
-/// The position in a queue before which all tasks are too old to be assigned. Pages start there, so that tasks which
-/// only wait for their deadline are not loaded.
-fn too_old(queue: OpenQueue, now: UnixMs, policy: &Policy) -> OpenPosition {
-    let secs = match queue {
-        OpenQueue::Anyone => policy.tasks.assignable_secs,
-        // A surplus task whose copies are taken waits for a strong miner among the others, until its deadline.
-        OpenQueue::StrongOnly | OpenQueue::Surplus => policy.tasks.deadline_secs,
-    };
-    let oldest_ms = now.0.saturating_sub(secs.saturating_mul(1000));
-    OpenPosition { created: UnixMs(oldest_ms), task: TaskId(0) }
-}
-
-/// The pages to load next: first the one after the cursor and after the tasks that are too old. If that is full and the
-/// miner wants none of its tasks, then a long one, up to [`SEARCH_MAX`] tasks per queue.
-fn next_pages(
-    view: &View,
-    session: &Session,
-    is_wanted: &impl Fn(&Task) -> bool,
-    now: UnixMs,
-    policy: &Policy,
-) -> Vec<OpenPage> {
-    let queues: &[OpenQueue] =
-        if session.strong { &OpenQueue::ALL } else { &[OpenQueue::Anyone, OpenQueue::Surplus] };
-    let next = |queue: &OpenQueue| {
-        let mut seen = view.pages().iter().filter(|(page, _)| page.queue == *queue);
-        let Some((page, positions)) = seen.next_back() else {
-            let floor = too_old(*queue, now, policy);
-            let after = session.cursor.map_or(floor, |cursor| cursor.max(floor));
-            return Some(OpenPage { queue: *queue, after: Some(after), limit: PAGE });
+impl PullRule<'_> {
+    /// The position in a queue before which all tasks are too old to be assigned. Pages start there, so that tasks which
+    /// only wait for their deadline are not loaded.
+    fn too_old(self, queue: OpenQueue, now: UnixMs, policy: &Policy) -> OpenPosition {
+        let secs = match queue {
+            OpenQueue::Anyone if self.rationing.is_none() => policy.tasks.assignable_secs,
+            // A surplus task is assignable until its deadline, and so is a task that was created while scoring was behind.
+            OpenQueue::Anyone | OpenQueue::StrongOnly | OpenQueue::Surplus => policy.tasks.deadline_secs,
         };
-        let is_first = seen.next_back().is_none();
-        let is_full = positions.len() >= page.limit;
-        let has_wanted =
-            |position: &OpenPosition| view.task(position.task).is_some_and(|(_, task)| is_wanted(task));
-        let goes_on = is_first && is_full && !positions.iter().any(has_wanted);
-        let after = positions.last().copied();
-        goes_on.then_some(OpenPage { queue: *queue, after, limit: SEARCH_MAX - PAGE })
-    };
-    queues.iter().filter_map(next).collect()
+        let oldest_ms = now.0.saturating_sub(secs.saturating_mul(1000));
+        OpenPosition { created: UnixMs(oldest_ms), task: TaskId(0) }
+    }
+
+    /// The pages to load next: first the one after the cursor and after the tasks that are too old. If that is full and the
+    /// miner wants none of its tasks, then a long one, up to [`SEARCH_MAX`] tasks per queue.
+    fn next_pages(
+        self,
+        view: &View,
+        session: &Session,
+        is_wanted: &impl Fn(&Task) -> bool,
+        now: UnixMs,
+        policy: &Policy,
+    ) -> Vec<OpenPage> {
+        let queues: &[OpenQueue] =
+            if session.strong { &OpenQueue::ALL } else { &[OpenQueue::Anyone, OpenQueue::Surplus] };
+        let next = |queue: &OpenQueue| {
+            let mut seen = view.pages().iter().filter(|(page, _)| page.queue == *queue);
+            let Some((page, positions)) = seen.next_back() else {
+                let floor = self.too_old(*queue, now, policy);
+                let after = session.cursor.map_or(floor, |cursor| cursor.max(floor));
+                return Some(OpenPage { queue: *queue, after: Some(after), limit: PAGE });
+            };
+            let is_first = seen.next_back().is_none();
+            let is_full = positions.len() >= page.limit;
+            let has_wanted =
+                |position: &OpenPosition| view.task(position.task).is_some_and(|(_, task)| is_wanted(task));
+            let goes_on = is_first && is_full && !positions.iter().any(has_wanted);
+            let after = positions.last().copied();
+            goes_on.then_some(OpenPage { queue: *queue, after, limit: SEARCH_MAX - PAGE })
+        };
+        queues.iter().filter_map(next).collect()
+    }
 }
 
 /// The position up to which all of these queues have been loaded: the earliest end of a full last page. None if every

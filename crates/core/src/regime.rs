@@ -69,12 +69,12 @@ impl Regime {
         self.is_competition()
     }
 
-    /// Whether a submission is given up after the policy's `resends_max`. Else it is sent to scoring as often as can be counted.
+    /// Whether a submission's resends become rare after the policy's `resends_max`.
     pub const fn limits_wait_for_scores(&self) -> bool {
         self.is_competition()
     }
 
-    /// Whether miners are slowed down while scoring is behind. On demand, all work is for clients.
+    /// Whether miners are slowed down and tasks are refused while scoring is behind. On demand, all work is for clients, who can wait.
     pub const fn slows_down_under_load(&self) -> bool {
         self.is_competition()
     }

@@ -231,14 +231,14 @@ impl SettleRule {
     }
 }
 
-/// Sends an overdue submission to scoring again, up to `resends_max` times. After that it is settled as a failure to
-/// score, so that its task can end (TK-1).
+/// Sends an overdue submission to scoring again: `resends_max` times at the policy's interval, and then whenever its age
+/// has doubled. Only failed attempts use up a submission (LD-3).
 pub fn resend(view: &View, task: TaskId, hotkey: Hotkey, now: UnixMs, policy: &Policy) -> Step<bool> {
     ResendRule::default().decide(view, task, hotkey, now, policy)
 }
 
 impl ResendRule {
-    /// As [`resend`], with these options. The reply is whether the submission was sent again or given up.
+    /// As [`resend`], with these options. The reply is whether the submission was sent again.
     pub fn decide(
         self,
         view: &View,
@@ -260,20 +260,19 @@ impl ResendRule {
             return Step::Reply(false);
         }
         let rules = &policy.submissions;
-        let resends_max = if self.is_unlimited { u8::MAX } else { rules.resends_max };
-        let (resends, wait_secs, is_sent) = if self.is_behind {
-            // The message is probably still queued, and a copy would inflate the backlog. A submission that would have been
-            // given up by now is resent at doubling intervals, without using up its resends.
-            let age_secs = now.ms_since(submission.submitted_at) / 1000;
-            let may_be_lost = age_secs >= rules.resend_secs * (u64::from(rules.resends_max) + 1);
-            (resends, if may_be_lost { age_secs } else { rules.resend_secs }, may_be_lost)
-        } else if resends < resends_max {
-            (resends + 1, rules.resend_secs, true)
-        } else {
-            let reason = "it could not be scored in time".to_string();
-            return decide(view, task, hotkey, &Finding::Failed { reason }, now, policy);
+        let is_routine = self.is_unlimited || (!self.is_behind && resends < rules.resends_max);
+        // The message is probably still queued, and frequent copies would inflate the backlog.
+        let doublings = resends.saturating_sub(rules.resends_max);
+        let first_late_secs = rules.resend_secs.saturating_mul(u64::from(rules.resends_max) + 1);
+        let late_secs = first_late_secs.saturating_mul(2_u64.saturating_pow(doublings.into()));
+        let is_sent = is_routine || now >= submission.submitted_at.plus_secs(late_secs);
+        let resends = match (is_routine, is_sent) {
+            (true, _) => resends.saturating_add(1),
+            (false, true) => resends.max(rules.resends_max).saturating_add(1),
+            (false, false) => resends,
         };
-        let state = SubmissionState::Submitted { resends, resend_at: now.plus_secs(wait_secs) };
+        // The short interval keeps the submission in the part of the due calendar from which the backlog's age is measured.
+        let state = SubmissionState::Submitted { resends, resend_at: now.plus_secs(rules.resend_secs) };
         let item = Item::Submission(Submission { state, ..submission.clone() });
         let mut write = Write::replace(Key::Submission(task, hotkey), row, item);
         write.effects.extend(is_sent.then_some(Effect::Score { task, hotkey }));

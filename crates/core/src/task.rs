@@ -308,7 +308,8 @@ impl SettleRule {
         // One request to the judge at a time: its answer triggers the next one.
         let asks_judge = policy.judge.enabled && !task.judging && task.contest().is_some();
         task.judging |= asks_judge;
-        if task.is_all_work_done(now, policy) {
+        let is_served = self.expects_no_more_miners && task.waits_for_miners(now, policy);
+        if is_served || task.is_all_work_done(now, policy) {
             task.state = task.end(now);
             return Some(ended(id, stored, task, now, policy));
         }

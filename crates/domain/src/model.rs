@@ -1,9 +1,11 @@
 //! The types of the domain, and the rules that need no store. Start with [`task`]. [`stored`] has the storage format.
 
+pub mod backlog;
 pub mod cost;
 pub mod event;
 pub mod failure_reason;
 pub mod id;
+pub mod intake;
 pub mod pull;
 pub mod ranking;
 pub mod record;
@@ -13,4 +15,5 @@ pub mod stored;
 mod string_conversions;
 pub mod task;
 pub mod track_record;
+pub mod triage;
 pub mod work_class;

@@ -52,6 +52,10 @@ pub(crate) async fn end(app: &App, delivery: &Delivery, disposition: Disposition
             queue.send_again(delivery, not_before).await?;
             return Ok(Message::Finished);
         }
+        Disposition::Demoted => {
+            queue.send_to_background(delivery.effect).await?;
+            return Ok(Message::Finished);
+        }
         Disposition::Retry => RETRY_SECS.saturating_mul(delivery.receive_count.saturating_pow(2)),
         // One that is given up has reached the queue's limit of deliveries, so it moves to the dead letters.
         Disposition::GivenUp | Disposition::GivenBack => 0,

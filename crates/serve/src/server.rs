@@ -5,7 +5,7 @@ use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use sn17_app::{App, Exporter, KeySecret, PolicyKind, Ports, PromptBook};
+use sn17_app::{App, Exporter, KeySecret, OverloadResponse, PolicyKind, Ports, PromptBook};
 use sn17_core::policy::FullPolicy;
 use sn17_core::state::ModelSet;
 use sn17_http::{AdminKey, Blocking, Fetch, HttpOptions, ListReader, RosterSource, Routes};
@@ -214,9 +214,9 @@ impl Server {
             registered,
         ]);
         // Without a scorer, a backlog is what the operator has asked for.
-        if config.verdicts != Verdicts::Off {
-            background.push(tokio::spawn(loops::backlog(Arc::clone(&app), config.overload_response)));
-        }
+        let has_scorer = config.verdicts != Verdicts::Off;
+        let response = if has_scorer { config.overload_response } else { OverloadResponse::KeepQueuing };
+        background.push(tokio::spawn(loops::backlog(Arc::clone(&app), response)));
         let has_own_certificate = given.is_none();
         let server = Self {
             app,

@@ -42,7 +42,16 @@ pub(crate) fn send_caused_by(
     cause: Option<&Item>,
     visible_at: UnixMs,
 ) -> PortResult<()> {
-    let number = match WorkClass::of(&effect, cause) {
+    send_as(batch, effect, WorkClass::of(&effect, cause), visible_at)
+}
+
+pub(crate) fn send_as(
+    batch: &mut Batch<'_>,
+    effect: Effect,
+    class: WorkClass,
+    visible_at: UnixMs,
+) -> PortResult<()> {
+    let number = match class {
         WorkClass::Client => batch.next_number(),
         WorkClass::Background => batch.next_number() | BACKGROUND_BIT,
     };
@@ -81,6 +90,8 @@ pub(crate) fn receive(
             receipt: receipt(queue, number, message.receive_count),
             effect: message.effect,
             receive_count: message.receive_count,
+            queued_at: visible_at,
+            has_priority: number & BACKGROUND_BIT == 0,
         });
     }
     Ok(deliveries)

@@ -1,7 +1,7 @@
 //! The queue port, implemented by the embedded store.
 
 use async_trait::async_trait;
-use sn17_app::ports::{Delivery, PortResult, Queue, Receipt};
+use sn17_app::ports::{Delivery, PortResult, Queue, Receipt, WorkClass};
 use sn17_core::UnixMs;
 use sn17_core::ledger::{Effect, QueueName};
 
@@ -14,6 +14,11 @@ impl Queue for Embedded {
     async fn send(&self, effect: Effect, not_before: Option<UnixMs>) -> PortResult<()> {
         let visible_at = not_before.unwrap_or_else(|| self.shared().clock.now());
         self.run(move |batch| messages::send(batch, effect, visible_at)).await
+    }
+
+    async fn send_to_background(&self, effect: Effect) -> PortResult<()> {
+        let now = self.shared().clock.now();
+        self.run(move |batch| messages::send_as(batch, effect, WorkClass::Background, now)).await
     }
 
     async fn receive(

@@ -5,6 +5,7 @@ use aws_lambda_events::event::sqs::SqsMessage;
 use sn17_app::ports::Delivery;
 use sn17_aws::queue::lane::{CLIENTS_SUFFIX, Lane};
 use sn17_aws::queue::{effect_in, receipt};
+use sn17_core::UnixMs;
 use sn17_core::ledger::QueueName;
 
 /// The template's `maxReceiveCount` of the clients' scoring queue, and of the judging queue.
@@ -28,7 +29,15 @@ pub(super) fn delivery(message: &SqsMessage) -> anyhow::Result<Delivery> {
         // This queue will not deliver the comparison again, so the attempt must count as the last.
         receive_count = JUDGING_RECEIVES_MAX;
     }
-    Ok(Delivery { receipt: lane.mark(&receipt(effect.queue(), handle)), effect, receive_count })
+    let sent_ms = message.attributes.get("SentTimestamp").and_then(|ms| ms.parse().ok());
+    Ok(Delivery {
+        receipt: lane.mark(&receipt(effect.queue(), handle)),
+        effect,
+        receive_count,
+        queued_at: UnixMs(sent_ms.unwrap_or(0)),
+        // Without its time, the message would always look as if it had waited long.
+        has_priority: lane != Lane::Regular && sent_ms.is_some(),
+    })
 }
 
 fn lane_of(queue_arn: &str) -> Lane {
@@ -43,7 +52,7 @@ fn lane_of(queue_arn: &str) -> Lane {
 mod tests {
     use serde_json::json;
     use sn17_core::ledger::{Contest, Effect};
-    use sn17_core::{Hotkey, TaskId, UnixMs};
+    use sn17_core::{Hotkey, TaskId};
 
     use super::*;
 
@@ -53,7 +62,7 @@ mod tests {
             "eventSourceARN": format!("arn:aws:sqs:us-east-1:123456789012:sn17-{queue}"),
             "receiptHandle": "AQEB+a==",
             "body": serde_json::to_string(&effect).unwrap(),
-            "attributes": { "ApproximateReceiveCount": "3" },
+            "attributes": { "ApproximateReceiveCount": "3", "SentTimestamp": "1545082649183" },
         });
         delivery(&serde_json::from_value(message).unwrap())
     }
@@ -73,11 +82,20 @@ mod tests {
     }
 
     #[test]
+    fn only_a_result_from_the_clients_queue_has_priority() {
+        let effect = Effect::Score { task: TaskId(1), hotkey: Hotkey([1; 32]) };
+        let deliveries = ["scoring-clients", "scoring"].map(|queue| read(queue, effect).unwrap());
+        assert_eq!(deliveries.map(|delivery| delivery.has_priority), [true, false]);
+    }
+
+    #[test]
     fn a_message_keeps_its_queue_and_its_attempts() {
         let task = TaskId(1);
         for effect in [Effect::Score { task, hotkey: Hotkey([1; 32]) }, Effect::Judge(Contest::Task(task))] {
-            let expected =
-                Delivery { receipt: receipt(effect.queue(), "AQEB+a=="), effect, receive_count: 3 };
+            let expected = Delivery {
+                queued_at: UnixMs(1_545_082_649_183),
+                ..Delivery::new(receipt(effect.queue(), "AQEB+a=="), effect, 3)
+            };
             assert_eq!(read("scoring", effect).unwrap(), expected);
         }
         let error = read("scoring", Effect::Timer { task, at: UnixMs(1) }).unwrap_err();

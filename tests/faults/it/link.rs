@@ -252,6 +252,10 @@ impl Queue for Link {
         self.call(Changes, async { self.store()?.send(effect, not_before).await }).await
     }
 
+    async fn send_to_background(&self, effect: Effect) -> PortResult<()> {
+        self.call(Changes, async { self.store()?.send_to_background(effect).await }).await
+    }
+
     async fn extend(&self, receipt: &Receipt, visibility_secs: u32) -> PortResult<()> {
         self.call(Changes, async { self.store()?.extend(receipt, visibility_secs).await }).await
     }

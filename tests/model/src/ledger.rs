@@ -103,7 +103,8 @@ impl MapLedger {
 
     /// The first `max` items whose time has come, longest overdue first.
     pub fn due(&self, now: UnixMs, max: usize) -> Vec<Key> {
-        self.due.iter().take_while(|(at, _)| *at <= now).take(max).map(|(_, key)| *key).collect()
+        let due = self.due.iter().take_while(|(at, _)| *at <= now).map(|(_, key)| *key);
+        due.filter(|key| self.live(now, key).is_some()).take(max).collect()
     }
 
     /// Removes what has expired, as a store does some time later; answers which items that were.

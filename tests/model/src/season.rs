@@ -189,7 +189,8 @@ impl Season {
         Ok(())
     }
 
-    /// Everybody stops, and every message is lost: what a sweep finds is all that still happens.
+    /// Everybody stops, and every message is lost: what a sweep finds is all that still happens. At last a scorer returns, which gets
+    /// only what the sweep sends again (LD-3).
     ///
     /// # Errors
     /// As [`Season::play`]; among them that something never ends (TK-1).
@@ -199,12 +200,17 @@ impl Season {
         let longest_secs = self.setup.policy.duel_secs_max().max(scoring_secs).max(tasks.deadline_secs);
         // Each time a sweep comes up to its interval late.
         let end = self.now.plus_secs(longest_secs).plus_ms(10 * SWEEP_MS);
-        // A slowdown postpones a resend by at most the submission's age.
-        let end = end.plus_ms(if self.setup.is_eventful { self.now.ms_since(START) } else { 0 });
-        while self.now < end {
+        // A resend is postponed by at most the submission's age.
+        let last_resend = end.plus_ms(end.ms_since(START) + (scoring_secs + 1) * 1000);
+        while self.now < end
+            || (self.now < last_resend && self.laws.check_over(&self.ledger, self.now).is_err())
+        {
             self.events.clear();
             self.now = self.now.plus_ms(SWEEP_MS);
-            self.sweep()?;
+            let resent = self.sweep()?;
+            if self.now >= end {
+                resent.into_iter().try_for_each(|(task, hotkey)| self.conclude(task, hotkey))?;
+            }
         }
         let checked = self.laws.check_over(&self.ledger, self.now);
         self.lawful(checked)
@@ -318,7 +324,7 @@ impl Season {
                 Ok(())
             }
             Event::SecondMatchmaker => self.make_duels(),
-            Event::Sweep => self.sweep(),
+            Event::Sweep => self.sweep().map(drop),
             Event::Backlog => self.publish_backlog(),
             Event::Roster => self.change_roster(),
             Event::Hour => self.close_hour(),

@@ -97,7 +97,7 @@ pub(crate) async fn settle(app: &sn17_app::App, task: TaskId, hotkey: sn17_core:
 
 async fn settle_by(app: &sn17_app::App, task: TaskId, hotkey: sn17_core::Hotkey, scorer: &Good) {
     let effect = Effect::Score { task, hotkey };
-    let delivery = Delivery { receipt: Receipt(String::new()), effect, receive_count: 1 };
+    let delivery = Delivery::new(Receipt(String::new()), effect, 1);
     assert_eq!(work::score(app, &delivery, scorer).await.expect("it is settled"), Disposition::Done);
 }
 

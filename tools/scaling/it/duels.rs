@@ -81,7 +81,7 @@ pub(crate) async fn measure() -> Vec<Operation> {
         push(&mut operations, network.measure(settling).await);
     }
     let effect = Effect::Judge(Contest::Duel(nonce));
-    let delivery = Delivery { receipt: Receipt(String::new()), effect, receive_count: 1 };
+    let delivery = Delivery::new(Receipt(String::new()), effect, 1);
     assert_eq!(work::judge(&app, &delivery, &Undecided).await.expect("it is judged"), Disposition::Done);
     operations.push(network.measure("judge a duel and publish its record").await);
     app.sweep().await.expect("nothing is overdue");

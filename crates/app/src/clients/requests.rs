@@ -1,5 +1,6 @@
 //! Validates a client's request and creates its task.
 
+mod admission;
 mod inputs;
 
 use std::collections::BTreeMap;
@@ -98,6 +99,12 @@ pub enum AddTaskError {
     /// The maximum number of tasks is open. No quota was charged.
     #[error("Task queue is full")]
     QueueFull { retry_after_secs: u64 },
+    /// The network would not finish the task in time (LD-2). No quota was charged.
+    #[error(
+        "Task queue is full: scoring is behind, so the task would not finish in time. The request cost no quota; \
+         retry in {retry_after_secs} seconds"
+    )]
+    ScoringBehind { retry_after_secs: u64 },
     /// The key's quota is used up.
     #[error("User rate limit exceeded")]
     QuotaExceeded {
@@ -277,6 +284,8 @@ async fn admit(
         return Err(AddTaskError::LibraryFull(LibraryState::new(&full).warning.unwrap_or_default()));
     }
 
+    // Moderation may cost money, so a refused task is not moderated.
+    let is_limited = Box::pin(admission::claim_place(app, caller, now)).await?;
     try_join(app.prompt_check.check(&prompt), inputs::moderate_views(app, &views)).await?;
     check_not_moved(app, caller).await?;
     if let (Prompt::Image { blob, .. }, LoadedPrompt::Image(bytes)) = (&new.prompt, prompt) {
@@ -299,6 +308,7 @@ async fn admit(
         results,
         queue_secs: options.queue_secs,
         priority: priority?,
+        is_assignable_to_deadline: is_limited,
         is_for_library: library.is_some(),
         seed: extras.seed,
         deliveries: extras.deliveries,

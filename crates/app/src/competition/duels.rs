@@ -57,8 +57,10 @@ impl App {
         }
         let backlog = self.ports.queue.backlog(QueueName::Judging).await?;
         turn_page(self).await;
+        let slowdown = current_slowdown(self).await;
         let rule = MatchmakingRule {
-            cooldown_factor: current_slowdown(self).await.map(|slowdown| slowdown.cooldown_factor),
+            cooldown_factor: slowdown.as_ref().map(|slowdown| slowdown.cooldown_factor),
+            interval_ms_min: slowdown.map_or(0, |slowdown| slowdown.duel_interval_ms()),
             ..MatchmakingRule::default()
         };
         let (now, policy) = (self.now(), &self.policy);

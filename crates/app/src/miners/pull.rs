@@ -176,7 +176,7 @@ async fn decide_pull(
     };
     let synthetic_id = request.synthetic_id;
     let mode = PullMode { is_scripted: app.prompts.has_reserved(&hotkey), replaces_overdue, slowdown };
-    let pulled = transact_at(app, now, move |tx| competition::pull(tx, &request, mode, &owners)).await?;
+    let pulled = transact_at(app, now, move |tx| competition::pull(tx, &request, &mode, &owners)).await?;
     if let PullReply::Task { id, prompt } = &pulled.reply
         && *id == synthetic_id
     {

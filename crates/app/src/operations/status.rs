@@ -26,7 +26,6 @@ use crate::process::memory::VERDICTS_MAX;
 use crate::queue::miners::load_lineup;
 use crate::records::ONLY;
 use crate::scoring::dead_letters::DEAD_LETTERS_MAX;
-use crate::slowdown::current_slowdown;
 
 use weights::ChainWeights;
 
@@ -65,12 +64,19 @@ pub struct FullStatus {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ScoringBehind {
     pub cooldown_factor: f64,
+    /// The age of the oldest result without a verdict.
+    #[serde(default)]
+    pub oldest_secs: u64,
     pub message: String,
 }
 
 impl From<Slowdown> for ScoringBehind {
     fn from(slowdown: Slowdown) -> Self {
-        Self { cooldown_factor: slowdown.cooldown_factor, message: slowdown.advice() }
+        Self {
+            cooldown_factor: slowdown.cooldown_factor,
+            oldest_secs: slowdown.oldest_secs,
+            message: slowdown.advice(),
+        }
     }
 }
 
@@ -119,7 +125,7 @@ impl App {
             weights: self.record(ONLY).await?.map(|note: weights::WeightsNote| note.shown),
             miner_states: states.into_values().collect(),
             library: self.record(ONLY).await?.as_ref().map(LibraryState::new),
-            scoring_behind: current_slowdown(self).await.map(ScoringBehind::from),
+            scoring_behind: self.record::<Slowdown>(ONLY).await?.map(ScoringBehind::from),
         })
     }
 }

@@ -6,6 +6,7 @@ use futures_util::{StreamExt as _, stream};
 use sn17_core::ledger::Effect;
 use sn17_core::state::Key;
 use sn17_core::{Hotkey, TaskId};
+use sn17_domain::decisions::slowdown_controller::is_significant;
 use sn17_domain::decisions::submissions;
 
 use crate::App;
@@ -13,12 +14,12 @@ use crate::clients::trash::purge_due_tasks;
 use crate::clients::webhooks::notify;
 use crate::competition::duels::look_after_duel;
 use crate::library::keeping::keep_late_results;
-use crate::miners::verdicts::verdict_note;
 use crate::operations::pending::finish_pending_work;
 use crate::ports::{Due, PortResult};
-use crate::queue::follow_up::{finalise, transact_and_follow_up};
+use crate::queue::follow_up::finalise;
 use crate::queue::upkeep::sweep_queue;
 use crate::slowdown::current_slowdown;
+use crate::transaction::transact;
 
 /// Maximum number of overdue items per sweep, on a host without limits of its own.
 const SWEEP_MAX: usize = 1_000;
@@ -29,7 +30,7 @@ const PARALLEL: usize = 8;
 pub struct Upkeep {
     /// Tasks ended because their time had come.
     pub tasks_ended: usize,
-    /// Submissions sent to scoring again, or given up.
+    /// Submissions sent to scoring again.
     pub submissions_resent: usize,
     /// Duels ended, or sent to the judge again, because their time had come.
     pub duels: usize,
@@ -145,7 +146,8 @@ async fn look_after(app: &App, due: Due) -> PortResult<Upkeep> {
 }
 
 async fn resend(app: &App, task: TaskId, hotkey: Hotkey) -> PortResult<bool> {
-    let note = verdict_note(app, None);
-    let is_behind = current_slowdown(app).await.is_some();
-    transact_and_follow_up(app, move |tx| submissions::resend(tx, task, hotkey, &note, is_behind)).await
+    let is_behind = current_slowdown(app)
+        .await
+        .is_some_and(|slowdown| slowdown.delays_miners() || is_significant(slowdown.backlog));
+    transact(app, move |tx| submissions::resend(tx, task, hotkey, is_behind)).await
 }

@@ -1,4 +1,4 @@
-//! Estimates how long a submission waits for its verdict.
+//! Estimates how fast results are scored, and how long a submission waits for its verdict.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -19,6 +19,31 @@ pub(crate) struct Throughput {
     running: AtomicU64,
     /// Average time between two verdicts while jobs are running; 0 before the first one.
     interval_ms: AtomicU64,
+    /// When the last job finished, in Unix milliseconds.
+    finished_ms: AtomicU64,
+}
+
+/// What is known of the scorers' speed.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Pace {
+    /// While the scorers are busy.
+    pub(crate) results_per_sec: Option<f64>,
+    /// No job has finished after this time.
+    pub(crate) last_scored: UnixMs,
+}
+
+/// The speed of `jobs` parallel jobs of this duration. `None` if either number is unknown, and therefore 0.
+pub(crate) fn results_per_sec(jobs: u64, job_ms: u64) -> Option<f64> {
+    let [jobs, job_ms] = [jobs, job_ms].map(|number| f64::from(u32::try_from(number).unwrap_or(u32::MAX)));
+    (jobs > 0.0 && job_ms > 0.0).then(|| jobs * 1000.0 / job_ms)
+}
+
+/// The speed of this process's jobs. A process that has just started has not had the time to finish a job.
+pub(crate) fn own_pace(app: &App) -> Pace {
+    Pace {
+        results_per_sec: results_per_sec(1, app.throughput.interval_ms.load(Ordering::Relaxed)),
+        last_scored: UnixMs(app.throughput.finished_ms.load(Ordering::Relaxed)).max(app.memory.started),
+    }
 }
 
 /// A scoring job, which counts as running until it is dropped.
@@ -42,6 +67,7 @@ impl RunningJob<'_> {
         let took_ms = now.ms_since(self.started);
         let running = self.running_at_start.max(self.throughput.running.load(Ordering::Relaxed));
         add_to_average(&self.throughput.interval_ms, took_ms / running);
+        self.throughput.finished_ms.store(now.0, Ordering::Relaxed);
         took_ms
     }
 }

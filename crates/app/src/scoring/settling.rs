@@ -19,7 +19,8 @@ use crate::scoring::measurements;
 use crate::scoring::repeats::{Received, note_profile};
 use crate::scoring::scorer::{Scored, Scorer, ScoringJob};
 use crate::scoring::source_meshes::check_source_mesh;
-use crate::slowdown::is_slowed;
+use crate::scoring::triage::triage;
+use crate::slowdown::current_slowdown;
 use crate::{App, LoadedPrompt};
 
 #[derive(Clone, Debug)]
@@ -52,6 +53,9 @@ impl App {
         let Effect::Score { task, hotkey } = delivery.effect else {
             return Ok(Examined::Over(Disposition::Done));
         };
+        if let Some(disposition) = Box::pin(triage(self, delivery, task)).await? {
+            return Ok(Examined::Over(disposition));
+        }
         let began = self.now();
         let Some((job, received)) = scoring_job(self, task, hotkey).await? else {
             return Ok(Examined::Over(check_source_mesh(self, task, hotkey, scorer).await?));
@@ -101,7 +105,7 @@ impl App {
             task: *task,
             hotkey: *hotkey,
             began: *began,
-            is_slowed: is_slowed(self).await,
+            slowdown: current_slowdown(self).await,
             finding: finding.clone(),
             remarks,
             ranking: ranking.clone(),
@@ -128,7 +132,7 @@ impl App {
             task,
             hotkey,
             began: self.now(),
-            is_slowed: is_slowed(self).await,
+            slowdown: current_slowdown(self).await,
             finding,
             remarks: Remarks::default(),
             ranking: None,

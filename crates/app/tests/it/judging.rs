@@ -199,7 +199,7 @@ impl World {
 
     async fn deliver_about(&self, contest: Contest, receive_count: u32, judge: &dyn Judge) -> Disposition {
         let receipt = Receipt(String::new());
-        let delivery = Delivery { receipt, effect: Effect::Judge(contest), receive_count };
+        let delivery = Delivery::new(receipt, Effect::Judge(contest), receive_count);
         work::judge(&self.app, &delivery, judge).await.unwrap()
     }
 
@@ -453,7 +453,7 @@ async fn du_1_of_two_verdicts_about_one_duel_the_first_takes_effect_once() {
     let world = World::new(|_| {}).await;
     world.duel([0.8, 0.7], ["good barn", "barn"], [None, None]).await;
     let effect = Effect::Judge(Contest::Duel(NONCE));
-    let delivery = Delivery { receipt: Receipt(String::new()), effect, receive_count: 1 };
+    let delivery = Delivery::new(Receipt(String::new()), effect, 1);
     let (right, wrong) = (Reader::new(by_good), Reader::new(|first, second| by_good(second, first)));
     let Weighed::Found(first) = world.app.weigh(&delivery, Some(&right)).await.unwrap() else {
         panic!("no verdict")

@@ -152,6 +152,7 @@ impl PriorityQueue {
             self.consumers.announce(consumer).await;
             for delivery in &mut deliveries {
                 delivery.receipt = Lane::Clients.mark(&delivery.receipt);
+                delivery.has_priority = true;
             }
             if deliveries.is_empty() {
                 wait_secs = self.secs_until(until).min(TURN_SECS);
@@ -227,6 +228,12 @@ impl Queue for PriorityQueue {
     async fn clients_backlog(&self, queue: QueueName) -> PortResult<u64> {
         let lane = Lane::for_clients(queue, &self.online_or_none().await);
         self.lane(lane).backlog(queue).await
+    }
+
+    /// A worker's role may not list the consumers, so the lane comes from the receipt.
+    async fn backlog_beside(&self, delivery: &Delivery) -> PortResult<u64> {
+        let (lane, _) = Lane::unmark(&delivery.receipt);
+        self.lane(lane).backlog(delivery.effect.queue()).await
     }
 
     async fn dead_letters(&self, queue: QueueName, max: usize) -> PortResult<Vec<Effect>> {

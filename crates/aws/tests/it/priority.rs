@@ -81,9 +81,13 @@ async fn a_clients_result_overtakes_a_backlog() {
 
     let delivery = take(&queue, score_effect(2)).await;
     queue.send_again(&delivery, UnixMs(0)).await.unwrap();
-    take(&queue, score_effect(2)).await;
-    take(&queue, score_effect(1)).await;
-    assert_eq!(queue.backlog(QueueName::Scoring).await.unwrap(), 2);
+    assert_eq!(queue.backlog_beside(&delivery).await.unwrap(), 1);
+    let again = take(&queue, score_effect(2)).await;
+    assert!(again.has_priority && again.queued_at >= delivery.queued_at && delivery.queued_at > UnixMs(0));
+    queue.send_to_background(again.effect).await.unwrap();
+    assert!(!take(&queue, score_effect(1)).await.has_priority);
+    assert_eq!(queue.backlog(QueueName::Scoring).await.unwrap(), 3);
+    assert_eq!(queue.clients_backlog(QueueName::Scoring).await.unwrap(), 0);
 }
 
 #[tokio::test]

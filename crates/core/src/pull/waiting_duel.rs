@@ -13,7 +13,7 @@ const PLACEHOLDER: DuelNonce = DuelNonce(0);
 /// A miner's share of duels is measured over this many cooldowns. Its history is twice as long by default.
 const RECENT_ROUNDS: u64 = 24;
 /// A task is stalled if it has no result after this many times the expected working time.
-const STALL_FACTOR: u64 = 3;
+pub(super) const STALL_FACTOR: u64 = 3;
 
 impl PullRule<'_> {
     /// The items to read before the miner gets a duel or a synthetic task. The history is needed only to choose between a duel and
@@ -29,10 +29,10 @@ impl PullRule<'_> {
         nonce.map(Key::Duel).into_iter().chain(may_displace.then_some(Key::History(hotkey))).collect()
     }
 
-    /// Whether the miner gets this task in spite of its waiting duel.
+    /// Whether the miner leaves this task's first copy to the next miner, because of its waiting duel.
     ///
     /// A miner could order a task before each pull, and never duel. An overdue duel therefore leaves a young task to the next miner.
-    pub(super) fn precedes_duel(
+    pub(super) fn yields_to_duel(
         self,
         task: &Task,
         pending: PendingDuel,
@@ -41,12 +41,11 @@ impl PullRule<'_> {
     ) -> bool {
         let young_ms = scale(task.assignable_until.ms_since(task.created), self.incentives.young_task_share);
         let is_young = now.ms_since(task.created) < young_ms;
-        needs_first_copy(task)
-            && !(is_young && is_overdue(pending, now, policy) && self.has_next_miner(task, now, policy))
+        is_young && is_overdue(pending, now, policy) && self.has_next_miner(task, now, policy)
     }
 
     /// Whether somebody will take the task in time if this miner does not: one of many miners, or this miner after its duel.
-    fn has_next_miner(self, task: &Task, now: UnixMs, policy: &Policy) -> bool {
+    pub(super) fn has_next_miner(self, task: &Task, now: UnixMs, policy: &Policy) -> bool {
         let has_many_miners =
             self.owners.is_some_and(|owners| owners.miners() >= policy.duels.few_miners.below);
         has_many_miners
@@ -95,7 +94,7 @@ impl PullRule<'_> {
 }
 
 /// The time that a miner is expected to need.
-fn working_secs(policy: &Policy) -> u64 {
+pub(super) fn working_secs(policy: &Policy) -> u64 {
     policy.tasks.first_result_secs.max(policy.miners.throttle_secs)
 }
 

@@ -200,7 +200,7 @@ fn rw_1_ten_hourly_results_earn_four_ratings_at_most() {
 }
 
 #[test]
-fn an_overdue_verdict_is_asked_for_again_and_then_given_up() {
+fn ld_3_an_overdue_verdict_is_asked_for_ever_more_rarely_and_never_given_up() {
     let mut world = World::with(|policy| policy.submissions.resend_secs = 120);
     let alice = world.weak_miner();
     let task = world.take(&alice);
@@ -217,12 +217,17 @@ fn an_overdue_verdict_is_asked_for_again_and_then_given_up() {
         assert_eq!(world.scoring.len(), asked, "once each two minutes");
         world.advance(120);
     }
-    world.sweep();
-    assert_eq!(world.scoring.len(), 3);
-    assert!(matches!(world.verdict(&alice, task), SubmissionState::Failed { .. }));
+    let mut asked_at_minutes = Vec::new();
+    for minute in (8..=70).step_by(2) {
+        world.scoring.clear();
+        world.sweep();
+        asked_at_minutes.extend(world.scoring.iter().map(|_| minute));
+        world.advance(120);
+    }
+    assert_eq!(asked_at_minutes, [8, 16, 32, 64]);
     assert_eq!(world.session(&alice).cooldown_until, cooldown_until);
-    assert!(!world.settle(&alice, task, &scored(0.8)), "too late");
-    assert_eq!(world.figures(&alice).accepted, 0);
+    assert!(world.settle(&alice, task, &scored(0.8)));
+    assert_eq!(world.figures(&alice).accepted, 1);
 }
 
 #[test]

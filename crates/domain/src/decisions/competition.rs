@@ -15,20 +15,20 @@ use crate::model::slowdown::{Slowdown, retry_time};
 use crate::transaction::{Decision, Transaction, is_commit, written_by};
 
 /// Variations of a pull.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub struct PullMode {
     /// A simulation has scripted the miner's next prompt, which takes the place of a duel.
     pub is_scripted: bool,
     /// The host may have lost the miner's result, so an overdue task is replaced.
     pub replaces_overdue: bool,
-    /// Set while scoring is behind, with random bits for the time at which a miner without a task returns.
+    /// Set while scoring is behind, with secret random bits.
     pub slowdown: Option<(Slowdown, u128)>,
 }
 
-pub fn pull(tx: &mut Transaction<'_>, request: &Pull, mode: PullMode, owners: &Owners) -> Decision<Pulled> {
+pub fn pull(tx: &mut Transaction<'_>, request: &Pull, mode: &PullMode, owners: &Owners) -> Decision<Pulled> {
     let hotkey = request.hotkey;
     let view = tx.load(pull::load(hotkey))?;
-    let PullMode { is_scripted, replaces_overdue, slowdown } = mode;
+    let PullMode { is_scripted, replaces_overdue, ref slowdown } = *mode;
     let mut rule = PullRule {
         is_scripted,
         replaces_overdue,
@@ -38,7 +38,8 @@ pub fn pull(tx: &mut Transaction<'_>, request: &Pull, mode: PullMode, owners: &O
     };
     if let Some((slowdown, random)) = slowdown {
         rule.withheld = slowdown.withheld;
-        rule.retry_at = retry_time(tx.now, random, tx.policy);
+        rule.retry_at = retry_time(tx.now, *random, tx.policy);
+        rule.rationing = Some(slowdown.rationing(*random));
     }
     let mut step = rule.decide(view, request, tx.now, tx.policy);
     // Only the rule knows which task the miner gets, and only a task with a result needs the records of its miners.

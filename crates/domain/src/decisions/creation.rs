@@ -27,6 +27,8 @@ pub struct AcceptedRequest {
     /// The requested queue timeout.
     pub queue_secs: Option<u64>,
     pub priority: Priority,
+    /// Whether the task was admitted while scoring was behind. Slowed miners may then come late (LD-2).
+    pub is_assignable_to_deadline: bool,
     pub is_for_library: bool,
     pub seed: Option<u32>,
     pub deliveries: Vec<Delivery>,
@@ -42,6 +44,11 @@ pub fn create(tx: &mut Transaction<'_>, request: &AcceptedRequest) -> Decision<T
         copies: copies_for(request.results, tx.policy),
         // The idempotency key and the records must last as long as the task may be open.
         deadline_secs: queue_secs.map_or(tx.policy.tasks.deadline_secs, |secs| secs + OUTAGES_SECS),
+        assignable_secs: if request.is_assignable_to_deadline {
+            tx.policy.tasks.deadline_secs
+        } else {
+            tx.policy.tasks.assignable_secs
+        },
         ..tx.policy.tasks
     };
     if let Some(existing) = find_or_claim(tx, request, &rules)? {

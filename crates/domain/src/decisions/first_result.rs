@@ -33,6 +33,12 @@ pub(super) fn extra_wait_secs(
     Ok(wanted.ms_since(base_end).div_ceil(1000).min(limit_secs(tx)))
 }
 
+/// Whether this miner's submission is the task's only result, and is neither weak nor implausibly fast.
+pub(super) fn is_trusted(tx: &Transaction<'_>, task: &Task, hotkey: Hotkey, submission: &Submission) -> bool {
+    let took_ms = submission.submitted_at.ms_since(submission.assigned_at);
+    matches!(&task.results[..], [result] if result.hotkey == hotkey && !tx.incentives.is_doubtful(result.score, took_ms))
+}
+
 /// The later end of a task that has just got a further miner. `None` if the end stays.
 pub(super) fn end_for_new_miner(tx: &Transaction<'_>, id: TaskId, task: &Task) -> Decision<Option<UnixMs>> {
     let Some(due) = task.first_result_due.filter(|due| due.ms_since(tx.now) >= COMMIT_MARGIN_MS) else {

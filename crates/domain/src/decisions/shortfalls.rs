@@ -53,19 +53,24 @@ pub fn review_task(tx: &mut Transaction<'_>, id: TaskId, task: &Task) -> Decisio
 }
 
 /// Charges a poor result that was accepted after its task had ended. Otherwise a miner could avoid the review by being late.
+///
+/// While miners are slowed, a task rarely waits for its second copy, which is then also the witness of the task's only result.
 pub(super) fn review_late_result(
     tx: &mut Transaction<'_>,
     id: TaskId,
     task: &Task,
-    hotkey: Hotkey,
-    score: f64,
+    (hotkey, score): (Hotkey, f64),
+    is_slowed: bool,
 ) -> Decision<()> {
     if tx.incentives.shortfall_cost <= 0.0 || !has_succeeded_by(task, tx.now) || task.has_loan(&hotkey) {
         return Ok(());
     }
     let entrants = entrants(tx, scores(task).chain([(hotkey, score)]).collect())?;
-    let late = entrants.iter().find(|entrant| entrant.hotkey == hotkey);
-    late.map_or(Ok(()), |late| charge(tx, id, tx.now, late, &entrants))
+    let reviews_both = is_slowed && task.results.len() == 1;
+    for accused in entrants.iter().filter(|entrant| reviews_both || entrant.hotkey == hotkey) {
+        charge(tx, id, tx.now, accused, &entrants)?;
+    }
+    Ok(())
 }
 
 /// The judge sees more than the score does, so a result that the judge has found as good as all others is not poor.

@@ -1,13 +1,15 @@
-//! A proportional-integral controller that holds the scoring backlog near a target (ADR 61).
+//! A proportional-integral controller that holds the scoring backlog near a target (ADR 61), and shares the capacity between
+//! clients and duels (ADR 65).
 //!
 //! The backlog is measured in results per miner, and time in cooldowns, so the constants suit any policy and any size of network.
 
-use sn17_core::UnixMs;
-use sn17_core::internal::Withheld;
+use sn17_core::internal::{Withheld, scale};
 use sn17_core::policy::Policy;
 
+use crate::model::backlog::{Backlog, is_overdue};
+use crate::model::intake::Intake;
 use crate::model::record::{ONLY, RecordKey};
-use crate::model::slowdown::{Slowdown, ratio, rounds};
+use crate::model::slowdown::{DUELS_SHARE, Slowdown, ratio, rounds};
 use crate::transaction::{Decision, Transaction};
 
 /// Smaller networks count as a full subnet, so that a few waiting results never start a slowdown.
@@ -27,19 +29,28 @@ const INTEGRAL_GAIN: f64 = 0.35;
 const RECOVERY_RATE: f64 = 0.2;
 /// With longer cooldowns, clients' tasks would wait too long for a miner.
 const FACTOR_MAX: f64 = 8.0;
-
-#[derive(Clone, Copy, Debug)]
-pub struct Measurement {
-    pub at: UnixMs,
-    pub backlog: u64,
-    pub miners: usize,
-}
+/// The share of [`INTEGRAL_GAIN`] that drains background results while clients need every miner. A faster drain would leave their
+/// tasks without miners.
+const DRAIN_GAIN_SHARE: f64 = 0.15;
+/// Unfinished tasks that would take this share of the capacity cannot all be under way, so some tasks wait for miners.
+const QUEUED_DEMAND: f64 = 1.5;
+/// The [`SATURATION`] while clients need every miner. The proportional part then has to stop the backlog's growth.
+const RATIONED_SATURATION: f64 = 1.5;
+/// The slow drain ends when a result has waited this share of the time in which the result counts towards the reward.
+const DRAIN_WINDOW_SHARE: f64 = 0.4;
+/// A burst counts as at most this demand, so that the moving average soon forgets the burst.
+const DEMAND_MAX: f64 = 4.0;
+/// The rationing of duels ends below this demand. Each new start takes the precedence from the duels that wait.
+const DEMAND_TO_END_RATIONING: f64 = 0.5;
 
 /// The operator's choice of what a backlog leads to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OverloadResponse {
     SlowDown,
+    /// Miners keep their cooldowns.
     ReportOnly,
+    /// Results are meant to wait, so nothing is refused, and only an overdue result is reported.
+    KeepQueuing,
 }
 
 /// Whether a backlog could start a slowdown in a network of any size.
@@ -47,7 +58,12 @@ pub fn is_significant(backlog: u64) -> bool {
     per_miner(backlog, MINERS_MIN) > TARGET
 }
 
-#[derive(Clone, Copy, Debug)]
+/// Whether so few results wait that some scorers may have nothing to do.
+pub fn is_idle(backlog: u64) -> bool {
+    per_miner(backlog, MINERS_MIN) < IDLE
+}
+
+#[derive(Clone, Debug)]
 pub struct Published {
     pub previous: Option<Slowdown>,
     pub next: Option<Slowdown>,
@@ -55,12 +71,12 @@ pub struct Published {
 
 pub fn publish(
     tx: &mut Transaction<'_>,
-    measurement: Measurement,
+    backlog: &Backlog,
     response: OverloadResponse,
 ) -> Decision<Published> {
     let key = RecordKey::new(ONLY);
     let previous = tx.get(&key)?;
-    let next = update(previous.as_ref(), measurement, response, tx.policy);
+    let next = update(previous.as_ref(), backlog, response, tx.policy);
     match &next {
         Some(next) => tx.put(&key, next)?,
         None => tx.delete(&key)?,
@@ -71,47 +87,122 @@ pub fn publish(
 /// The state after a measurement. `None` if scoring keeps up.
 fn update(
     previous: Option<&Slowdown>,
-    measurement: Measurement,
+    backlog: &Backlog,
     response: OverloadResponse,
     policy: &Policy,
 ) -> Option<Slowdown> {
-    let Measurement { at, backlog, miners } = measurement;
-    let load = per_miner(backlog, miners);
+    let load = load(backlog);
     let mut next = Slowdown {
-        backlog,
+        backlog: backlog.waiting,
         cooldown_factor: 1.0,
         withheld: Withheld::Nothing,
-        since: previous.map_or(at, |previous| previous.since),
-        measured_at: at,
+        since: previous.map_or(backlog.at, |previous| previous.since),
+        measured_at: backlog.at,
         integral: 0.0,
+        oldest_secs: backlog.oldest_secs,
+        capacity: None,
+        clients_demand: 0.0,
+        rationed_since: None,
+        intake: None,
     };
+    let has_overdue_result = is_overdue(backlog.oldest_secs, policy);
+    if response == OverloadResponse::KeepQueuing {
+        return has_overdue_result.then_some(next);
+    }
+    share_capacity(&mut next, previous, backlog, policy);
+    let is_rationed = next.is_rationed();
     if response == OverloadResponse::SlowDown {
-        next.integral = previous.map_or(0.0, |previous| integrate(previous, load, at, policy));
-        next.cooldown_factor = libm::exp(next.integral + excess(load)).clamp(1.0, FACTOR_MAX);
+        next.integral = previous.map_or(0.0, |previous| integrate(previous, backlog, policy));
+        let proportional = if is_rationed { load.min(RATIONED_SATURATION) - TARGET } else { excess(load) };
+        next.cooldown_factor = libm::exp(next.integral + proportional).clamp(1.0, FACTOR_MAX);
         next.withheld = withheld(load);
     }
-    (load > TARGET || next.cooldown_factor > 1.0).then_some(next)
+    next.intake = intake(&next, backlog, policy);
+    // Without the rationing and the limit, the clients' tasks would bring the backlog back at once.
+    let is_held_down = is_rationed && load >= IDLE;
+    (load > TARGET || next.cooldown_factor > 1.0 || has_overdue_result || is_held_down).then_some(next)
+}
+
+/// Updates the capacity, and whether duels are rationed.
+fn share_capacity(next: &mut Slowdown, previous: Option<&Slowdown>, backlog: &Backlog, policy: &Policy) {
+    let weight =
+        previous.map_or(1.0, |previous| rounds(backlog.at.ms_since(previous.measured_at), policy).min(1.0));
+    let average = |old: f64, new: f64| old + weight * (new - old);
+    let old_capacity = previous.and_then(|previous| previous.capacity);
+    next.capacity = match (old_capacity, backlog.capacity) {
+        (old, Some(new)) if backlog.may_have_idle_scorers => old.map(|old| average(old, new.max(old))),
+        (Some(old), Some(new)) => Some(average(old, new)),
+        (old, new) => old.or(new),
+    };
+    let copies = backlog.unfinished.iter().map(|task| u64::from(task.copies)).sum();
+    let demand = share_of_capacity(copies, next.capacity, policy).min(DEMAND_MAX);
+    next.clients_demand = average(previous.map_or(0.0, |previous| previous.clients_demand), demand);
+    next.rationed_since = match previous.and_then(|previous| previous.rationed_since) {
+        Some(since) => (next.clients_demand >= DEMAND_TO_END_RATIONING).then_some(since.min(backlog.at)),
+        None => (next.clients_demand >= 1.0 - DUELS_SHARE).then_some(backlog.at),
+    };
+}
+
+/// `None` if the capacity is unknown, or if other validators, which have scorers of their own, can serve the tasks.
+fn intake(state: &Slowdown, backlog: &Backlog, policy: &Policy) -> Option<Intake> {
+    if policy.tasks.organic_route.has_validators() {
+        return None;
+    }
+    if backlog.has_stopped(policy) || state.withheld == Withheld::AllTasks {
+        return Some(Intake::of(backlog, 0.0, policy));
+    }
+    let pulls_per_sec = ratio(backlog.miners as u64, policy.miners.cooldown_secs) / state.cooldown_factor;
+    state.capacity.map(|capacity| Intake::of(backlog, capacity.min(pulls_per_sec), policy))
+}
+
+/// The share of the capacity that results take if this many are under way at any time. By Little's law, if each takes the usual
+/// time to generate. 0 if the capacity is unknown.
+fn share_of_capacity(results: u64, capacity: Option<f64>, policy: &Policy) -> f64 {
+    let usual_secs = policy.tasks.first_result_secs.max(policy.miners.throttle_secs).max(1);
+    capacity.map_or(0.0, |capacity| ratio(results, usual_secs) / capacity)
 }
 
 /// The log reports a shortage once a minute. It is silent while cooldowns are returning to normal, because an alarm and the
 /// scaling of workers follow the log.
-pub fn is_reported(previous: Option<&Slowdown>, measurement: Measurement) -> bool {
+pub fn is_reported(previous: Option<&Slowdown>, backlog: &Backlog, policy: &Policy) -> bool {
     let is_new_minute =
-        previous.is_none_or(|previous| previous.measured_at.secs() / 60 != measurement.at.secs() / 60);
-    is_new_minute && per_miner(measurement.backlog, measurement.miners) >= IDLE
+        previous.is_none_or(|previous| previous.measured_at.secs() / 60 != backlog.at.secs() / 60);
+    is_new_minute && (lacks_capacity(backlog) || is_overdue(backlog.oldest_secs, policy))
 }
 
-fn integrate(previous: &Slowdown, load: f64, now: UnixMs, policy: &Policy) -> f64 {
+/// Whether more workers would help. A few overdue results mean that a scorer hangs, or that a message was lost.
+pub fn lacks_capacity(backlog: &Backlog) -> bool {
+    load(backlog) >= IDLE
+}
+
+fn integrate(previous: &Slowdown, backlog: &Backlog, policy: &Policy) -> f64 {
+    let load = load(backlog);
     let rate = if load < IDLE {
         -RECOVERY_RATE
     } else if load < SYNTHETIC_LIMIT {
-        INTEGRAL_GAIN * excess(load) / previous.cooldown_factor
+        let gain = if drains_slowly(previous, backlog, policy) {
+            DRAIN_GAIN_SHARE * INTEGRAL_GAIN
+        } else {
+            INTEGRAL_GAIN
+        };
+        gain * excess(load) / previous.cooldown_factor
     } else {
         // The limit already holds the backlog. Integrating through an outage would only delay the recovery.
         0.0
     };
-    let elapsed = rounds(now.ms_since(previous.measured_at), policy);
+    let elapsed = rounds(backlog.at.ms_since(previous.measured_at), policy);
     (previous.integral + rate * elapsed).clamp(0.0, libm::log(FACTOR_MAX))
+}
+
+/// Whether the backlog is background work that can wait, while clients need every miner.
+fn drains_slowly(previous: &Slowdown, backlog: &Backlog, policy: &Policy) -> bool {
+    let is_background = 2 * backlog.ahead_of_clients < backlog.waiting;
+    let can_wait = backlog.oldest_secs < scale(policy.rewards.window_secs, DRAIN_WINDOW_SHARE);
+    let first_copies = share_of_capacity(backlog.unfinished.len() as u64, previous.capacity, policy);
+    first_copies >= QUEUED_DEMAND
+        && is_background
+        && can_wait
+        && (TARGET..RATIONED_SATURATION).contains(&load(backlog))
 }
 
 fn withheld(load: f64) -> Withheld {
@@ -126,12 +217,18 @@ fn excess(load: f64) -> f64 {
     load.min(SATURATION) - TARGET
 }
 
+fn load(backlog: &Backlog) -> f64 {
+    per_miner(backlog.waiting, backlog.miners)
+}
+
 fn per_miner(backlog: u64, miners: usize) -> f64 {
     ratio(backlog, miners.max(MINERS_MIN) as u64)
 }
 
 #[cfg(test)]
 mod tests {
+    use sn17_core::UnixMs;
+
     use super::OverloadResponse::{ReportOnly, SlowDown};
     use super::*;
 
@@ -139,8 +236,9 @@ mod tests {
     fn after(backlogs: &[u64], miners: usize, response: OverloadResponse) -> Option<Slowdown> {
         let mut state = None;
         for (minute, &backlog) in (0..).zip(backlogs) {
-            let measurement = Measurement { at: UnixMs::from_secs(minute * 60), backlog, miners };
-            state = update(state.as_ref(), measurement, response, &Policy::default());
+            let at = UnixMs::from_secs(minute * 60);
+            let backlog = Backlog { at, waiting: backlog, miners, ..Backlog::default() };
+            state = update(state.as_ref(), &backlog, response, &Policy::default());
         }
         state
     }

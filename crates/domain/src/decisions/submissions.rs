@@ -1,7 +1,7 @@
 //! Receives submissions, commits their verdicts, and sends overdue submissions to scoring again.
 
 use sn17_core::internal::{ResendRule, SettleRule, SubmitRule};
-use sn17_core::ledger::View;
+use sn17_core::ledger::{LoadSpec, View};
 use sn17_core::settle::{self, Finding, Remarks};
 use sn17_core::state::{Item, Key, Submission, SubmissionState};
 use sn17_core::submit::{self, Submit, SubmitReply};
@@ -14,6 +14,7 @@ use sn17_wire::status::SettledSubmission;
 use super::{first_result, shortfalls};
 use crate::model::event::{Event, Stage};
 use crate::model::ranking::Ranking;
+use crate::model::slowdown::Slowdown;
 use crate::transaction::{Decision, Transaction, written_by};
 
 /// A submission whose signature and payload the host has checked.
@@ -32,8 +33,8 @@ pub struct Settlement {
     pub hotkey: Hotkey,
     /// When a worker started to score.
     pub began: UnixMs,
-    /// Whether cooldowns currently include a delay.
-    pub is_slowed: bool,
+    /// Set while scoring is behind.
+    pub slowdown: Option<Slowdown>,
     pub finding: Finding,
     pub remarks: Remarks,
     pub ranking: Option<Ranking>,
@@ -58,22 +59,27 @@ pub fn receive(tx: &mut Transaction<'_>, received: &ReceivedSubmission) -> Decis
 
 /// Commits the verdict on a submission. Returns false if the submission was settled before.
 pub fn settle(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<bool> {
-    let Settlement { task: id, hotkey, began, is_slowed, ref finding, ref remarks, ref ranking, ref note } =
+    let Settlement { task: id, hotkey, began, ref slowdown, ref finding, ref remarks, ref ranking, ref note } =
         *settlement;
     let view = tx.load(verdicts::load(settle::load(id, hotkey), hotkey))?;
+    let is_slowed = slowdown.as_ref().is_some_and(Slowdown::delays_miners);
     let rule = SettleRule {
         stacks_penalty: is_slowed,
         waives_threshold: remarks.is_placeholder && !tx.regime.rejects_by_placeholder_scores(),
-        extra_wait_secs: 0,
+        ..SettleRule::default()
     };
     let decide = |rule: SettleRule| rule.decide(view, (id, hotkey), finding, remarks, tx.now, tx.policy);
     let mut step = decide(rule);
     // Only the rule knows whether the result is accepted, and only then does the wait need the other miners' records.
     if let Some((Item::Task(task), (_, submission))) =
         written_by(&step, Key::Task(id)).zip(view.submission(id, &hotkey))
-        && let extra_wait_secs @ 1.. = first_result::extra_wait_secs(tx, task, hotkey, submission)?
     {
-        step = decide(SettleRule { extra_wait_secs, ..rule });
+        let extra_wait_secs = first_result::extra_wait_secs(tx, task, hotkey, submission)?;
+        let expects_no_more_miners = slowdown.as_ref().is_some_and(Slowdown::is_rationed)
+            && first_result::is_trusted(tx, task, hotkey, submission);
+        if extra_wait_secs > 0 || expects_no_more_miners {
+            step = decide(SettleRule { extra_wait_secs, expects_no_more_miners, ..rule });
+        }
     }
     // The ranking is stored first, because the same step may end the task and pick its best result.
     if let Some(ranking) = ranking
@@ -86,36 +92,32 @@ pub fn settle(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<boo
         tx.put_metadata(&task)?;
     }
     let is_first = tx.apply(verdicts::keeping(view, step, note, tx.now, tx.policy))?;
-    review_if_late(tx, view, id, hotkey)?;
+    review_if_late(tx, view, id, hotkey, is_slowed)?;
     report_verdict(tx, view, id, hotkey, began);
     Ok(is_first)
 }
 
 /// Reviews the result that this decision has accepted, if its client's task no longer takes results.
-fn review_if_late(tx: &mut Transaction<'_>, view: &View, id: TaskId, hotkey: Hotkey) -> Decision<()> {
+fn review_if_late(
+    tx: &mut Transaction<'_>,
+    view: &View,
+    id: TaskId,
+    hotkey: Hotkey,
+    is_slowed: bool,
+) -> Decision<()> {
     let settled = tx.staged(Key::Submission(id, hotkey));
     let Some(Item::Submission(Submission { state: SubmissionState::Accepted(verdict), .. })) = settled else {
         return Ok(());
     };
     let Some((_, task)) = view.task(id).filter(|_| tx.staged(Key::Task(id)).is_none()) else { return Ok(()) };
-    shortfalls::review_late_result(tx, id, task, hotkey, verdict.score.min(1.0))
+    shortfalls::review_late_result(tx, id, task, (hotkey, verdict.score.min(1.0)), is_slowed)
 }
 
-/// Sends an overdue submission to scoring again, or gives up on the submission. Returns whether it did either.
-/// No submission is given up while scoring `is_behind`.
-pub fn resend(
-    tx: &mut Transaction<'_>,
-    id: TaskId,
-    hotkey: Hotkey,
-    note: &Note,
-    is_behind: bool,
-) -> Decision<bool> {
-    let view = tx.load(verdicts::load(settle::load(id, hotkey), hotkey))?;
+/// Sends an overdue submission to scoring again. Returns false if the resend is postponed, or no longer needed.
+pub fn resend(tx: &mut Transaction<'_>, id: TaskId, hotkey: Hotkey, is_behind: bool) -> Decision<bool> {
+    let view = tx.load(LoadSpec::keys([Key::Submission(id, hotkey)]))?;
     let rule = ResendRule { is_behind, is_unlimited: !tx.regime.limits_wait_for_scores() };
-    let step = rule.decide(view, id, hotkey, tx.now, tx.policy);
-    let was_overdue = tx.apply(verdicts::keeping(view, step, note, tx.now, tx.policy))?;
-    report_verdict(tx, view, id, hotkey, tx.now);
-    Ok(was_overdue)
+    tx.apply(rule.decide(view, id, hotkey, tx.now, tx.policy))
 }
 
 /// Reports the verdict on the submission that this decision has settled, if any.

@@ -1,11 +1,12 @@
-//! Slows a competition down while scoring is behind (CD-3). `decisions::slowdown_controller` decides how much. The rules
-//! of `sn17-core` get the result as [options](sn17_core::internal).
+//! What a competition gives up while scoring is behind (CD-3, LD-1). `decisions::slowdown_controller` decides how much. The
+//! rules of `sn17-core` get the result as [options](sn17_core::internal).
 
 use serde::{Deserialize, Serialize};
 use sn17_core::UnixMs;
-use sn17_core::internal::{Withheld, scale};
+use sn17_core::internal::{Rationing, Withheld, scale};
 use sn17_core::policy::Policy;
 
+use crate::model::intake::Intake;
 use crate::model::record::Record;
 
 /// A measurement outlasts two missed sweeps on AWS. If the sweeps stop, so does the slowdown.
@@ -16,9 +17,19 @@ const JITTER: f64 = 0.25;
 const JITTER_DECAY_COOLDOWNS: f64 = 12.0;
 /// Shorter cooldowns count as this long, because the backlog is measured only once a minute on AWS.
 const ROUND_SECS_MIN: u64 = 60;
+/// The share of the capacity that duels and their decoys keep under any load.
+pub(crate) const DUELS_SHARE: f64 = 0.08;
+/// The share of the pulls that get a task's second copy under any load.
+const SECOND_COPIES_SHARE: f64 = 0.04;
+/// The share of the capacity that is left for first copies.
+pub(crate) const CLIENTS_SHARE: f64 = 1.0 - DUELS_SHARE - SECOND_COPIES_SHARE;
+/// The results of one duel: two sides and two decoys.
+const RESULTS_PER_DUEL: f64 = 4.0;
+/// The matchmaker stores the time of its next duel, so a longer interval would outlast the shortage.
+const DUEL_INTERVAL_MS_MAX: u64 = 1_800_000;
 
 /// The published state of the scoring backlog. The record exists only while scoring is behind.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Slowdown {
     /// The number of results that wait for a score.
     pub backlog: u64,
@@ -26,9 +37,24 @@ pub struct Slowdown {
     pub cooldown_factor: f64,
     pub withheld: Withheld,
     pub(crate) since: UnixMs,
-    pub(crate) measured_at: UnixMs,
+    pub measured_at: UnixMs,
     /// The part of the factor's logarithm that past measurements contribute.
     pub(crate) integral: f64,
+    /// The age of the oldest result without a verdict.
+    #[serde(default)]
+    pub oldest_secs: u64,
+    /// The moving average of the results that the scorers finish in a second.
+    #[serde(default)]
+    pub(crate) capacity: Option<f64>,
+    /// The moving average of the share of the capacity that all copies of clients' tasks would take. May exceed 1.
+    #[serde(default)]
+    pub(crate) clients_demand: f64,
+    /// Since when duels have been limited to [`DUELS_SHARE`].
+    #[serde(default)]
+    pub(crate) rationed_since: Option<UnixMs>,
+    /// `None` if no task is refused for the backlog.
+    #[serde(default)]
+    pub intake: Option<Intake>,
 }
 
 impl Record for Slowdown {
@@ -47,16 +73,49 @@ impl Slowdown {
             Withheld::SyntheticTasks => " Miners get only clients' tasks.",
             Withheld::AllTasks => " Miners get no tasks.",
         };
+        let refusals = match &self.intake {
+            Some(intake) if intake.has_stopped() => " All new tasks are refused.",
+            Some(intake) if intake.is_full() => " The busiest keys' new tasks are refused.",
+            Some(_) | None => "",
+        };
+        let cooldowns = if self.delays_miners() {
+            format!(", and cooldowns are {:.1} times as long as usual", self.cooldown_factor)
+        } else {
+            String::new()
+        };
+        let oldest = match self.oldest_secs {
+            secs @ ..120 => format!("{secs} seconds"),
+            secs => format!("{} minutes", secs / 60),
+        };
         format!(
-            "{} results are waiting, and cooldowns are {:.1} times as long as usual.{withheld} Check that the scorers are running, \
-             or add capacity: cores or a GPU for `sn17 serve`; ScorerConcurrency or WorkerMax on AWS",
-            self.backlog, self.cooldown_factor
+            "{} results are waiting{cooldowns}. The oldest unscored result is {oldest} old.{withheld}{refusals} Check that the \
+             scorers are running, or add capacity: cores or a GPU for `sn17 serve`; ScorerConcurrency or WorkerMax on AWS",
+            self.backlog
         )
     }
 
     /// False if the operator has turned the slowing off.
     pub fn delays_miners(&self) -> bool {
         self.cooldown_factor > 1.0
+    }
+
+    /// Whether clients' copies would take all the capacity that duels do not keep.
+    pub const fn is_rationed(&self) -> bool {
+        self.rationed_since.is_some()
+    }
+
+    /// The options of one pull. `random` must be secret, so that no miner knows whether its result will be compared.
+    pub fn rationing(&self, random: u128) -> Rationing {
+        // The lowest bits choose the time at which a miner without a task returns.
+        let samples_second_copy = self.is_rationed() && unit_interval(random >> 64) < SECOND_COPIES_SHARE;
+        Rationing { duels_since: self.rationed_since, samples_second_copy }
+    }
+
+    /// The shortest time between two duels, at which they take no capacity that clients' copies need.
+    pub fn duel_interval_ms(&self) -> u64 {
+        let Some(capacity) = self.capacity else { return 0 };
+        let spare = if self.is_rationed() { 0.0 } else { 1.0 - self.clients_demand };
+        scale(1000, RESULTS_PER_DUEL / (spare.max(DUELS_SHARE) * capacity)).min(DUEL_INTERVAL_MS_MAX)
     }
 
     /// The seconds to add to the cooldown after a submission.

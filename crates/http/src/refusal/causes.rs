@@ -143,6 +143,9 @@ impl From<AddTaskError> for Refusal {
             AddTaskError::QueueFull { retry_after_secs } => {
                 Self::from(ClientError::QueueFull).retry_after(retry_after_secs)
             }
+            AddTaskError::ScoringBehind { retry_after_secs } => {
+                Self::busy("queue_full", error.to_string(), retry_after_secs).upholding("LD-2")
+            }
             AddTaskError::QuotaExceeded { retry_after_secs } => {
                 Self::from(ClientError::UserRate).retry_after(retry_after_secs)
             }

@@ -64,7 +64,7 @@ async fn questions_verdicts_canaries_and_tokens_are_counted() {
     let nonce = DuelNonce(5);
     fight(&world, nonce).await;
     let effect = Effect::Judge(Contest::Duel(nonce));
-    let delivery = Delivery { receipt: Receipt(String::new()), effect, receive_count: 1 };
+    let delivery = Delivery::new(Receipt(String::new()), effect, 1);
     assert_eq!(work::judge(&world.app, &delivery, &Silent).await.unwrap(), Disposition::PutOff(60));
     assert_eq!(work::judge(&world.app, &delivery, &Biased).await.unwrap(), Disposition::Done);
 

@@ -233,7 +233,7 @@ async fn a_large_picture_is_fetched_from_the_store_itself() {
         judged(&world, 8).await;
         assert_eq!(look(&world, "/duels/8/left.png").await.status, 200, "no link leads among other pictures");
         let effect = Effect::Judge(Contest::Duel(DuelNonce(8)));
-        let again = Delivery { receipt: Receipt(String::new()), effect, receive_count: 2 };
+        let again = Delivery::new(Receipt(String::new()), effect, 2);
         world.app.weigh(&again, None).await.unwrap();
         let picture = look(&world, "/duels/8/left.png").await;
         if !is_redirected {

@@ -99,7 +99,7 @@ async fn fight(exhibits: &[[Vec<u8>; 2]; 2], neutral: bool) -> (Outcome, Option<
     let server = serve(obedient).await;
     let judge = OpenAiJudge::new(Arc::new(chat(endpoint(&server))));
     let effect = Effect::Judge(Contest::Duel(NONCE));
-    let delivery = Delivery { receipt: Receipt(String::new()), effect, receive_count: 1 };
+    let delivery = Delivery::new(Receipt(String::new()), effect, 1);
     assert_eq!(work::judge(&app, &delivery, &judge).await.unwrap(), Disposition::Done);
     let duel = app.duel(NONCE).await.unwrap().unwrap();
     let DuelState::Judged { outcome, .. } = duel.state else { panic!("{:?}", duel.state) };

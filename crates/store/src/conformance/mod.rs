@@ -211,6 +211,7 @@ macro_rules! priority_conformance {
     ($make:expr) => {
         $crate::conformance_tests! { $make, [], priority:
             clients_results_come_first_after_a_reopen_a_retry_and_a_redrive,
+            a_demoted_result_is_background_work,
             a_clients_comparison_overtakes_duels_unless_it_is_delayed
         }
     };

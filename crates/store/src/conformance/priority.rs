@@ -50,3 +50,18 @@ pub async fn a_clients_comparison_overtakes_duels_unless_it_is_delayed(harness: 
     queue.send(ready, None).await.expect("the queue takes it");
     assert_eq!(receive_all(harness, QueueName::Judging).await, [ready, judge_effect(1)]);
 }
+
+pub async fn a_demoted_result_is_background_work(harness: &mut impl Harness) {
+    let submitted = harness.now();
+    submit(harness, 1, TaskKind::Organic).await;
+    submit(harness, 2, TaskKind::Synthetic).await;
+    harness.advance(5).await;
+    let queue = harness.queue();
+    let first = queue.receive(QueueName::Scoring, 1, 10, 0).await.expect("an answer").remove(0);
+    assert_eq!((first.effect, first.queued_at, first.has_priority), (score_effect(1), submitted, true));
+    queue.send_to_background(first.effect).await.expect("the queue takes it");
+    queue.ack(&first.receipt).await.expect("it is leased");
+    let rest = queue.receive(QueueName::Scoring, 10, 10, 0).await.expect("an answer");
+    let rest = Vec::from_iter(rest.iter().map(|delivery| (delivery.effect, delivery.has_priority)));
+    assert_eq!(rest, [(score_effect(2), false), (score_effect(1), false)]);
+}

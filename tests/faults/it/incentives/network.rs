@@ -61,6 +61,11 @@ impl Network {
         Self { app, clock, keys }
     }
 
+    /// Makes the network follow the published backlog.
+    pub(super) fn with_slowdown(self) -> Self {
+        Self { app: self.app.with_slowdown(), ..self }
+    }
+
     pub(super) fn hotkey(&self, miner: usize) -> Hotkey {
         self.keys[miner].hotkey()
     }
@@ -104,7 +109,8 @@ impl Network {
         self.deliver_signed_at(miner, score, self.app.now()).await;
     }
 
-    pub(super) async fn deliver_signed_at(&self, miner: usize, score: f64, signed: UnixMs) {
+    /// Submits a result for the miner's current or next task, and returns the task.
+    pub(super) async fn submit(&self, miner: usize, signed: UnixMs) -> TaskId {
         let task = self.pull(miner).await;
         let file = format!("{}/{miner}", task.id);
         let sign = |time| signed_submission(&self.keys[miner], &task, file.as_bytes(), time);
@@ -112,12 +118,17 @@ impl Network {
         let (caller, request) = (verified(&self.app, &sign(self.app.now())).unwrap(), sign(signed));
         let body = stream::iter([Ok::<_, Infallible>(Bytes::from(request.body))]);
         Box::pin(self.app.submit(caller, &SubmitNotes::default(), body, || Some(()))).await.unwrap();
+        task.id
+    }
+
+    pub(super) async fn deliver_signed_at(&self, miner: usize, score: f64, signed: UnixMs) {
+        let task = self.submit(miner, signed).await;
         // Equal views add 0.05 to the score, and the other two metrics weigh 0.95.
         let metric = (score - 0.05) / 0.95;
         let metrics = Metrics { alignment: metric, iqa: metric, lpips: 1.0, ssim: 1.0 };
         let finding =
             Finding::Measured { metrics, synthetic: false, models: ModelSet::Original, likeness: None };
-        assert!(self.app.settle(task.id, self.hotkey(miner), finding).await.unwrap());
+        assert!(self.app.settle(task, self.hotkey(miner), finding).await.unwrap());
     }
 
     /// Every miner delivers a result, and waits for the end of its cooldown.
@@ -136,8 +147,7 @@ impl Network {
 
     /// Judges by the stored metrics.
     pub(super) async fn judge(&self, contest: Contest) {
-        let delivery =
-            Delivery { receipt: Receipt(String::new()), effect: Effect::Judge(contest), receive_count: 1 };
+        let delivery = Delivery::new(Receipt(String::new()), Effect::Judge(contest), 1);
         if let Weighed::Found(judgement) = self.app.weigh(&delivery, None).await.unwrap() {
             self.app.pronounce(&judgement).await.unwrap();
         }

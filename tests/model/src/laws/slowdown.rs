@@ -22,7 +22,7 @@ pub(crate) struct SlowdownLaws {
 impl SlowdownLaws {
     /// The delay that a new submission must add to its cooldown. The delay is at most twice its mean.
     pub(super) fn delay(&mut self, commit: &Commit<'_>) -> Result<u64, super::Broken> {
-        let factor = self.published.map_or(1.0, |slowdown| slowdown.cooldown_factor);
+        let factor = self.published.as_ref().map_or(1.0, |slowdown| slowdown.cooldown_factor);
         let mean_secs = seconds(commit.policy.miners.cooldown_secs) * (factor - 1.0);
         if seconds(self.delay_secs) > (2.0 * mean_secs).ceil() {
             broken("CD-3", format!("a delay of {} s at the factor {factor}", self.delay_secs))?;
@@ -33,7 +33,7 @@ impl SlowdownLaws {
 
     /// No withheld task is assigned. Without a submission or a violation, only a withheld task changes a cooldown.
     pub(super) fn session(&mut self, commit: &Commit<'_>, old: &Session, new: &Session) -> Checked {
-        let withheld = self.published.map_or(Withheld::Nothing, |slowdown| slowdown.withheld);
+        let withheld = self.published.as_ref().map_or(Withheld::Nothing, |slowdown| slowdown.withheld);
         if let Some(assigned) = new.assignment.as_ref().filter(|_| new.assignment != old.assignment) {
             let is_synthetic = assigned.kind != TaskKind::Organic;
             if withheld == Withheld::AllTasks || withheld == Withheld::SyntheticTasks && is_synthetic {
@@ -53,7 +53,7 @@ impl SlowdownLaws {
 
     /// A duel's time limits grow with the cooldowns, but a duel closes before a miner's history can show its prompt.
     pub(super) fn duel(&self, commit: &Commit<'_>, duel: &Duel) -> Checked {
-        let factor = self.published.map_or(1.0, |slowdown| slowdown.cooldown_factor);
+        let factor = self.published.as_ref().map_or(1.0, |slowdown| slowdown.cooldown_factor);
         let rules = &commit.policy.duels;
         let open_secs = (seconds(rules.open_secs) * factor).min(seconds(commit.policy.duel_secs_max()));
         let pull_secs = (seconds(rules.pull_secs) * factor).min(open_secs);
@@ -68,10 +68,10 @@ impl SlowdownLaws {
 
     /// No delay hides a penalty, and no result is given up because it has waited.
     pub(super) fn verdict(&mut self, commit: &Commit<'_>, hotkey: Hotkey, settled: &Submission) -> Checked {
-        let Some(slowdown) = self.published else { return Ok(()) };
         if matches!(&settled.state, SubmissionState::Failed { reason } if reason.ends_with("in time")) {
-            return broken("CD-3", format!("a result of {hotkey:?} was given up while scoring was behind"));
+            return broken("LD-3", format!("a result of {hotkey:?} was given up for its age"));
         }
+        let Some(slowdown) = &self.published else { return Ok(()) };
         let is_penalised =
             matches!(settled.state, SubmissionState::Rejected { .. }) && slowdown.cooldown_factor > 1.0;
         let Some(new) = commit.session_of(hotkey).filter(|_| is_penalised) else { return Ok(()) };

@@ -1,6 +1,7 @@
 //! The scoring backlog of an eventful season, and the slowdown that the product's controller derives from the backlog (CD-3).
 
-use sn17_domain::decisions::slowdown_controller::{self, Measurement, OverloadResponse};
+use sn17_domain::decisions::slowdown_controller::{self, OverloadResponse};
+use sn17_domain::model::backlog::Backlog;
 use sn17_domain::model::record::{self, ONLY, RecordKey};
 use sn17_domain::model::slowdown::Slowdown;
 
@@ -19,9 +20,10 @@ impl Season {
             90..95 => 1100,
             _ => 0,
         };
-        let measurement = Measurement { at: self.now, backlog, miners: self.miners.len() };
+        let backlog =
+            Backlog { at: self.now, waiting: backlog, miners: self.miners.len(), ..Backlog::default() };
         self.transact("publish backlog", &|tx| {
-            slowdown_controller::publish(tx, measurement, OverloadResponse::SlowDown).map(drop)
+            slowdown_controller::publish(tx, &backlog, OverloadResponse::SlowDown).map(drop)
         })?;
         self.plan(MINUTE_MS, Event::Backlog);
         Ok(())

@@ -49,6 +49,7 @@ impl Season {
             results: None,
             queue_secs: None,
             priority: Priority::Normal,
+            is_assignable_to_deadline: false,
             is_for_library: false,
             seed: None,
             deliveries: Vec::new(),

@@ -69,7 +69,8 @@ impl Season {
         let mode = PullMode { is_scripted: false, replaces_overdue, slowdown };
         let waiting = self.session(hotkey).map(|session| session.duels.clone()).unwrap_or_default();
         let owners = Arc::clone(&self.owners);
-        let reply = self.transact("pull", &|tx| Ok(competition::pull(tx, &request, mode, &owners)?.reply))?;
+        let reply =
+            self.transact("pull", &|tx| Ok(competition::pull(tx, &request, &mode, &owners)?.reply))?;
         let pull_secs = policy.duels.pull_secs;
         self.lawful(self.laws.incentives.check_first_copies(&self.ledger, now, pull_secs, hotkey, &waiting))?;
         let checked = self.laws.check_pull(&self.ledger, now, hotkey, &reply);

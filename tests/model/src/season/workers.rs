@@ -42,7 +42,7 @@ impl Season {
             task,
             hotkey,
             began: self.now,
-            is_slowed: self.slowdown().is_some_and(|slowdown| slowdown.delays_miners()),
+            slowdown: self.slowdown(),
             finding: self.finding(task, hotkey),
             remarks: Remarks::default(),
             ranking: None,
@@ -182,16 +182,19 @@ impl Season {
         })
     }
 
-    /// Looks after what is overdue: whatever was lost on the way.
-    pub(super) fn sweep(&mut self) -> Result<(), Fault> {
+    /// Looks after what is overdue: whatever was lost on the way. Returns the submissions that were sent again.
+    pub(super) fn sweep(&mut self) -> Result<Vec<(TaskId, Hotkey)>, Fault> {
         let (now, policy) = (self.now, self.policy());
+        let mut resent = Vec::new();
         for key in self.ledger.due(now, SWEEP_MAX) {
             // Nothing else is ever due.
             if let Key::Task(id) = key {
                 self.finalise(id)?;
             } else if let Key::Submission(task, hotkey) = key {
                 let is_behind = self.slowdown().is_some();
-                self.transact("resend", &|tx| submissions::resend(tx, task, hotkey, &NOTE, is_behind))?;
+                if self.transact("resend", &|tx| submissions::resend(tx, task, hotkey, is_behind))? {
+                    resent.push((task, hotkey));
+                }
             } else if let Key::Duel(nonce) = key {
                 let decide = |view: &View| duel::look_after(view, nonce, now, &policy);
                 self.decide("look after", &LoadSpec::keys([Key::Duel(nonce)]), &decide)?;
@@ -200,7 +203,7 @@ impl Season {
         let checked = self.laws.check_swept(&self.ledger, now);
         self.lawful(checked)?;
         self.plan(SWEEP_MS, Event::Sweep);
-        Ok(())
+        Ok(resent)
     }
 }
 

@@ -11,6 +11,7 @@ use sn17_wire::status::JudgeTrouble;
 use super::scoring_ms;
 use crate::App;
 use crate::files::blobs::former_blob;
+use crate::process::pace::{Pace, results_per_sec};
 use crate::records::Record;
 
 const PACE: &str = "scoring-ms";
@@ -89,6 +90,19 @@ impl App {
 
 pub(super) async fn noted_scoring_ms(app: &App) -> Option<u64> {
     read_note(app, PACE, "previews").await
+}
+
+/// The speed of other processes, which have leased `in_progress` results.
+pub(crate) async fn noted_pace(app: &App, in_progress: u64) -> Pace {
+    match app.record::<WorkerNote>(PACE).await {
+        Ok(Some(WorkerNote { at, value })) => Pace {
+            results_per_sec: results_per_sec(in_progress, value.as_u64().unwrap_or(0)),
+            last_scored: at.plus_secs(NOTE_SECS),
+        },
+        Ok(None) => Pace::default(),
+        // A failed read is no sign that scoring has stopped.
+        Err(_) => Pace { results_per_sec: None, last_scored: app.now() },
+    }
 }
 
 /// None without a judge: the note may be about one that the network has had.

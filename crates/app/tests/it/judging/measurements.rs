@@ -61,7 +61,7 @@ async fn scored(reports: [Report; 2]) -> World {
         let key = Key::Submission(TASK, hotkey);
         world.commit(vec![Write::create(key, Item::Submission(submission), None)]).await;
         let effect = Effect::Score { task: TASK, hotkey };
-        let delivery = Delivery { receipt: Receipt(String::new()), effect, receive_count: 1 };
+        let delivery = Delivery::new(Receipt(String::new()), effect, 1);
         work::score(&world.app, &delivery, &report).await.unwrap();
     }
     world

@@ -33,7 +33,7 @@ async fn outcome(measured: [Measured; 2], models: [ModelSet; 2]) -> (Outcome, St
     }
     world.awaiting([delivered(0.8, 1), delivered(0.8, 2)]).await;
     let effect = Effect::Judge(Contest::Duel(NONCE));
-    let delivery = Delivery { receipt: Receipt(String::new()), effect, receive_count: 1 };
+    let delivery = Delivery::new(Receipt(String::new()), effect, 1);
     let Weighed::Found(judgement) = world.app.weigh(&delivery, None).await.unwrap() else {
         panic!("nothing was found")
     };

@@ -28,7 +28,7 @@ async fn the_status_has_the_pace_of_a_worker_which_writes_it_seldom() {
     assert_eq!(status(&world).await.scoring_ms, None);
     world.put("previews/scoring-ms.json", "700").await;
     assert_eq!(status(&world).await.scoring_ms, Some(700), "as release 0.4 has left it");
-    let delivery = Delivery { receipt: Receipt(String::new()), effect, receive_count: 1 };
+    let delivery = Delivery::new(Receipt(String::new()), effect, 1);
     worker.examine(&delivery, &Slow(&world.clock)).await.unwrap();
     for (secs, writes) in [(0, 1), (299, 1), (1, 2)] {
         world.clock.advance(secs);
@@ -44,7 +44,7 @@ async fn the_status_has_trouble_with_the_judge_as_long_as_it_lasts() {
     let world = World::new(|_| {}).await;
     world.duel([0.8, 0.8], ["good", "poor"], [None, None]).await;
     let effect = Effect::Judge(Contest::Duel(NONCE));
-    let delivery = Delivery { receipt: Receipt(String::new()), effect, receive_count: 1 };
+    let delivery = Delivery::new(Receipt(String::new()), effect, 1);
     let worker = process(&world);
     let broken = Broken(JudgeError::Unavailable("no answer".to_owned()));
     for (judge, expected) in [(&broken as &dyn Judge, Some("silent")), (&Reader::new(by_good), None)] {

@@ -57,7 +57,7 @@ async fn a_verdict_is_logged_once_with_its_wait_in_the_queue() {
     world.commit(vec![Write::create(Key::Submission(task, LEFT), Item::Submission(submission), None)]).await;
     world.clock.advance(7);
     let effect = Effect::Score { task, hotkey: LEFT };
-    let delivery = Delivery { receipt: Receipt(String::new()), effect, receive_count: 1 };
+    let delivery = Delivery::new(Receipt(String::new()), effect, 1);
     let Examined::Concluded(found) = world.app.examine(&delivery, &Slow(&world.clock)).await.unwrap() else {
         panic!("nothing was scored")
     };
@@ -75,7 +75,7 @@ async fn a_duel_is_logged_once_under_the_id_of_its_task() {
     world.awaiting_about(NONCE, task, "a red barn", entries).await;
     world.clock.advance(60);
     let effect = Effect::Judge(Contest::Duel(NONCE));
-    let delivery = Delivery { receipt: Receipt(String::new()), effect, receive_count: 1 };
+    let delivery = Delivery::new(Receipt(String::new()), effect, 1);
     let Weighed::Found(found) = world.app.weigh(&delivery, None).await.unwrap() else { panic!("no verdict") };
     world.clock.advance(3);
     for _ in 0..2 {

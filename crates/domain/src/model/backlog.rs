@@ -1,0 +1,53 @@
+//! A measurement of the scoring backlog, and of the clients' tasks that depend on it.
+
+use sn17_core::UnixMs;
+use sn17_core::policy::Policy;
+use sn17_core::state::{KeyHash, Task, TaskState};
+
+#[derive(Clone, Debug, Default)]
+pub struct Backlog {
+    pub at: UnixMs,
+    /// The results that no scorer has taken yet.
+    pub waiting: u64,
+    /// The messages that a client's new result would wait for. With workers up to 0.7.0, these are all messages.
+    pub ahead_of_clients: u64,
+    /// The registered miners.
+    pub miners: usize,
+    /// The age of the oldest result without a verdict.
+    pub oldest_secs: u64,
+    /// The results that the scorers finish in a second while they are busy. `None` if that is unknown.
+    pub capacity: Option<f64>,
+    /// Whether [`Self::capacity`] counts only the scorers that had work, so that the scorers may be able to do more.
+    pub may_have_idle_scorers: bool,
+    /// The last time at which a scorer may have finished a job.
+    pub last_scored: UnixMs,
+    pub unfinished: Vec<UnfinishedTask>,
+}
+
+/// An open task without a result.
+#[derive(Clone, Copy, Debug)]
+pub struct UnfinishedTask {
+    pub owner: KeyHash,
+    pub created: UnixMs,
+    pub copies: u8,
+}
+
+impl UnfinishedTask {
+    pub fn of(task: &Task, now: UnixMs) -> Option<Self> {
+        let is_unfinished = task.results.is_empty() && task.state_at(now) == TaskState::Open;
+        is_unfinished.then_some(Self { owner: task.owner, created: task.created, copies: task.copies })
+    }
+}
+
+impl Backlog {
+    /// Whether nothing has been scored for as long as a task may live, although results were waiting.
+    pub fn has_stopped(&self, policy: &Policy) -> bool {
+        let secs = policy.tasks.deadline_secs;
+        self.waiting > 0 && self.oldest_secs >= secs && self.at >= self.last_scored.plus_secs(secs)
+    }
+}
+
+/// Whether a result of this age shows that scoring is behind, however few results wait (LD-3).
+pub fn is_overdue(age_secs: u64, policy: &Policy) -> bool {
+    age_secs >= policy.submissions.resend_secs.min(policy.tasks.deadline_secs / 2).max(1)
+}
