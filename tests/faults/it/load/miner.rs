@@ -10,7 +10,7 @@ use sn17_core::UnixMs;
 use sn17_core::state::Neuron;
 use sn17_wire::sr25519::Keypair;
 
-use super::network::Network;
+use super::network::{CLIENT_PROMPT, Network};
 use crate::miners::{signed_submission, verified};
 use crate::plan::Make;
 use crate::world::pause;
@@ -24,6 +24,8 @@ pub(super) enum Conduct {
     Polling,
     /// Submits results that are rejected.
     Failing,
+    /// Makes poor objects for clients, in less time.
+    Neglectful,
 }
 
 pub(super) struct Miner {
@@ -50,6 +52,7 @@ impl Miner {
         let conduct = match (network.scenario.has_bad_miners, uid % 16) {
             (true, 0) => Conduct::Polling,
             (true, 1) => Conduct::Failing,
+            (_, 2..6) if network.scenario.has_neglectful_miners => Conduct::Neglectful,
             (_, _) => Conduct::Obedient,
         };
         Self { network, key, neuron, conduct, submissions: Vec::new(), cooldown_until: 0 }
@@ -59,7 +62,7 @@ impl Miner {
         if !self.network.scenario.starts_together {
             pause(self.network.random_below(self.network.app.policy().miners.cooldown_secs * 1000)).await;
         }
-        while self.network.is_running() {
+        while self.network.needs_miners() {
             match self.network.app.pull(self.neuron.hotkey).await.unwrap() {
                 PullAnswer::Task(task) => Box::pin(self.work_on(&task)).await,
                 PullAnswer::Wait { cooldown_until, violations, .. } => {
@@ -75,7 +78,7 @@ impl Miner {
     fn note_wait(&mut self, cooldown_until: u64, violations: u32) {
         let mut report = self.network.report.lock();
         match self.conduct {
-            Conduct::Obedient => {
+            Conduct::Obedient | Conduct::Neglectful => {
                 report.pulls_without_task += 1;
                 report.violations += violations;
             }
@@ -94,7 +97,8 @@ impl Miner {
     async fn work_on(&mut self, task: &AssignedTask) {
         let assigned_secs = self.network.app.now().secs();
         self.network.report.lock().early_tasks += u32::from(assigned_secs < self.cooldown_until);
-        pause(15_000 + self.network.random_below(10_000)).await;
+        let work_ms = if self.neglects(task) { 1000 } else { 15_000 + self.network.random_below(10_000) };
+        pause(work_ms).await;
         self.submissions.push(self.network.app.now());
         self.cooldown_until = self.submit(task).await;
         let is_exact = self.cooldown_until == assigned_secs + self.network.app.policy().miners.cooldown_secs;
@@ -103,10 +107,15 @@ impl Miner {
         }
     }
 
+    fn neglects(&self, task: &AssignedTask) -> bool {
+        self.conduct == Conduct::Neglectful && task.prompt == CLIENT_PROMPT
+    }
+
     /// Returns the end of the cooldown.
     async fn submit(&self, task: &AssignedTask) -> u64 {
         let app = &self.network.app;
-        let make = if self.conduct == Conduct::Failing { Make::Invalid } else { Make::Measured(92) };
+        let quality = if self.neglects(task) { 75 } else { 92 };
+        let make = if self.conduct == Conduct::Failing { Make::Invalid } else { Make::Measured(quality) };
         let file = make.file(self.network.random_below(u64::MAX));
         let request = signed_submission(&self.key, task, &file, app.now());
         let caller = verified(app, &request).unwrap();

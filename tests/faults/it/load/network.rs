@@ -1,6 +1,7 @@
 //! The network under load.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use sn17_app::App;
@@ -19,6 +20,8 @@ pub(super) struct Network {
     pub(super) scenario: Scenario,
     pub(super) app: Arc<App>,
     pub(super) report: Mutex<Report>,
+    /// The accepted tasks that have not ended.
+    pub(super) open_tasks: AtomicU64,
     pub(super) digest: Arc<Mutex<Digest>>,
 }
 
@@ -31,7 +34,13 @@ impl Network {
         // Short runs need duels too.
         policy.duels.start_delay_secs = 0;
         let (app, digest) = recorder::start(policy, now);
-        Arc::new(Self { scenario, app: Arc::new(app.with_slowdown()), report: Mutex::default(), digest })
+        Arc::new(Self {
+            scenario,
+            app: Arc::new(app.with_slowdown()),
+            report: Mutex::default(),
+            open_tasks: AtomicU64::new(0),
+            digest,
+        })
     }
 
     pub(super) fn minute(&self) -> u64 {
@@ -40,6 +49,11 @@ impl Network {
 
     pub(super) fn is_running(&self) -> bool {
         self.minute() < self.scenario.minutes
+    }
+
+    /// Miners stay until the last task has ended.
+    pub(super) fn needs_miners(&self) -> bool {
+        self.is_running() || self.open_tasks.load(Ordering::Relaxed) > 0
     }
 
     pub(super) fn random_below(&self, limit: u64) -> u64 {

@@ -1,11 +1,12 @@
 //! Models that take a fixed time.
 
+use std::cmp::Ordering;
+
 use async_trait::async_trait;
 use sn17_app::{Judge, JudgeError, JudgeKind, LoadedPrompt, Question, Scored, Scorer, ScoringJob};
 use sn17_core::judging::{Answer, Worst};
 
 use super::network::{CLIENT_PROMPT, Network};
-use super::scenario::MINERS;
 use crate::workers::scripted_score;
 use crate::world::pause;
 
@@ -19,8 +20,7 @@ impl Scorer for Network {
     async fn score(&self, job: ScoringJob) -> Scored {
         let is_clients = matches!(&job.prompt, LoadedPrompt::Text(text) if text == CLIENT_PROMPT);
         if is_clients || !self.scenario.scores_only_clients {
-            let arrival_interval_ms = self.app.policy().miners.cooldown_secs * 1000 / u64::from(MINERS);
-            pause(arrival_interval_ms * self.scenario.scorers * self.scenario.load_percent / 100).await;
+            pause(self.scenario.result_ms() * self.scenario.scorers).await;
         }
         scripted_score(&job)
     }
@@ -28,9 +28,15 @@ impl Scorer for Network {
 
 #[async_trait]
 impl Judge for Network {
-    async fn ask(&self, _: &Question) -> Result<Answer, JudgeError> {
+    async fn ask(&self, question: &Question) -> Result<Answer, JudgeError> {
         pause(500).await;
-        Ok(Answer { worst: Worst::Neither, issues: String::new() })
+        // A scripted picture begins with its result's quality.
+        let worst = match question.first[0].cmp(&question.second[0]) {
+            Ordering::Less => Worst::First,
+            Ordering::Equal => Worst::Neither,
+            Ordering::Greater => Worst::Second,
+        };
+        Ok(Answer { worst, issues: String::new() })
     }
 
     fn kind(&self) -> JudgeKind {

@@ -57,7 +57,24 @@ async fn compete(network: &Arc<Network>, miners: Vec<Miner>) {
     }
     assert!(!network.app.settled_submissions().contains_key("failed"));
     let duels = judged_duels(network).await;
-    network.report.lock().duels = duels;
+    let ratings = [
+        mean_rating(network, &miners, Conduct::Neglectful).await,
+        mean_rating(network, &miners, Conduct::Obedient).await,
+    ];
+    let Scenario { minutes, demand, .. } = network.scenario;
+    let mut report = network.report.lock();
+    report.capacity = (minutes - demand.start_minute) * 60_000 / network.scenario.result_ms();
+    (report.duels, report.ratings) = (duels, ratings);
+}
+
+/// 0 if no miner has this conduct.
+async fn mean_rating(network: &Network, miners: &[Miner], conduct: Conduct) -> f64 {
+    let (mut sum, mut count) = (0.0, 0.0_f64);
+    for miner in miners.iter().filter(|miner| miner.conduct == conduct) {
+        sum += network.app.figures(miner.neuron.hotkey).await.unwrap().unwrap().rating;
+        count += 1.0;
+    }
+    sum / count.max(1.0)
 }
 
 async fn check_reward(network: &Network, miner: &Miner) {
@@ -88,6 +105,8 @@ async fn sweep_every_minute(network: &Network) {
             let mut report = network.report.lock();
             report.backlog_max = report.backlog_max.max(backlog);
             report.final_backlog = backlog;
+            report.oldest_secs_max =
+                report.oldest_secs_max.max(behind.as_ref().map_or(0, |behind| behind.oldest_secs));
             report.advice = behind.map(|behind| behind.message);
         }
         pause(60_000).await;
