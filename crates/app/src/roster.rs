@@ -17,6 +17,7 @@ use sn17_teams::model::miner::signers::Signers;
 use sn17_wire::ss58;
 
 use crate::ports::{PortError, PortResult};
+use crate::process::freshness::is_fresh;
 use crate::{App, records};
 
 /// Number of sessions in the first read of a search. In a busy network, the first read is enough.
@@ -84,7 +85,7 @@ pub(crate) async fn current_owners(app: &App) -> Arc<Owners> {
     let now = app.now();
     {
         let (owners, until) = &mut *app.owners.lock();
-        if now < *until {
+        if is_fresh(*until, OWNERS_CACHE_SECS * 1000, now) {
             return Arc::clone(owners);
         }
         *until = now.plus_secs(OWNERS_CACHE_SECS);

@@ -5,6 +5,7 @@ use sn17_core::UnixMs;
 use sn17_domain::model::slowdown::Slowdown;
 
 use crate::App;
+use crate::process::freshness::is_fresh;
 use crate::records::ONLY;
 
 const CACHE_SECS: u64 = 5;
@@ -25,7 +26,7 @@ impl App {
 pub(crate) async fn current_slowdown(app: &App) -> Option<Slowdown> {
     let cache = app.slowdown.as_ref().filter(|_| app.regime.slows_down_under_load())?;
     let (now, (cached, until)) = (app.now(), cache.lock().clone());
-    if now < until && until <= now.plus_secs(CACHE_SECS) {
+    if is_fresh(until, CACHE_SECS * 1000, now) {
         return cached;
     }
     let slowdown: Option<Slowdown> = app.record(ONLY).await.unwrap_or_else(|error| {

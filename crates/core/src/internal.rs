@@ -75,8 +75,6 @@ pub enum Withheld {
 pub struct SubmitRule {
     /// Added to the cooldown, because scoring is behind (CD-3).
     pub delay_secs: u64,
-    /// A clock that was set back during the work must not cost an object that is paid for.
-    pub tolerates_clock_rollback: bool,
 }
 
 /// The options of [`crate::settle::decide_with`].

@@ -29,6 +29,7 @@ pub mod alerts;
 pub mod borrowing;
 #[doc(hidden)]
 pub mod choices;
+mod clock_jumps;
 pub mod cluster;
 pub mod cooldown;
 pub mod duel;

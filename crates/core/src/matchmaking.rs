@@ -110,6 +110,8 @@ impl MatchmakingRule {
             let write = Write::create(Key::Matchmaker, Item::Matchmaker(first), None);
             return Step::Commit { writes: vec![write], reply: None };
         };
+        let interval_ms = pace.interval_ms.max(self.interval_ms_min);
+        let matchmaker = matchmaker.after_rollback(interval_ms, now);
         let is_early = now < matchmaker.since.plus_secs(pace.start_delay_secs) || now < matchmaker.next_at;
         if is_early || draw.backlog >= policy.judge.backlog_max {
             return Step::Reply(None);
@@ -132,10 +134,9 @@ impl MatchmakingRule {
             Ok(None) => return Step::Reply(None),
             Err(load) => return Step::Load(load),
         };
-        let interval_ms = pace.interval_ms.max(self.interval_ms_min);
         let not_before = now.plus_ms(interval_ms).0.saturating_sub(BURST_MS);
         let next_at = UnixMs(matchmaker.next_at.plus_ms(interval_ms).0.max(not_before));
-        let matchmaker = Matchmaker { last_nonce: nonce, next_at, ..*matchmaker };
+        let matchmaker = Matchmaker { last_nonce: nonce, next_at, ..matchmaker };
         let (pull_secs, open_secs) = self.time_limits(policy);
         let duel = Duel {
             task: draw.task,

@@ -124,7 +124,10 @@ impl PullRule<'_> {
             }
         }
         if is_on_cooldown(session.cooldown_until, now) {
-            return too_early(stored, session, pull.hotkey, now, &policy.miners);
+            return match session.after_rollback(now) {
+                Some(corrected) => correct_cooldown(stored, corrected, hotkey, now),
+                None => too_early(stored, session, hotkey, now, &policy.miners),
+            };
         }
         let candidates = candidates(view, session.strong);
         // The cursor never moves back, so it must not pass tasks that have not been loaded.
@@ -313,6 +316,15 @@ fn too_early(
     let updated = Session { violations, violation_at: now, cooldown_until, ..session.clone() };
     let write = Write::replace(Key::Session(hotkey), stored, Item::Session(updated));
     Step::Commit { writes: vec![write], reply: PullReply::OnCooldown { cooldown_until, violations } }
+}
+
+/// CD-5: stores a session that was corrected after a rollback of the clock. The pull is no violation.
+fn correct_cooldown(stored: &Stored, corrected: Session, hotkey: Hotkey, now: UnixMs) -> Step<PullReply> {
+    // Miners take 0 for a missing time.
+    let cooldown_until = corrected.cooldown_until.max(now.secs());
+    let reply = PullReply::OnCooldown { cooldown_until, violations: corrected.violations };
+    let item = Item::Session(Session { cooldown_until, ..corrected });
+    Step::Commit { writes: vec![Write::replace(Key::Session(hotkey), stored, item)], reply }
 }
 
 type Candidate<'a> = (OpenPosition, &'a Stored, &'a Task);

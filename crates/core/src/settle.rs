@@ -7,6 +7,7 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 
 use crate::acceptance::Assessment;
+use crate::clock_jumps::rollback_ms;
 use crate::cooldown::cooldown_until;
 use crate::duel;
 use crate::internal::{ResendRule, SettleRule};
@@ -177,7 +178,8 @@ impl SettleRule {
             }
             SubmissionState::Rejected { .. } => {
                 writes.extend(
-                    session.map(|(row, session)| self.penalise(row, session, hotkey, submission, policy)),
+                    session
+                        .map(|(row, session)| self.penalise(row, session, hotkey, submission, now, policy)),
                 );
             }
             SubmissionState::Submitted { .. } | SubmissionState::Empty | SubmissionState::Failed { .. } => {}
@@ -219,14 +221,18 @@ impl SettleRule {
         session: &Session,
         hotkey: Hotkey,
         submission: &Submission,
+        now: UnixMs,
         policy: &Policy,
     ) -> Write {
+        let session = session.after_rollback(now).unwrap_or_else(|| session.clone());
+        let rollback_secs = rollback_ms(submission.submitted_at, now).unwrap_or(0) / 1000;
         let penalty_secs = policy.miners.penalty_secs;
         let (assigned_at, received_at) = (submission.assigned_at, submission.submitted_at);
-        let penalised = cooldown_until(assigned_at, received_at, &policy.miners, penalty_secs);
+        let penalised = cooldown_until(assigned_at, received_at, &policy.miners, penalty_secs)
+            .saturating_sub(rollback_secs);
         let running =
             session.cooldown_until.saturating_add(if self.stacks_penalty { penalty_secs } else { 0 });
-        let updated = Session { cooldown_until: running.max(penalised), ..session.clone() };
+        let updated = Session { cooldown_until: running.max(penalised), ..session };
         Write::replace(Key::Session(hotkey), row, Item::Session(updated))
     }
 }
@@ -310,7 +316,7 @@ fn credit(
     let last_synthetic = record.last_synthetic_secs();
     let received = if verdict.synthetic { submission.submitted_at.secs() } else { 0 };
     updated.last_synthetic = Some(last_synthetic.max(received));
-    updated.accepted.accept(submission.submitted_at, now, &policy.rewards);
+    updated.accepted.accept(submission.submitted_at, record.pruning_time(now), &policy.rewards);
     updated.average_score = policy.rewards.average_after(record.average_score, verdict.score.min(1.0));
     Write::replace(Key::Record(hotkey), row, Item::Record(updated))
 }

@@ -105,9 +105,11 @@ pub fn decide(view: &View, submit: &Submit, now: UnixMs, policy: &Policy) -> Ste
 impl SubmitRule {
     /// As [`decide`], with these options.
     pub fn decide(self, view: &View, submit: &Submit, now: UnixMs, policy: &Policy) -> Step<SubmitReply> {
-        let Some((session_row, session)) = view.session(&submit.hotkey) else {
+        let Some((session_row, stored_session)) = view.session(&submit.hotkey) else {
             return Step::Reply(SubmitReply::Unregistered);
         };
+        let corrected = stored_session.after_rollback(now);
+        let session = corrected.as_ref().unwrap_or(stored_session);
         if let Some((row, submission)) = view.submission(submit.task, &submit.hotkey) {
             let reply = repeat(submit, submission, row.rev);
             return match session.assignment.as_ref().filter(|held| held.task == submit.task) {
@@ -124,7 +126,9 @@ impl SubmitRule {
             }
             Some(held) => held,
         };
-        if !self.is_time_plausible(submit.submit_time, assignment.assigned_at, now, policy) {
+        // The miner may have signed before the clock was set back.
+        let assigned_at = stored_session.assignment.as_ref().unwrap_or(assignment).assigned_at;
+        if !is_time_plausible(submit.submit_time, assigned_at, now, policy) {
             return Step::Reply(SubmitReply::Ignored { reason: "submit_time lies outside the assignment" });
         }
         let state = receive(submit, now, policy);
@@ -222,18 +226,18 @@ impl SubmitRule {
         writes.push(Write::replace(Key::Session(hotkey), session_row, Item::Session(updated)));
         Step::Commit { writes, reply }
     }
+}
 
-    /// Whether the signed time lies between assignment and receipt, allowing for clock skew. This prevents the reuse of an
-    /// old signature over the same prompt.
-    fn is_time_plausible(self, submit_time: i64, assigned_at: UnixMs, now: UnixMs, policy: &Policy) -> bool {
-        let Ok(submit_ns) = u64::try_from(submit_time) else {
-            return false;
-        };
-        let submitted = UnixMs(submit_ns / 1_000_000);
-        let rollback_secs = if self.tolerates_clock_rollback { assigned_at.ms_since(now) / 1000 } else { 0 };
-        let skew_secs = policy.submissions.clock_skew_secs + rollback_secs;
-        submitted.plus_secs(skew_secs) >= assigned_at && submitted <= now.plus_secs(skew_secs)
-    }
+/// Whether the signed time lies between assignment and receipt, allowing for clock skew and for a clock that was set back. This
+/// prevents the reuse of an old signature over the same prompt.
+fn is_time_plausible(submit_time: i64, assigned_at: UnixMs, now: UnixMs, policy: &Policy) -> bool {
+    let Ok(submit_ns) = u64::try_from(submit_time) else {
+        return false;
+    };
+    let submitted = UnixMs(submit_ns / 1_000_000);
+    let rollback_secs = assigned_at.ms_since(now) / 1000;
+    let skew_secs = policy.submissions.clock_skew_secs + rollback_secs;
+    submitted.plus_secs(skew_secs) >= assigned_at && submitted <= now.plus_secs(skew_secs)
 }
 
 /// Records that a miner's part of its task has ended without a result. The error is what must be loaded first.

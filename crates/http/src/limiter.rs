@@ -28,6 +28,15 @@ struct Counter {
     until: UnixMs,
 }
 
+impl Counter {
+    /// A counter also ends if the clock was set back, which could otherwise lock its sender out for days.
+    fn has_ended(&self, limit: RateLimit, now: UnixMs) -> bool {
+        // Twice the longest time, because another thread may have counted after `now` was read.
+        let latest_end = now.plus_secs(limit.window_secs.max(limit.ban_secs).saturating_mul(2));
+        self.until <= now || self.until > latest_end
+    }
+}
+
 /// Counters by rule and sender: an address (see [`network`](crate::network)), a hotkey or a key. Each kind of sender
 /// has its own limiter: anybody can make hotkeys, and a flood of them must not clear the counters of addresses.
 #[derive(Debug)]
@@ -58,7 +67,7 @@ impl<Sender: Eq + Hash> Limiter<Sender> {
         }
         let fresh = Counter { requests: 0, until: now.plus_secs(limit.window_secs) };
         let counter = counters.entry((rule, sender)).or_insert(fresh);
-        if counter.until <= now {
+        if counter.has_ended(limit, now) {
             *counter = fresh;
         }
         if counter.requests < limit.requests {
@@ -86,7 +95,7 @@ impl<Sender: Eq + Hash> Limiter<Sender> {
         let (limit, sender) = (limit?, sender?);
         let counters = self.0.lock();
         let counter = counters.get(&(rule, sender))?;
-        let is_used_up = counter.requests >= limit.requests && counter.until > now;
+        let is_used_up = counter.requests >= limit.requests && !counter.has_ended(limit, now);
         is_used_up.then(|| seconds_until(counter.until, now))
     }
 }
@@ -120,6 +129,15 @@ mod tests {
         assert_eq!(count(None, 2), None);
         assert_eq!([count(ours, 59), count(ours, 60)], [Some(1), None]);
         assert_eq!(limiter.count(Rule::WrongKeys, LIMIT, ours, NOW), None, "rules count apart");
+    }
+
+    #[test]
+    fn cd_5_a_ban_from_the_future_has_ended() {
+        let (limiter, user) = (Limiter::default(), ip("1.2.3.4"));
+        let count = |now| limiter.count(Rule::WrongSignatures, BAN, user, now);
+        assert_eq!([NOW.plus_secs(901); 3].map(count), [None, None, Some(300)]);
+        assert_eq!(limiter.wait(Rule::WrongSignatures, BAN, user, NOW.plus_secs(1)), Some(1200));
+        assert_eq!((limiter.wait(Rule::WrongSignatures, BAN, user, NOW), count(NOW)), (None, None));
     }
 
     #[test]

@@ -17,6 +17,7 @@ use sn17_wire::v1::{Limit, Usage, UsedKey};
 
 use crate::App;
 use crate::ports::{PortError, PortErrorKind, PortResult, QuotaWindow};
+use crate::process::freshness::is_fresh;
 use crate::transaction::transact;
 
 /// How long a valid key is cached. For this long, other processes may accept a revoked key, or use a moved key's former team.
@@ -141,7 +142,7 @@ impl KeyCache {
     }
 
     fn get(&self, hash: &KeyHash, now: UnixMs) -> Option<CheckedCaller> {
-        self.known.lock().get(hash).filter(|checked| now < checked.until).cloned()
+        self.known.lock().get(hash).filter(|checked| is_fresh(checked.until, CACHE_MS, now)).cloned()
     }
 
     fn put(&self, checked: CheckedCaller) {

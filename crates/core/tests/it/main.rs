@@ -2,6 +2,7 @@
 
 mod arena;
 mod choices;
+mod clock_jumps;
 mod cluster;
 mod comparisons;
 mod duels;

@@ -47,7 +47,7 @@ pub fn receive(tx: &mut Transaction<'_>, received: &ReceivedSubmission) -> Decis
     let Submit { hotkey, task: id, .. } = *submit;
     let load = submit::load(hotkey, id);
     let view = tx.load(if submit.needs_scoring() { load } else { verdicts::load(load, hotkey) })?;
-    let rule = SubmitRule { delay_secs, tolerates_clock_rollback: tx.regime.presence_rules().is_some() };
+    let rule = SubmitRule { delay_secs };
     let step = rule.decide(view, submit, tx.now, tx.policy);
     let reply = tx.apply(verdicts::keeping(view, step, note, tx.now, tx.policy))?;
     if let SubmitReply::Taken { submission, again: false, .. } = &reply {
