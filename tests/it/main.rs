@@ -99,6 +99,7 @@ mod worker;
 mod workshop;
 #[cfg(feature = "hosts")]
 mod wrangler_manifest;
+mod wrong_clock;
 mod wrong_folder;
 
 /// Ends a test that lacks something, so that it never counts as passed. `cargo xtask ci` knows these words and reports the

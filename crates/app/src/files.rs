@@ -9,6 +9,7 @@ pub(crate) mod input_images;
 pub(crate) mod meshes;
 pub(crate) mod names;
 pub(crate) mod pictures;
+pub(crate) mod removal_limit;
 pub(crate) mod renewal;
 pub(crate) mod results;
 pub(crate) mod source_meshes;

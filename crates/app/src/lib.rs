@@ -167,6 +167,7 @@ pub struct App {
     cluster: gateways::cluster::Cluster,
     memory: process::memory::Memory,
     has_vision_judge: bool,
+    removal_limit: files::removal_limit::RemovalLimit,
     /// `None` if the process that works also reports the status.
     worker_notes: Option<operations::status::notes::Notes>,
     switches: Option<operations::switches::Cache>,
@@ -217,6 +218,7 @@ impl App {
             memory: process::memory::Memory::new(started),
             outbox: clients::webhooks::Outbox::default(),
             has_vision_judge: false,
+            removal_limit: files::removal_limit::RemovalLimit::default(),
             worker_notes: None,
             switches: None,
             slowdown: None,

@@ -49,6 +49,7 @@ const SCORED_BY: &str = "scored-by";
 const SECRET: &str = "api-key-secret";
 const SECRET_HASH: &str = "api-key-secret-hash";
 const TLS: &str = "tls";
+const TRUSTED_TIME: &str = "trusted-time";
 /// What a backup has of a data folder besides the store, as far as it is there.
 pub const COPIED: [&str; 13] = [
     ADMIN_KEY,
@@ -316,6 +317,15 @@ impl DataFolder {
 
     pub(crate) fn models_file(&self) -> PathBuf {
         self.root.join(SCORED_BY)
+    }
+
+    /// What the last run has saved about the clock. A backup omits it, so a restored network trusts the clock.
+    pub(crate) fn trusted_time(&self) -> Option<String> {
+        self.read(TRUSTED_TIME).ok()
+    }
+
+    pub(crate) fn trusted_time_file(&self) -> PathBuf {
+        self.root.join(TRUSTED_TIME)
     }
 
     /// The files that the network cannot do without, which no other output may replace.

@@ -7,6 +7,7 @@
 mod arguments;
 mod borrowing;
 mod chain;
+mod clock_watch;
 mod cluster;
 mod config;
 pub mod data;

@@ -120,7 +120,8 @@ async fn remove_old_files(app: &App, blobs: &FolderBlobs, clock: &mut ExpiryCloc
     let system_time = SystemClock::default().now();
     let expiry_time = clock.read(app).await?;
     let lag_ms = app.now().ms_since(expiry_time);
-    blobs.sweep(UnixMs(system_time.0.saturating_sub(lag_ms))).await
+    // A wrong clock may have been corrected since `system_time` was read.
+    blobs.sweep(UnixMs(system_time.0.saturating_sub(lag_ms)).min(expiry_time)).await
 }
 
 fn pause_after(search: Duration) -> Duration {

@@ -21,6 +21,7 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
+use crate::clock_watch::ClockWatch;
 use crate::config::{Config, Verdicts};
 use crate::data::{DataFolder, JudgeChoice, Running};
 use crate::metagraph::Metagraph;
@@ -147,6 +148,7 @@ impl Server {
             .with_vision_judge(judge == JudgeChoice::Model)
             .with_prompt_check(prompt_check);
         let app = Arc::new(app);
+        let clock_watch = ClockWatch::start(Arc::clone(&app), &folder);
         let registered = registered(config, &folder, &app).await?;
 
         let options = http_options(config, &folder)?;
@@ -205,6 +207,7 @@ impl Server {
         }
         background.extend([
             tokio::spawn(certificate.follow()),
+            tokio::spawn(clock_watch.run()),
             tokio::spawn(loops::timers(Arc::clone(&app))),
             tokio::spawn(loops::competition(Arc::clone(&app))),
             tokio::spawn(loops::prompts(Arc::clone(&app), config.cluster.followed_collector()?)),

@@ -8,6 +8,7 @@ use sn17_teams::decisions::library::trash::{self, TrashEntry, TrashRejection};
 
 use crate::assets::update_assets;
 use crate::clients::deletion::{delete_any_task, log_change};
+use crate::files::removal_limit::removal_time;
 use crate::ports::PortResult;
 use crate::queue::follow_up::transact_and_follow_up;
 use crate::records::{Record as _, RecordRange};
@@ -66,7 +67,7 @@ pub(crate) async fn purge_due_tasks(app: &App) -> PortResult<()> {
     let range = RecordRange {
         kind: TrashEntry::KIND,
         after: BEFORE_ALL.to_owned(),
-        last: TrashEntry::last_due_id(app.now()),
+        last: TrashEntry::last_due_id(removal_time(app)),
         containing: Vec::new(),
         examined_max: PURGED_MAX,
     };

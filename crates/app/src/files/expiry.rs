@@ -5,6 +5,7 @@ use sn17_core::library::filing::Round;
 use sn17_core::on_demand::uptime::{FILE_AGE_SECS_MAX, Uptime};
 
 use crate::App;
+use crate::files::removal_limit::removal_time;
 use crate::ports::PortResult;
 use crate::records::ONLY;
 
@@ -25,7 +26,7 @@ impl ExpiryClock {
         // The clock does not stop at once, because a renewal on a full disk needs old files to be removed. What tasks needed at
         // `caught_up` lasts for at least this long.
         let margin_secs = app.policy.submissions.lifetime_secs.saturating_sub(FILE_AGE_SECS_MAX);
-        Ok(now.min(self.caught_up.plus_secs(margin_secs)))
+        Ok(removal_time(app).min(self.caught_up.plus_secs(margin_secs)))
     }
 }
 

@@ -52,6 +52,7 @@ mod ranking;
 mod ratings;
 mod released;
 mod removal;
+mod removal_limit;
 mod results;
 mod routes;
 mod rules;
