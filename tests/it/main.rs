@@ -83,6 +83,7 @@ mod smoke;
 mod source_meshes;
 #[cfg(feature = "hosts")]
 mod spin_manifest;
+mod staggering;
 mod standings;
 mod staying_on_demand;
 #[cfg(unix)]

@@ -133,7 +133,7 @@ impl Server {
         let validators =
             validators.map(|(hotkey, uid)| json!({ "uid": uid, "hotkey": hotkey, "stake": 20_000.0 }));
         let neurons: Vec<Value> = miners.chain(validators).collect();
-        let policy = serde_json::from_value(setup.policy.clone()).unwrap();
+        let policy = sn17_wire::policy::from_json(&setup.policy.to_string()).unwrap();
         let http = client();
         let mut process = OwnNetwork::start(setup, &neurons);
         let url = process.ready(&http).await;

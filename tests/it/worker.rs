@@ -26,6 +26,7 @@ pub(crate) const OPEN_TASKS_MAX: usize = 500;
 #[derive(Clone, Debug, Deserialize)]
 pub(crate) struct Outputs {
     pub(crate) validator: String,
+    #[serde(deserialize_with = "without_incentives")]
     pub(crate) policy: Policy,
     pub(crate) endpoint: String,
     pub(crate) region: String,
@@ -37,6 +38,11 @@ pub(crate) struct Outputs {
     pub(crate) scoring_queue_url: String,
     judging_queue_url: String,
     pub(crate) api_key_secret: String,
+}
+
+fn without_incentives<'de, D: serde::Deserializer<'de>>(file: D) -> Result<Policy, D::Error> {
+    let text = serde_json::Value::deserialize(file)?.to_string();
+    sn17_wire::policy::from_json(&text).map_err(serde::de::Error::custom)
 }
 
 /// The access keys of the programs that run outside Lambda, each of which may do what its template says.

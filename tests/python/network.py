@@ -13,7 +13,8 @@ from server import Server
 REGISTERED_MINERS = 40
 MINERS = [f"miner-{number}" for number in range(REGISTERED_MINERS)]
 # One miner per task, so that what a scenario adds is not handed to the miners of the next one.
-POLICY = {"tasks": {"copies": 1}}
+# The scenarios start their miners in quick succession, and check exact cooldowns.
+POLICY = {"tasks": {"copies": 1}, "incentives": {"staggered_returns": False}}
 # The original's rules, where a server's policy leaves them as they are.
 MINER_RULES = {"cooldown_secs": 300, "penalty_secs": 600, "throttle_secs": 30}
 

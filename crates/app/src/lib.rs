@@ -167,6 +167,7 @@ pub struct App {
     cluster: gateways::cluster::Cluster,
     memory: process::memory::Memory,
     has_vision_judge: bool,
+    staggers_miners: bool,
     removal_limit: files::removal_limit::RemovalLimit,
     /// `None` if the process that works also reports the status.
     worker_notes: Option<operations::status::notes::Notes>,
@@ -218,6 +219,7 @@ impl App {
             memory: process::memory::Memory::new(started),
             outbox: clients::webhooks::Outbox::default(),
             has_vision_judge: false,
+            staggers_miners: false,
             removal_limit: files::removal_limit::RemovalLimit::default(),
             worker_notes: None,
             switches: None,
@@ -228,6 +230,13 @@ impl App {
             throughput: process::pace::Throughput::default(),
             wait_pace_ms: AtomicU64::new(process::pace::PACE_UNKNOWN_MS),
         }
+    }
+
+    /// Spreads out miners that return together, if the policy says so (CD-4). Simulations start their miners spread out instead.
+    #[must_use]
+    pub const fn with_staggering(mut self) -> Self {
+        self.staggers_miners = true;
+        self
     }
 
     /// Receives up to 6 uploads of one miner in parallel instead of one after the other, and refuses more. For hosts

@@ -133,6 +133,7 @@ impl Deployment {
             .with_vision_judge(self.judge == JudgeChoice::Model)
             .with_switches()
             .with_slowdown()
+            .with_staggering()
             .with_prompt_check(PromptCheck::new(self.refused_words.clone()))
             .with_gateways_in_ledger()
             .with_waiting_miners(self.waiting_miners)

@@ -75,6 +75,8 @@ pub enum Withheld {
 pub struct SubmitRule {
     /// Added to the cooldown, because scoring is behind (CD-3).
     pub delay_secs: u64,
+    /// Moves the end of the cooldown either way, because the miner has returned in a crowd (CD-4).
+    pub shift_secs: i64,
 }
 
 /// The options of [`crate::settle::decide_with`].

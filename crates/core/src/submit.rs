@@ -189,7 +189,7 @@ impl SubmitRule {
         }
     }
 
-    /// CD-2 and CD-3: the end of the cooldown that a submission starts. A longer cooldown that is already running is not shortened.
+    /// CD-2 to CD-4: the end of the cooldown that a submission starts. A longer cooldown that is already running is not shortened.
     fn cooldown_after(
         self,
         session: &Session,
@@ -199,7 +199,8 @@ impl SubmitRule {
         policy: &Policy,
     ) -> u64 {
         let cooldown = cooldown_until(assignment.assigned_at, now, &policy.miners, penalty_secs);
-        session.cooldown_until.max(cooldown).saturating_add(self.delay_secs)
+        let shifted = cooldown.saturating_add_signed(self.shift_secs);
+        session.cooldown_until.max(shifted).saturating_add(self.delay_secs)
     }
 
     /// Ends an assignment whose miner has submitted for the same task before, with the plain cooldown. No other submission of

@@ -11,6 +11,7 @@ pub mod ranking;
 pub mod record;
 pub mod slowdown;
 pub mod staged_splat;
+pub mod staggering;
 pub mod stored;
 mod string_conversions;
 pub mod task;

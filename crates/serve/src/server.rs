@@ -363,7 +363,12 @@ async fn app(
     let app = app.with_meshes(sn17_mesh::stored::surface, sn17_mesh::stored::file, |work| {
         tokio::task::spawn_blocking(|| tokio::runtime::Handle::current().block_on(work));
     });
-    Ok(app.with_on_demand(on_demand).with_slowdown().with_held_pulls().with_webhooks(Arc::new(webhooks?)))
+    Ok(app
+        .with_on_demand(on_demand)
+        .with_slowdown()
+        .with_staggering()
+        .with_held_pulls()
+        .with_webhooks(Arc::new(webhooks?)))
 }
 
 /// Starts to follow the registered miners, from the chain or from the metagraph file. The file, if there is one, must

@@ -32,8 +32,9 @@ const VALIDATOR: &str = "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY";
 const EDGE_URL: &str = "https://edge.sn17.example";
 /// Cooldowns that a test can wait for, and deadlines that no test reaches on a slow machine.
 /// Every miner is strong, so that who gets a task does not depend on rank.
+/// Parallel tests start their miners together, and check exact cooldowns.
 /// What a queue's properties repeat (visibility, attempts) keeps its default.
-const POLICY: &str = r#"{"miners":{"cooldown_secs":40,"throttle_secs":10,"penalty_secs":40,"strong_miners":256},"tasks":{"organic_route":"both","copies":2,"assignable_secs":1200,"first_result_secs":1,"deadline_secs":1800},"submissions":{"resend_secs":30}}"#;
+const POLICY: &str = r#"{"miners":{"cooldown_secs":40,"throttle_secs":10,"penalty_secs":40,"strong_miners":256},"tasks":{"organic_route":"both","copies":2,"assignable_secs":1200,"first_result_secs":1,"deadline_secs":1800},"submissions":{"resend_secs":30},"incentives":{"staggered_returns":false}}"#;
 
 /// What is deployed to the engine.
 #[derive(Clone, Copy, Debug)]

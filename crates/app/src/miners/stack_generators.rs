@@ -59,7 +59,7 @@ impl App {
             refusal: None,
             payload,
         };
-        commit_submission(self, submit, notes, now).await
+        commit_submission(self, submit, notes, 0, now).await
     }
 
     /// Reads a task's prompt without a pull, which a paused network would not allow. The seed is left out.

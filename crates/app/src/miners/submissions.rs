@@ -2,6 +2,7 @@
 
 pub(crate) mod committing;
 mod intake;
+mod staggering;
 mod staging;
 mod waiting;
 

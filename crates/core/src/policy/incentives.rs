@@ -44,6 +44,8 @@ pub struct IncentiveRules {
     pub extra_wait_secs: u64,
     /// Seconds for which a task's extra copies are reserved for the coldkeys that have no copy yet.
     pub other_owners_secs: u64,
+    /// Shifts one cooldown of each miner that returns in a crowd, by a random time that is zero on average.
+    pub staggered_returns: bool,
 }
 
 /// A policy file, of which only the section `incentives` is read.
@@ -95,6 +97,7 @@ impl IncentiveRules {
         fast_result_secs: 15,
         extra_wait_secs: 60,
         other_owners_secs: 20,
+        staggered_returns: true,
     };
 
     /// The rules of release 0.8.0, and of every on-demand network.
@@ -107,6 +110,7 @@ impl IncentiveRules {
         shortfall_cost: 0.0,
         extra_wait_secs: 0,
         other_owners_secs: 0,
+        staggered_returns: false,
         ..Self::DEFAULT
     };
 

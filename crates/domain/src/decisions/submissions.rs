@@ -23,6 +23,8 @@ pub struct ReceivedSubmission {
     pub submit: Submit,
     /// Added to the cooldown, because scoring is behind.
     pub delay_secs: u64,
+    /// Moves the end of the cooldown, because the miner has returned in a crowd.
+    pub shift_secs: i64,
     pub note: Note,
 }
 
@@ -43,11 +45,11 @@ pub struct Settlement {
 
 /// Receives a submission (SB-1).
 pub fn receive(tx: &mut Transaction<'_>, received: &ReceivedSubmission) -> Decision<SubmitReply> {
-    let ReceivedSubmission { ref submit, delay_secs, ref note } = *received;
+    let ReceivedSubmission { ref submit, delay_secs, shift_secs, ref note } = *received;
     let Submit { hotkey, task: id, .. } = *submit;
     let load = submit::load(hotkey, id);
     let view = tx.load(if submit.needs_scoring() { load } else { verdicts::load(load, hotkey) })?;
-    let rule = SubmitRule { delay_secs };
+    let rule = SubmitRule { delay_secs, shift_secs };
     let step = rule.decide(view, submit, tx.now, tx.policy);
     let reply = tx.apply(verdicts::keeping(view, step, note, tx.now, tx.policy))?;
     if let SubmitReply::Taken { submission, again: false, .. } = &reply {

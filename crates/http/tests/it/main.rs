@@ -60,6 +60,7 @@ mod running_jobs;
 mod search;
 mod socket;
 mod staged_splats;
+mod staggering;
 mod standings;
 mod status;
 mod switches;

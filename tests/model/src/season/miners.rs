@@ -189,7 +189,7 @@ impl Season {
         let delay_secs =
             self.slowdown().map_or(0, |slowdown| slowdown.delay_secs(self.random.wide(), &self.setup.policy));
         self.laws.slowdown.delay_secs = delay_secs;
-        let received = ReceivedSubmission { submit: request.clone(), delay_secs, note: NOTE };
+        let received = ReceivedSubmission { submit: request.clone(), delay_secs, shift_secs: 0, note: NOTE };
         let reply = self.transact("submit", &|tx| submissions::receive(tx, &received))?;
         self.tell_figures(request.hotkey)?;
         Ok(reply)

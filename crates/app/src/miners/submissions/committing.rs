@@ -34,6 +34,7 @@ pub(crate) async fn commit_submission(
     app: &App,
     submit: Submit,
     notes: &SubmitNotes,
+    shift_secs: i64,
     now: UnixMs,
 ) -> PortResult<SubmitReply> {
     let Submit { hotkey, task, .. } = submit;
@@ -45,7 +46,7 @@ pub(crate) async fn commit_submission(
     }
     let slowdown = current_slowdown(app).await;
     let delay_secs = slowdown.map_or(0, |slowdown| slowdown.delay_secs(app.random(), &app.policy));
-    let received = ReceivedSubmission { submit, delay_secs, note: verdict_note(app, None) };
+    let received = ReceivedSubmission { submit, delay_secs, shift_secs, note: verdict_note(app, None) };
     let report = SubmissionReport {
         source_mesh: notes.source_mesh.as_ref().map(Announcement::hashed),
         error: notes.error.clone(),

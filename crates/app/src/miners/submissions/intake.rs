@@ -12,7 +12,7 @@ use sn17_wire::dendrite::VerifiedDendrite;
 use sn17_wire::submission::{ScanLimits, SubmissionFields, SubmissionScanner};
 
 use super::staging::Stage;
-use super::{CONVERSION_ADVICE, SubmitError};
+use super::{CONVERSION_ADVICE, SubmitError, staggering};
 use crate::App;
 use crate::files::input_images::prompt_text;
 use crate::files::upload::SplatUpload;
@@ -159,7 +159,9 @@ impl<'a> Intake<'a> {
             request.payload = Some(Payload { blob: String::new(), bytes: bytes.get(), sha256 });
             request.signature_is_valid = false;
         }
-        let reply = commit_submission(self.app, request, self.notes, now).await?;
+        let session = view.session(&hotkey).map(|(_, session)| session).filter(|_| held.is_some());
+        let shift_secs = Box::pin(staggering::shift_secs(self.app, hotkey, session)).await;
+        let reply = commit_submission(self.app, request, self.notes, shift_secs, now).await?;
         self.discard_unless_kept(&reply).await;
         if let Some(stage) = stage {
             stage.clear().await;
