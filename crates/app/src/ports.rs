@@ -12,6 +12,7 @@ use sn17_core::{Hotkey, UnixMs};
 use crate::records::{RecordWrite, Records};
 
 pub use crate::port_error::{PortError, PortErrorKind, PortResult};
+pub use sn17_domain::model::disk::DiskSpace;
 pub use sn17_domain::model::work_class::WorkClass;
 
 /// A decision as ledgers run it. It may run more than once. The reply of a [`Step::Commit`] holds the writes of
@@ -208,6 +209,11 @@ pub trait Blobs: Send + Sync {
     /// `Unavailable` if nothing can be written.
     async fn check_room(&self) -> PortResult<()> {
         Ok(())
+    }
+
+    /// None if the store has no disk of its own, or cannot measure it.
+    fn disk_space(&self) -> Option<DiskSpace> {
+        None
     }
 
     /// The CRC-32 of a whole blob, for clients that download it from the store. None if the store has none.

@@ -2,6 +2,7 @@
 
 pub mod backlog;
 pub mod cost;
+pub mod disk;
 pub mod event;
 pub mod failure_reason;
 pub mod id;

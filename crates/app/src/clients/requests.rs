@@ -14,6 +14,7 @@ use sn17_core::state::{Extras, Origin, Prompt, RequestName, Task, Webhook};
 use sn17_core::task::NewTask;
 use sn17_core::{TaskId, UnixMs, request};
 use sn17_domain::decisions::creation::{self, AcceptedRequest};
+use sn17_domain::model::disk::DISK_FULL;
 use sn17_domain::model::task::Priority;
 use sn17_domain::model::task::inputs::{OptionValues, TaskInputs, View};
 use sn17_domain::model::task::metadata::TaskMetadata;
@@ -129,6 +130,9 @@ pub enum AddTaskError {
     /// The library has reached its storage quota. The key's quota was not charged.
     #[error("{0}")]
     LibraryFull(String),
+    /// The remaining disk space is reserved for the open tasks' results. No quota was charged.
+    #[error("{DISK_FULL}")]
+    DiskFull,
     /// An earlier request with the same idempotency key had different parameters.
     #[error("this idempotency key was already used for a different request")]
     OtherRequest,
@@ -265,6 +269,9 @@ async fn admit(
 ) -> Result<AcceptedRequest, AddTaskError> {
     let inputs = request.inputs();
     let AddTask { prompt, views, extras, has_mesh_mode, options, results, is_bulk, .. } = request;
+    if app.ports.blobs.disk_space().is_some_and(|disk| disk.is_full()) {
+        return Err(AddTaskError::DiskFull);
+    }
     let rules = &app.policy.tasks;
     if app.ports.ledger.open_tasks().await? >= rules.open_max {
         return Err(AddTaskError::QueueFull { retry_after_secs: rules.retry_after_secs });

@@ -21,7 +21,7 @@ use sn17_wire::v1::{LibraryState, MinerState};
 use crate::App;
 use crate::operations::status::notes::{noted_scoring_ms, noted_trouble};
 use crate::operations::switches::Mode;
-use crate::ports::PortResult;
+use crate::ports::{DiskSpace, PortResult};
 use crate::process::memory::VERDICTS_MAX;
 use crate::queue::miners::load_lineup;
 use crate::records::ONLY;
@@ -56,6 +56,9 @@ pub struct FullStatus {
     /// None until the network has had a task on demand.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub library: Option<LibraryState>,
+    /// Only on one machine.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub disk: Option<DiskSpace>,
     /// None while scoring keeps up.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub scoring_behind: Option<ScoringBehind>,
@@ -122,6 +125,7 @@ impl App {
         Ok(FullStatus {
             figures,
             mode,
+            disk: self.ports.blobs.disk_space(),
             weights: self.record(ONLY).await?.map(|note: weights::WeightsNote| note.shown),
             miner_states: states.into_values().collect(),
             library: self.record(ONLY).await?.as_ref().map(LibraryState::new),

@@ -3,7 +3,9 @@
 use std::fmt::Write as _;
 use std::path::Path;
 
+use bytesize::ByteSize;
 use clap::Args;
+use sn17_app::ports::DiskSpace;
 use sn17_app::{ChainWeights, FullStatus, StatusScope};
 use sn17_program::host::SystemClock;
 use sn17_program::table::{Column, table_lines};
@@ -42,6 +44,7 @@ pub(super) async fn run(args: StatusArgs, data: &Path) -> anyhow::Result<()> {
     }
     print!("{}", miner_text(&status.miner_states, status.figures.open_tasks > 0));
     print!("{}", status.library.as_ref().map(library_text).unwrap_or_default());
+    print!("{}", status.disk.as_ref().map(disk_text).unwrap_or_default());
     print!("{}", text(&status.figures, now));
     Ok(())
 }
@@ -69,6 +72,14 @@ pub(crate) fn library_text(state: &LibraryState) -> String {
     let line = format!("{:<24} {}; {lifetime}\n", "library", state.size_in_words());
     match &state.warning {
         Some(warning) => format!("{line}{:<24} {}\n", "WARNING", printable(warning)),
+        None => line,
+    }
+}
+
+fn disk_text(disk: &DiskSpace) -> String {
+    let line = format!("{:<24} {}\n", "free disk space", ByteSize(disk.free_bytes).display().si());
+    match disk.warning() {
+        Some(warning) => format!("{line}{:<24} {warning}\n", "WARNING"),
         None => line,
     }
 }

@@ -137,6 +137,9 @@ impl From<FieldError> for Refusal {
     }
 }
 
+/// A person must free the disk, so a client should not keep its user waiting.
+const DISK_FULL_RETRY_SECS: u64 = 600;
+
 impl From<AddTaskError> for Refusal {
     fn from(error: AddTaskError) -> Self {
         match error {
@@ -162,6 +165,7 @@ impl From<AddTaskError> for Refusal {
             AddTaskError::WrongMiners(fault) => Self::field(sn17_wire::v1::WrongField::new("miners", fault)),
             AddTaskError::Unsupported(field) => Self::field(field),
             AddTaskError::LibraryFull(sentence) => Self::new(StatusCode::FORBIDDEN, "library_full", sentence),
+            AddTaskError::DiskFull => Self::busy("disk_full", error.to_string(), DISK_FULL_RETRY_SECS),
             AddTaskError::OtherRequest => Self {
                 kind: ProblemKind::KeyReused,
                 ..Self::new(

@@ -18,6 +18,7 @@ mod faults;
 mod file_links;
 mod floods;
 mod forwarding;
+mod full_disk;
 mod gallery;
 mod history;
 mod hosts;

@@ -12,7 +12,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use futures_util::stream::{self, StreamExt};
 use parking_lot::{Mutex, MutexGuard};
-use sn17_app::ports::{BlobKey, BlobRead, Blobs, PortError, PortErrorKind, PortResult, UploadId};
+use sn17_app::ports::{BlobKey, BlobRead, Blobs, DiskSpace, PortError, PortErrorKind, PortResult, UploadId};
 use sn17_core::UnixMs;
 use tokio::sync::Semaphore;
 
@@ -50,7 +50,7 @@ impl Default for FolderOptions {
         const DAY_SECS: u64 = 24 * 60 * 60;
         const MIB: u64 = 1 << 20;
         let days = [("submissions", 2), ("prompts", 2), ("previews", 2), ("duels", 30)];
-        // As the disk fills up, clients' pictures and kept copies are refused first. Miners can still submit results for a while.
+        // As the disk fills up, clients' tasks and kept copies are refused first. Miners can still submit results for a while.
         // The library comes last, since it must take what was submitted.
         let free =
             [("kept", 512 * MIB), ("prompts", 512 * MIB), ("submissions", 128 * MIB), ("objects", 32 * MIB)];
@@ -133,9 +133,7 @@ impl FolderBlobs {
     /// everybody.
     fn check_disk(&self, key: &BlobKey) -> PortResult<()> {
         let kind = key.0.split('/').next().unwrap_or_default();
-        let wanted =
-            self.options.free_bytes_min.iter().find(|(name, _)| name == kind).map(|(_, bytes)| *bytes);
-        match wanted.zip(free_bytes(&self.root)) {
+        match self.free_bytes_min(kind).zip(free_bytes(&self.root)) {
             Some((wanted, free)) if free < wanted => {
                 let (free, wanted) = (free / 1_000_000, wanted / 1_000_000);
                 let message = format!(
@@ -146,6 +144,10 @@ impl FolderBlobs {
             }
             Some(_) | None => Ok(()),
         }
+    }
+
+    fn free_bytes_min(&self, kind: &str) -> Option<u64> {
+        self.options.free_bytes_min.iter().find(|(name, _)| name == kind).map(|(_, bytes)| *bytes)
     }
 
     fn path(&self, key: &BlobKey) -> PortResult<PathBuf> {
@@ -251,6 +253,13 @@ impl Blobs for FolderBlobs {
         let probe = self.root.join(UPLOADS).join(self.upload_name());
         let kinds = self.options.retention_secs.iter().map(|(name, _)| self.root.join(name)).collect();
         blocking(move || check_writable(&probe, kinds)).await
+    }
+
+    fn disk_space(&self) -> Option<DiskSpace> {
+        Some(DiskSpace {
+            free_bytes: free_bytes(&self.root)?,
+            reserved_bytes: self.free_bytes_min("prompts").unwrap_or(0),
+        })
     }
 
     async fn delete(&self, key: &BlobKey) -> PortResult<()> {
