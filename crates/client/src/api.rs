@@ -27,7 +27,7 @@ use tokio::time::Instant;
 use super::obstacle;
 use super::picture::Source;
 use error::CallError;
-use new_task::{Controls, TaskRequest};
+use new_task::{Controls, FullQueue, TaskRequest};
 
 pub(crate) const NO_CHOICE: &str = "this network is a competition or an older release, and has no generators to choose from: do not name a generator";
 pub(crate) const OWN_CLOCK: &str = "this network is a competition or an older release, and uses its own task deadlines: leave out --wait-for";
@@ -136,7 +136,7 @@ impl Api {
         idempotency_key: &str,
     ) -> anyhow::Result<Ordered> {
         let request = TaskRequest::new(order, &Controls::default(), account)?;
-        self.submit(&request, idempotency_key).await
+        self.submit(&request, idempotency_key, FullQueue::Fail).await
     }
 
     /// A task once it has ended, or as it is after a moment.
@@ -215,14 +215,23 @@ impl Api {
 
     /// Tries again after failures that may pass, if the server asks for a pause of at least `asked_secs_min`.
     async fn send_often(&self, request: RequestBuilder, asked_secs_min: u64) -> anyhow::Result<Vec<u8>> {
+        self.send_until(request, |failure| failure.retry_secs < Some(asked_secs_min)).await
+    }
+
+    /// Tries again after failures that may pass, except those that are `is_final`.
+    async fn send_until(
+        &self,
+        request: RequestBuilder,
+        is_final: impl Fn(&Failure) -> bool,
+    ) -> anyhow::Result<Vec<u8>> {
         let mut pauses = PAUSES_SECS.into_iter();
         loop {
             let Failure { error, retry_secs } =
                 match self.send(request.try_clone().context("the API key is not valid")?).await {
                     Ok(body) => return Ok(body),
+                    Err(failure) if is_final(&failure) => return Err(failure.error),
                     Err(failure) => failure,
                 };
-            let retry_secs = retry_secs.filter(|asked| *asked >= asked_secs_min);
             let (Some(asked @ ..=PAUSE_SECS_MAX), Some(pause)) = (retry_secs, pauses.next()) else {
                 return Err(error);
             };

@@ -17,6 +17,7 @@ mod export;
 mod extension;
 mod file_name;
 mod follow;
+mod full_queue;
 pub mod generators;
 pub mod library_export;
 mod list;

@@ -32,6 +32,7 @@ use crate::choices::remarks::about_best;
 use crate::download::{Download, ORIGINAL_WITHIN, best_refused};
 use crate::file_name::TakenNames;
 use crate::follow::{Followed, follow};
+use crate::full_queue::submit_when_room;
 use crate::mesh::Files;
 use crate::names::Target;
 use crate::saved::Saved;
@@ -153,9 +154,10 @@ async fn create(
     };
     let mut marker =
         args.markers.as_ref().map(|folder| Marker::open(folder, &request)).transpose()?.flatten();
+    let waits = args.terms().waits;
     let ordered = match &mut marker {
-        Some(marker) => marker.resume_or_submit(api, &request).await?,
-        None => api.submit(&request, &new_idempotency_key()).await?,
+        Some(marker) => marker.resume_or_submit(api, &request, waits).await?,
+        None => submit_when_room(api, &request, &new_idempotency_key(), waits).await?,
     };
     if let Some(remark) = remark(&account, &labels) {
         eprintln!("{remark}");

@@ -30,7 +30,7 @@ use sn17_splat::Export;
 use super::api::{Api, warning};
 use super::login::AccessArgs;
 use super::picture;
-use crate::api::new_task::new_idempotency_key;
+use crate::api::new_task::{FullQueue, new_idempotency_key};
 use crate::assets::{describe_asset, redo};
 use crate::choices::decision::Decision;
 use crate::choices::remarks::{about_best, receipt};
@@ -234,7 +234,13 @@ impl Tools {
                 let notes = Vec::from_iter(warning(&api.account().await?));
                 let target = Target::to_repeat(&api, &task).await?;
                 let request = target.repetition(&api, same_seed == Some(true), prompt.as_deref()).await?;
-                look_at_new(&api, api.submit(&request, &new_idempotency_key()).await?, notes, context).await?
+                look_at_new(
+                    &api,
+                    api.submit(&request, &new_idempotency_key(), FullQueue::Retry).await?,
+                    notes,
+                    context,
+                )
+                .await?
             }
             Call::MakeSeveral(several) => {
                 let folder = Folder::open(self.folder.as_deref())?;

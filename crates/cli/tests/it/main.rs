@@ -12,6 +12,8 @@ mod failure_matrix;
 #[cfg(unix)]
 mod first_object;
 #[cfg(unix)]
+mod full_queue;
+#[cfg(unix)]
 mod key_files;
 #[cfg(unix)]
 mod library_export;

@@ -2,6 +2,9 @@
 
 use std::fmt;
 
+use sn17_domain::model::disk::DISK_FULL;
+use sn17_wire::client::ClientError;
+
 /// The API's fields whose problems are complete sentences, and whose names a user has not typed.
 const SELF_EXPLANATORY: [&str; 5] = ["current", "miner", "miners", "options", "views"];
 
@@ -36,6 +39,15 @@ impl CallError {
     /// Whether an earlier request has used the idempotency key with another body.
     pub(crate) fn is_key_reused(error: &anyhow::Error) -> bool {
         Self::of(error).is_some_and(|call| call.is("idempotency-key-reused"))
+    }
+
+    /// Whether the network refuses new tasks for now. The problem's type is that of every 503, so only the text tells.
+    pub(crate) fn is_queue_full(&self) -> bool {
+        self.is("unavailable") && self.words.starts_with(&ClientError::QueueFull.detail())
+    }
+
+    pub(crate) fn is_disk_full(&self) -> bool {
+        self.is("unavailable") && self.words == DISK_FULL
     }
 
     /// Whether it is this problem, such as `not-found`.

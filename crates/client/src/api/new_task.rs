@@ -12,10 +12,19 @@ use sn17_teams::model::file_name::folded;
 use sn17_wire::v1::{UsageReply, Warning};
 
 use super::error::CallError;
-use super::{Api, NO_CHOICE, OWN_CLOCK, Order, Ordered, task_id};
+use super::{Api, Failure, NO_CHOICE, OWN_CLOCK, Order, Ordered, task_id};
 use crate::picture::{IMAGES_BYTES_MAX, Source, frame_of};
 
 const UNKNOWN_FIELD: &str = "there is no such field";
+
+/// What a request does if the network's queue is full.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum FullQueue {
+    /// Retries a few times, as after any other temporary failure.
+    Retry,
+    /// Fails at once, for a caller that shows the wait to its user.
+    Fail,
+}
 
 /// The views and options of a task. Only an on-demand network of this release or later accepts them.
 #[derive(Debug, Default)]
@@ -189,10 +198,15 @@ impl Api {
         &self,
         request: &TaskRequest,
         idempotency_key: &str,
+        full_queue: FullQueue,
     ) -> anyhow::Result<Ordered> {
+        let is_final = |failure: &Failure| {
+            full_queue == FullQueue::Fail
+                && CallError::of(&failure.error).is_some_and(CallError::is_queue_full)
+        };
         let post = async |body: &Value| {
             let post = self.request(Method::POST, &request.path)?.header("idempotency-key", idempotency_key);
-            self.call(post.json(body)).await
+            self.parse(&self.send_until(post.json(body), is_final).await?)
         };
         let mut task = post(&request.body).await;
         // An interrupted command may have used the key with images at the default limits.
@@ -256,7 +270,7 @@ mod tests {
             frame_of(None),
         )
         .unwrap();
-        let error = api.submit(&request, "key").await.err().unwrap();
+        let error = api.submit(&request, "key", FullQueue::Fail).await.err().unwrap();
         assert_eq!(error.to_string(), unsupported("options"));
     }
 }

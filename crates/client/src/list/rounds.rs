@@ -55,16 +55,15 @@ impl ListRun<'_> {
                 if self.places(&State::ToMake).is_empty() && !self.items.iter().any(Item::awaits_submission) {
                     return Ok(());
                 }
-                if let Some(hold) = self.pace.hold.take_if(|_| !waits) {
-                    anyhow::bail!(hold.reason);
+                if !waits {
+                    self.pace.check_hold()?;
                 }
             }
-            let pause = self.pace.pause.max(PAUSE_MIN);
             // The last round follows at once, before the generator's next retry hides the cause.
             if waits || !self.pace.blockage.is_too_long(begun.elapsed()) {
-                tokio::time::sleep(pause).await;
+                tokio::time::sleep(self.pace.sleep_time()).await;
             }
-            self.pace.pause = pause.mul_f64(1.25).min(PAUSE_MAX);
+            self.pace.pause = self.pace.pause.max(PAUSE_MIN).mul_f64(1.25).min(PAUSE_MAX);
         }
     }
 

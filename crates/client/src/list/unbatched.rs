@@ -8,7 +8,6 @@ use sn17_teams::model::batch::estimate::{self, Estimator};
 use sn17_wire::v1::{GeneratorList, Status};
 
 use super::item::{Seen, State};
-use super::pace::Hold;
 use super::run::{ListRun, MISSING};
 use crate::api::batches::NO_BATCHES;
 use crate::api::error::CallError;
@@ -214,25 +213,24 @@ impl ListRun<'_> {
                 item.seen = Seen::Moving;
                 item.job.task = Some(task.body.id);
                 item.job.unanswered = None;
-                self.pace.hurry();
+                self.pace.note_accepted();
                 return item.job.write(&self.folder);
             }
             Err(error) => error,
         };
         let call = CallError::of(&error);
-        let hold = call.and_then(Hold::after);
+        let is_held = call.is_some_and(|call| self.pace.hold_back_after(call));
         let is_about_row = call.is_none_or(|call| matches!(call.status, Some(400 | 413 | 415 | 422)));
-        if hold.is_none() && !is_about_row {
+        if !is_held && !is_about_row {
             return Err(error);
         }
         // The network looks for an earlier request before it checks the quotas, but after it has checked the row.
-        if hold.is_some() || !is_repeat {
+        if is_held || !is_repeat {
             item.job.unanswered = None;
             item.job.write(&self.folder)?;
         }
-        match hold {
-            Some(hold) => self.pace.hold_back(hold),
-            None => self.settle(place, State::Failed(sn17_program::failure::describe(&error))),
+        if !is_held {
+            self.settle(place, State::Failed(sn17_program::failure::describe(&error)));
         }
         Ok(())
     }

@@ -12,6 +12,7 @@ use sn17_wire::v1::Status;
 use crate::api::error::CallError;
 use crate::api::new_task::{TaskRequest, new_idempotency_key};
 use crate::api::{Api, Ordered};
+use crate::full_queue::submit_when_room;
 
 /// The marker of a request whose result is not saved yet. The file is locked while this value exists.
 #[derive(Debug)]
@@ -36,6 +37,7 @@ impl Marker {
         &mut self,
         api: &Api,
         request: &TaskRequest,
+        waits: bool,
     ) -> anyhow::Result<Ordered> {
         let mut text = String::new();
         self.file
@@ -62,7 +64,7 @@ impl Marker {
             self.append(&key)?;
             key
         };
-        let ordered = match api.submit(request, &key).await {
+        let ordered = match submit_when_room(api, request, &key, waits).await {
             Err(error) if CallError::is_key_reused(&error) => {
                 self.remove();
                 anyhow::bail!(

@@ -9,7 +9,7 @@ use serde_json::Value;
 use sn17_core::library::Labels;
 
 use super::folder::Folder;
-use crate::api::new_task::{Controls, TaskRequest, new_idempotency_key};
+use crate::api::new_task::{Controls, FullQueue, TaskRequest, new_idempotency_key};
 use crate::api::{Api, Order, Ordered, remark};
 use crate::list::naming::{is_sentence, looks_like_file};
 use crate::make::text_support;
@@ -58,7 +58,7 @@ impl Single {
             notes.extend(text_support::check(api, &self.generators).await?);
         }
         let request = TaskRequest::for_network(order, &controls, &account)?;
-        Ok((api.submit(&request, &new_idempotency_key()).await?, notes))
+        Ok((api.submit(&request, &new_idempotency_key(), FullQueue::Retry).await?, notes))
     }
 
     /// None for a text prompt.

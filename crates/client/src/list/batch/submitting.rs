@@ -12,7 +12,6 @@ use sn17_wire::v1::Problem;
 
 use crate::api::error::CallError;
 use crate::list::item::{Item, State};
-use crate::list::pace::Hold;
 use crate::list::receipts::LastRun;
 use crate::list::run::ListRun;
 use crate::list::unbatched::tell_accepted;
@@ -223,13 +222,13 @@ impl ListRun<'_> {
         }
         if item.state == State::ToMake {
             item.state = State::Open;
-            self.pace.hurry();
+            self.pace.note_accepted();
         }
         self.update_asset(place, asset);
         self.remember(place)
     }
 
-    /// Returns an error if the row stays to be sent again, and no quota is the cause.
+    /// Returns an error if the row stays to be sent again, and no hold is the cause.
     fn handle(
         &mut self,
         place: usize,
@@ -240,11 +239,13 @@ impl ListRun<'_> {
         let may_pass = status == 429 || status >= 500;
         let retry_secs = may_pass.then_some(retry_after_secs.unwrap_or(0));
         let error = CallError { words: problem.detail, status: Some(status), kind: problem.kind, retry_secs };
-        match Hold::after(&error) {
-            Some(hold) => self.pace.hold_back(hold),
-            None if may_pass => return Err(error.into()),
-            None => self.reject(place, error.to_string()),
+        if self.pace.hold_back_after(&error) {
+            return Ok(());
         }
+        if may_pass {
+            return Err(error.into());
+        }
+        self.reject(place, error.to_string());
         Ok(())
     }
 
