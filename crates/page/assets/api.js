@@ -70,6 +70,8 @@ export class Problem extends Error {
     field = "";
     /** Whether the response came from AWS or a proxy instead of the network, and the request may succeed later. */
     isFromGateway = false;
+    /** Set if the network refuses new tasks for now. @type {{ reason: string, retrySecs: number } | undefined} */
+    fullQueue;
 
     /**
      * @param {number} status the HTTP status, or 0 if there was no answer
@@ -139,7 +141,11 @@ export async function withPatience(ask, triesMax = TRIES) {
 }
 
 /** The wait before the next try; NaN or 0 if there should be none. @type {(problem: Problem, tries: number) => number} */
-function waitSecs({ response, isFromGateway }, tries) {
+function waitSecs({ response, isFromGateway, fullQueue }, tries) {
+    // That wait is shown to the user.
+    if (fullQueue) {
+        return 0;
+    }
     const askedSecs = response ? retryAfterSecs(response.headers) : 0;
     // A 504 takes half a minute, so even a caller that waits long for a busy network gets few tries.
     if (askedSecs > 0 || !isFromGateway || tries >= TRIES) {
@@ -315,6 +321,10 @@ function problemOf(response, text) {
     const advice = retrySecs > 0 ? ` Try again in ${duration(retrySecs)}.` : "";
     const problem = new Problem(response.status, sentence(reworded(words)) + advice, response);
     problem.field = field;
+    // The problem's type is that of every 503, so only the text tells.
+    if (response.status === 503 && words.startsWith("Task queue is full")) {
+        problem.fullQueue = { reason: sentence(reworded(words)), retrySecs };
+    }
     problem.isFromGateway = GATEWAY_STATUSES.includes(response.status) && !isOwnRefusal(response, text);
     return problem;
 }

@@ -38,8 +38,8 @@ import { IMAGE_TYPES } from "./picture-choice.js";
  * @property {boolean} keepsBatches
  * @property {(signal: AbortSignal) => Promise<Batch[]>} [recentBatches] the batches that a list can be added to
  * @property {(items: Item[], choice: Choice, signal: AbortSignal) => Promise<Plan>} plan
- * @property {(plan: Plan, list: List, report: (accepted: number) => void, signal: AbortSignal) =>
- *     Promise<import("./list-source.js").RowProblem[]>} send
+ * @property {(plan: Plan, list: List, report: (accepted: number) => void, signal: AbortSignal,
+ *     waitView: import("./full-queue.js").WaitView) => Promise<import("./list-source.js").RowProblem[]>} send
  * @property {(plan: Plan) => string} destination the view that shows the list's objects
  */
 /** `destination` is empty if nothing was sent. @typedef {{ isComplete: boolean, destination: string }} Outcome */
@@ -94,6 +94,7 @@ class ListDialog {
     #about = block("stack");
     #content = block("stack");
     #progress = element("div", { class: "stack", role: "status" });
+    #wait = block("stack");
     #problems = block("stack");
     #attempts = attempts();
     #back = button("Back", () => (this.#isSending ? this.#step.abort() : this.#dialog.close()));
@@ -112,7 +113,7 @@ class ListDialog {
         this.#sender = sender;
         this.#showControls();
         const title = source.content instanceof File ? `Review ${source.content.name}` : "Review the list";
-        const status = block("stack", this.#progress, this.#attempts.error, this.#problems);
+        const status = block("stack", this.#progress, this.#wait, this.#attempts.error, this.#problems);
         const actions = block("row end dialog-foot", this.#back, this.#submit);
         this.#dialog = openDialog(title, this.#controls, this.#about, status, this.#content, actions);
         this.#dialog.classList.add("wide");
@@ -294,8 +295,14 @@ class ListDialog {
         };
         report(0);
         this.#outcome.destination = destination;
+        /** @type {import("./full-queue.js").WaitView} */
+        const waitView = {
+            signal,
+            show: (...parts) => fill(this.#wait, parts),
+            close: () => fill(this.#wait),
+        };
         try {
-            fill(this.#problems, problemTable(await this.#sender.send(plan, list, report, signal)));
+            fill(this.#problems, problemTable(await this.#sender.send(plan, list, report, signal, waitView)));
         } finally {
             if (accepted < total && this.#dialog.open) {
                 await this.#offerRest(destination);

@@ -67,7 +67,7 @@ export class TaskSender {
     }
 
     /** @type {import("./list-dialog.js").Sender["send"]} */
-    async send({ rows }, { items }, report, signal) {
+    async send({ rows }, { items }, report, signal, waitView) {
         const problems = [];
         for (const [index, { submit, line, name }] of rows.entries()) {
             const item = items[index];
@@ -76,7 +76,7 @@ export class TaskSender {
                 continue;
             }
             try {
-                await this.#create(item);
+                await this.#create(item, waitView);
                 this.#sent.identities.add(String(submit));
                 report(1);
             } catch (error) {
@@ -95,8 +95,11 @@ export class TaskSender {
         return tag ? `#/?${new URLSearchParams({ tag })}` : "#/";
     }
 
-    /** @param {Item} item */
-    #create({ row, file }) {
+    /**
+     * @param {Item} item
+     * @param {import("./full-queue.js").WaitView} waitView
+     */
+    #create({ row, file }, waitView) {
         const settings = { ...this.#settings, seed: row.seed };
         if (settings.tags) {
             settings.tags = [...settings.tags, ...(row.tags ?? [])];
@@ -109,6 +112,7 @@ export class TaskSender {
         return createTask(
             { name: row.name, prompt, image: row.image, files: file && { image: file } },
             settings,
+            waitView,
         );
     }
 }

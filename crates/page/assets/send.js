@@ -1,9 +1,11 @@
 // Creates single tasks, so that none is paid for twice.
 
 import { json, withPatience } from "./api.js";
+import { waitDialog, whenRoom } from "./full-queue.js";
 import { uploadOf } from "./photo.js";
 
 /** @typedef {import("./api.js").Task} Task */
+/** @typedef {import("./full-queue.js").WaitView} WaitView */
 /** @typedef {Record<string, string | number | boolean>} Options */
 /**
  * Only an on-demand network takes tags, miners and options.
@@ -22,16 +24,16 @@ const unanswered = new Map();
  * @param {string} path
  * @param {FormData | object} body
  * @param {object} [identity] what tells the request from others, if its body is no JSON
+ * @param {WaitView} [view] shows the wait if the queue is full
  * @returns {Promise<Task>}
  */
-export async function postOnce(path, body, identity = body) {
+export async function postOnce(path, body, identity = body, view = waitDialog()) {
     const request = JSON.stringify([path, identity]);
     // `randomUUID` is missing on plain HTTP.
     const id = unanswered.get(request) ?? crypto.getRandomValues(new Uint32Array(4)).join("-");
     unanswered.set(request, id);
-    const task = await withPatience(() =>
-        json(path, { method: "POST", body, headers: { "idempotency-key": id } }),
-    );
+    const post = () => json(path, { method: "POST", body, headers: { "idempotency-key": id } });
+    const task = await whenRoom(() => withPatience(post), view);
     unanswered.delete(request);
     return task;
 }
@@ -47,12 +49,12 @@ export function formValue(value) {
     return typeof value === "object" && !Array.isArray(value) ? JSON.stringify(value) : String(value);
 }
 
-/** @type {(input: Input, settings: Settings) => Promise<Task>} */
-export async function createTask(input, settings) {
+/** @type {(input: Input, settings: Settings, view?: WaitView) => Promise<Task>} */
+export async function createTask(input, settings, view) {
     const fields = fieldsOf(input, settings);
     const files = Object.entries(input.files ?? {});
     if (files.length === 0) {
-        return postOnce("/v1/tasks", fields);
+        return postOnce("/v1/tasks", fields, fields, view);
     }
     const form = new FormData();
     for (const [name, file] of files) {
@@ -62,5 +64,5 @@ export async function createTask(input, settings) {
         form.set(name, formValue(value));
     }
     const identities = files.map(([name, file]) => [name, file.name, file.size, file.lastModified]);
-    return postOnce("/v1/tasks", form, [fields, identities]);
+    return postOnce("/v1/tasks", form, [fields, identities], view);
 }

@@ -85,6 +85,7 @@ const ASSETS: &[Asset] = assets![
     "file-transfer.js",
     "filters.js",
     "format.js",
+    "full-queue.js",
     "gallery.js",
     "generator-choice.js",
     "history.js",
