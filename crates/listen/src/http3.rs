@@ -27,6 +27,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, timeout};
 use tower::ServiceExt as _;
 
+use crate::frames::CheckedFrames;
 use crate::streams::{Receiving, Sending, Streams, Taken, number};
 use crate::{DRAIN_WITHIN, HEADER_BUFFER_BYTES, HEADERS_WITHIN, PAUSE_MAX, STREAMS_MAX, Server, leaving};
 
@@ -279,7 +280,7 @@ async fn discard(unread: oneshot::Receiver<BodyStream>) {
 /// The part of a stream that takes the response.
 type Answering = RequestStream<Sending, Bytes>;
 /// The part of a stream that brings a request's body.
-type BodyStream = RequestStream<Receiving, Bytes>;
+type BodyStream = RequestStream<CheckedFrames<Receiving>, Bytes>;
 
 /// The body of a request, as it arrives. What is not read of it is given back.
 struct Received {

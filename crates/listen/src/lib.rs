@@ -5,6 +5,7 @@
 //! little else of the program.
 
 pub mod address;
+mod frames;
 mod http3;
 mod kept_timer;
 mod leaving;

@@ -16,6 +16,8 @@ use h3::quic::{self, ConnectionErrorIncoming, StreamErrorIncoming, StreamId, Wri
 use parking_lot::Mutex;
 use quinn::{ConnectionError, ReadError, StoppedError, VarInt, WriteError};
 
+use crate::frames::CheckedFrames;
+
 /// Resolves when the client has received all of an answer, or with an error when it does not want it any more.
 pub(crate) type Taken = BoxFuture<'static, Result<(), NotWanted>>;
 
@@ -71,7 +73,7 @@ impl Streams {
 }
 
 impl quic::Connection<Bytes> for Streams {
-    type RecvStream = h3_quinn::RecvStream;
+    type RecvStream = CheckedFrames<h3_quinn::RecvStream>;
     type OpenStreams = Opener;
 
     fn poll_accept_recv(
@@ -79,6 +81,7 @@ impl quic::Connection<Bytes> for Streams {
         context: &mut Context<'_>,
     ) -> Poll<Result<Self::RecvStream, ConnectionErrorIncoming>> {
         quic::Connection::<Bytes>::poll_accept_recv(&mut self.others, context)
+            .map_ok(CheckedFrames::of_unidirectional)
     }
 
     fn poll_accept_bidi(
@@ -97,7 +100,8 @@ impl quic::Connection<Bytes> for Streams {
             let _ = (sending.reset(rejected), receiving.stop(rejected));
         };
         self.last.set(sending.stopped().map(taken).boxed());
-        Poll::Ready(Ok(Exchange { sending: Sending::new(sending), receiving: Receiving::new(receiving) }))
+        let receiving = CheckedFrames::of_request(Receiving::new(receiving));
+        Poll::Ready(Ok(Exchange { sending: Sending::new(sending), receiving }))
     }
 
     fn opener(&self) -> Opener {
@@ -159,14 +163,14 @@ impl quic::OpenStreams<Bytes> for Opener {
 /// A request and its answer.
 pub(crate) struct Exchange {
     sending: Sending,
-    receiving: Receiving,
+    receiving: CheckedFrames<Receiving>,
 }
 
 impl quic::BidiStream<Bytes> for Exchange {
     type SendStream = Sending;
-    type RecvStream = Receiving;
+    type RecvStream = CheckedFrames<Receiving>;
 
-    fn split(self) -> (Sending, Receiving) {
+    fn split(self) -> (Sending, Self::RecvStream) {
         (self.sending, self.receiving)
     }
 }

@@ -167,6 +167,33 @@ async fn bodies_of_any_size_pass_in_early_data_too() {
 }
 
 #[tokio::test]
+async fn in_1_headers_beyond_the_limit_get_431() {
+    let world = World::new().await;
+    let connection = world.client.connect(world.address, "localhost").unwrap().await.unwrap();
+    // Without its driver, the client never learns the server's limit.
+    let (_driver, mut requests) = h3::client::new(QuicStreams::new(connection)).await.unwrap();
+    let request =
+        Request::get("https://localhost/count").header("x-note", "~".repeat(2 * HEADER_BUFFER_BYTES));
+    let mut stream = requests.send_request(request.body(()).unwrap()).await.unwrap();
+    assert_eq!(stream.recv_response().await.unwrap().status(), 431);
+}
+
+#[tokio::test]
+async fn in_1_a_large_frame_is_refused_by_its_declared_length() {
+    /// A length of 16 MiB. No payload follows.
+    const LENGTH: [u8; 4] = [0x81, 0, 0, 0];
+    let world = World::new().await;
+    let connection = world.client.connect(world.address, "localhost").unwrap().await.unwrap();
+    let (mut request, mut response) = connection.open_bi().await.unwrap();
+    request.write_all(&[&[0x1][..], &LENGTH].concat()).await.unwrap();
+    assert!(!response.read_to_end(1000).await.unwrap().is_empty(), "there is no response");
+
+    let mut control = connection.open_uni().await.unwrap();
+    control.write_all(&[&[0x0, 0x4][..], &LENGTH].concat()).await.unwrap();
+    timeout(UNUSED_MAX / 2, connection.closed()).await.expect("the server closes the connection");
+}
+
+#[tokio::test]
 async fn au_2_a_copy_of_early_data_changes_nothing() {
     let mut world = World::new().await;
     world.ask(Method::GET, "/length", Bytes::new()).await;
