@@ -5,6 +5,7 @@ use axum::http::header::AUTHORIZATION;
 use axum::http::request::Parts;
 use axum::http::{HeaderName, HeaderValue, StatusCode};
 use sn17_app::Caller;
+use sn17_core::UnixMs;
 use sn17_wire::client::{ClientError, missing_api_key, read_api_key};
 use sn17_wire::dendrite::btauth::{self, Claim};
 use sn17_wire::dendrite::{DendriteHeaders, HeaderError, NonceWindow, VerifiedDendrite, header_in_query};
@@ -14,6 +15,7 @@ use crate::endpoint::{Access, Endpoint};
 use crate::limiter::Rule;
 use crate::refusal::{Refusal, Words};
 use crate::reply::parameter_names;
+use crate::upstream::ARRIVED_AT_EDGE;
 use crate::{InClear, Server, pasted_key, remote_network};
 
 const API_KEY: HeaderName = HeaderName::from_static("x-api-key");
@@ -42,6 +44,9 @@ pub(crate) async fn check(server: &Server, access: Access, parts: &mut Parts) ->
         Access::Hotkey => {
             // Results are large: a sender learns at once that one is too large, whatever its signature is worth.
             check_announced(&parts.headers, Endpoint::body_bytes_max_of(&parts.extensions))?;
+            if server.options.upstream.is_some() {
+                parts.headers.insert(ARRIVED_AT_EDGE, server.app.now().0.into());
+            }
             if btauth::is_used(|name| signed_header(parts, name)) {
                 let claim = server.read_claim(parts)?;
                 parts.extensions.insert(claim);
@@ -154,7 +159,7 @@ impl Server {
     }
 
     fn read_claim(&self, parts: &Parts) -> Result<Claim, Refusal> {
-        let (validator, now) = (self.app.validator(), self.app.now());
+        let (validator, now) = (self.app.validator(), self.arrival(parts));
         Ok(Claim::read(|name| signed_header(parts, name), &validator, now, &self.nonce_window())?)
     }
 
@@ -192,7 +197,17 @@ impl Server {
     }
 
     fn read_signed(&self, parts: &Parts) -> Result<VerifiedDendrite, HeaderError> {
-        dendrite_headers(parts)?.verify(&self.app.validator(), self.app.now(), &self.nonce_window())
+        dendrite_headers(parts)?.verify(&self.app.validator(), self.arrival(parts), &self.nonce_window())
+    }
+
+    /// The time against which a nonce's age is checked. Lambda takes an edge's word for it, within the longest timeout. Anybody
+    /// can send that header, but gains nothing: `timeout` is not signed either, and the nonce expires by the real clock (AU-2).
+    fn arrival(&self, parts: &Parts) -> UnixMs {
+        let now = self.app.now();
+        let header = parts.headers.get(ARRIVED_AT_EDGE).filter(|_| self.options.body_limit.is_some());
+        let Some(at_edge) = header.and_then(|ms| ms.to_str().ok()?.parse::<u64>().ok()) else { return now };
+        let earliest = now.0.saturating_sub(self.app.policy().nonces.timeout_secs_max.saturating_mul(1000));
+        UnixMs(at_edge.clamp(earliest, now.0))
     }
 
     /// How far a nonce may be from the current time (AU-2).

@@ -25,8 +25,9 @@ const BYTES_PER_WINDOW_MIN: u64 = (64 << 10) * PIECE_WITHIN.as_secs();
 pub struct Arriving<B, T> {
     body: B,
     sleep: fn(Duration) -> T,
-    /// The timer of the current window. There is not one for each piece, as a body of 20 MB has hundreds.
-    window: T,
+    /// The timer of the current window. There is not one for each piece, as a body of 20 MB has hundreds. The first
+    /// window begins with the first read, because a request may wait for memory before that.
+    window: Option<T>,
     /// Whether anything has come in this window.
     has_moved: bool,
     /// The number of windows that are over.
@@ -36,8 +37,8 @@ pub struct Arriving<B, T> {
 
 impl<B, T> Arriving<B, T> {
     /// Limits a body's time with the host's timer.
-    pub fn new(body: B, sleep: fn(Duration) -> T) -> Self {
-        Self { body, sleep, window: sleep(PIECE_WITHIN), has_moved: false, windows: 0, received_bytes: 0 }
+    pub const fn new(body: B, sleep: fn(Duration) -> T) -> Self {
+        Self { body, sleep, window: None, has_moved: false, windows: 0, received_bytes: 0 }
     }
 
     fn is_too_slow(&self) -> bool {
@@ -57,6 +58,9 @@ where
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, BoxError>>> {
+        if self.window.is_none() {
+            self.window = Some((self.sleep)(PIECE_WITHIN));
+        }
         if let Poll::Ready(frame) = Pin::new(&mut self.body).poll_frame(context) {
             self.has_moved = true;
             if let Some(Ok(frame)) = &frame {
@@ -64,12 +68,12 @@ where
             }
             return Poll::Ready(frame.map(|frame| frame.map_err(Into::into)));
         }
-        while Pin::new(&mut self.window).poll(context).is_ready() {
+        while self.window.as_mut().is_some_and(|window| Pin::new(window).poll(context).is_ready()) {
             self.windows += 1;
             if !std::mem::take(&mut self.has_moved) || self.is_too_slow() {
                 return Poll::Ready(Some(Err(io::Error::from(io::ErrorKind::TimedOut).into())));
             }
-            self.window = (self.sleep)(PIECE_WITHIN);
+            self.window = Some((self.sleep)(PIECE_WITHIN));
         }
         Poll::Pending
     }
@@ -121,6 +125,18 @@ mod tests {
         assert_eq!(arrive(0, 29, true).await, (Some(0), 29));
         assert_eq!(arrive(0, 31, true).await, (None, 30), "nothing at all");
         assert_eq!(arrive(1, 29, false).await, (None, 60), "nothing after the first");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_time_before_the_first_read_does_not_count() {
+        let piece = stream::once(async {
+            tokio::time::sleep(Duration::from_secs(1)).await;
+            Ok::<_, io::Error>("x")
+        });
+        let sleep = |duration| Box::pin(tokio::time::sleep(duration));
+        let body = Body::new(Arriving::new(Body::from_stream(piece), sleep));
+        tokio::time::sleep(2 * PIECE_WITHIN).await;
+        assert_eq!(to_bytes(body, 1).await.unwrap(), "x");
     }
 
     /// Whether a body arrives that has a piece of this size every second, for 400 seconds.

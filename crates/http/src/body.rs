@@ -22,6 +22,10 @@ use crate::refusal::{Refusal, Words};
 /// Seconds after which to retry a request whose body found no memory.
 pub(crate) const MEMORY_RETRY_SECS: u64 = 5;
 
+/// Bytes of a body that an unverified sender may send outside every memory pool, as many as its headers may have. Such a
+/// sender could otherwise fill the pool with small bodies, and block signed requests.
+pub(crate) const UNMETERED_BYTES: usize = 16 << 10;
+
 /// Why a body could not be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum BodyError {
@@ -104,6 +108,13 @@ pub(crate) async fn read(
     read_within(&parts.headers, body, Endpoint::body_bytes_max_of(&parts.extensions), memory, sender).await
 }
 
+/// Reads the body of a sender that is not verified yet. The route must allow at most [`UNMETERED_BYTES`].
+pub(crate) async fn read_unverified(parts: &Parts, body: Body) -> Result<Bytes, BodyError> {
+    let bytes_max = Endpoint::body_bytes_max_of(&parts.extensions).min(UNMETERED_BYTES as u64);
+    check_announced(&parts.headers, bytes_max)?;
+    collect(body, announced_bytes(&parts.headers).unwrap_or(bytes_max)).await
+}
+
 /// Reads a body of at most `bytes_max`, counted as it arrives if its length is not announced.
 pub(crate) async fn read_within(
     headers: &HeaderMap,
@@ -113,6 +124,10 @@ pub(crate) async fn read_within(
     sender: Holder,
 ) -> Result<SmallBody, BodyError> {
     let BodyRoom { bytes_max, share } = room(headers, bytes_max, 1, memory, sender)?;
+    Ok(SmallBody { bytes: collect(body, bytes_max).await?, share })
+}
+
+async fn collect(body: Body, bytes_max: u64) -> Result<Bytes, BodyError> {
     let mut chunks = body.into_data_stream();
     let mut whole = Bytes::new();
     let mut several = Vec::new();
@@ -132,8 +147,7 @@ pub(crate) async fn read_within(
         }
         several.extend_from_slice(&chunk);
     }
-    let bytes = if several.is_empty() { whole } else { several.into() };
-    Ok(SmallBody { bytes, share })
+    Ok(if several.is_empty() { whole } else { several.into() })
 }
 
 /// Parses JSON, in UTF-8 or UTF-16, with or without a byte-order mark.

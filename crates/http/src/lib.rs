@@ -27,12 +27,14 @@ mod metrics;
 mod observer;
 mod options;
 mod pasted_key;
+mod patience;
 mod recent_errors;
 mod refusal;
 mod reply;
 mod routes;
 mod store_link;
 mod switches;
+mod unverified;
 mod upstream;
 
 use std::net::{IpAddr, Ipv6Addr};
@@ -53,10 +55,12 @@ pub use options::{
     AdminKey, Fetch, Following, HttpOptions, ListReader, Pictures, PlatformLimit, RateLimit, RateLimits,
     RosterSource, Routes,
 };
+pub use patience::Sleep;
 pub use upstream::Upstream;
 
 use limiter::Limiter;
 use metrics::Metrics;
+use unverified::UnverifiedPool;
 
 /// Request extension set by the host: the sender's address, or none if it is not known. Limits per address do not
 /// apply to a request without one.
@@ -78,14 +82,14 @@ struct Server {
     /// Rate limits by API key.
     keys: Limiter<KeyHash>,
     metrics: Metrics,
-    /// Memory for small request bodies, of miners and operators for example.
+    /// Memory for the small request bodies of verified senders, such as miners and operators.
     bodies: Arc<FairUse>,
     /// Memory for the bodies of `add_task`, and for pictures on their way to miners.
     prompts: Arc<FairUse>,
     /// Memory for submissions being received.
     uploads: Arc<FairUse>,
     /// Memory for bodies that must arrive before their signature can be verified.
-    btauth_bodies: Arc<FairUse>,
+    unverified: Arc<UnverifiedPool>,
     /// Memory for converting results to PLY, and for decoding pictures.
     conversions: Arc<FairUse>,
     /// Slots for blobs being sent.
@@ -120,7 +124,7 @@ fn server(app: Arc<App>, options: HttpOptions) -> Arc<Server> {
         bodies: FairUse::new(options.body_memory_bytes),
         prompts: FairUse::new(options.prompt_memory_bytes),
         uploads: FairUse::new(options.submission_memory_bytes),
-        btauth_bodies: FairUse::new(options.btauth_memory_bytes),
+        unverified: UnverifiedPool::new(options.btauth_memory_bytes),
         conversions: FairUse::new(options.conversion_memory_bytes),
         downloads: FairUse::new(options.downloads_max),
         followers: FairUse::new(options.following.requests_max),

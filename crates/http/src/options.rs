@@ -9,7 +9,7 @@ use subtle::ConstantTimeEq as _;
 use sn17_app::{GatewayName, NetworkInfo, PublicUrl};
 use sn17_teams::model::batch::list_file::ParsedList;
 
-use crate::{Blocking, Observer, Upstream};
+use crate::{Blocking, Observer, Sleep, Upstream};
 
 /// Memory in bytes for converting results and decoding pictures on an edge, both in total and for a single one. A usual
 /// result of 270,000 splats takes 29 MiB to become SOG; 1024² pixels with four 16-bit channels take three times 8 MiB.
@@ -27,11 +27,13 @@ pub struct HttpOptions {
     pub body_memory_bytes: usize,
     /// Memory in bytes for all bodies of `add_task` and all pictures on their way to miners, together.
     pub prompt_memory_bytes: usize,
-    /// Memory in bytes for all submissions being received, together. A submission beyond it is told to retry later.
+    /// Memory in bytes for all submissions being received, together. A submission beyond it waits.
     pub submission_memory_bytes: usize,
     /// Memory in bytes for all bodies of `btauth/1` requests together, which are buffered until their signature is
-    /// verified. A larger body is refused.
+    /// verified. One body may have half of it.
     pub btauth_memory_bytes: usize,
+    /// The timer with which a submission waits for memory. Without it, the submission is told to retry later.
+    pub sleep: Option<Sleep>,
     /// Memory in bytes for all results being converted to PLY and all pictures being decoded, together. One that
     /// needs more than this runs alone.
     pub conversion_memory_bytes: usize,
@@ -227,6 +229,7 @@ impl Default for HttpOptions {
             prompt_memory_bytes: 256 << 20,
             submission_memory_bytes: 512 << 20,
             btauth_memory_bytes: 512 << 20,
+            sleep: None,
             conversion_memory_bytes: 1 << 30,
             conversion_bytes_max: None,
             pictures: Pictures::Photos,
@@ -262,8 +265,8 @@ impl HttpOptions {
     /// Settings for every edge: an isolate or instance with 128 MB of memory (Cloudflare's limit for a Worker), which
     /// is started and stopped with the load. The platform handles its connections.
     ///
-    /// All memory limits together come to some 116 MB. That includes six submissions, each of which takes some 9 MB: a
-    /// part of 5 MiB while it fills, and while it is sent to the store.
+    /// All memory limits together come to 108 MiB. That includes six submissions, each of which holds a part of up to 5 MiB
+    /// while it fills, and while it is sent to the store.
     pub fn edge(admin_key: Option<AdminKey>, observer: Observer) -> Self {
         Self {
             routes: Routes::Edge,
@@ -272,7 +275,7 @@ impl HttpOptions {
             // One picture on its way to a miner needs 10 MiB.
             prompt_memory_bytes: 12 << 20,
             submission_memory_bytes: 24 << 20,
-            btauth_memory_bytes: 16 << 20,
+            btauth_memory_bytes: 32 << 20,
             conversion_memory_bytes: EDGE_CONVERSION_BYTES,
             conversion_bytes_max: Some(EDGE_CONVERSION_BYTES),
             pictures: Pictures::Small { memory_bytes_max: EDGE_CONVERSION_BYTES },

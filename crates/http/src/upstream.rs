@@ -2,6 +2,7 @@
 
 use std::future::ready;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use axum::body::Body;
 use axum::extract::Request;
@@ -19,6 +20,8 @@ use crate::refusal::Refusal;
 
 /// Marks a forwarded request, so that an edge never forwards it again.
 const FORWARDED_BY_EDGE: HeaderName = HeaderName::from_static("x-sn17-edge");
+/// When a miner's request reached the edge, in Unix milliseconds. Lambda gets a request only after the whole upload.
+pub(crate) const ARRIVED_AT_EDGE: HeaderName = HeaderName::from_static("x-sn17-edge-arrival");
 /// The id under which the stack has logged a request. `x-request-id` is the edge's.
 const STACK_REQUEST_ID: HeaderName = HeaderName::from_static("x-sn17-stack-request-id");
 const RETRY_SECS: u64 = 5;
@@ -67,11 +70,17 @@ impl Upstream {
             // CloudFront and `fetch` reject a GET with a body, which no route reads anyway.
             request.headers_mut().remove(CONTENT_LENGTH);
         }
+        let is_broken = Arc::new(AtomicBool::new(false));
+        let breaks = Arc::clone(&is_broken);
+        let chunks = chunks.inspect_err(move |_| breaks.store(true, Ordering::Relaxed));
         let (chunks, upload) = abortable(stream::iter(first.map(Ok)).chain(chunks));
         let body = if has_body { Body::from_stream(chunks) } else { Body::empty() };
         let sent = (self.send)(request.map(|()| body)).await;
         // After an early error response, the router drains the body. The platform's client must stop reading it first.
         upload.abort();
+        if is_broken.load(Ordering::Relaxed) {
+            return Err(BodyError::Broken.into());
+        }
         let mut response = sent.map_err(|error| {
             tracing::error!(stack = %self.url, error, "cannot reach the stack");
             let message = "this edge cannot reach the stack that serves this request; try again later";

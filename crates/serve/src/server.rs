@@ -415,6 +415,7 @@ fn http_options(config: &Config, folder: &DataFolder) -> anyhow::Result<HttpOpti
         fetch: Some(fetch),
         list_reader: Some(ListReader::new(sn17_list_file::read, sn17_list_file::memory_bytes)),
         limits: config.rate_limits,
+        sleep: Some(|duration| Box::pin(tokio::time::sleep(duration))),
         blocking: Blocking::new(|work| drop(tokio::task::spawn_blocking(work))),
         ..HttpOptions::default()
     })

@@ -37,6 +37,7 @@ pub(crate) fn router(edge: &Edge) -> Router {
             .map(|url| Upstream::new(url, |request| Box::pin(client::forward(request)))),
         access_key_hint: edge.access_key_hint(),
         network: settings.info.clone(),
+        sleep: Some(platform::timer),
         ..HttpOptions::edge(AdminKey::new(edge.admin_key()), telemetry::observer(settings.stage.clone()))
     };
     sn17_http::router(edge.app(), options)

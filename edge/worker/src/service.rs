@@ -16,6 +16,7 @@ use sn17_aws::edge_follower::{Follower, Unavailable};
 use sn17_aws::settings::SettingsError;
 use sn17_http::{AdminKey, HttpOptions, Upstream};
 use tower::ServiceExt as _;
+use worker::send::SendFuture;
 use worker::{Context, Delay, Env};
 
 use crate::platform::platform;
@@ -95,6 +96,7 @@ fn router(edge: &Edge) -> Router {
         upstream: settings.stack_url.clone().map(|url| Upstream::new(url, upstream::send)),
         access_key_hint: edge.access_key_hint(),
         network: settings.info.clone(),
+        sleep: Some(|duration| Box::pin(SendFuture::new(Delay::from(duration)))),
         ..HttpOptions::edge(AdminKey::new(edge.admin_key()), console::observer())
     };
     sn17_http::router(edge.app(), options)

@@ -24,12 +24,15 @@ use worker::worker_sys::FixedLengthStream;
 /// Number of bytes requested in one read. Unless asked for more, workerd gives 4 KiB at a time; a body of 27 MB then
 /// takes 6,600 promises and ten times the processor time.
 const PIECE_BYTES: usize = 64 << 10;
+/// The first read asks for less, so that a sender that stays silent holds little memory.
+const FIRST_PIECE_BYTES: usize = 4 << 10;
 
-/// A body from workerd, read through one buffer that is used again for each piece. Dropping it cancels the stream.
+/// A body from workerd. Dropping it cancels the stream.
 pub(crate) struct Reading {
     /// `None` once the body has ended.
     source: Option<SendWrapper<IntoAsyncRead<'static>>>,
-    piece: Box<[u8]>,
+    /// The size of the next read, which grows with the pieces that arrive.
+    piece_bytes: usize,
 }
 
 impl Reading {
@@ -40,7 +43,7 @@ impl Reading {
     pub(crate) fn new(stream: web_sys::ReadableStream) -> worker::Result<Self> {
         let source = ReadableStream::from_raw(stream.unchecked_into()).try_into_async_read();
         let source = source.map_err(|(error, _)| worker::Error::from(error))?;
-        Ok(Self { source: Some(SendWrapper::new(source)), piece: vec![0; PIECE_BYTES].into_boxed_slice() })
+        Ok(Self { source: Some(SendWrapper::new(source)), piece_bytes: FIRST_PIECE_BYTES })
     }
 }
 
@@ -52,12 +55,17 @@ impl Body for Reading {
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<io::Result<Frame<Bytes>>>> {
-        let Self { source, piece } = &mut *self;
+        let Self { source, piece_bytes } = &mut *self;
         let Some(reader) = source else { return Poll::Ready(None) };
-        let read = come!(Pin::new(&mut reader.0).poll_read(context, piece));
+        // A pending read fills a buffer of JavaScript, so a body that waits needs none in WASM's memory.
+        let mut piece = vec![0; *piece_bytes];
+        let read = come!(Pin::new(&mut reader.0).poll_read(context, &mut piece));
         let frame = match read {
             Ok(0) => None,
-            Ok(bytes) => return Poll::Ready(Some(Ok(Frame::data(Bytes::copy_from_slice(&piece[..bytes]))))),
+            Ok(bytes) => {
+                *piece_bytes = (2 * bytes).clamp(*piece_bytes, PIECE_BYTES);
+                return Poll::Ready(Some(Ok(Frame::data(Bytes::copy_from_slice(&piece[..bytes])))));
+            }
             Err(error) => Some(Err(error)),
         };
         *source = None;

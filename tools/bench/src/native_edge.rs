@@ -30,7 +30,10 @@ pub(crate) fn serve() -> anyhow::Result<()> {
             host: native::host(),
         };
         let edge = Edge::new(platform, |name| std::env::var(name).ok())?;
-        let options = HttpOptions::edge(AdminKey::new(edge.admin_key()), Observer::new(|_| ()));
+        let options = HttpOptions {
+            sleep: Some(|duration| Box::pin(tokio::time::sleep(duration))),
+            ..HttpOptions::edge(AdminKey::new(edge.admin_key()), Observer::new(|_| ()))
+        };
         let router = sn17_http::router(edge.app(), options);
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         println!("{}", listener.local_addr()?);

@@ -22,6 +22,7 @@ use crate::miners::pull::claim_nonce;
 use crate::miners::source_meshes::{Announcement, announce_source_mesh};
 use crate::miners::submissions::committing::SubmitNotes;
 use crate::miners::submissions::waiting::may_wait;
+use crate::miners::upload_slots::UploadSlot;
 use crate::ports::{PortError, PortResult};
 use crate::process::pace::{note_hopeless, note_wait, pace_ms};
 use crate::roster::identity_of;
@@ -105,7 +106,7 @@ impl App {
     /// the miner's next upload may begin; [`TakenSubmission::answer`] waits for the verdict.
     ///
     /// The sender is checked by its verified headers alone before any of the body is read. Then the miner's turn is waited
-    /// for, the nonce is recorded as used, and `reserve` is called: it returns what is to be held while the body is
+    /// for, `reserve` is called, and the nonce is recorded as used. `reserve` returns what is to be held while the body is
     /// received, or none if there is no room. If this future is dropped, what was uploaded is removed later.
     ///
     /// # Errors
@@ -117,11 +118,14 @@ impl App {
         body: impl Stream<Item = Result<Bytes, E>> + Send + Unpin,
         reserve: impl FnOnce() -> Option<Room> + Send,
     ) -> Result<TakenSubmission<'_>, SubmitError> {
-        self.submit_staged(caller, notes, None, body, reserve).await
+        self.submit_staged(caller, notes, None, body, async { reserve() }, || ()).await
     }
 
     /// Like [`Self::submit`], but takes the splat from the bucket if `staged` is set. If the bucket does not have that splat,
     /// nothing is decided, and the result has an [upload URL](TakenSubmission::upload_url).
+    ///
+    /// `room` may wait for memory. Without room, the body is unread and the nonce unused, so another host can take the request.
+    /// `on_new_nonce` is called once the request has proved to be no replay.
     ///
     /// # Errors
     /// See [`SubmitError`].
@@ -131,15 +135,16 @@ impl App {
         notes: &SubmitNotes,
         staged: Option<StagedSplat>,
         body: impl Stream<Item = Result<Bytes, E>> + Send + Unpin,
-        reserve: impl FnOnce() -> Option<Room> + Send,
+        room: impl Future<Output = Option<Room>> + Send,
+        on_new_nonce: impl FnOnce() + Send,
     ) -> Result<TakenSubmission<'_>, SubmitError> {
         let arrived = self.now();
         let hotkey = identity_of(self, caller.hotkey()).await?.ok_or(SubmitError::Unregistered)?;
-        let _slot = self.uploads.enter(hotkey).await.ok_or(SubmitError::TooMany)?;
+        let _slot_and_room = self.enter_upload(hotkey, room).await?;
         if !claim_nonce(self, &caller).await? {
             return Err(SubmitError::Replayed);
         }
-        let _room = reserve().ok_or(SubmitError::NoRoom)?;
+        on_new_nonce();
         let bytes_max = staged_splat::splat_bytes_max(&self.policy.submissions);
         if staged.is_some_and(|staged| staged.bytes.get() > bytes_max) {
             return Err(ScanError::ResultsTooLarge { bytes_max }.into());
@@ -147,6 +152,22 @@ impl App {
         let Received { fields, reply, upload_url } =
             Intake::new(self, &caller, hotkey, notes, staged).run(body).await?;
         Ok(TakenSubmission { app: self, caller, hotkey, arrived, fields, reply, upload_url })
+    }
+
+    /// A request that queues for its miner's slot holds no memory. Where requests do not queue, the slot is taken last, because
+    /// an edge may abandon a request that waits for memory, and would never free its slot.
+    async fn enter_upload<Room>(
+        &self,
+        hotkey: Hotkey,
+        room: impl Future<Output = Option<Room>>,
+    ) -> Result<(UploadSlot, Room), SubmitError> {
+        let slot = async { self.uploads.enter(hotkey).await.ok_or(SubmitError::TooMany) };
+        let room = async { room.await.ok_or(SubmitError::NoRoom) };
+        if self.uploads.is_parallel() {
+            let room = room.await?;
+            return Ok((slot.await?, room));
+        }
+        Ok((slot.await?, room.await?))
     }
 
     /// A miner's current figures. None if it is not registered.

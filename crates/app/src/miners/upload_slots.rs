@@ -9,8 +9,8 @@ use sn17_core::Hotkey;
 
 /// Maximum number of requests of one miner that may queue for its single upload, the one being received included.
 const WAITING_MAX: usize = 16;
-/// Maximum number of parallel uploads of one miner, on hosts where they do not queue. An edge has memory for this
-/// many, so a miner that sends one result several times at once is answered as on every other host.
+/// Maximum number of parallel uploads of one miner, on hosts where they do not queue. A miner that sends one
+/// result this many times at once is answered as on every other host.
 const PARALLEL_MAX: usize = 6;
 
 /// Upload slots per miner in this process: one upload at a time, or a few in parallel on hosts where requests cannot
@@ -35,6 +35,10 @@ impl UploadSlots {
     /// Slots for parallel uploads, without queueing.
     pub(crate) fn parallel() -> Self {
         Self { is_parallel: true, ..Self::default() }
+    }
+
+    pub(crate) const fn is_parallel(&self) -> bool {
+        self.is_parallel
     }
 
     /// Waits for an upload slot of this miner; in parallel mode it never waits. None if the miner has too many

@@ -1,65 +1,201 @@
 //! Verifies a `btauth/1` request before its handler runs (AU-1).
 //!
-//! The signature covers the body, so the body is buffered first. Until the signature is verified, the sender is known
-//! only by its address, and uses memory that no dendrite's request needs.
+//! The signature covers the body, so the body is buffered first, in memory that no dendrite's request needs. If an edge is short
+//! of that memory, the edge streams a submission to the stack instead.
 
-use std::convert::Infallible;
+mod buffer;
+
+use std::io;
+use std::net::IpAddr;
 use std::sync::Arc;
 
-use axum::body::Body;
+use axum::body::{Body, BodyDataStream};
 use axum::extract::Request;
 use axum::http::request::Parts;
 use axum::http::{StatusCode, Uri};
 use axum::response::{IntoResponse as _, Response};
+use bytes::Bytes;
+use futures_channel::oneshot;
 use futures_util::{StreamExt as _, stream};
 use sha2::{Digest as _, Sha256};
+use sn17_wire::dendrite::VerifiedDendrite;
 use sn17_wire::dendrite::btauth::Claim;
 use sn17_wire::ss58;
 
+use super::forwarding::{forward_submission, is_forwardable_submission};
 use super::methods::Handle;
-use crate::body::{BodyError, MEMORY_RETRY_SECS, announced_bytes};
+use crate::body::{BodyError, MEMORY_RETRY_SECS, UNMETERED_BYTES, announced_bytes};
 use crate::endpoint::Endpoint;
 use crate::refusal::Refusal;
-use crate::{Reserved, Server, Shortage, holder};
-
-/// Memory is reserved block by block, so that announcing a large body reserves nothing.
-const BLOCK_BYTES: usize = 64 << 10;
+use crate::unverified::{NotStored, Overflow, Sender};
+use crate::{Server, remote_ip};
+use buffer::Buffer;
 
 /// Wraps the handler of a miner's route, which then gets a `VerifiedDendrite` for both kinds of signature.
 pub(super) fn verifying(handle: Handle) -> Handle {
     Arc::new(move |mut request: Request, server| {
         let Some(claim) = request.extensions_mut().remove::<Claim>() else { return handle(request, server) };
-        Box::pin(verify_and_handle(Arc::clone(&handle), claim, request, server))
+        let response = verify_and_handle(Arc::clone(&handle), claim, request, server);
+        Box::pin(async { response.await.into_response() })
     })
 }
 
-async fn verify_and_handle(handle: Handle, claim: Claim, request: Request, server: Arc<Server>) -> Response {
-    let verified = verify(&server, &claim, request).await;
-    match verified {
-        Ok(request) => handle(request, server).await,
-        Err(refusal) => refusal.into_response(),
-    }
-}
-
-async fn verify(server: &Server, claim: &Claim, request: Request) -> Result<Request, Refusal> {
-    let (mut parts, body) = request.into_parts();
+async fn verify_and_handle(
+    handle: Handle,
+    claim: Claim,
+    request: Request,
+    server: Arc<Server>,
+) -> Result<Response, Refusal> {
     let hotkey = claim.unverified_hotkey();
     if !server.app.signs_for_miner(hotkey).await? {
         let message = format!("the hotkey {} is not registered on this network", ss58::encode(&hotkey));
         return Err(Refusal::new(StatusCode::FORBIDDEN, "unregistered", message));
     }
-    let (buffer, sha256) = receive(server, &parts, body).await?;
-    let caller = claim
-        .verify(parts.method.as_str(), &target(&parts.uri), &sha256)
-        .map_err(|error| server.wrong_signature(&parts).unwrap_or_else(|| error.into()))?;
-    // The handler would refuse this request too, but as a replay.
-    if server.app.now() >= caller.nonce_expires() {
-        let message = "the nonce expired during the upload: send a smaller body, or use a faster connection";
-        return Err(Refusal::new(StatusCode::UNAUTHORIZED, "nonce_window", message).upholding("AU-2"));
+    server.unverified.log_stalled(server.app.now());
+    let mut upload = Upload::new(server, claim, request)?;
+    let mut buffer = Buffer::new(upload.sender, upload.overflow());
+    while let Some(chunk) = upload.next_chunk().await? {
+        match buffer.push(&upload.server, &chunk).await {
+            Ok(()) => {}
+            Err(NotStored::Full) => return forward(upload, buffer, chunk).await,
+            Err(NotStored::Evicted | NotStored::Busy) => return Err(evicted()),
+        }
     }
-    server.check_miner_rate(&caller)?;
+    let caller = upload.verify()?;
+    let Upload { server, mut parts, sender, .. } = upload;
     parts.extensions.insert(caller);
-    Ok(Request::from_parts(parts, buffer.into_body()))
+    let pooled = buffer.pooled().inspect(|pooled| pooled.mark_verified());
+    let request = Request::from_parts(parts, Body::from_stream(buffer.into_stream()));
+    let response = handle(request, Arc::clone(&server)).await;
+    if response.status().is_success() {
+        // Not earlier, because anybody can replay a recorded request from another address.
+        server.unverified.remember(sender);
+    } else if pooled.is_some_and(|pooled| pooled.is_evicted()) {
+        return Err(evicted());
+    }
+    Ok(response)
+}
+
+/// A request whose body is arriving.
+struct Upload {
+    server: Arc<Server>,
+    claim: Claim,
+    parts: Parts,
+    sender: Sender,
+    chunks: BodyDataStream,
+    hasher: Sha256,
+    bytes: u64,
+    bytes_max: u64,
+}
+
+impl Upload {
+    fn new(server: Arc<Server>, claim: Claim, request: Request) -> Result<Self, Refusal> {
+        let (parts, body) = request.into_parts();
+        let bytes_max =
+            Endpoint::body_bytes_max_of(&parts.extensions).min(server.unverified.body_bytes_max());
+        check_size(announced_bytes(&parts.headers).unwrap_or(0), bytes_max)?;
+        let sender = Sender { hotkey: claim.unverified_hotkey(), address: address_of(&parts) };
+        let (chunks, hasher) = (body.into_data_stream(), Sha256::new());
+        Ok(Self { server, claim, parts, sender, chunks, hasher, bytes: 0, bytes_max })
+    }
+
+    fn overflow(&self) -> Overflow {
+        if is_forwardable_submission(&self.server, &self.parts) {
+            return Overflow::Forward;
+        }
+        let announced = announced_bytes(&self.parts.headers).unwrap_or(self.bytes_max);
+        Overflow::Evict { announced_bytes: usize::try_from(announced).unwrap_or(0) }
+    }
+
+    /// Never returns an empty chunk.
+    async fn next_chunk(&mut self) -> Result<Option<Bytes>, Refusal> {
+        while let Some(chunk) = self.chunks.next().await {
+            let chunk =
+                chunk.map_err(|_| self.refuse("an unverified upload was not finished", BodyError::Broken))?;
+            self.bytes += chunk.len() as u64;
+            check_size(self.bytes, self.bytes_max)
+                .map_err(|refusal| self.refuse("an unverified upload is too large", refusal))?;
+            self.hasher.update(&chunk);
+            if !chunk.is_empty() {
+                return Ok(Some(chunk));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Call this after the last chunk.
+    fn verify(&self) -> Result<VerifiedDendrite, Refusal> {
+        let Self { server, parts, .. } = self;
+        let sha256 = self.hasher.clone().finalize().into();
+        let caller =
+            self.claim.verify(parts.method.as_str(), &target(&parts.uri), &sha256).map_err(|error| {
+                let refusal = server.wrong_signature(parts).unwrap_or_else(|| error.into());
+                self.refuse("an upload has a wrong signature", refusal)
+            })?;
+        // The handler would refuse this request too, but as a replay.
+        if server.app.now() >= caller.nonce_expires() {
+            let message =
+                "the nonce expired during the upload: send a smaller body, or use a faster connection";
+            return Err(Refusal::new(StatusCode::UNAUTHORIZED, "nonce_window", message).upholding("AU-2"));
+        }
+        server.check_miner_rate(&caller)?;
+        Ok(caller)
+    }
+
+    /// Logs only the bodies that took pooled memory, so that a line in the log costs its sender more than the operator.
+    fn refuse(&self, event: &'static str, refusal: impl Into<Refusal>) -> Refusal {
+        if self.bytes > UNMETERED_BYTES as u64 {
+            self.sender.warn(self.bytes, event);
+        }
+        refusal.into()
+    }
+}
+
+/// Streams the buffered start, `chunk` and the rest of the body to the stack.
+async fn forward(upload: Upload, buffer: Buffer, chunk: Bytes) -> Result<Response, Refusal> {
+    let (server, parts) = (Arc::clone(&upload.server), upload.parts.clone());
+    let pooled = buffer.pooled().inspect(|pooled| pooled.mark_forwarding());
+    let (refuse, mut refusal) = oneshot::channel();
+    let rest = stream::try_unfold(Some(Relay { upload, withheld: chunk, refuse }), Relay::next);
+    let response =
+        forward_submission(&server, parts, Body::from_stream(buffer.into_stream().chain(rest))).await;
+    match refusal.try_recv() {
+        Ok(Some(refusal)) => Err(refusal),
+        _ if response.is_err() && pooled.is_some_and(|pooled| pooled.is_evicted()) => Err(evicted()),
+        _ => response,
+    }
+}
+
+/// Passes a body on, but its last chunk only if the signature is right. Lambda is not invoked for an incomplete request.
+struct Relay {
+    upload: Upload,
+    withheld: Bytes,
+    refuse: oneshot::Sender<Refusal>,
+}
+
+impl Relay {
+    async fn next(relay: Option<Self>) -> io::Result<Option<(Bytes, Option<Self>)>> {
+        let Some(mut relay) = relay else { return Ok(None) };
+        let refusal = match relay.upload.next_chunk().await {
+            Ok(Some(chunk)) => return Ok(Some((std::mem::replace(&mut relay.withheld, chunk), Some(relay)))),
+            Ok(None) => match relay.upload.verify() {
+                Ok(_) => return Ok(Some((relay.withheld, None))),
+                Err(refusal) => refusal,
+            },
+            Err(refusal) => refusal,
+        };
+        // An error means that the request has ended.
+        let _ = relay.refuse.send(refusal);
+        Err(io::ErrorKind::InvalidData.into())
+    }
+}
+
+/// Spin does not know the sender's address. It runs behind a proxy, which appends the address to `x-forwarded-for`.
+fn address_of(parts: &Parts) -> Option<IpAddr> {
+    remote_ip(&parts.extensions).or_else(|| {
+        let list = parts.headers.get_all("x-forwarded-for").iter().next_back()?.to_str().ok()?;
+        list.rsplit(',').next()?.trim().parse().ok()
+    })
 }
 
 /// The path and the query. A host that rebuilds the URL may add an empty query, which the miner has not signed.
@@ -68,26 +204,6 @@ fn target(uri: &Uri) -> String {
         None | Some("") => uri.path().to_owned(),
         Some(query) => format!("{}?{query}", uri.path()),
     }
-}
-
-/// Returns the body and its SHA-256.
-async fn receive(server: &Server, parts: &Parts, body: Body) -> Result<(Buffer, [u8; 32]), Refusal> {
-    let route_max = Endpoint::body_bytes_max_of(&parts.extensions);
-    let bytes_max = route_max.min(server.options.btauth_memory_bytes as u64);
-    check_size(announced_bytes(&parts.headers).unwrap_or(0), bytes_max)?;
-    let share = server.btauth_bodies.take(holder(&parts.extensions), 0).map_err(no_memory)?;
-    let mut buffer = Buffer { blocks: Vec::new(), share };
-    let mut hasher = Sha256::new();
-    let mut bytes = 0;
-    let mut chunks = body.into_data_stream();
-    while let Some(chunk) = chunks.next().await {
-        let chunk = chunk.map_err(|_| BodyError::Broken)?;
-        bytes += chunk.len() as u64;
-        check_size(bytes, bytes_max)?;
-        buffer.push(&chunk).map_err(no_memory)?;
-        hasher.update(&chunk);
-    }
-    Ok((buffer, hasher.finalize().into()))
 }
 
 fn check_size(bytes: u64, bytes_max: u64) -> Result<(), Refusal> {
@@ -99,44 +215,7 @@ fn check_size(bytes: u64, bytes_max: u64) -> Result<(), Refusal> {
     Ok(())
 }
 
-fn no_memory(shortage: Shortage) -> Refusal {
-    Refusal::short_of(
-        shortage,
-        "btauth_memory",
-        "too many btauth/1 requests are being received",
-        MEMORY_RETRY_SECS,
-    )
-}
-
-/// A copy of a body. Keeping the transport's chunks instead could keep much larger allocations alive.
-struct Buffer {
-    blocks: Vec<Vec<u8>>,
-    share: Reserved,
-}
-
-impl Buffer {
-    fn push(&mut self, mut chunk: &[u8]) -> Result<(), Shortage> {
-        if let Some(last) = self.blocks.last_mut() {
-            let (fitting, rest) = chunk.split_at(chunk.len().min(BLOCK_BYTES - last.len()));
-            last.extend_from_slice(fitting);
-            chunk = rest;
-        }
-        for piece in chunk.chunks(BLOCK_BYTES) {
-            self.share.grow((self.blocks.len() + 1) * BLOCK_BYTES)?;
-            let mut block = Vec::with_capacity(BLOCK_BYTES);
-            block.extend_from_slice(piece);
-            self.blocks.push(block);
-        }
-        Ok(())
-    }
-
-    /// A body that frees the memory as the handler reads it.
-    fn into_body(self) -> Body {
-        let Self { blocks, mut share } = self;
-        let count = blocks.len();
-        Body::from_stream(stream::iter(blocks).enumerate().map(move |(index, block)| {
-            share.shrink((count - index) * BLOCK_BYTES);
-            Ok::<_, Infallible>(block)
-        }))
-    }
+fn evicted() -> Refusal {
+    let message = "too many btauth/1 requests are being received: sign this request again, and retry";
+    Refusal::busy("btauth_memory", message, MEMORY_RETRY_SECS).upholding("IN-1")
 }

@@ -64,9 +64,8 @@ async fn submit(
 /// `GET` and `POST /get`, `POST /text-prompts/get/`: a batch for a validator, which is known by its signature.
 async fn batch(State(server): State<Arc<Server>>, request: Request) -> Result<Response, Refusal> {
     let (parts, body) = request.into_parts();
-    let body = body::read(&parts, body, &server.bodies, holder(&parts.extensions)).await?;
-    let reader = server.verify_reader(&parts, &body::parse(&body.bytes)?)?;
-    drop(body);
+    let body = body::read_unverified(&parts, body).await?;
+    let reader = server.verify_reader(&parts, &body::parse(&body)?)?;
     match server.app.admit_validator(&reader).await? {
         Admission::Fresh => {}
         Admission::Replayed => {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::body::{Body, HttpBody as _};
 use axum::extract::{Request, State};
-use axum::http::header::{CONTENT_LENGTH, CONTENT_TYPE};
+use axum::http::header::CONTENT_TYPE;
 use axum::http::request::Parts;
 use axum::http::{HeaderName, HeaderValue};
 use axum::response::{IntoResponse as _, Response};
@@ -17,9 +17,9 @@ use sn17_wire::client::read_json;
 
 use super::admin::DEAD_LETTERS;
 use super::methods::{Handle, handle};
-use crate::body::BodyError;
+use crate::body::{BodyError, announced_bytes};
 use crate::endpoint::Access;
-use crate::refusal::Refusal;
+use crate::refusal::{JSON, Refusal};
 use crate::{Holder, Reserved, Server};
 
 /// Routes that need rights which an edge lacks: they write API keys or the list of miners, change the library's files, or
@@ -43,6 +43,8 @@ const AT_THE_STACK: &[(MethodFilter, &str)] = &[
     (MethodFilter::POST, "/v1/batches/{batch}/cancel"),
     (MethodFilter::POST, "/v1/batches/{batch}/retry"),
 ];
+/// The one route that an edge forwards when its memory is short.
+pub(super) const SUBMIT_RESULTS_PATH: &str = "/SubmitResults";
 /// The reasons for which an edge refuses a download that the stack can serve.
 const BEYOND_AN_EDGE: [&str; 2] = ["conversion_size", "no_meshes"];
 /// The largest JSON body that is searched for an image. A larger body is forwarded unread.
@@ -111,6 +113,25 @@ async fn forward(server: &Server, parts: Parts, body: Body) -> Result<Response, 
     upstream.forward(parts, body).await
 }
 
+/// Whether an edge that is short of memory can leave this request to the stack.
+pub(super) fn is_forwardable_submission(server: &Server, parts: &Parts) -> bool {
+    server.options.upstream.is_some()
+        && parts.uri.path() == SUBMIT_RESULTS_PATH
+        && announced_bytes(&parts.headers).is_some_and(|bytes| bytes <= STACK_BODY_BYTES_MAX)
+}
+
+/// The nonce must be unused, because the stack records it.
+pub(super) async fn forward_submission(
+    server: &Server,
+    mut parts: Parts,
+    body: Body,
+) -> Result<Response, Refusal> {
+    tracing::info!("memory is short, so a submission goes to the stack");
+    // Lambda would encode a body of another type in base64, which may not fit.
+    parts.headers.insert(CONTENT_TYPE, JSON);
+    forward(server, parts, body).await
+}
+
 async fn readiness(local: Handle, request: Request, server: Arc<Server>) -> Result<Response, Refusal> {
     let hint = server.options.access_key_hint.as_deref().and_then(|hint| HeaderValue::from_str(hint).ok());
     let mut response = local(request, server).await;
@@ -158,7 +179,7 @@ pub(super) fn is_form(parts: &Parts) -> bool {
 
 /// The announced length as Lambda counts it: a form is encoded in base64.
 fn length_as_json(parts: &Parts) -> Option<u64> {
-    let length: u64 = parts.headers.get(CONTENT_LENGTH)?.to_str().ok()?.parse().ok()?;
+    let length = announced_bytes(&parts.headers)?;
     Some(if is_form(parts) { length.saturating_mul(4).div_ceil(3) } else { length })
 }
 

@@ -148,8 +148,8 @@ impl Server {
             return Err(MemberError::from(MemberRejection::Chain).into());
         }
         let (parts, body) = request.into_parts();
-        let body = body::read(&parts, body, &self.bodies, holder(&parts.extensions)).await?;
-        body::parse(&body.bytes)
+        let body = body::read_unverified(&parts, body).await?;
+        body::parse(&body)
     }
 }
 

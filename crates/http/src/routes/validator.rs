@@ -3,6 +3,8 @@
 //! The original's validators call them by HTTP/3, with a client that is particular about answers: `tests/python` has what
 //! it needs.
 
+mod gate;
+
 use std::sync::Arc;
 
 use axum::body::Body;
@@ -28,7 +30,8 @@ use crate::body::{self, BodyError};
 use crate::endpoint::Endpoint;
 use crate::refusal::{JSON, Refusal, TEXT};
 use crate::reply::json;
-use crate::{Holder, Server, holder};
+use crate::{Holder, Server};
+use gate::Gate;
 
 /// Maximum size of a request for tasks. A real one has a third of a kilobyte.
 const GET_TASKS_BYTES_MAX: u64 = 4 << 10;
@@ -56,10 +59,9 @@ pub(super) fn routes() -> Vec<Route> {
 /// `POST /get_tasks`: tasks for the validator's miners, and every gateway of the cluster.
 async fn get_tasks(State(server): State<Arc<Server>>, request: Request) -> Result<Response, Refusal> {
     let (parts, body) = request.into_parts();
-    let body = body::read(&parts, body, &server.bodies, holder(&parts.extensions)).await?;
-    let asked: GetTasks = serde_json::from_slice(&body.bytes)
+    let body = body::read_unverified(&parts, body).await?;
+    let asked: GetTasks = serde_json::from_slice(&body)
         .map_err(|error| Refusal::from(ClientError::InvalidJson(error.to_string())))?;
-    drop(body);
     let validator = server.check_proof(&parts, &asked.proof).await?;
     let mut shares = Vec::new();
     let has_room = |picture: u64| {
@@ -115,19 +117,20 @@ async fn add_result(State(server): State<Arc<Server>>, request: Request) -> Resu
     let boundary = boundary.map_err(|_| ClientError::MissingBoundary)?;
     let size_limit = SizeLimit::new().whole_stream(bytes_max);
     let constraints = Constraints::new().size_limit(size_limit);
-    let mut parser = Multipart::with_constraints(body.into_data_stream(), boundary, constraints);
+    let (gate, chunks) = Gate::new(body);
+    let mut parser = Multipart::with_constraints(chunks, boundary, constraints);
     let mut form = ResultForm::default();
     let mut asset = None;
-    while let Some(part) = parser.next_field().await.map_err(form_error)? {
+    while let Some(part) = gate.parse(parser.next_field()).await?.map_err(form_error)? {
         let name = part.name().unwrap_or_default().to_owned();
         let Some(field) = ResultField::of(&name) else {
             return Err(ClientError::Field(format!("unknown field `{}`", name.escape_debug())).into());
         };
         let is_new = if field == ResultField::Asset {
-            let received = server.receive(&parts, &form, part).await?;
+            let received = server.receive(&parts, &form, part, &gate).await?;
             asset.replace(received).is_none()
         } else {
-            form.add(field, read_text(part).await?)
+            form.add(field, gate.parse(read_text(part)).await??)
         };
         if !is_new {
             return Err(ClientError::Field(format!("field `{name}` occurs twice")).into());
@@ -145,11 +148,18 @@ struct Asset {
 
 impl Server {
     /// Receives the splat of a form, once it is clear who sends it and that it was asked for.
-    async fn receive(&self, parts: &Parts, form: &ResultForm, part: Field<'_>) -> Result<Asset, Refusal> {
+    async fn receive(
+        &self,
+        parts: &Parts,
+        form: &ResultForm,
+        part: Field<'_>,
+        gate: &Gate,
+    ) -> Result<Asset, Refusal> {
         if !form.may_have_asset() {
             return Err(ResultFormError::Order.into());
         }
         let (task, validator) = (form.task()?, self.check_proof(parts, &form.proof).await?);
+        gate.open();
         // The original's validators never send a result again, so it waits for memory instead of being refused.
         let _share = self.uploads.wait_for(Holder::Miner(validator), UPLOAD_MEMORY_BYTES).await;
         let mut cause = None;

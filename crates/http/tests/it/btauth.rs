@@ -3,23 +3,22 @@
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::task::Poll;
 
 use axum::body::Body;
 use axum::http::{HeaderValue, Request};
-use futures_util::{StreamExt as _, stream};
+use futures_channel::oneshot;
+use futures_util::{FutureExt as _, StreamExt as _, stream};
 use sha2::{Digest as _, Sha256};
 use sn17_core::policy::Policy;
 use sn17_http::{HttpOptions, RateLimit, RateLimits};
 use sn17_test_support::fixtures;
 use sn17_wire::ss58;
-use tokio::sync::Notify;
 
-use crate::world::{Answer, World, measured, miner, options, validator, world, world_with};
+use crate::world::{Answer, Parked, World, measured, miner, options, validator, world, world_with};
 
 const REPLAYED: &str = "a newer one was last processed";
 const MISMATCH: &str = "exact bytes of the body";
-const MEMORY_BYTES: usize = 128 << 10;
+const MEMORY_BYTES: usize = 256 << 10;
 
 /// A request that the SDK has signed at the moment when a world begins.
 fn from_sdk(name: &str) -> Request<Body> {
@@ -33,7 +32,7 @@ fn from_sdk(name: &str) -> Request<Body> {
 }
 
 /// A request of miner 1, whose nonce is the world's time.
-fn signed(world: &World, path: &str, body: &[u8]) -> Request<Body> {
+pub(crate) fn signed(world: &World, path: &str, body: &[u8]) -> Request<Body> {
     let (sender, receiver) = (ss58::encode(&miner(1).hotkey()), ss58::encode(&validator()));
     let (hash, nonce) = (hex::encode(Sha256::digest(body)), world.app.now().0 * 1_000_000);
     let message = format!("btauth/1\nsr25519\nPOST\n{path}\n{hash}\n{nonce}\n{sender}\n{receiver}");
@@ -58,6 +57,35 @@ fn unreadable(request: Request<Body>) -> Request<Body> {
     request.map(|_| Body::from_stream(stream::iter([Err::<Vec<u8>, _>(std::io::Error::other("broken"))])))
 }
 
+pub(crate) fn in_pieces(body: &[u8]) -> Body {
+    Body::from_stream(stream::iter(Vec::from_iter(
+        body.chunks(70_001).map(|piece| Ok::<_, Infallible>(piece.to_vec())),
+    )))
+}
+
+/// A request that waits for the end of its body.
+pub(crate) struct Stalled<'a> {
+    response: Parked<'a>,
+    end: oneshot::Sender<Vec<u8>>,
+}
+
+impl World {
+    /// Returns when `bytes` zeros of the body have been read.
+    pub(crate) async fn stall(&self, request: Request<Body>, bytes: usize) -> Stalled<'_> {
+        let ((end, ended), (notify, is_read)) = (oneshot::channel(), oneshot::channel());
+        let rest = stream::once(async move {
+            notify.send(()).unwrap();
+            ended.await
+        });
+        let body = Body::from_stream(stream::iter([Ok(vec![0; bytes])]).chain(rest));
+        let mut response = self.send(request.map(|_| body)).boxed_local();
+        tokio::select! {
+            answer = &mut response => panic!("{}", answer.text()),
+            _ = is_read => Stalled { response, end },
+        }
+    }
+}
+
 async fn world_with_little_memory() -> World {
     let options =
         HttpOptions { btauth_memory_bytes: MEMORY_BYTES, submission_memory_bytes: 4 << 20, ..options() };
@@ -65,7 +93,7 @@ async fn world_with_little_memory() -> World {
 }
 
 #[track_caller]
-fn check(answer: &Answer, status: u16, part: &str) {
+pub(crate) fn check(answer: &Answer, status: u16, part: &str) {
     assert_eq!(answer.status, status, "{}", answer.text());
     assert!(answer.text().contains(part), "{}", answer.text());
 }
@@ -135,8 +163,7 @@ async fn au_1_a_changed_result_leaves_the_task_and_the_nonce_to_the_miner() {
     check(&world.send(request().map(|_| Body::from(changed))).await, 401, MISMATCH);
     assert_eq!(world.pull(&miner(1)).await.0, task);
 
-    let chunks: Vec<_> = body.chunks(70_001).map(|chunk| Ok::<_, Infallible>(chunk.to_vec())).collect();
-    let submit = world.send(request().map(|_| Body::from_stream(stream::iter(chunks))));
+    let submit = world.send(request().map(|_| in_pieces(&body)));
     let (answer, ()) = tokio::join!(submit, world.settle_next(measured(0.9, false).0));
     assert_eq!(answer.json()["feedback"]["generations_within_the_window"], 1, "{}", answer.text());
     check(&world.send(request()).await, 401, REPLAYED);
@@ -176,25 +203,40 @@ async fn silent_uploads_take_neither_memory_nor_the_miners_upload_slot() {
 }
 
 #[tokio::test]
-async fn in_1_unverified_bodies_are_bounded_and_leave_memory_to_dendrites() {
+async fn in_1_one_body_may_have_half_of_the_memory() {
     let world = world_with_little_memory().await;
-    let too_large = from_sdk("submit").map(|_| Body::from(vec![0_u8; MEMORY_BYTES + 1]));
-    check(&world.send(too_large).await, 413, "limit for btauth/1");
+    let forged = |bytes| from_sdk("submit").map(|_| Body::from(vec![0_u8; bytes]));
+    check(&world.send(forged(MEMORY_BYTES / 2)).await, 401, MISMATCH);
+    check(&world.send(forged(MEMORY_BYTES / 2 + 1)).await, 413, "limit for btauth/1");
+}
 
-    let stalled = Arc::new(Notify::new());
-    let signal = Arc::clone(&stalled);
-    let body =
-        stream::iter([Ok::<_, Infallible>(vec![0_u8; MEMORY_BYTES])]).chain(stream::poll_fn(move |_| {
-            signal.notify_one();
-            Poll::Pending
-        }));
-    let mut upload = Box::pin(world.send(from_sdk("submit").map(|_| Body::from_stream(body))));
-    tokio::select! {
-        answer = &mut upload => panic!("{}", answer.text()),
-        () = stalled.notified() => {}
+#[tokio::test]
+async fn in_1_stalled_forgeries_make_room_for_a_signed_submission() {
+    let world = world_with_little_memory().await;
+    let _oldest = world.stall(from_sdk("submit"), MEMORY_BYTES / 2).await;
+    let _newest = world.stall(from_sdk("submit"), MEMORY_BYTES / 2).await;
+    check(&world.send(from_sdk("pull")).await, 200, "a synthetic prompt");
+    let (task, prompt) = world.pull(&miner(1)).await;
+    let body = world.submit_request(&miner(1), &task, &prompt, &[7; 90_000]).body;
+    let submit = world.send(signed(&world, "/SubmitResults", &body));
+    let (answer, ()) = tokio::join!(submit, world.settle_next(measured(0.9, false).0));
+    assert_eq!(answer.json()["feedback"]["generations_within_the_window"], 1, "{}", answer.text());
+}
+
+#[tokio::test]
+async fn in_1_only_a_body_beyond_16_kib_evicts_another() {
+    for (bytes, status) in [(16 << 10, 401), ((16 << 10) + 1, 503)] {
+        let world = world_with_little_memory().await;
+        let oldest = world.stall(from_sdk("submit"), MEMORY_BYTES / 2 - 1).await;
+        let _newest = world.stall(from_sdk("submit"), MEMORY_BYTES / 2).await;
+        check(
+            &world
+                .send(signed(&world, "/PullTask", format!("{{}}{}", " ".repeat(bytes - 2)).as_bytes()))
+                .await,
+            200,
+            "a synthetic prompt",
+        );
+        oldest.end.send(vec![0]).unwrap();
+        assert_eq!(oldest.response.await.status, status);
     }
-    check(&world.send(from_sdk("pull")).await, 503, "too many btauth/1 requests");
-    check(&world.deliver(&miner(1), b"a splat", measured(0.9, false).0).await, 200, "Success");
-    drop(upload);
-    check(&world.send(from_sdk("pull")).await, 200, "cooldown_until");
 }

@@ -174,3 +174,21 @@ async fn strangers_take_no_memory_from_miners() {
     let _parked = world.park(slow.collect()).await;
     assert_eq!(world.send(post(world.pull_request(&miner(1)))).await.status, 200);
 }
+
+#[tokio::test]
+async fn in_1_bodies_without_a_key_take_no_memory_from_miners() {
+    let world = world_with(Policy::default(), HttpOptions { body_memory_bytes: 1, ..options() }).await;
+    let slow = ["/get_tasks", "/get", "/v1/login", "/join"]
+        .map(|path| Request::post(path).body(Body::empty()).unwrap());
+    let _parked = world.park(slow.into()).await;
+    assert_eq!(world.send(post(world.pull_request(&miner(1)))).await.status, 200);
+}
+
+#[tokio::test]
+async fn in_1_a_validators_form_is_not_buffered_before_its_signature() {
+    let world = world_with(Policy::default(), options()).await;
+    for (preamble_bytes, status) in [((64 << 10) - 1, 400), (64 << 10, 413)] {
+        let request = Request::post("/add_result").header("content-type", FORM);
+        assert_eq!(world.send(request.body(vec![b'x'; preamble_bytes].into()).unwrap()).await.status, status);
+    }
+}

@@ -59,6 +59,7 @@ mod routes;
 mod rules;
 mod running_jobs;
 mod search;
+mod short_memory;
 mod socket;
 mod staged_splats;
 mod staggering;

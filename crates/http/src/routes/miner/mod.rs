@@ -27,6 +27,7 @@ use sn17_wire::synapse::{
 };
 
 use super::Route;
+use super::forwarding::SUBMIT_RESULTS_PATH;
 use super::methods::post;
 use crate::access::Known;
 use crate::limiter::Rule;
@@ -45,7 +46,7 @@ const PICTURE_RETRY_SECS: u64 = 5;
 pub(super) fn routes(policy: &Policy) -> Vec<Route> {
     vec![
         Route::hotkey("/PullTask", post(pull_task)).with_body(SMALL_BODY_BYTES_MAX),
-        Route::hotkey("/SubmitResults", post(submit::submit_results))
+        Route::hotkey(SUBMIT_RESULTS_PATH, post(submit::submit_results))
             .with_body(policy.submissions.body_bytes_max),
         Route::hotkey("/GetVersion", post(get_version)).with_body(SMALL_BODY_BYTES_MAX),
         Route::hotkey(PULL_VIEW_PATH, post(images::pull_view)).with_body(SMALL_BODY_BYTES_MAX),

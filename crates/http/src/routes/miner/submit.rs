@@ -2,7 +2,9 @@
 
 use std::net::IpAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
+use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::{IntoResponse as _, Response};
@@ -20,13 +22,19 @@ use super::{report_of, respond};
 use crate::access::Known;
 use crate::body::BodyError;
 use crate::observer::VerdictLabel;
+use crate::patience::Patience;
 use crate::refusal::Refusal;
 use crate::routes::client::{MODELS, SYNTHETIC, YES};
-use crate::{Holder, Server, remote_ip};
+use crate::routes::forwarding::{forward_submission, is_forwardable_submission};
+use crate::{Holder, Reserved, Server, Shortage, remote_ip};
 
 /// Memory for one submission being received: the transport's buffer, a decoded chunk, and what a blob store buffers
 /// before it writes.
 const UPLOAD_MEMORY_BYTES: usize = 4 << 20;
+/// How long a submission waits for memory. The specification's miner gives up after 300 seconds.
+const MEMORY_WAIT_SECS_MAX: u64 = 240;
+/// How long a submission waits if an edge can forward it. Forwarding costs more, and an ordinary upload ends within this time.
+const FORWARD_AFTER_SECS: u64 = 10;
 /// Seconds after which to retry a submission that found no memory, or whose miner has sent too many at once.
 const UPLOAD_RETRY_SECS: u64 = 5;
 
@@ -36,21 +44,24 @@ pub(super) async fn submit_results(
     Known(caller): Known<VerifiedDendrite>,
     request: Request,
 ) -> Result<Response, Refusal> {
-    let ip = remote_ip(request.extensions());
+    let (parts, body) = request.into_parts();
+    let ip = remote_ip(&parts.extensions);
     let hotkey = caller.hotkey();
-    let notes = notes_of(&server, request.headers())?;
-    let staged = staged_splat(request.headers())?;
+    let notes = notes_of(&server, &parts.headers)?;
+    let staged = staged_splat(&parts.headers)?;
+    let is_forwardable = is_forwardable_submission(&server, &parts);
     let mut shortage = None;
-    let reserve = || {
-        server.count_synapse(hotkey);
-        // There is no limit per miner, because a miner has few uploads anyway: one at a time, or as many as an edge has
-        // memory for.
-        let room = server.uploads.take(Holder::Unknown, UPLOAD_MEMORY_BYTES);
+    let room = async {
+        let room = wait_for_memory(&server, &caller, is_forwardable).await;
         room.map_err(|found| shortage = Some(found)).ok()
     };
-    let body = request.into_body().into_data_stream();
-    let taken = server.app.submit_staged(caller.clone(), &notes, staged, body, reserve).await;
+    let mut body = body.into_data_stream();
+    let count = || server.count_synapse(hotkey);
+    let taken = server.app.submit_staged(caller.clone(), &notes, staged, &mut body, room, count).await;
     if let Some(shortage) = shortage {
+        if is_forwardable {
+            return Box::pin(forward_submission(&server, parts, Body::from_stream(body))).await;
+        }
         let message = "too many submissions are being received";
         return Err(Refusal::short_of(shortage, "submission_memory", message, UPLOAD_RETRY_SECS));
     }
@@ -68,6 +79,25 @@ pub(super) async fn submit_results(
         }
     }
     Ok(response)
+}
+
+/// The specification's miner never sends a result again, so a submission waits for memory, with its body unread.
+async fn wait_for_memory(
+    server: &Server,
+    caller: &VerifiedDendrite,
+    is_forwardable: bool,
+) -> Result<Reserved, Shortage> {
+    // A miner with a short timeout needs most of it for the upload.
+    let timeout = Duration::try_from_secs_f64(caller.timeout_secs()).unwrap_or_default();
+    let secs =
+        if is_forwardable { FORWARD_AFTER_SECS.min(timeout.as_secs() / 4) } else { MEMORY_WAIT_SECS_MAX };
+    let mut patience = Patience::new(server.options.sleep, secs);
+    loop {
+        let room = server.uploads.take(Holder::Miner(caller.hotkey()), UPLOAD_MEMORY_BYTES);
+        if room.is_ok() || !patience.pause().await {
+            return room;
+        }
+    }
 }
 
 async fn respond_with_verdict(

@@ -13,7 +13,7 @@ use sn17_app::{LoggedIn, LoginError};
 use crate::endpoint::SECRET;
 use crate::refusal::Refusal;
 use crate::reply::json;
-use crate::{Server, body, holder};
+use crate::{Server, body};
 
 /// A login link to use.
 #[derive(Deserialize)]
@@ -46,8 +46,8 @@ struct LoginReply {
 ))]
 pub(super) async fn login(State(server): State<Arc<Server>>, request: Request) -> Result<Response, Refusal> {
     let (parts, body) = request.into_parts();
-    let body = body::read(&parts, body, &server.bodies, holder(&parts.extensions)).await?;
-    let LoginRequest { token } = body::parse(&body.bytes)?;
+    let body = body::read_unverified(&parts, body).await?;
+    let LoginRequest { token } = body::parse(&body)?;
     // Chat programs take the end of a sentence for a part of the link.
     let token = token.trim_matches(|letter: char| !letter.is_ascii_alphanumeric());
     let LoggedIn { key, owner, team } =

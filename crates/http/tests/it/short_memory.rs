@@ -1,0 +1,161 @@
+//! Submissions that find no memory: they wait, or an edge forwards them.
+
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use axum::body::{Body, HttpBody as _, to_bytes};
+use axum::http::{HeaderValue, Request, Response};
+use futures_util::FutureExt as _;
+use futures_util::future::BoxFuture;
+use sn17_core::policy::Policy;
+use sn17_http::{HttpOptions, PlatformLimit, Upstream};
+use tokio::time::Instant;
+use tower::ServiceExt as _;
+
+use crate::btauth::{check, in_pieces, signed};
+use crate::world::{World, miner, options, post, world_with};
+
+const POOL_BYTES: usize = 512 << 10;
+/// Its body is larger than the 7/8 of the pool that bodies may keep, when half of the pool is taken.
+const RESULT: &[u8] = &[7; 180_000];
+const STACK_BODY_BYTES_MAX: u64 = 6_225_920;
+/// Longer than the timeout of every request here.
+const UPLOAD_MS: u64 = 60_000;
+
+fn sleep(duration: Duration) -> BoxFuture<'static, ()> {
+    Box::pin(tokio::time::sleep(duration))
+}
+
+/// Memory for one verified submission.
+fn little_memory() -> HttpOptions {
+    HttpOptions {
+        submission_memory_bytes: 4 << 20,
+        btauth_memory_bytes: POOL_BYTES,
+        sleep: Some(sleep),
+        ..options()
+    }
+}
+
+async fn world_of(options: HttpOptions) -> World {
+    let mut policy = Policy::default();
+    policy.submissions.wait_secs = 0;
+    world_with(policy, options).await
+}
+
+/// An edge in front of a stack that, like Lambda, is invoked only after a whole body has arrived. Also returns the invocations.
+async fn edge() -> (World, Arc<Mutex<usize>>) {
+    let body_limit = Some(PlatformLimit { bytes_max: STACK_BODY_BYTES_MAX, edge: None });
+    let mut world = world_of(HttpOptions { body_limit, ..options() }).await;
+    let invocations = Arc::new(Mutex::new(0));
+    let (stack, now, counter) = (world.router.clone(), Arc::clone(&world.now), Arc::clone(&invocations));
+    let upstream = Upstream::new("https://stack.example".parse().unwrap(), move |request| {
+        now.fetch_add(UPLOAD_MS, Ordering::SeqCst);
+        invoke(stack.clone(), request, Arc::clone(&counter)).boxed()
+    });
+    world.router = sn17_http::router(
+        Arc::clone(&world.app),
+        HttpOptions { upstream: Some(upstream), ..little_memory() },
+    );
+    (world, invocations)
+}
+
+async fn invoke(
+    stack: axum::Router,
+    request: Request<Body>,
+    invocations: Arc<Mutex<usize>>,
+) -> Result<Response<Body>, String> {
+    let (parts, body) = request.into_parts();
+    let length: usize = parts.headers["content-length"].to_str().unwrap().parse().unwrap();
+    let body = to_bytes(Body::new(http_body_util::Limited::new(body, length)), usize::MAX).await;
+    let body = body.map_err(|error| error.to_string())?;
+    *invocations.lock().unwrap() += 1;
+    Ok(stack.oneshot(Request::from_parts(parts, Body::from(body))).await.unwrap())
+}
+
+fn announced(mut request: Request<Body>) -> Request<Body> {
+    let bytes = request.body().size_hint().exact().unwrap();
+    request.headers_mut().insert("content-length", HeaderValue::from(bytes));
+    request
+}
+
+async fn dendrite_submission(world: &World, number: u8) -> Request<Body> {
+    let (task, prompt) = world.pull(&miner(number)).await;
+    announced(post(world.submit_request(&miner(number), &task, &prompt, RESULT)))
+}
+
+async fn btauth_submission(world: &World) -> (Request<Body>, Vec<u8>) {
+    let (task, prompt) = world.pull(&miner(1)).await;
+    let body = world.submit_request(&miner(1), &task, &prompt, RESULT).body;
+    (announced(signed(world, "/SubmitResults", &body)), body)
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_submission_waits_for_memory_for_four_minutes() {
+    let world = world_of(little_memory()).await;
+    let parked = world.park(vec![dendrite_submission(&world, 2).await]).await;
+    let begun = Instant::now();
+    check(&world.send(dendrite_submission(&world, 1).await).await, 503, "too many submissions");
+    assert_eq!(begun.elapsed().as_secs(), 240);
+
+    let leave = async {
+        sleep(Duration::from_secs(239)).await;
+        drop(parked);
+    };
+    let (answer, ()) = tokio::join!(world.send(dendrite_submission(&world, 1).await), leave);
+    check(&answer, 200, "verdict pending");
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_edge_forwards_a_verified_submission_only_when_memory_is_short() {
+    let (world, invocations) = edge().await;
+    check(&world.send(dendrite_submission(&world, 3).await).await, 200, "verdict pending");
+    assert_eq!(*invocations.lock().unwrap(), 0);
+
+    let _parked = world.park(vec![dendrite_submission(&world, 2).await]).await;
+    let (request, begun) = (dendrite_submission(&world, 1).await, Instant::now());
+    check(&world.send(request).await, 200, "verdict pending");
+    assert_eq!((*invocations.lock().unwrap(), begun.elapsed().as_secs()), (1, 7), "a quarter of the timeout");
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_edge_forwards_no_submission_above_the_stacks_limit() {
+    let (world, invocations) = edge().await;
+    let _parked = world.park(vec![dendrite_submission(&world, 2).await]).await;
+    for (bytes, status, forwarded) in [(STACK_BODY_BYTES_MAX + 1, 503, 0), (STACK_BODY_BYTES_MAX, 200, 1)] {
+        let mut request = dendrite_submission(&world, 1).await;
+        request.headers_mut().insert("content-length", HeaderValue::from(bytes));
+        assert_eq!((world.send(request).await.status, *invocations.lock().unwrap()), (status, forwarded));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn au_1_an_edge_forwards_an_unverified_body_but_completes_no_forgery() {
+    let (world, invocations) = edge().await;
+    let forgery = announced(signed(&world, "/SubmitResults", &[0; POOL_BYTES / 2]));
+    let _stalled = world.stall(forgery, POOL_BYTES / 2 - 1).await;
+    let (request, mut body) = btauth_submission(&world).await;
+    *body.last_mut().unwrap() = b' ';
+    check(&world.send(request.map(|_| in_pieces(&body))).await, 401, "Signature mismatch");
+    assert_eq!(*invocations.lock().unwrap(), 0);
+
+    let (request, body) = btauth_submission(&world).await;
+    let (parts, _) = request.into_parts();
+    let request = || Request::from_parts(parts.clone(), in_pieces(&body));
+    check(&world.send(request()).await, 200, "verdict pending");
+    assert_eq!(*invocations.lock().unwrap(), 1);
+    assert_eq!(world.send(request()).await.status, 401, "AU-2");
+}
+
+#[tokio::test]
+async fn au_2_an_edges_arrival_time_allows_no_replay() {
+    let body_limit = Some(PlatformLimit { bytes_max: STACK_BODY_BYTES_MAX, edge: None });
+    let world = world_of(HttpOptions { body_limit, ..options() }).await;
+    let (recorded, arrival) = (world.pull_request(&miner(1)), HeaderValue::from(world.app.now().0));
+    for (secs, status) in [(300, 200), (0, 401), (20, 401), (44, 401), (300, 401)] {
+        world.advance(secs);
+        let mut request = post(recorded.clone());
+        request.headers_mut().insert("x-sn17-edge-arrival", arrival.clone());
+        assert_eq!(world.send(request).await.status, status);
+    }
+}
