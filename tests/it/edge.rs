@@ -100,7 +100,7 @@ async fn a_result_of_twenty_megabytes_is_kept_to_the_byte(host: Host) {
     assert!(are_kept, "the bucket has another result than the miner's");
 }
 
-/// More at once are a second isolate's.
+/// More at once would wait.
 async fn six_results_of_twenty_megabytes_arrive_at_once(host: Host) {
     // Alone, since they take all the memory that there is for submissions.
     let server = host.with_clients(6, json!({})).await;
@@ -128,11 +128,15 @@ pub(crate) fn check_worker_memory(host: Host) {
 
 /// WASM's memory at its most, of which the Worker tells with every request.
 fn worker_bytes() -> u64 {
-    let outputs = PathBuf::from(std::env::var_os(OUTPUTS).unwrap());
-    let log = std::fs::read_to_string(outputs.with_extension("log")).unwrap();
+    let log = worker_log();
     let told = log.split("\"memory\":").skip(1);
     let bytes = told.filter_map(|rest| rest.split(|byte: char| !byte.is_ascii_digit()).next()?.parse().ok());
     bytes.max().unwrap_or_default()
+}
+
+pub(crate) fn worker_log() -> String {
+    let outputs = PathBuf::from(std::env::var_os(OUTPUTS).unwrap());
+    std::fs::read_to_string(outputs.with_extension("log")).unwrap()
 }
 
 /// Whatever else is uploaded belongs to no test of this turn, since clients' tasks are for one test alone.

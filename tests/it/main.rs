@@ -40,6 +40,8 @@ mod editions;
 mod first_try;
 mod folder;
 mod formats;
+#[cfg(feature = "hosts")]
+mod full_subnet;
 mod gallery;
 mod generators;
 #[cfg(target_os = "linux")]
@@ -94,6 +96,7 @@ mod template;
 mod trace;
 mod turns;
 mod upgrade;
+mod uploads;
 mod v1;
 mod validators;
 mod worker;

@@ -15,10 +15,20 @@ use crate::workspace::Workspace;
 /// Tests of a deployment at once, all that there are: they wait for each other more than they compute, and go on sooner if
 /// those that can work together have all come.
 const DEPLOYED_THREADS: &str = "64";
-/// The modules that use an edge's routes and IAM permissions with small requests. The job `edges` also runs the modules that
-/// send tens of megabytes, measure memory, or wait for timers.
-const DEV_EDGE_MODULES: [&str; 9] =
-    ["collector", "formats", "gallery", "incentives", "mining", "public", "teams", "v1", "validators"];
+/// The modules that use an edge's routes and IAM permissions with small requests, and `uploads`. The job `edges` also runs
+/// the modules that send larger requests, or wait for timers.
+const DEV_EDGE_MODULES: [&str; 10] = [
+    "collector",
+    "formats",
+    "gallery",
+    "incentives",
+    "mining",
+    "public",
+    "teams",
+    "uploads",
+    "v1",
+    "validators",
+];
 
 /// Runs the black-box suite once more, its requests over HTTP/3: what every host must do, or in short what miners and
 /// validators do.
