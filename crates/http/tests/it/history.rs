@@ -83,15 +83,17 @@ async fn a_clients_task_shows_neither_prompt_nor_picture() {
 }
 
 #[tokio::test]
-async fn a_result_that_nobody_scores_is_in_the_history() {
+async fn ld_3_a_result_enters_the_history_when_its_scoring_fails_not_when_it_is_old() {
     let world = hurried().await;
     let (task, prompt) = world.pull(&miner(1)).await;
     world.send_synapse(world.submit_request(&miner(1), &task, &prompt, b"a splat")).await;
-    for _ in 0..4 {
-        assert_eq!(look(&world, "").await.json()["verdicts"], json!([]));
+    for _ in 0..8 {
         world.advance(900);
         world.app.sweep().await.unwrap();
+        assert_eq!(look(&world, "").await.json()["verdicts"], json!([]));
     }
+    let crash = Finding::Failed { reason: "a crash".to_owned() };
+    world.app.settle(task.parse().unwrap(), miner(1).hotkey(), crash).await.unwrap();
     assert_eq!(look(&world, "").await.json()["verdicts"][0]["verdict"], "failed");
 }
 
