@@ -2,6 +2,7 @@
 
 use alloc::vec::Vec;
 
+use crate::clock_jumps::rollback_ms;
 use crate::internal::nonce_secs;
 use crate::ledger::{LoadSpec, Step, View, Write};
 use crate::policy::Policy;
@@ -92,12 +93,16 @@ impl View {
     }
 }
 
-/// Stores the standings, unless the stored ones are as recent or newer.
+/// Stores the standings, unless the stored ones are as recent or newer. Standings from the future are replaced, because no
+/// weights are set from them (CD-5).
 pub fn note(view: &View, leaderboard: Leaderboard) -> Step<()> {
     if !view.has_loaded(&Key::Leaderboard) {
         return Step::Load(LoadSpec::keys([Key::Leaderboard]));
     }
-    if view.leaderboard().is_some_and(|noted| noted.taken >= leaderboard.taken) {
+    let is_newer = |noted: &Leaderboard| {
+        noted.taken >= leaderboard.taken && rollback_ms(noted.taken, leaderboard.taken).is_none()
+    };
+    if view.leaderboard().is_some_and(is_newer) {
         return Step::Reply(());
     }
     let item = Item::Leaderboard(leaderboard);

@@ -314,6 +314,8 @@ fn credit(
 ) -> Write {
     let mut updated = record.clone();
     let last_synthetic = record.last_synthetic_secs();
+    let is_from_future = rollback_ms(UnixMs::from_secs(last_synthetic), now).is_some();
+    let last_synthetic = if is_from_future { now.secs() } else { last_synthetic };
     let received = if verdict.synthetic { submission.submitted_at.secs() } else { 0 };
     updated.last_synthetic = Some(last_synthetic.max(received));
     updated.accepted.accept(submission.submitted_at, record.pruning_time(now), &policy.rewards);

@@ -6,6 +6,7 @@ use sn17_core::UnixMs;
 
 use crate::App;
 use crate::ports::PortResult;
+use crate::process::freshness::is_fresh;
 use crate::records::{ONLY, Record};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,7 +69,7 @@ impl App {
     pub async fn switches(&self) -> PortResult<Switches> {
         let Some(cache) = &self.switches else { return Ok(Switches::default()) };
         let (now, (cached, until)) = (self.now(), *cache.lock());
-        if now < until {
+        if is_fresh(until, Switches::CACHE_SECS * 1000, now) {
             return Ok(cached);
         }
         let switches = self.record(ONLY).await?.unwrap_or_default();

@@ -11,6 +11,7 @@ use sn17_core::UnixMs;
 
 use crate::files::blobs::{fetch, put};
 use crate::ports::{BlobKey, Blobs, PortErrorKind, PortResult};
+use crate::process::freshness::is_fresh;
 use crate::{App, PromptImage};
 
 /// Prompts on a page. Only one page is held in memory to draw from, however large the batch is.
@@ -147,7 +148,7 @@ pub(crate) async fn follow_prompt_set(app: &App) {
     let now = app.now();
     {
         let mut taken = taken.lock();
-        if now < taken.look_at {
+        if is_fresh(taken.look_at, app.policy.collector.retry_secs.saturating_mul(1000), now) {
             return;
         }
         taken.look_at = now.plus_secs(app.policy.collector.retry_secs);
@@ -160,7 +161,7 @@ pub(crate) async fn follow_prompt_set(app: &App) {
 async fn take_pages(app: &App, taken: &Mutex<Taken>, now: UnixMs) -> PortResult<()> {
     let prompt_set = PromptSet(&*app.ports.blobs);
     let index = prompt_set.index().await?;
-    let is_current = |taken: &Taken| taken.index == index && now < taken.turn_at;
+    let is_current = |taken: &Taken| taken.index == index && is_fresh(taken.turn_at, PAGE_SECS * 1000, now);
     if is_current(&taken.lock()) {
         return Ok(());
     }

@@ -11,6 +11,7 @@ use sn17_core::state::Prompt;
 use sn17_core::{Hotkey, UnixMs};
 
 use crate::PromptCheck;
+use crate::process::freshness::is_fresh;
 
 /// Maximum number of prompts reserved for one miner.
 const RESERVED_MAX: usize = 1_000;
@@ -202,7 +203,7 @@ impl PromptBook {
     /// Whether the caller must load another page now. Only one caller is told so, and nobody else until `next`.
     pub(crate) fn turns_now(&self, now: UnixMs, next: UnixMs) -> bool {
         let mut page = self.page();
-        let is_time = now >= page.turn_at;
+        let is_time = !is_fresh(page.turn_at, next.ms_since(now), now);
         if is_time {
             page.turn_at = next;
         }

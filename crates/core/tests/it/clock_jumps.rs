@@ -1,5 +1,8 @@
 //! The network's clock was ahead for a moment, and is then set back (CD-5).
 
+use sn17_core::leaderboard::{self, Leaderboard};
+use sn17_core::ledger::{LoadSpec, Step, View};
+use sn17_core::state::Key;
 use sn17_core::submit::SubmitReply;
 
 use crate::arena::arena;
@@ -130,4 +133,20 @@ fn cd_5_duels_continue() {
     world.duel_made();
     world.set_clock(0);
     world.duel_made();
+}
+
+#[test]
+fn cd_5_standings_from_the_future_are_replaced() {
+    for (ahead_secs, is_replaced) in [(900, false), (901, true)] {
+        let mut world = World::new();
+        let policy = world.policy;
+        let board_at = |time| Leaderboard::of(&View::default(), &[], time, &policy);
+        for time in [START.plus_secs(ahead_secs), START] {
+            world.transact(LoadSpec::default(), |view| leaderboard::note(view, board_at(time)));
+        }
+        let taken = world.transact(LoadSpec::keys([Key::Leaderboard]), |view| {
+            Step::Reply(view.leaderboard().unwrap().taken)
+        });
+        assert_eq!(taken == START, is_replaced);
+    }
 }
