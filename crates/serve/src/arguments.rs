@@ -95,7 +95,8 @@ pub struct ServeArgs {
     /// Accept and queue submissions, but do not score them.
     #[arg(long, conflicts_with = "simulate", env = "SN17_NO_WORKER")]
     no_worker: bool,
-    /// Do not lengthen the miners' cooldowns when scoring falls behind. The backlog can then grow without limit.
+    /// Do not lengthen the miners' cooldowns when scoring falls behind. The backlog can then grow without limit. Clients
+    /// still go first, and tasks that might not finish are still refused.
     #[arg(long, env = "SN17_NO_SLOWDOWN")]
     no_slowdown: bool,
     /// Simulate scoring, for developing clients and miners. The server's HTTP routes under /simulate control the

@@ -77,6 +77,7 @@ pub(super) async fn run(app: Arc<App>, links: Vec<GatewayLink>, signer: PathBuf)
                 let coming = returning.len() + asking.len() * TASKS_AT_ONCE;
                 let free = borrower.app.policy().gateways.tasks_max.saturating_sub(coming).min(TASKS_AT_ONCE);
                 if free > 0
+                    && borrower.app.has_room_to_borrow().await
                     && let Ok(proof) = borrower.proof().await
                     && let Some((at, link)) = gateways.next(&borrower.app)
                 {

@@ -101,10 +101,7 @@ pub enum AddTaskError {
     #[error("Task queue is full")]
     QueueFull { retry_after_secs: u64 },
     /// The network would not finish the task in time (LD-2). No quota was charged.
-    #[error(
-        "Task queue is full: scoring is behind, so the task would not finish in time. The request cost no quota; \
-         retry in {retry_after_secs} seconds"
-    )]
+    #[error("Task queue is full: scoring is behind, so another task might not finish in time")]
     ScoringBehind { retry_after_secs: u64 },
     /// The key's quota is used up.
     #[error("User rate limit exceeded")]
@@ -291,7 +288,8 @@ async fn admit(
         return Err(AddTaskError::LibraryFull(LibraryState::new(&full).warning.unwrap_or_default()));
     }
 
-    // Moderation may cost money, so a refused task is not moderated.
+    // A blocked prompt takes no place. Moderation may cost money, so a task without a place is not moderated.
+    app.prompt_check.check_words(&prompt)?;
     let is_limited = Box::pin(admission::claim_place(app, caller, now)).await?;
     try_join(app.prompt_check.check(&prompt), inputs::moderate_views(app, &views)).await?;
     check_not_moved(app, caller).await?;

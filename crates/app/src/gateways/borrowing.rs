@@ -13,6 +13,7 @@ use crate::files::blobs::{fetch, put};
 use crate::ports::{BlobKey, PortError, PortResult};
 use crate::prompts::synthetic::sha256;
 use crate::queue::review::review_new_task;
+use crate::slowdown::current_slowdown;
 use crate::transaction::{apply_rule, transact_at};
 use crate::{App, LoadedPrompt, PromptRefusal};
 
@@ -108,6 +109,13 @@ impl App {
     pub async fn borrowed(&self) -> PortResult<Vec<BorrowedTask>> {
         let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Borrowed])).await?;
         Ok(view.borrowed().to_vec())
+    }
+
+    /// False while the network refuses its own clients' tasks, or soon will (LD-2).
+    pub async fn has_room_to_borrow(&self) -> bool {
+        let intake = current_slowdown(self).await.and_then(|slowdown| slowdown.intake);
+        let has_full_disk = self.ports.blobs.disk_space().is_some_and(|disk| disk.is_full());
+        !has_full_disk && !intake.is_some_and(|intake| intake.is_full())
     }
 
     /// Waits until `until` for a task of another gateway to end. None if it is still open then.

@@ -24,9 +24,6 @@ impl App {
     pub async fn publish_backlog(&self, queued: u64, response: OverloadResponse) -> PortResult<()> {
         let response =
             if self.regime.slows_down_under_load() { response } else { OverloadResponse::KeepQueuing };
-        if queued == 0 && !self.regime.slows_down_under_load() {
-            return Ok(());
-        }
         let Some(backlog) = Box::pin(measure(self, queued, response)).await? else { return Ok(()) };
         let measured = backlog.clone();
         let Published { previous, next } =
@@ -41,7 +38,7 @@ impl App {
                     cooldown_factor = next.cooldown_factor,
                     advice = next.advice(),
                     "scoring is behind"
-                )
+                );
             }
             None if previous.is_some() => tracing::info!("scoring has caught up"),
             Some(_) | None => {}

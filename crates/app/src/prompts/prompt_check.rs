@@ -54,15 +54,19 @@ impl PromptCheck {
 
     /// Checks the prompt of somebody's task.
     pub(crate) async fn check(&self, prompt: &LoadedPrompt) -> Result<(), PromptRefusal> {
-        if let LoadedPrompt::Text(text) = prompt
-            && let Some(word) = self.words.find(text)
-        {
-            return Err(PromptRefusal::Refused(format!("it contains `{word}`")));
-        }
+        self.check_words(prompt)?;
         match &self.service {
             Some(service) => service(prompt.clone()).await,
             None => Ok(()),
         }
+    }
+
+    /// The part of the check that costs nothing.
+    pub(crate) fn check_words(&self, prompt: &LoadedPrompt) -> Result<(), PromptRefusal> {
+        let LoadedPrompt::Text(text) = prompt else { return Ok(()) };
+        self.words
+            .find(text)
+            .map_or(Ok(()), |word| Err(PromptRefusal::Refused(format!("it contains `{word}`"))))
     }
 }
 

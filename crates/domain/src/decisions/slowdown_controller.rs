@@ -148,8 +148,13 @@ fn intake(state: &Slowdown, backlog: &Backlog, policy: &Policy) -> Option<Intake
     if policy.tasks.organic_route.has_validators() {
         return None;
     }
-    if backlog.has_stopped(policy) || state.withheld == Withheld::AllTasks {
+    let deadline_secs = policy.tasks.deadline_secs;
+    if backlog.is_stuck_for(deadline_secs) || state.withheld == Withheld::AllTasks {
         return Some(Intake::of(backlog, 0.0, policy));
+    }
+    // A scorer may still be starting, so the network takes as many tasks as the slowest network would.
+    if backlog.is_stuck_for(deadline_secs / 2) {
+        return Some(Intake::of(backlog, f64::MIN_POSITIVE, policy));
     }
     let pulls_per_sec = ratio(backlog.miners as u64, policy.miners.cooldown_secs) / state.cooldown_factor;
     state.capacity.map(|capacity| Intake::of(backlog, capacity.min(pulls_per_sec), policy))

@@ -40,9 +40,8 @@ impl UnfinishedTask {
 }
 
 impl Backlog {
-    /// Whether nothing has been scored for as long as a task may live, although results were waiting.
-    pub fn has_stopped(&self, policy: &Policy) -> bool {
-        let secs = policy.tasks.deadline_secs;
+    /// Whether nothing has been scored for this long, although results were waiting.
+    pub fn is_stuck_for(&self, secs: u64) -> bool {
         self.waiting > 0 && self.oldest_secs >= secs && self.at >= self.last_scored.plus_secs(secs)
     }
 }

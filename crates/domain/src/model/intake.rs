@@ -1,7 +1,7 @@
 //! Admission control: which new tasks a competition accepts while scoring is behind (LD-2).
 //!
 //! The network has places for as many unfinished tasks as it can finish in time. A key may add a task while the free places exceed
-//! half of its own unfinished tasks. One busy key therefore fills two thirds of the places, and a quiet key finds room.
+//! a third of its own unfinished tasks. One busy key therefore fills three quarters of the places, and a quiet key finds room.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -15,8 +15,10 @@ use crate::model::backlog::Backlog;
 use crate::model::slowdown::{CLIENTS_SHARE, ratio};
 use crate::model::stored::keys::short_hex;
 
-/// The places are the tasks that finish in this share of the deadline. The rest covers errors in the measured capacity.
-const DEADLINE_SHARE: f64 = 0.6;
+/// The places are the tasks that finish in this share of the deadline. The rest is for generating, also by a second miner.
+const DEADLINE_SHARE: f64 = 0.7;
+/// A key leaves one place free for this many of its own tasks.
+const TASKS_PER_SPARE_PLACE: u64 = 3;
 /// The places of the slowest network, so that it still accepts some tasks.
 const PLACES_MIN: u64 = 3;
 /// The other keys count as having no unfinished task.
@@ -63,13 +65,13 @@ impl Intake {
 
     /// The allowances of a key, of which the first applies that the key's own tasks fit. Empty if the key may add no task.
     ///
-    /// A key's first few tasks may take any free place. A burst leaves a quarter of the places, also if several keys send one. The
+    /// A key's first few tasks may take any free place. A burst leaves a fifth of the places, also if several keys send one. The
     /// allowances grow as tasks finish during the `elapsed_secs` since the measurement.
     pub fn allowances(&self, owner: KeyHash, elapsed_secs: u64) -> Vec<Allowance> {
         let places = self.places + scale(elapsed_secs, self.tasks_per_sec);
         let free = u32::try_from(places.saturating_sub(self.closed_places(owner))).unwrap_or(u32::MAX);
         let few = Allowance { own: free.div_ceil(12), total: free };
-        let burst = Allowance { own: free - free / 3, total: free - free / 4 };
+        let burst = Allowance { own: free - free / 4, total: free - free / 5 };
         if free > 0 { vec![few, burst] } else { Vec::new() }
     }
 
@@ -82,7 +84,7 @@ impl Intake {
     /// Whether the busiest key is refused, or nearly so.
     pub fn is_full(&self) -> bool {
         let busiest = self.busy_keys.values().copied().max().unwrap_or(0);
-        self.taken + busiest / 2 >= self.places - self.places / 10
+        self.taken + busiest / TASKS_PER_SPARE_PLACE >= self.places - self.places / 10
     }
 
     pub const fn has_stopped(&self) -> bool {
@@ -91,7 +93,7 @@ impl Intake {
 
     /// The places that are taken, or that this key must leave to others.
     fn closed_places(&self, owner: KeyHash) -> u64 {
-        self.taken + self.busy_keys.get(&short_hex(owner)).map_or(0, |tasks| tasks / 2)
+        self.taken + self.busy_keys.get(&short_hex(owner)).map_or(0, |tasks| tasks / TASKS_PER_SPARE_PLACE)
     }
 }
 
@@ -115,7 +117,8 @@ fn taken_places(tasks_by_key: &[u64], places: u64) -> u64 {
     let busiest = tasks_by_key.iter().copied().max().unwrap_or(0);
     // Among many equally busy keys, no task overtakes another, so all tasks count.
     let lowest = places.div_ceil(4);
-    let level = (lowest..=busiest).rev().find(|level| up_to(*level) + level / 2 <= places);
+    let level =
+        (lowest..=busiest).rev().find(|level| up_to(*level) + level / TASKS_PER_SPARE_PLACE <= places);
     up_to(level.unwrap_or(lowest))
 }
 
@@ -146,10 +149,10 @@ mod tests {
     #[test]
     fn ld_2_the_busiest_key_is_refused_first() {
         for (tasks_by_key, expected) in [
-            (&[66][..], [true, true]),
-            (&[67], [false, true]),
-            (&[60, 10], [false, true]),
-            (&[10, 60], [true, true]),
+            (&[74][..], [true, true]),
+            (&[75], [false, true]),
+            (&[70, 10], [false, true]),
+            (&[10, 70], [true, true]),
             (&[1000], [false, true]),
             (&[1000, 1000, 1000], [false, true]),
             (&[1; 99], [true, true]),
@@ -163,21 +166,21 @@ mod tests {
     fn a_key_that_becomes_busy_between_measurements_leaves_room() {
         assert_eq!(
             intake(&[], 0, CAPACITY).allowances(NEW_KEY, 0),
-            [Allowance { own: 9, total: 100 }, Allowance { own: 67, total: 75 }]
+            [Allowance { own: 9, total: 100 }, Allowance { own: 75, total: 80 }]
         );
     }
 
     #[test]
     fn a_refused_key_is_admitted_after_the_wait_that_it_was_told() {
-        let (intake, key) = (intake(&[80], 0, CAPACITY), KeyHash([0; 32]));
+        let (intake, key) = (intake(&[90], 0, CAPACITY), KeyHash([0; 32]));
         let secs = intake.retry_after_secs(key);
         assert_eq!([secs / 2, secs].map(|secs| !intake.allowances(key, secs).is_empty()), [false, true]);
     }
 
     #[test]
     fn a_late_queue_lowers_the_limit_and_a_few_late_tasks_do_not() {
-        assert_eq!(intake(&[50], 360, CAPACITY).places, 100);
-        assert_eq!(intake(&[50], 540, CAPACITY).places, 44);
+        assert_eq!(intake(&[50], 420, CAPACITY).places, 100);
+        assert_eq!(intake(&[50], 540, CAPACITY).places, 60);
         assert_eq!(intake(&[10], 540, CAPACITY).places, 100);
     }
 

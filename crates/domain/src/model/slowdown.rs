@@ -83,14 +83,17 @@ impl Slowdown {
         } else {
             String::new()
         };
+        let waiting = match self.backlog {
+            1 => "1 result is waiting".to_owned(),
+            count => format!("{count} results are waiting"),
+        };
         let oldest = match self.oldest_secs {
             secs @ ..120 => format!("{secs} seconds"),
             secs => format!("{} minutes", secs / 60),
         };
         format!(
-            "{} results are waiting{cooldowns}. The oldest unscored result is {oldest} old.{withheld}{refusals} Check that the \
-             scorers are running, or add capacity: cores or a GPU for `sn17 serve`; ScorerConcurrency or WorkerMax on AWS",
-            self.backlog
+            "{waiting} for a free scorer{cooldowns}. The oldest unscored result is {oldest} old.{withheld}{refusals} Check that the \
+             scorers are running, or add capacity: cores or a GPU for `sn17 serve`; ScorerConcurrency or WorkerMax on AWS"
         )
     }
 

@@ -64,7 +64,7 @@ async fn score_next(network: &Network) -> usize {
         match (examined, delivery.effect) {
             (Examined::Over(Disposition::Demoted), effect) => queue.send_to_background(effect).await.unwrap(),
             (Examined::Over(Disposition::PutOff(0)), _) => {
-                queue.send_again(&delivery, app.now()).await.unwrap()
+                queue.send_again(&delivery, app.now()).await.unwrap();
             }
             (Examined::Concluded(conclusion), Effect::Score { hotkey, .. }) => {
                 app.conclude(&conclusion).await.unwrap();
@@ -181,6 +181,9 @@ async fn ld_2_a_refusal_costs_no_quota_and_spares_repeated_requests_and_other_ke
         }
     }
     assert!((QUOTA..2 * QUOTA - 20).contains(&refusals), "{refusals}");
+    assert!(network.app.has_room_to_borrow().await);
+    publish(&network, OverloadResponse::SlowDown).await;
+    assert!(!network.app.has_room_to_borrow().await);
     assert_eq!(add(&network, &greedy, Some("first")).await.unwrap(), first);
     network.add_task().await;
 }
@@ -193,7 +196,11 @@ async fn ld_2_a_stopped_scorer_refuses_tasks_unless_results_are_meant_to_wait() 
         let caller = client(&network, 100).await;
         network.pass(590);
         publish(&network, response).await;
-        add(&network, &caller, None).await.unwrap();
+        let mut accepted = 0;
+        for _ in 0..10 {
+            accepted += u32::from(add(&network, &caller, None).await.is_ok());
+        }
+        assert_eq!(accepted, if is_refused { 3 } else { 10 });
         network.pass(5);
         publish(&network, response).await;
         assert_eq!(add(&network, &caller, None).await.is_err(), is_refused);

@@ -11,6 +11,7 @@ use sn17_wire::status::JudgeTrouble;
 use super::scoring_ms;
 use crate::App;
 use crate::files::blobs::former_blob;
+use crate::process::freshness::is_fresh;
 use crate::process::pace::{Pace, results_per_sec};
 use crate::records::Record;
 
@@ -18,6 +19,9 @@ const PACE: &str = "scoring-ms";
 const TROUBLE: &str = "judge-trouble";
 /// Seconds after which a worker writes its note again: each write is paid for.
 const NOTE_SECS: u64 = 300;
+/// The share of the noted speed that clients can count on. A job's time leaves out its download and its commit, and on Lambda some
+/// executions take only background work.
+const USABLE_SHARE: f64 = 0.75;
 /// Seconds after which a note expires if nobody works.
 const LIFETIME_SECS: u64 = 30 * 24 * 3600;
 
@@ -75,7 +79,7 @@ impl App {
         };
         {
             let (now, mut left) = (self.now(), left.lock());
-            if now < left.again_at && left.kind == kind {
+            if is_fresh(left.again_at, NOTE_SECS * 1000, now) && left.kind == kind {
                 return;
             }
             *left = Left { again_at: now.plus_secs(NOTE_SECS), kind };
@@ -96,7 +100,8 @@ pub(super) async fn noted_scoring_ms(app: &App) -> Option<u64> {
 pub(crate) async fn noted_pace(app: &App, in_progress: u64) -> Pace {
     match app.record::<WorkerNote>(PACE).await {
         Ok(Some(WorkerNote { at, value })) => Pace {
-            results_per_sec: results_per_sec(in_progress, value.as_u64().unwrap_or(0)),
+            results_per_sec: results_per_sec(in_progress, value.as_u64().unwrap_or(0))
+                .map(|speed| USABLE_SHARE * speed),
             last_scored: at.plus_secs(NOTE_SECS),
         },
         Ok(None) => Pace::default(),

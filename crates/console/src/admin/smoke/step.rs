@@ -47,7 +47,9 @@ impl Step {
                 "if the metagraph comes from a file, register miners in the file, start them and try again; otherwise check the \
                  gateway's log"
             }
-            Self::Task => "check the gateway's log and its store",
+            Self::Task => {
+                "if the queue is full, see `sn17 status`; otherwise check the gateway's log and its store"
+            }
             Self::Pull => {
                 "check --miner-url (plain HTTP, as miners use it), this machine's clock, and the validator's log"
             }
