@@ -126,6 +126,17 @@ fn ld_2_bursts_of_several_keys_are_cut_to_what_can_finish() {
 }
 
 #[test]
+fn ld_2_many_keys_slow_generators_and_rejected_results_leave_enough_time() {
+    let demand = Demand { greedy_keys: 8, ..Demand::percent(300) };
+    let report = simulate(Scenario {
+        work_secs: 80,
+        has_bad_miners: true,
+        ..Scenario::with_clients(demand, minutes(30))
+    });
+    assert!(report.success_percent() >= 95 && report.useful_percent() >= 70);
+}
+
+#[test]
 fn rw_2_neglecting_clients_earns_less_at_three_times_the_capacity() {
     // A charge needs a usual score, and takes effect with the next duel. Both come from duels, so the clients start late.
     let demand = Demand { start_minute: 90, ..Demand::percent(300) };

@@ -101,7 +101,9 @@ pub enum AddTaskError {
     #[error("Task queue is full")]
     QueueFull { retry_after_secs: u64 },
     /// The network would not finish the task in time (LD-2). No quota was charged.
-    #[error("Task queue is full: scoring is behind, so another task might not finish in time")]
+    #[error(
+        "Task queue is full: scoring is behind, so another task might not finish in time; try again later"
+    )]
     ScoringBehind { retry_after_secs: u64 },
     /// The key's quota is used up.
     #[error("User rate limit exceeded")]

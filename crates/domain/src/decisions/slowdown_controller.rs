@@ -6,10 +6,10 @@
 use sn17_core::internal::{Withheld, scale};
 use sn17_core::policy::Policy;
 
-use crate::model::backlog::{Backlog, is_overdue};
+use crate::model::backlog::{Backlog, DUELS_SHARE, is_overdue, ratio};
 use crate::model::intake::Intake;
 use crate::model::record::{ONLY, RecordKey};
-use crate::model::slowdown::{DUELS_SHARE, Slowdown, ratio, rounds};
+use crate::model::slowdown::{Slowdown, rounds};
 use crate::transaction::{Decision, Transaction};
 
 /// Smaller networks count as a full subnet, so that a few waiting results never start a slowdown.
@@ -32,8 +32,8 @@ const FACTOR_MAX: f64 = 8.0;
 /// The share of [`INTEGRAL_GAIN`] that drains background results while clients need every miner. A faster drain would leave their
 /// tasks without miners.
 const DRAIN_GAIN_SHARE: f64 = 0.15;
-/// Unfinished tasks that would take this share of the capacity cannot all be under way, so some tasks wait for miners.
-const QUEUED_DEMAND: f64 = 1.5;
+/// From this demand for first copies, clients need every miner.
+const FULL_DEMAND: f64 = 0.75;
 /// The [`SATURATION`] while clients need every miner. The proportional part then has to stop the backlog's growth.
 const RATIONED_SATURATION: f64 = 1.5;
 /// The slow drain ends when a result has waited this share of the time in which the result counts towards the reward.
@@ -134,8 +134,8 @@ fn share_capacity(next: &mut Slowdown, previous: Option<&Slowdown>, backlog: &Ba
         (Some(old), Some(new)) => Some(average(old, new)),
         (old, new) => old.or(new),
     };
-    let copies = backlog.unfinished.iter().map(|task| u64::from(task.copies)).sum();
-    let demand = share_of_capacity(copies, next.capacity, policy).min(DEMAND_MAX);
+    let demand =
+        next.capacity.map_or(0.0, |capacity| backlog.demand(capacity, |task| task.copies)).min(DEMAND_MAX);
     next.clients_demand = average(previous.map_or(0.0, |previous| previous.clients_demand), demand);
     next.rationed_since = match previous.and_then(|previous| previous.rationed_since) {
         Some(since) => (next.clients_demand >= DEMAND_TO_END_RATIONING).then_some(since.min(backlog.at)),
@@ -158,13 +158,6 @@ fn intake(state: &Slowdown, backlog: &Backlog, policy: &Policy) -> Option<Intake
     }
     let pulls_per_sec = ratio(backlog.miners as u64, policy.miners.cooldown_secs) / state.cooldown_factor;
     state.capacity.map(|capacity| Intake::of(backlog, capacity.min(pulls_per_sec), policy))
-}
-
-/// The share of the capacity that results take if this many are under way at any time. By Little's law, if each takes the usual
-/// time to generate. 0 if the capacity is unknown.
-fn share_of_capacity(results: u64, capacity: Option<f64>, policy: &Policy) -> f64 {
-    let usual_secs = policy.tasks.first_result_secs.max(policy.miners.throttle_secs).max(1);
-    capacity.map_or(0.0, |capacity| ratio(results, usual_secs) / capacity)
 }
 
 /// The log reports a shortage once a minute. It is silent while cooldowns are returning to normal, because an alarm and the
@@ -203,8 +196,8 @@ fn integrate(previous: &Slowdown, backlog: &Backlog, policy: &Policy) -> f64 {
 fn drains_slowly(previous: &Slowdown, backlog: &Backlog, policy: &Policy) -> bool {
     let is_background = 2 * backlog.ahead_of_clients < backlog.waiting;
     let can_wait = backlog.oldest_secs < scale(policy.rewards.window_secs, DRAIN_WINDOW_SHARE);
-    let first_copies = share_of_capacity(backlog.unfinished.len() as u64, previous.capacity, policy);
-    first_copies >= QUEUED_DEMAND
+    let first_copies = previous.capacity.map_or(0.0, |capacity| backlog.demand(capacity, |_| 1));
+    first_copies >= FULL_DEMAND
         && is_background
         && can_wait
         && (TARGET..RATIONED_SATURATION).contains(&load(backlog))

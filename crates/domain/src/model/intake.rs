@@ -11,12 +11,11 @@ use sn17_core::internal::scale;
 use sn17_core::policy::Policy;
 use sn17_core::state::KeyHash;
 
-use crate::model::backlog::Backlog;
-use crate::model::slowdown::{CLIENTS_SHARE, ratio};
+use crate::model::backlog::{Backlog, CLIENTS_SHARE, ratio};
 use crate::model::stored::keys::short_hex;
 
 /// The places are the tasks that finish in this share of the deadline. The rest is for generating, also by a second miner.
-const DEADLINE_SHARE: f64 = 0.7;
+const DEADLINE_SHARE: f64 = 0.65;
 /// A key leaves one place free for this many of its own tasks.
 const TASKS_PER_SPARE_PLACE: u64 = 3;
 /// The places of the slowest network, so that it still accepts some tasks.
@@ -135,7 +134,12 @@ mod tests {
 
     /// The limit if key number n has `tasks_by_key[n]` unfinished tasks of this age.
     fn intake(tasks_by_key: &[usize], age_secs: u64, capacity: f64) -> Intake {
-        let task = |key| UnfinishedTask { owner: KeyHash([key; 32]), created: UnixMs(0), copies: 4 };
+        let task = |key| UnfinishedTask {
+            owner: KeyHash([key; 32]),
+            created: UnixMs(0),
+            copies: 4,
+            has_miner: false,
+        };
         let unfinished = (0..).zip(tasks_by_key).flat_map(|(key, tasks)| vec![task(key); *tasks]).collect();
         let backlog = Backlog { at: UnixMs::from_secs(age_secs), unfinished, ..Backlog::default() };
         Intake::of(&backlog, capacity, &Policy::default())
@@ -179,8 +183,8 @@ mod tests {
 
     #[test]
     fn a_late_queue_lowers_the_limit_and_a_few_late_tasks_do_not() {
-        assert_eq!(intake(&[50], 420, CAPACITY).places, 100);
-        assert_eq!(intake(&[50], 540, CAPACITY).places, 60);
+        assert_eq!(intake(&[50], 390, CAPACITY).places, 100);
+        assert_eq!(intake(&[50], 540, CAPACITY).places, 52);
         assert_eq!(intake(&[10], 540, CAPACITY).places, 100);
     }
 

@@ -6,6 +6,7 @@ use sn17_core::UnixMs;
 use sn17_core::internal::{Rationing, Withheld, scale};
 use sn17_core::policy::Policy;
 
+use crate::model::backlog::{DUELS_SHARE, SECOND_COPIES_SHARE, ratio};
 use crate::model::intake::Intake;
 use crate::model::record::Record;
 
@@ -17,12 +18,6 @@ const JITTER: f64 = 0.25;
 const JITTER_DECAY_COOLDOWNS: f64 = 12.0;
 /// Shorter cooldowns count as this long, because the backlog is measured only once a minute on AWS.
 const ROUND_SECS_MIN: u64 = 60;
-/// The share of the capacity that duels and their decoys keep under any load.
-pub(crate) const DUELS_SHARE: f64 = 0.08;
-/// The share of the pulls that get a task's second copy under any load.
-const SECOND_COPIES_SHARE: f64 = 0.04;
-/// The share of the capacity that is left for first copies.
-pub(crate) const CLIENTS_SHARE: f64 = 1.0 - DUELS_SHARE - SECOND_COPIES_SHARE;
 /// The results of one duel: two sides and two decoys.
 const RESULTS_PER_DUEL: f64 = 4.0;
 /// The matchmaker stores the time of its next duel, so a longer interval would outlast the shortage.
@@ -147,9 +142,4 @@ pub(crate) fn rounds(ms: u64, policy: &Policy) -> f64 {
 fn unit_interval(random: u128) -> f64 {
     let [first, second, ..] = random.to_le_bytes();
     f64::from(u16::from_le_bytes([first, second])) / f64::from(u16::MAX)
-}
-
-#[expect(clippy::cast_precision_loss, reason = "counts and durations are far below 2^53")]
-pub(crate) fn ratio(numerator: u64, denominator: u64) -> f64 {
-    numerator as f64 / denominator as f64
 }

@@ -1,4 +1,4 @@
-//! A miner that takes 15 to 25 seconds for each result.
+//! A miner that takes a random time for each result.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -97,7 +97,11 @@ impl Miner {
     async fn work_on(&mut self, task: &AssignedTask) {
         let assigned_secs = self.network.app.now().secs();
         self.network.report.lock().early_tasks += u32::from(assigned_secs < self.cooldown_until);
-        let work_ms = if self.neglects(task) { 1000 } else { 15_000 + self.network.random_below(10_000) };
+        let work_ms = if self.neglects(task) {
+            1000
+        } else {
+            self.network.scenario.work_secs * 1000 + self.network.random_below(10_000)
+        };
         pause(work_ms).await;
         self.submissions.push(self.network.app.now());
         self.cooldown_until = self.submit(task).await;

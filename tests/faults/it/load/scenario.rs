@@ -13,6 +13,8 @@ pub(super) struct Scenario {
     /// The scorers that share the capacity.
     pub(super) scorers: u64,
     pub(super) demand: Demand,
+    /// The shortest time to generate a result. The longest is ten seconds more.
+    pub(super) work_secs: u64,
     pub(super) response: OverloadResponse,
     /// The start and the end of the time in which nothing is scored.
     pub(super) outage_minutes: (u64, u64),
@@ -54,6 +56,7 @@ impl Scenario {
             minutes,
             scorers: 1,
             demand: Demand::ONE_A_MINUTE,
+            work_secs: 15,
             response: OverloadResponse::SlowDown,
             outage_minutes: (0, 0),
             starts_together: false,
