@@ -1,17 +1,37 @@
-//! Limits concurrent uploads per miner.
+//! Limits concurrent uploads per miner, and frees what an abandoned upload holds.
 
 use std::collections::BTreeMap;
+use std::fmt;
 use std::sync::Arc;
 
 use futures_util::lock::{Mutex as AsyncMutex, OwnedMutexGuard};
 use parking_lot::Mutex;
-use sn17_core::Hotkey;
+use sn17_core::{Hotkey, UnixMs};
+
+use crate::App;
 
 /// Maximum number of requests of one miner that may queue for its single upload, the one being received included.
 const WAITING_MAX: usize = 16;
 /// Maximum number of parallel uploads of one miner, on hosts where they do not queue. A miner that sends one
 /// result this many times at once is answered as on every other host.
 const PARALLEL_MAX: usize = 6;
+/// How long a parallel upload keeps its slot and its memory. Cloudflare may end a request without dropping its future. Twice the
+/// longest timeout of a miner's request.
+const LEASE_SECS: u64 = 600;
+
+impl App {
+    /// Reserves an upload's memory with `take`, after freeing what abandoned uploads hold. Dropping the result frees the memory.
+    /// Where uploads run in parallel, the memory is also freed when its lease expires.
+    ///
+    /// # Errors
+    /// The error of `take`.
+    pub fn lease_upload_memory<Memory: Send + 'static, E>(
+        &self,
+        take: impl FnOnce() -> Result<Memory, E>,
+    ) -> Result<Box<dyn Send>, E> {
+        self.uploads.lease_memory(self.now(), take)
+    }
+}
 
 /// Upload slots per miner in this process: one upload at a time, or a few in parallel on hosts where requests cannot
 /// wait for each other.
@@ -20,6 +40,38 @@ pub(crate) struct UploadSlots {
     by_miner: Mutex<BTreeMap<Hotkey, Arc<AsyncMutex<()>>>>,
     /// Whether uploads run in parallel instead of queueing.
     is_parallel: bool,
+    leases: Arc<Mutex<Leases>>,
+}
+
+/// Owns what parallel uploads have reserved, so that another request can free it without waking its holder.
+#[derive(Default)]
+struct Leases {
+    by_number: BTreeMap<u64, Leased>,
+    last_number: u64,
+}
+
+struct Leased {
+    /// Set by the first search for expired leases, because slots are taken without a clock.
+    expires: Option<UnixMs>,
+    _reserved: Box<dyn Send>,
+}
+
+impl fmt::Debug for Leases {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("Leases").field("count", &self.by_number.len()).finish_non_exhaustive()
+    }
+}
+
+/// Dropping it frees what was leased.
+pub(crate) struct Lease {
+    leases: Arc<Mutex<Leases>>,
+    number: u64,
+}
+
+impl Drop for Lease {
+    fn drop(&mut self) {
+        self.leases.lock().by_number.remove(&self.number);
+    }
 }
 
 /// An upload slot of a miner. Dropping it frees the slot.
@@ -27,8 +79,8 @@ pub(crate) struct UploadSlots {
 pub(crate) enum UploadSlot {
     /// The miner's only slot.
     Alone(OwnedMutexGuard<()>),
-    /// One of several parallel slots. The reference count of the `Arc` tells how many are in use.
-    Parallel(Arc<AsyncMutex<()>>),
+    /// One of several parallel slots. The reference count of the miner's `Arc` tells how many are in use.
+    Parallel(Lease),
 }
 
 impl UploadSlots {
@@ -55,10 +107,29 @@ impl UploadSlots {
             Arc::clone(slot)
         };
         Some(if self.is_parallel {
-            UploadSlot::Parallel(slot)
+            UploadSlot::Parallel(self.lease(Box::new(slot)))
         } else {
             UploadSlot::Alone(slot.lock_owned().await)
         })
+    }
+
+    fn lease_memory<Memory: Send + 'static, E>(
+        &self,
+        now: UnixMs,
+        take: impl FnOnce() -> Result<Memory, E>,
+    ) -> Result<Box<dyn Send>, E> {
+        let expires = now.plus_secs(LEASE_SECS);
+        self.leases.lock().by_number.retain(|_, leased| now < *leased.expires.get_or_insert(expires));
+        let memory: Box<dyn Send> = Box::new(take()?);
+        Ok(if self.is_parallel { Box::new(self.lease(memory)) } else { memory })
+    }
+
+    fn lease(&self, reserved: Box<dyn Send>) -> Lease {
+        let mut leases = self.leases.lock();
+        leases.last_number += 1;
+        let number = leases.last_number;
+        leases.by_number.insert(number, Leased { expires: None, _reserved: reserved });
+        Lease { leases: Arc::clone(&self.leases), number }
     }
 
     /// Maximum number of requests of one miner, queueing or uploading.
@@ -92,6 +163,18 @@ mod tests {
         assert!(enter(Hotkey([2; 32])).is_some(), "another miner has its own slots");
         held.pop();
         assert!(enter(MINER).is_some(), "who leaves makes room");
+    }
+
+    #[test]
+    fn an_abandoned_parallel_upload_loses_its_slot_and_its_memory() {
+        let (slots, memory) = (UploadSlots::parallel(), Arc::new(AsyncMutex::new(())));
+        let lease = |secs| slots.lease_memory(UnixMs::from_secs(secs), || memory.try_lock_owned().ok_or(()));
+        let enter = || slots.enter(MINER).now_or_never().flatten();
+        let _abandoned = (lease(0).unwrap(), Vec::from_iter((0..PARALLEL_MAX).map(|_| enter())));
+        for (secs, is_freed) in [(0, false), (LEASE_SECS - 1, false), (LEASE_SECS, true)] {
+            assert_eq!((lease(secs).is_ok(), enter().is_some()), (is_freed, is_freed));
+        }
+        assert!(lease(LEASE_SECS).is_ok(), "a dropped lease is free at once");
     }
 
     #[test]
