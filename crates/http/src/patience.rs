@@ -5,6 +5,8 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 
 const POLLS_PER_SEC: u32 = 10;
+/// How long a request waits for one kind of memory. The specification's miner gives up after 300 seconds.
+pub(crate) const MEMORY_WAIT_SECS_MAX: u64 = 240;
 
 /// The host's timer.
 pub type Sleep = fn(Duration) -> BoxFuture<'static, ()>;
@@ -22,7 +24,7 @@ impl Patience {
         Self { sleep, polls_left: sleep.map_or(0, |_| secs * u64::from(POLLS_PER_SEC)) }
     }
 
-    pub(crate) const fn is_left(&self) -> bool {
+    const fn is_left(&self) -> bool {
         self.polls_left > 0
     }
 

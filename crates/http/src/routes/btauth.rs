@@ -27,7 +27,7 @@ use super::methods::Handle;
 use crate::body::{BodyError, MEMORY_RETRY_SECS, UNMETERED_BYTES, announced_bytes};
 use crate::endpoint::Endpoint;
 use crate::refusal::Refusal;
-use crate::unverified::{NotStored, Overflow, Sender};
+use crate::unverified::{NotKept, NotStored, Overflow, Sender};
 use crate::{Server, remote_ip};
 use buffer::Buffer;
 
@@ -51,11 +51,10 @@ async fn verify_and_handle(
         let message = format!("the hotkey {} is not registered on this network", ss58::encode(&hotkey));
         return Err(Refusal::new(StatusCode::FORBIDDEN, "unregistered", message));
     }
-    server.unverified.log_stalled(server.app.now());
     let mut upload = Upload::new(server, claim, request)?;
-    let mut buffer = Buffer::new(upload.sender, upload.overflow());
+    let mut buffer = upload.new_buffer();
     while let Some(chunk) = upload.next_chunk().await? {
-        match buffer.push(&upload.server, &chunk).await {
+        match buffer.push(&chunk).await {
             Ok(()) => {}
             Err(NotStored::Full) => return forward(upload, buffer, chunk).await,
             Err(NotStored::Evicted | NotStored::Busy) => return Err(evicted()),
@@ -64,7 +63,11 @@ async fn verify_and_handle(
     let caller = upload.verify()?;
     let Upload { server, mut parts, sender, .. } = upload;
     parts.extensions.insert(caller);
-    let pooled = buffer.pooled().inspect(|pooled| pooled.mark_verified());
+    buffer.mark_verified().map_err(refusal_of)?;
+    let pooled = buffer.pooled();
+    if let Some(pooled) = &pooled {
+        parts.extensions.insert(Arc::clone(pooled));
+    }
     let request = Request::from_parts(parts, Body::from_stream(buffer.into_stream()));
     let response = handle(request, Arc::clone(&server)).await;
     if response.status().is_success() {
@@ -99,12 +102,16 @@ impl Upload {
         Ok(Self { server, claim, parts, sender, chunks, hasher, bytes: 0, bytes_max })
     }
 
-    fn overflow(&self) -> Overflow {
-        if is_forwardable_submission(&self.server, &self.parts) {
-            return Overflow::Forward;
-        }
-        let announced = announced_bytes(&self.parts.headers).unwrap_or(self.bytes_max);
-        Overflow::Evict { announced_bytes: usize::try_from(announced).unwrap_or(0) }
+    fn new_buffer(&self) -> Buffer {
+        let overflow = if is_forwardable_submission(&self.server, &self.parts) {
+            Overflow::Forward
+        } else if self.server.options.sleep.is_some() {
+            Overflow::Wait
+        } else {
+            Overflow::Evict
+        };
+        let announced = announced_bytes(&self.parts.headers);
+        Buffer::new(Arc::clone(&self.server), self.sender, overflow, announced, self.bytes_max)
     }
 
     /// Never returns an empty chunk.
@@ -142,10 +149,10 @@ impl Upload {
         Ok(caller)
     }
 
-    /// Logs only the bodies that took pooled memory, so that a line in the log costs its sender more than the operator.
+    /// Logs only large bodies, so that a line in the log costs its sender more than the operator.
     fn refuse(&self, event: &'static str, refusal: impl Into<Refusal>) -> Refusal {
         if self.bytes > UNMETERED_BYTES as u64 {
-            self.sender.warn(self.bytes, event);
+            self.server.unverified.warn(self.sender, self.bytes, event, self.server.app.now());
         }
         refusal.into()
     }
@@ -213,6 +220,15 @@ fn check_size(bytes: u64, bytes_max: u64) -> Result<(), Refusal> {
         return Err(Refusal::too_large(message));
     }
     Ok(())
+}
+
+fn refusal_of(error: NotKept) -> Refusal {
+    match error {
+        NotKept::TooMany => {
+            Refusal::too_many("submission_line", "too many submissions at once", MEMORY_RETRY_SECS)
+        }
+        NotKept::Evicted => evicted(),
+    }
 }
 
 fn evicted() -> Refusal {

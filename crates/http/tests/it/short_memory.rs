@@ -132,19 +132,65 @@ async fn an_edge_forwards_no_submission_above_the_stacks_limit() {
 #[tokio::test(start_paused = true)]
 async fn au_1_an_edge_forwards_an_unverified_body_but_completes_no_forgery() {
     let (world, invocations) = edge().await;
-    let forgery = announced(signed(&world, "/SubmitResults", &[0; POOL_BYTES / 2]));
-    let _stalled = world.stall(forgery, POOL_BYTES / 2 - 1).await;
+    let forgery = || announced(signed(&world, "/SubmitResults", &[0; POOL_BYTES / 2]));
+    let arriving = world.stall(forgery(), POOL_BYTES / 2 - 1).await;
     let (request, mut body) = btauth_submission(&world).await;
     *body.last_mut().unwrap() = b' ';
     check(&world.send(request.map(|_| in_pieces(&body))).await, 401, "Signature mismatch");
     assert_eq!(*invocations.lock().unwrap(), 0);
 
+    // Forwarding has taken a minute, after which the first forgery would be evicted.
+    drop(arriving);
+    let _arriving = world.stall(forgery(), POOL_BYTES / 2 - 1).await;
     let (request, body) = btauth_submission(&world).await;
     let (parts, _) = request.into_parts();
     let request = || Request::from_parts(parts.clone(), in_pieces(&body));
     check(&world.send(request()).await, 200, "verdict pending");
     assert_eq!(*invocations.lock().unwrap(), 1);
     assert_eq!(world.send(request()).await.status, 401, "AU-2");
+}
+
+#[tokio::test(start_paused = true)]
+async fn in_1_stalled_forgeries_neither_delay_a_result_nor_move_it_to_the_stack() {
+    let (world, invocations) = edge().await;
+    let forgery = || announced(signed(&world, "/SubmitResults", &[0; POOL_BYTES / 2]));
+    let _first = world.stall(forgery(), POOL_BYTES / 2 - 1).await;
+    let _second = world.stall(forgery(), POOL_BYTES / 4).await;
+    world.advance(5);
+    let ((request, body), begun) = (btauth_submission(&world).await, Instant::now());
+    check(&world.send(request.map(|_| in_pieces(&body))).await, 200, "verdict pending");
+    assert_eq!((*invocations.lock().unwrap(), begun.elapsed().as_secs()), (0, 0));
+}
+
+#[tokio::test(start_paused = true)]
+async fn in_1_a_body_waits_for_arriving_bodies_and_never_evicts_them() {
+    let world = world_of(little_memory()).await;
+    let forgery = || announced(signed(&world, "/SubmitResults", &[0; POOL_BYTES / 2]));
+    // The world's clock stands still, so these bodies keep their speed.
+    let _first = world.stall(forgery(), POOL_BYTES / 2 - 1).await;
+    let _second = world.stall(forgery(), POOL_BYTES / 2 - 1).await;
+    let begun = Instant::now();
+    check(&world.send(forgery()).await, 503, "too many btauth/1 requests");
+    assert_eq!(begun.elapsed().as_secs(), 240);
+    check(&world.send(signed(&world, "/PullTask", b"{}")).await, 200, "a synthetic prompt");
+    assert_eq!(begun.elapsed().as_secs(), 240, "a pull does not wait");
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_edge_forwards_a_verified_body_at_once_if_another_body_needs_its_memory() {
+    let (world, invocations) = edge().await;
+    let _parked = world.park(vec![dendrite_submission(&world, 2).await]).await;
+    let unannounced = || signed(&world, "/SubmitResults", &[0; POOL_BYTES / 2]);
+    let _arriving = world.stall(announced(unannounced()), POOL_BYTES / 8).await;
+    let ((request, _), begun) = (btauth_submission(&world).await, Instant::now());
+    let other = async {
+        sleep(Duration::from_secs(1)).await;
+        world.send(unannounced()).await
+    };
+    let verified = async { (world.send(request).await, begun.elapsed().as_secs()) };
+    let ((answer, secs), _) = tokio::join!(verified, other);
+    check(&answer, 200, "verdict pending");
+    assert_eq!((*invocations.lock().unwrap(), secs), (1, 1));
 }
 
 #[tokio::test]

@@ -22,17 +22,16 @@ use super::{report_of, respond};
 use crate::access::Known;
 use crate::body::BodyError;
 use crate::observer::VerdictLabel;
-use crate::patience::Patience;
+use crate::patience::{MEMORY_WAIT_SECS_MAX, Patience};
 use crate::refusal::Refusal;
 use crate::routes::client::{MODELS, SYNTHETIC, YES};
 use crate::routes::forwarding::{forward_submission, is_forwardable_submission};
-use crate::{Holder, Reserved, Server, Shortage, remote_ip};
+use crate::unverified::PooledBody;
+use crate::{Holder, Server, Shortage, remote_ip};
 
 /// Memory for one submission being received: the transport's buffer, a decoded chunk, and what a blob store buffers
 /// before it writes.
 const UPLOAD_MEMORY_BYTES: usize = 4 << 20;
-/// How long a submission waits for memory. The specification's miner gives up after 300 seconds.
-const MEMORY_WAIT_SECS_MAX: u64 = 240;
 /// How long a submission waits if an edge can forward it. Forwarding costs more, and an ordinary upload ends within this time.
 const FORWARD_AFTER_SECS: u64 = 10;
 /// Seconds after which to retry a submission that found no memory, or whose miner has sent too many at once.
@@ -50,9 +49,10 @@ pub(super) async fn submit_results(
     let notes = notes_of(&server, &parts.headers)?;
     let staged = staged_splat(&parts.headers)?;
     let is_forwardable = is_forwardable_submission(&server, &parts);
+    let pooled = parts.extensions.get::<Arc<PooledBody>>().cloned();
     let mut shortage = None;
     let room = async {
-        let room = wait_for_memory(&server, &caller, is_forwardable).await;
+        let room = wait_for_memory(&server, &caller, pooled.as_deref(), is_forwardable).await;
         room.map_err(|found| shortage = Some(found)).ok()
     };
     let mut body = body.into_data_stream();
@@ -81,21 +81,28 @@ pub(super) async fn submit_results(
     Ok(response)
 }
 
-/// The specification's miner never sends a result again, so a submission waits for memory, with its body unread.
+/// The specification's miner never sends a result again, so a submission waits for memory, with its body unread. `pooled` is a
+/// `btauth/1` body, which has arrived already.
 async fn wait_for_memory(
     server: &Server,
     caller: &VerifiedDendrite,
+    pooled: Option<&PooledBody>,
     is_forwardable: bool,
-) -> Result<Reserved, Shortage> {
+) -> Result<Box<dyn Send>, Shortage> {
     // A miner with a short timeout needs most of it for the upload.
     let timeout = Duration::try_from_secs_f64(caller.timeout_secs()).unwrap_or_default();
     let secs =
         if is_forwardable { FORWARD_AFTER_SECS.min(timeout.as_secs() / 4) } else { MEMORY_WAIT_SECS_MAX };
     let mut patience = Patience::new(server.options.sleep, secs);
     loop {
-        let room = server.uploads.take(Holder::Miner(caller.hotkey()), UPLOAD_MEMORY_BYTES);
-        if room.is_ok() || !patience.pause().await {
-            return room;
+        let take = || server.uploads.take(Holder::Miner(caller.hotkey()), UPLOAD_MEMORY_BYTES);
+        let shortage = match server.app.lease_upload_memory(take) {
+            Ok(lease) => return Ok(lease),
+            Err(shortage) => shortage,
+        };
+        let is_in_the_way = pooled.is_some_and(|pooled| pooled.keep_waiting(server.app.now()));
+        if is_forwardable && is_in_the_way || !patience.pause().await {
+            return Err(shortage);
         }
     }
 }
