@@ -141,7 +141,11 @@ impl PullRule<'_> {
             let (assignment, write) = self.copy_of(candidate, hotkey, session, now);
             hand_out(assignment, Some(write))
         };
-        if let Some(candidate) = first_in_turn(view, &candidates, &is_preferred, pages.is_empty()) {
+        let goes_last = |task: &Task| self.goes_last(task, now);
+        let next_in_turn = |is_wanted: &dyn Fn(&Task) -> bool| {
+            first_in_turn(view, &candidates, is_wanted, &goes_last, pages.is_empty())
+        };
+        if let Some(candidate) = next_in_turn(&is_preferred) {
             return hand_out_copy(candidate);
         }
         if let Some(unsampled) = self.without_sample().filter(|_| pages.is_empty()) {
@@ -150,8 +154,7 @@ impl PullRule<'_> {
         let is_timely = |task: &Task| {
             self.rationing.is_some() && may_take(task) && !self.would_come_too_late(task, now, policy)
         };
-        let extra_copy = first_in_turn(view, &candidates, &is_timely, pages.is_empty())
-            .or_else(|| first_in_turn(view, &candidates, &may_take, pages.is_empty()));
+        let extra_copy = next_in_turn(&is_timely).or_else(|| next_in_turn(&may_take));
         let has_first_pages = pages.is_empty() || !view.pages().is_empty();
         let may_have_extra_copy = extra_copy.is_some() || !pages.is_empty();
         let may_displace = reserved.is_some() && has_first_pages && may_have_extra_copy;
@@ -333,14 +336,15 @@ type Candidate<'a> = (OpenPosition, &'a Stored, &'a Task);
 fn first_in_turn<'a>(
     view: &View,
     candidates: &[Candidate<'a>],
-    is_wanted: &impl Fn(&Task) -> bool,
+    is_wanted: &dyn Fn(&Task) -> bool,
+    goes_last: &impl Fn(&Task) -> bool,
     has_all_pages: bool,
 ) -> Option<Candidate<'a>> {
     let wanted = candidates.iter().filter(|(_, _, task)| is_wanted(task));
     let first @ (position, _, task) =
-        *wanted.min_by_key(|(position, _, task)| (task.is_surplus(), *position))?;
+        *wanted.min_by_key(|(position, _, task)| (goes_last(task), *position))?;
     let in_turn = horizon(view, &[OpenQueue::Anyone, OpenQueue::StrongOnly]);
-    let is_certain = if task.is_surplus() { in_turn.is_none() } else { is_within(position, in_turn) };
+    let is_certain = if goes_last(task) { in_turn.is_none() } else { is_within(position, in_turn) };
     (has_all_pages || is_certain).then_some(first)
 }
 

@@ -183,7 +183,11 @@ async fn the_schedule_asks_for_everything_that_may_be_lost() {
     assert_eq!(sweeper(&service).handle(schedule()).await.unwrap(), Value::Null);
     let queries = service.asked("Query");
     let of_trash = queries.iter().filter(|query| query.body.contains("Z#trash")).count();
-    assert_eq!((queries.len() - of_trash, of_trash), (4, 1), "one for each shard, and one for the trash");
+    assert_eq!(
+        (queries.len() - of_trash, of_trash),
+        (8, 1),
+        "for each shard, what is overdue and what waits; and the trash"
+    );
     assert_eq!(service.asked("ReceiveMessage").len(), 1);
     assert_eq!(uploads(&service), 1);
 }

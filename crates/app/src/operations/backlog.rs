@@ -59,7 +59,10 @@ async fn measure(app: &App, queued: u64, response: OverloadResponse) -> PortResu
     // Every unscored result is due within `resend_secs`, and every open task of a competition within its deadline.
     let horizon_secs =
         policy.submissions.resend_secs.max(if rations { policy.tasks.deadline_secs } else { 0 });
-    let due = app.ports.ledger.due(at.plus_secs(horizon_secs), LISTED_MAX).await?;
+    let due = app.ports.ledger.due(at.plus_secs(horizon_secs), LISTED_MAX).await.unwrap_or_else(|error| {
+        tracing::warn!(%error, "cannot list the waiting results, so only their number counts");
+        Vec::new()
+    });
     let keys_of =
         |is_wanted: fn(&Key) -> bool| Vec::from_iter(due.iter().map(|due| due.key).filter(is_wanted));
     let submissions = keys_of(|key| matches!(key, Key::Submission(..)));

@@ -5,7 +5,7 @@
 
 use super::waiting_duel::{STALL_FACTOR, needs_first_copy, working_secs};
 use crate::UnixMs;
-use crate::internal::{PullRule, Rationing, Withheld, nonce_secs};
+use crate::internal::{PullRule, Rationing, Withheld, nonce_secs, scale};
 use crate::policy::Policy;
 use crate::state::{PendingDuel, Session, Task};
 
@@ -13,6 +13,8 @@ use crate::state::{PendingDuel, Session, Task};
 const SILENT_DIVISOR: u64 = 3;
 /// At most this fraction of a task's time is too short for a result, however short the policy's deadline is.
 const HOPELESS_DIVISOR: u64 = 4;
+/// The share of its time after which a task beyond its key's turn stops waiting for other keys' tasks. One busy key's queue is shorter.
+const SURPLUS_PATIENCE: f64 = 2.0 / 3.0;
 
 impl PullRule<'_> {
     /// Whether the miner gets this task before all work that is not rationed.
@@ -43,6 +45,13 @@ impl PullRule<'_> {
             |duel: &PendingDuel| now < duel.pull_until && nonce_secs(duel.nonce) >= since.secs();
         let gives_duels = self.withheld == Withheld::Nothing && !self.is_scripted;
         gives_duels && self.incentives.duel_share > 0.0 && session.duels.iter().any(is_rationed)
+    }
+
+    /// TK-2: whether the task comes after other keys' tasks. Those can fill the capacity, so a task that the network has admitted
+    /// joins them before it is too late.
+    pub(super) fn goes_last(self, task: &Task, now: UnixMs) -> bool {
+        let patience_ms = scale(task.deadline.ms_since(task.created), SURPLUS_PATIENCE);
+        task.is_surplus() && (self.rationing.is_none() || now < task.created.plus_ms(patience_ms))
     }
 
     /// The options for a sampled pull that has found no second copy. `None` if the pull is not sampled.
