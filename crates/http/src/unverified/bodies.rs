@@ -12,6 +12,10 @@ use super::{NotKept, NotStored, Overflow};
 
 /// A body is not kept if its hotkey's other verified bodies hold more than the capacity divided by this. Nothing evicts them.
 const VERIFIED_SHARE_DIVISOR: u64 = 8;
+/// One stranger's body may wait for each this many bytes of the capacity. A waiting request polls, and its connection holds about a
+/// megabyte outside the pool.
+const BYTES_PER_WAITER: u64 = 2 << 20;
+const WAITERS_MIN: u64 = 16;
 
 #[derive(Debug)]
 pub(super) struct Bodies {
@@ -83,10 +87,34 @@ impl Bodies {
                 }
                 if is_new {
                     self.log_largest_holder(now);
+                    self.limit_waiters(now);
                 }
             }
         }
         room
+    }
+
+    /// If too many strangers wait, drops the newest waiting body of the address that has the most.
+    fn limit_waiters(&mut self, now: UnixMs) {
+        let mut by_network = BTreeMap::<_, Vec<u64>>::new();
+        for (number, entry) in
+            self.by_number.iter().filter(|(_, entry)| entry.phase == Phase::Waiting && !entry.is_known)
+        {
+            by_network.entry(entry.sender.address.map(crate::network)).or_default().push(*number);
+        }
+        let waiters: usize = by_network.values().map(Vec::len).sum();
+        if waiters as u64 <= (self.capacity / BYTES_PER_WAITER).max(WAITERS_MIN) {
+            return;
+        }
+        let newest = by_network.into_values().max_by_key(Vec::len).and_then(|mut numbers| numbers.pop());
+        if let Some(entry) = newest.and_then(|number| self.remove(number)) {
+            self.log.warn(
+                entry.sender,
+                entry.bytes,
+                "dropped an unverified upload, because too many wait",
+                now,
+            );
+        }
     }
 
     fn make_room(&mut self, number: u64, needed: u64, now: UnixMs) -> Result<(), NotStored> {

@@ -46,6 +46,22 @@ fn in_1_without_a_timer_one_byte_too_many_evicts_the_oldest_stranger() {
 }
 
 #[test]
+fn in_1_the_address_with_the_most_waiting_bodies_loses_its_newest() {
+    let pool = pool_of(8);
+    let _arriving = [4, 4].map(|blocks| upload(&pool, STRANGER, Overflow::Wait, blocks));
+    let wait = |sender| {
+        let body = begin(&pool, sender, Overflow::Wait, 4);
+        assert_eq!(send(&body, 1, NOW), Err(NotStored::Busy));
+        body
+    };
+    let flood = [STRANGER; 16].map(wait);
+    assert!(!flood.iter().any(PooledBody::is_evicted));
+    assert_eq!(send(&wait(STRANGER), 1, NOW), Err(NotStored::Evicted));
+    let newcomer = wait(sender(2, 3));
+    assert_eq!([&newcomer, &flood[14], &flood[15]].map(PooledBody::is_evicted), [false, false, true]);
+}
+
+#[test]
 fn in_1_trickling_bodies_of_known_miners_make_room_at_once() {
     let pool = pool_of(8);
     let rivals = Vec::from_iter((10..18).map(|hotkey| {
