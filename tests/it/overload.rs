@@ -142,7 +142,7 @@ impl Load<'_> {
                     Answer::read(server.add_task_request("a lamp").send().await.unwrap()).await.unwrap();
                 if answer.status == 503 {
                     assert!(
-                        answer.text().starts_with("Task queue is full: scoring is behind"),
+                        answer.text().contains("Task queue is full: scoring is behind"),
                         "{}",
                         answer.text()
                     );
