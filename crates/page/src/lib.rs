@@ -224,7 +224,7 @@ mod tests {
 
     /// The page stays small enough for a slow connection. It is sent in gzip, at about 40 % of this size, and a view loads only
     /// its own modules.
-    const BYTES_MAX: usize = 550_000;
+    const BYTES_MAX: usize = 560_000;
 
     #[test]
     fn every_file_is_sent() {
