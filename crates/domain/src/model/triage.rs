@@ -7,6 +7,8 @@ use sn17_core::UnixMs;
 use sn17_core::policy::Policy;
 use sn17_core::state::{Task, TaskState};
 
+use crate::model::task::Priority;
+
 /// A wait in the clients' queue is long from this fraction of the time for which a task waits after its first result.
 const PATIENCE_DIVISOR: u64 = 3;
 /// The time to queue one message again, with a margin. If the patience were shorter than one pass over the queue, workers would only
@@ -51,6 +53,10 @@ impl QueuedResult<'_> {
         let has_waited_a_pass = waited_ms > patience_ms + self.queue_length.saturating_mul(REQUEUE_MS);
         // Newer results pass too, so the same result could be unlucky again and again.
         let has_time = task.deadline.ms_since(now) > now.ms_since(task.created);
-        if task.is_surplus() && has_waited_a_pass && has_time { Triage::Yield } else { Triage::Score }
+        if Priority::of(task) != Priority::Normal && has_waited_a_pass && has_time {
+            Triage::Yield
+        } else {
+            Triage::Score
+        }
     }
 }
