@@ -187,12 +187,10 @@ impl Miner<'_> {
         pause(held_ms).await;
         let body =
             stream::iter(request.body.chunks(300).map(|piece| Ok::<_, ()>(Bytes::copy_from_slice(piece))));
-        let reserve = || {
-            self.world.observer.lock().admitted(&caller);
-            Some(())
-        };
-        let submitted =
-            async { process.app.submit(caller.clone(), self.notes, body, reserve).await?.answer().await };
+        let admitted = || self.world.observer.lock().admitted(&caller);
+        let taken =
+            process.app.submit_staged(caller.clone(), self.notes, None, body, async { Some(()) }, admitted);
+        let submitted = async { taken.await?.answer().await };
         match process.run(Box::pin(submitted)).await?.map(|answer| answer.outcome) {
             Ok(SubmitOutcome::Taken(state)) => {
                 self.world.observer.lock().acknowledged_submission(sent, &state);
