@@ -5,8 +5,9 @@ mod generator_options;
 mod identities;
 mod make_target;
 mod names;
+mod open_jobs;
 mod operator_key;
-mod paid_requests;
+mod other_commands;
 mod restarts;
 mod text_warning;
 
@@ -17,7 +18,7 @@ use anyhow::Context as _;
 use clap::Args;
 use sn17_client::login::{self, LocalGenerator, LocalNetwork, OwnLogin};
 use sn17_console::price::Price;
-use sn17_generator::{Generator, GeneratorArgs};
+use sn17_generator::{Generator, GeneratorArgs, wait_for_paid_responses};
 use sn17_miner::link::Link;
 use sn17_miner::stack::handover::Handover;
 use sn17_miner::{events, work};
@@ -26,6 +27,7 @@ use sn17_serve::{ServeArgs, Server};
 use sn17_wire::members::read_name;
 use sn17_wire::ss58;
 use sn17_wire::synapse::Axon;
+use tokio::sync::watch;
 use tracing::Instrument as _;
 
 pub(crate) use for_make::{MakeCommand, run as make};
@@ -60,7 +62,7 @@ pub(crate) fn run(args: NetworkArgs) -> anyhow::Result<()> {
     let generators = args.generators()?;
     let config =
         if wanted.is_empty() { args.serve.into_config()? } else { args.serve.into_config_on_demand()? };
-    sn17_serve::run(&config, async |server| {
+    let serving = sn17_serve::run(&config, async |server| {
         let folder = DataFolder::at(&config.data);
         let (names, mut lines) = start_miners(server, &folder, &wanted, &args.price, generators).await?;
         // A network that `sn17 make` has run stays available to `make`, so its login must follow this start.
@@ -74,6 +76,11 @@ pub(crate) fn run(args: NetworkArgs) -> anyhow::Result<()> {
             lines += &log_in(server, &folder, local, args.open).await?;
         }
         Ok(lines)
+    });
+    sn17_program::runtime()?.block_on(async {
+        let served = Box::pin(serving).await;
+        wait_for_paid_responses().await;
+        served
     })
 }
 
@@ -127,7 +134,7 @@ async fn start_miners(
         server.app.note_miner_stopped(*hotkey).await?;
     }
     for ((miner, generator), name) in own.started.into_iter().zip(generators).zip(&names) {
-        start_miner(server, name, miner, Arc::new(generator)).await?;
+        start_miner(server, name, miner, Arc::new(generator), None).await?;
     }
 
     let mut lines = String::new();
@@ -151,13 +158,15 @@ async fn start_miners(
     Ok((names, lines))
 }
 
-/// It mines until the runtime ends.
+/// The miner runs until the runtime ends. With `start`, the miner takes no task before that signal. Returns a link with the
+/// miner's identity.
 async fn start_miner(
     server: &Server,
     name: &str,
     miner: OwnMiner,
     generator: Arc<Generator>,
-) -> anyhow::Result<()> {
+    start: Option<watch::Receiver<bool>>,
+) -> anyhow::Result<Link> {
     let address = server.local_address();
     let ip = if address.is_ipv6() { format!("[{}]", address.ip()) } else { address.ip().to_string() };
     let axon = Axon { ip, port: address.port(), hotkey: server.app.validator() };
@@ -174,14 +183,23 @@ async fn start_miner(
     let mine = move || {
         let link = new_link();
         let generator = Arc::clone(&generator);
+        let start = until_started(start.clone());
         async move {
             let options = work::Options { submissions_max: None, report: events::log_without_prompts() };
-            work::mine(link?, generator, options).await;
+            work::mine_after(start, link?, generator, options).await;
             Ok(())
         }
     };
     tokio::spawn(restarts::keep_running(mine).instrument(tracing::warn_span!("miner", name)));
-    Ok(())
+    Ok(link)
+}
+
+async fn until_started(start: Option<watch::Receiver<bool>>) {
+    let Some(mut start) = start else { return };
+    // A command that has ended without the signal has not agreed to anything.
+    if start.wait_for(|has_started| *has_started).await.is_err() {
+        std::future::pending().await
+    }
 }
 
 /// Gives this user an API key, and returns the lines that say how to use it.

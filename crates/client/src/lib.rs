@@ -25,6 +25,7 @@ pub mod login;
 pub mod make;
 pub mod mcp;
 mod mesh;
+mod miner_start;
 mod names;
 mod numbers;
 pub mod objects;

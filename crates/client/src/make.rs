@@ -218,6 +218,9 @@ async fn deliver(
     again: &str,
     marker: Option<&Marker>,
 ) -> anyhow::Result<()> {
+    if let Some(miners) = args.miner_start.as_ref().filter(|_| is_open(&ordered.task)) {
+        miners.signal();
+    }
     let terms = args.terms();
     let Followed { task, given_up_for, is_about_accounts } =
         follow(api, ordered.task, terms).await.with_context(|| again.to_owned())?;

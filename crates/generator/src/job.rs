@@ -348,6 +348,7 @@ impl Job {
             order,
             progress,
             timeout: self.timeout,
+            permit: None,
         })
     }
 

@@ -43,12 +43,14 @@ use sn17_core::Hotkey;
 use sn17_core::alerts::Alert;
 use sn17_core::policy::Policy;
 use sn17_core::state::ModelSet;
-use sn17_generator::{Generator, GeneratorArgs, list_presets, preset_text};
+use sn17_generator::{
+    Generator, GeneratorArgs, list_presets, preset_text, stop_after_paid_responses, wait_for_paid_responses,
+};
 use sn17_jobs::{DeviceArgs, ScoringProcess};
 use sn17_models::Choice;
 use sn17_models::open::Edition;
+use sn17_program::runtime;
 use sn17_program::terminal::{print, print_json};
-use sn17_program::{runtime, stop_signal};
 use sn17_wire::members::JoinLink;
 use sn17_wire::sr25519;
 use sn17_wire::synapse::Axon;
@@ -342,7 +344,7 @@ async fn mine(args: &RunArgs) -> anyhow::Result<()> {
     tokio::select! {
         mined = mine_for_all(opened, Arc::new(generator), attempts, notifier, args) => mined?,
         // Ending in order ends a generator's command too.
-        told = stop_signal() => return told,
+        told = stop_after_paid_responses() => return told,
     }
     if tokio::time::timeout(LAST_ALERTS_WITHIN, sending).await.is_err() {
         tracing::warn!("the last alerts could not be sent");
@@ -462,8 +464,12 @@ async fn mine_for_all(
                 is_everyone_known = true;
                 crew.keep_to(&together(&named, found))?;
             }
-            Some(ended) = crew.ended() => ended?,
+            Some(ended) = crew.ended() => if ended.is_err() {
+                wait_for_paid_responses().await;
+                return ended;
+            },
             () = unregistered.notified(), if opened.invitation.is_some() => {
+                wait_for_paid_responses().await;
                 anyhow::bail!("the operator has removed this miner or replaced its key: ask for a new invitation");
             }
             else => break,

@@ -30,7 +30,7 @@ use network::{Delivery, Network};
 use readiness::NextPull;
 use shift::assigned_task;
 
-pub(crate) use shift::{Memory, Shift};
+pub(crate) use shift::{Memory, Shift, task_ids};
 
 /// Minimum time between the starts of two pulls that bring no task.
 const IDLE_PULL_GAP: Duration = Duration::from_millis(500);

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use sn17_core::TaskId;
 use sn17_core::alerts::{Alert, IN_A_ROW, Watch};
 use sn17_generator::Generator;
 use sn17_wire::ss58;
@@ -12,7 +13,7 @@ use tokio::time::Instant;
 
 use super::attempts::Attempts;
 use super::link::{Link, LinkError, SubmitNotes, now_secs};
-use super::on_demand::{Memory, Shift};
+use super::on_demand::{Memory, Shift, task_ids};
 use super::outbox::{self, Original, Outbox};
 use super::requests::{RETRY_MAX, pull_in_turn, submit, tell};
 use super::rules::Rules;
@@ -69,10 +70,27 @@ impl Place {
 ///
 /// After a restart the validator hands out the same task again.
 pub async fn mine(link: Link, generator: Arc<Generator>, options: Options) {
+    mine_after(std::future::ready(()), link, generator, options).await;
+}
+
+/// The same as [`mine`], for an on-demand network. Until `start` is ready, the miner takes no task and resumes no job, and so
+/// pays for nothing. The miner is online meanwhile, reports its prices, and uploads the source meshes of earlier results.
+pub async fn mine_after(
+    start: impl Future<Output = ()>,
+    link: Link,
+    generator: Arc<Generator>,
+    options: Options,
+) {
     let (_stays, left) = watch::channel(());
     let turns = Arc::new(Semaphore::new(1));
     let attempts = Attempts::of(&generator);
-    mine_at(&Place { attempts, turns, left }, &link, &generator, &options).await;
+    mine_at(&Place { attempts, turns, left }, start, &link, &generator, &options).await;
+}
+
+/// The tasks whose paid jobs are open at a service, for the miner and the network of `link`.
+pub fn tasks_with_open_jobs(link: &Link, generator: &Generator) -> Vec<TaskId> {
+    let prefix = task_prefix(link);
+    task_ids(&prefix, &(&generator.unfetched_tasks(&prefix) & &generator.paid_tasks(&prefix)))
 }
 
 /// The same as [`mine_at`], after everything that the miner depends on has been checked.
@@ -82,12 +100,18 @@ pub(super) async fn mine_when_checked(place: &Place, link: &Link, generator: &Ge
         () = until_checked(link, &report) => {}
         () = place.left() => return,
     }
-    mine_at(place, link, generator, options).await;
+    mine_at(place, std::future::ready(()), link, generator, options).await;
 }
 
-/// The same as [`mine`], for one of several validators. After the miner has left the validator, the loop ends with its
+/// The same as [`mine_after`], for one of several validators. After the miner has left the validator, the loop ends with its
 /// current task.
-pub(super) async fn mine_at(place: &Place, link: &Link, generator: &Generator, options: &Options) {
+pub(super) async fn mine_at(
+    place: &Place,
+    start: impl Future<Output = ()>,
+    link: &Link,
+    generator: &Generator,
+    options: &Options,
+) {
     let report = |event: Event<'_>| (options.report)(link, event);
     let prefix = task_prefix(link);
     let outbox = Outbox::open(generator.state_folder().map(|folder| outbox::folder_of(folder, &prefix)));
@@ -107,8 +131,12 @@ pub(super) async fn mine_at(place: &Place, link: &Link, generator: &Generator, o
             outbox.arrived.notified().await;
         }
     };
+    let tasks = async {
+        shift.stand_by(start).await;
+        take_tasks(place, &shift, options.submissions_max).await;
+    };
     tokio::select! {
-        () = Box::pin(take_tasks(place, &shift, options.submissions_max)) => {}
+        () = Box::pin(tasks) => {}
         never = uploads => never,
     }
     if tokio::time::timeout(LAST_ORIGINALS_WITHIN, original::hand_in_all(link, &outbox, &report))

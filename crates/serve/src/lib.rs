@@ -39,14 +39,15 @@ pub use scoring::Scoring;
 pub use server::Server;
 
 /// Serves until a signal comes. `started` runs once the network listens, and returns the last lines of its summary.
-pub fn run(
+pub async fn run(
     config: &Config,
     started: impl AsyncFnOnce(&Server) -> anyhow::Result<String>,
 ) -> anyhow::Result<()> {
-    sn17_program::runtime()?.block_on(Server::serve(config, async |server| {
+    Server::serve(config, async |server| {
         let last_lines = started(server).await?;
         print!("{}{last_lines}", server.summary(config).await?);
         service_manager::tell_ready();
         Ok(())
-    }))
+    })
+    .await
 }

@@ -1,30 +1,32 @@
 //! Runs a local network for the duration of `sn17 make`, if the user has no other network.
 
-use std::fs::{self, File};
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::{Args, FromArgMatches as _};
-use sn17_app::{App, PolicyKind};
+use sn17_app::{App, Caller, PolicyKind};
 use sn17_client::api::Api;
 use sn17_client::login::{self, LocalGenerator, LocalNetwork, OwnLogin};
-use sn17_client::make::local::{self, COUNTED_TASKS_MAX, Connection};
+use sn17_client::make::local::{self, COUNTED_TASKS_MAX, Connection, MinerStart};
 use sn17_client::make::{GivenUp, MakeArgs};
 use sn17_console::price::Price;
-use sn17_generator::{Generator, plain_spelling};
+use sn17_generator::{Generator, plain_spelling, wait_for_paid_responses};
+use sn17_program::runtime;
 use sn17_program::settings_folder::settings_folder;
 use sn17_program::trust::Trust;
-use sn17_program::{runtime, stop_signal};
 use sn17_serve::data::DataFolder;
 use sn17_serve::{Config, Scoring, Server};
 use sn17_wire::ss58;
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 use super::generator_options::GeneratorOptions;
 use super::make_target::{self, is_generator_definition};
-use super::paid_requests::PaidRequests;
+use super::open_jobs::Miners;
+use super::other_commands::{Locks, open_lock};
 use super::{NetworkArgs, identities, names, operator_key, start_miner};
 
 /// How long the network of another process may take to start listening, and a miner to report to its network.
@@ -50,30 +52,34 @@ pub(crate) fn run(MakeCommand { mut args, options }: MakeCommand) -> anyhow::Res
     start_lock.lock().context("cannot lock the local network")?;
     if sn17_store::is_in_use(&DataFolder::at(&data).ledger()) {
         options.check_none(&format!("the network that is already running in {}", data.display()))?;
-        let (connection, clients_lock) = runtime.block_on(join(&data, args.generator_values()))?;
+        let (connection, locks) = runtime.block_on(join(&data, args.generator_values()))?;
         drop(start_lock);
         args.connect(connection);
         let outcome = sn17_client::make::run(&args);
-        drop(clients_lock);
+        drop(locks);
         return outcome;
     }
 
-    let (server, paid_requests, connection) = runtime.block_on(start(&data, &args, options))?;
-    let clients_lock = open_lock(&connection.markers, "clients.lock")?;
+    let (sender, receiver) = watch::channel(false);
+    let miner_start = MinerStart::new(move || sender.send_modify(|has_started| *has_started = true));
+    let (server, miners, connection) = runtime.block_on(start(&data, &args, options, receiver))?;
+    let locks = Locks::open(&connection.markers)?;
     drop(start_lock);
     let key = connection.key.clone();
-    args.connect(connection);
+    args.connect(Connection { miner_start: Some(miner_start.clone()), ..connection });
     let mut outcome = sn17_client::make::run(&args);
     runtime.block_on(async {
-        let has_waited = wait_for_other_commands(&clients_lock).await;
+        let has_waited = locks.wait_for_other_commands(&miner_start).await;
         let app = Arc::clone(&server.app);
         server.stop().await;
-        paid_requests.wait_for_responses().await;
+        wait_for_paid_responses().await;
+        let caller = app.authenticate(&key).await.ok().flatten();
+        miners.warn_of_open_jobs(&app, caller.as_ref()).await;
         // While the network ran on for another command, the task may have been generated.
         if !has_waited
             && let Some(given_up) = outcome.as_mut().err().and_then(anyhow::Error::downcast_mut)
             && let Err(error) =
-                cancel_if_unpaid(&app, &key, args.generator_values(), &paid_requests, given_up).await
+                cancel_if_unpaid(&app, caller, args.generator_values(), &miners, given_up).await
         {
             tracing::warn!("cannot cancel the task: {error:#}");
         }
@@ -81,20 +87,19 @@ pub(crate) fn run(MakeCommand { mut args, options }: MakeCommand) -> anyhow::Res
     outcome
 }
 
-/// Keeps the next command from buying a task that was given up. The network must have stopped: a miner asks the network before
-/// each paid call, so the journals are then final.
+/// Keeps the next command from buying a task that was given up. No paid request may be possible any more, so that the journals
+/// are final.
 async fn cancel_if_unpaid(
     app: &App,
-    key: &str,
-    miners: &[String],
-    paid_requests: &PaidRequests,
+    caller: Option<Caller>,
+    names: &[String],
+    miners: &Miners,
     given_up: &mut GivenUp,
 ) -> anyhow::Result<()> {
-    let Some(task) = given_up.unpaid_task_of(miners).filter(|task| !paid_requests.may_have_paid_for(task))
-    else {
+    let Some(task) = given_up.unpaid_task_of(names).filter(|task| !miners.may_have_paid_for(task)) else {
         return Ok(());
     };
-    let caller = app.authenticate(key).await?.context("the API key is no longer valid")?;
+    let caller = caller.context("the API key is no longer valid")?;
     if app.cancel_task(&caller, task.parse()?).await? {
         given_up.note_cancelled();
     }
@@ -105,34 +110,8 @@ fn state_folder() -> anyhow::Result<PathBuf> {
     Ok(settings_folder().context("there is no home folder: set XDG_CONFIG_HOME")?.join("make"))
 }
 
-fn open_lock(folder: &Path, name: &str) -> anyhow::Result<File> {
-    let path = folder.join(name);
-    let file =
-        fs::create_dir_all(folder).and_then(|()| File::options().create(true).append(true).open(&path));
-    file.with_context(|| format!("cannot write {}", path.display()))
-}
-
-/// Other `make` commands hold a shared lock while they use this command's network. Returns whether there was such a command.
-async fn wait_for_other_commands(clients_lock: &File) -> bool {
-    let is_in_use = || matches!(clients_lock.try_lock(), Err(fs::TryLockError::WouldBlock));
-    if !is_in_use() {
-        return false;
-    }
-    eprintln!("waiting for another `sn17 make` that uses this local network; press Ctrl-C to stop both");
-    let finished = async {
-        while is_in_use() {
-            sleep(POLL_INTERVAL).await;
-        }
-    };
-    tokio::select! {
-        () = finished => {}
-        _ = stop_signal() => {}
-    }
-    true
-}
-
-/// Connects to the network that another process runs in `data`. Also returns a lock that keeps that network running.
-async fn join(data: &Path, values: &[String]) -> anyhow::Result<(Connection, File)> {
+/// Connects to the network that another process runs in `data`. Also returns the locks that keep that network running.
+async fn join(data: &Path, values: &[String]) -> anyhow::Result<(Connection, Locks)> {
     let shown = data.display();
     let deadline = Instant::now() + STARTUP_MAX;
     let running = loop {
@@ -171,10 +150,16 @@ async fn join(data: &Path, values: &[String]) -> anyhow::Result<(Connection, Fil
         generators = local.generators.iter().map(|running| running.name.clone()).collect();
     }
     let markers = state_folder()?.join(&login.network);
-    let clients_lock = open_lock(&markers, "clients.lock")?;
-    clients_lock.lock_shared().context("cannot lock the local network")?;
-    eprintln!("using the network that is already running in {shown}");
-    Ok((Connection { url, key: login.key, markers, generators }, clients_lock))
+    let locks = Locks::open(&markers)?;
+    let miner_start =
+        Some(locks.join()?).filter(|_| login.local.as_ref().is_some_and(|local| !local.is_served));
+    let remark = if miner_start.is_some() {
+        "; another `sn17 make` runs that network, and nothing is generated before its question is answered"
+    } else {
+        ""
+    };
+    eprintln!("using the network that is already running in {shown}{remark}");
+    Ok((Connection { url, key: login.key, markers, generators, miner_start }, locks))
 }
 
 fn miner_name(local: &LocalNetwork, value: &str) -> Option<String> {
@@ -184,11 +169,13 @@ fn miner_name(local: &LocalNetwork, value: &str) -> Option<String> {
     local.generators.iter().find(is_meant).map(|known| known.name.clone())
 }
 
+/// The miners take no task before `miner_start`. Otherwise they would buy the outdated rows of a list that is being corrected.
 async fn start(
     data: &Path,
     args: &MakeArgs,
     options: GeneratorOptions,
-) -> anyhow::Result<(Server, PaidRequests, Connection)> {
+    miner_start: watch::Receiver<bool>,
+) -> anyhow::Result<(Server, Miners, Connection)> {
     let values = make_target::generators(data, args)?;
     let network_args = network_args(data, &values, options)?;
     let prices = network_args.price.clone();
@@ -235,18 +222,21 @@ async fn start(
     let unfinished = local::count_unfinished_tasks(&api).await?;
     announce(&server, data, &names);
 
-    let generators: Vec<_> = generators.into_iter().map(Arc::new).collect();
-    let paid_requests = PaidRequests::watch(&generators);
-    // A dry run must not continue tasks, which could cost money. Their miners have already reported their prices.
-    if !generators.is_empty() && (unfinished == 0 || !args.is_dry_run()) {
-        announce_unfinished(unfinished);
+    let mut miners = Miners::default();
+    if !generators.is_empty() {
+        if !args.is_dry_run() {
+            announce_unfinished(unfinished);
+        }
+        let generators = generators.into_iter().map(Arc::new);
         for ((miner, generator), name) in own.started.into_iter().zip(generators).zip(&names) {
-            start_miner(&server, name, miner, generator).await?;
+            let link =
+                start_miner(&server, name, miner, Arc::clone(&generator), Some(miner_start.clone())).await?;
+            miners.add(name, link, generator);
         }
         wait_for_miners(&api, &names).await?;
     }
-    let connection = Connection { url, key, markers: state_folder()?.join(network), generators: names };
-    Ok((server, paid_requests, connection))
+    let markers = state_folder()?.join(network);
+    Ok((server, miners, Connection { url, key, markers, generators: names, miner_start: None }))
 }
 
 /// Parses the options as `sn17 serve` does, so that the same environment variables apply.
@@ -310,7 +300,8 @@ fn announce_unfinished(count: usize) {
     let bound = if count < COUNTED_TASKS_MAX { "" } else { "at least " };
     if count > 0 {
         eprintln!(
-            "unfinished tasks of earlier commands continue: {bound}{count}; a hosted generator charges for them too"
+            "unfinished tasks of earlier commands: {bound}{count}; those that are still wanted continue while this command waits \
+             for a task, and a hosted generator charges for them too; `sn17 batches cancel` in another terminal withdraws a list"
         );
     }
 }

@@ -37,6 +37,8 @@ mod service_manager;
 #[cfg(unix)]
 mod source_meshes;
 #[cfg(unix)]
+mod stopping;
+#[cfg(unix)]
 mod teams;
 #[cfg(unix)]
 mod trash;

@@ -5,6 +5,7 @@ use std::time::Duration;
 use sn17_program::terminal::printable;
 use tokio::time::Instant;
 
+use super::batch_state::AssetLink;
 use super::item::{Item, Seen, State};
 use super::pace::{PAUSE_MAX, PAUSE_MIN};
 use super::run::ListRun;
@@ -75,13 +76,26 @@ impl ListRun<'_> {
         let requested;
         if self.batch.is_some() {
             requested = Box::pin(self.submit_rows()).await;
+            self.start_miners_after(&requested);
             Box::pin(self.follow_batch(polls_all)).await?;
         } else {
             requested = Box::pin(self.order_rows()).await;
+            self.start_miners_after(&requested);
             Box::pin(self.poll_tasks(polls_all)).await?;
         }
         self.blocked_by = self.blocking_cause();
         requested.map(|()| self.blocked_by.clone())
+    }
+
+    /// A submission that has failed may have left outdated tasks in the queue, which the miners would buy.
+    fn start_miners_after(&self, submission: &anyhow::Result<()>) {
+        let Some(miners) = self.settings.miner_start.as_ref().filter(|_| submission.is_ok()) else { return };
+        // The first round saves the rows that were already finished, which need no miner.
+        let is_only_saved =
+            |item: &Item| self.pace.rounds == 1 && item.link.as_ref().is_some_and(AssetLink::is_done);
+        if self.items.iter().any(|item| item.state == State::Open && !is_only_saved(item)) {
+            miners.signal();
+        }
     }
 
     pub(super) fn expects_source_mesh(&self, waited: Duration) -> bool {

@@ -25,6 +25,7 @@ use super::source::{List, list_tag};
 use crate::api::batches::shorten_retries;
 use crate::api::error::CallError;
 use crate::api::{Api, OWN_CLOCK, warning};
+use crate::miner_start::MinerStart;
 use crate::saved::Saved;
 use crate::warnings::INPUT_IGNORED;
 use crate::wording::{counted, estimate_lines};
@@ -59,6 +60,8 @@ pub(crate) struct Settings {
     pub(crate) leaves_failures: bool,
     /// Locked while an object is downloaded and written, so that a caller with a deadline can let that finish.
     pub(crate) saving: Arc<Mutex<()>>,
+    /// Set if the network runs only as long as `make` commands use it.
+    pub(crate) miner_start: Option<MinerStart>,
 }
 
 pub(crate) struct ListRun<'a> {

@@ -169,7 +169,7 @@ impl ListRun<'_> {
             accepted += usize::from(self.items[place].state == State::Open);
         }
         if self.has_library() {
-            tell_accepted(accepted);
+            self.tell_accepted(accepted);
         }
         Ok(())
     }
@@ -234,10 +234,15 @@ impl ListRun<'_> {
         }
         Ok(())
     }
-}
 
-pub(super) fn tell_accepted(count: usize) {
-    if count > 0 {
-        eprintln!("submitted {}; the tasks continue if you stop this command", counted(count, "object"));
+    pub(super) fn tell_accepted(&self, count: usize) {
+        let after_stop = if self.settings.miner_start.is_some() {
+            "if you stop this command, the tasks wait for the next `sn17 make`"
+        } else {
+            "the tasks continue if you stop this command"
+        };
+        if count > 0 {
+            eprintln!("submitted {}; {after_stop}", counted(count, "object"));
+        }
     }
 }

@@ -11,6 +11,7 @@ use super::options::{self, Options};
 use crate::follow::Terms;
 use crate::login::AccessArgs;
 use crate::mesh::MeshArgs;
+use crate::miner_start::MinerStart;
 use crate::numbers;
 use crate::saved::{FORMATS, Saved};
 use crate::spz::Target;
@@ -168,6 +169,9 @@ pub struct MakeArgs {
     /// The folder in which an interrupted command records its task. Set only for a local network.
     #[arg(skip)]
     pub(super) markers: Option<PathBuf>,
+    /// Set only for a network that runs as long as `make` commands use it.
+    #[arg(skip)]
+    pub(super) miner_start: Option<MinerStart>,
 }
 
 impl MakeArgs {

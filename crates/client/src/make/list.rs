@@ -109,6 +109,7 @@ pub(super) fn run(args: &MakeArgs, list: List) -> anyhow::Result<()> {
         waits: args.terms().waits,
         takes_refused: args.refused,
         remakes_missing: args.remake_missing,
+        miner_start: args.miner_start.clone(),
         ..Settings::default()
     };
     runtime()?.block_on(async {

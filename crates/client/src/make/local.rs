@@ -7,6 +7,7 @@ use sn17_wire::v1::Generator;
 use super::MakeArgs;
 use crate::api::Api;
 use crate::login::{AccessArgs, DefaultNetwork};
+pub use crate::miner_start::MinerStart;
 
 /// Unfinished tasks are counted up to this number.
 pub const COUNTED_TASKS_MAX: usize = 100;
@@ -20,6 +21,8 @@ pub struct Connection {
     pub markers: PathBuf,
     /// The miners' names for the values of `--generator`.
     pub generators: Vec<String>,
+    /// Set if the network runs only as long as `make` commands use it.
+    pub miner_start: Option<MinerStart>,
 }
 
 impl MakeArgs {
@@ -48,6 +51,7 @@ impl MakeArgs {
         self.access = AccessArgs::direct(&connection.url, &connection.key);
         self.generators = connection.generators;
         self.markers = Some(connection.markers);
+        self.miner_start = connection.miner_start;
     }
 }
 

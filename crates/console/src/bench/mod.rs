@@ -21,14 +21,14 @@ use futures_util::future::select_ok;
 use sn17_app::Judge;
 use sn17_core::policy::Policy;
 use sn17_core::regime::Regime;
-use sn17_generator::{ConsentArgs, Generator, GeneratorArgs};
+use sn17_generator::{ConsentArgs, Generator, GeneratorArgs, stop_after_paid_responses};
 use sn17_input_file::policy_file;
 use sn17_jobs::{BuiltInJudge, DeviceArgs, ScoringProcess};
 use sn17_llm::JudgeArgs;
 use sn17_models::Choice;
 use sn17_outbound::address;
+use sn17_program::runtime;
 use sn17_program::terminal::{print, print_json};
-use sn17_program::{runtime, stop_signal};
 
 use crate::judge;
 use comparison::Comparison;
@@ -101,7 +101,7 @@ pub fn run(args: &BenchArgs) -> anyhow::Result<()> {
     runtime()?.block_on(async {
         tokio::select! {
             ended = bench(args) => ended,
-            told = stop_signal() => told.and(Err(anyhow::anyhow!("interrupted; run the command again to resume"))),
+            told = stop_after_paid_responses() => told.and(Err(anyhow::anyhow!("interrupted; run the command again to resume"))),
         }
     })
 }

@@ -13,6 +13,7 @@ use tokio::time::Instant;
 use super::journal::Journal;
 use super::progress::Progress;
 use crate::download::RETRY_SECS;
+use crate::exit_gate::{self, Permit};
 use crate::failure::{
     Diagnosis, StillRunning, Unreachable, earlier_lost_response, invalid_task, lost_response, not_started,
     withdrawn,
@@ -30,6 +31,8 @@ pub(crate) struct Attempt<'a, 'o> {
     pub(super) progress: Progress,
     /// The value of `--timeout`.
     pub(crate) timeout: Duration,
+    /// Held while the journal says that a paid request has no response yet.
+    pub(super) permit: Option<Permit<'static>>,
 }
 
 impl Attempt<'_, '_> {
@@ -123,8 +126,11 @@ impl Attempt<'_, '_> {
         self.order.warn(warning);
     }
 
-    pub(super) fn save(&self) {
+    pub(super) fn save(&mut self) {
         self.journal.inspect(|journal| journal.keep(&self.progress));
+        if self.progress.state != JobState::Starting {
+            self.permit = None;
+        }
     }
 
     /// Stores the file before anything parses it.
@@ -170,6 +176,7 @@ impl Attempt<'_, '_> {
         self.next(self.order.confirmed().await?)?;
         let journal = self.journal.expect("a job with a paid step has a journal");
         let before = self.progress.state;
+        self.permit = Some(exit_gate::permit().await);
         journal.start(&mut self.progress)?;
         // Giving up on this response loses the payment, so the request gets more time than any other.
         let sent = self.service.send(request.timeout((2 * self.timeout).max(POLL_TIMEOUT))).await;

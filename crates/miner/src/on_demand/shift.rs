@@ -23,6 +23,7 @@ use crate::setbacks::Setbacks;
 
 /// For a network that has stopped being on demand during a task.
 const HEARTBEAT_USUAL: Duration = Duration::from_secs(5);
+const FIRST_HEARTBEAT_RETRY: Duration = Duration::from_secs(1);
 
 /// One miner's work for one network.
 pub(crate) struct Shift<'a, N = Link> {
@@ -90,10 +91,7 @@ impl<N: Network> Shift<'_, N> {
     }
 
     pub(crate) fn task_ids(&self, own_ids: &BTreeSet<String>) -> Vec<TaskId> {
-        own_ids
-            .iter()
-            .filter_map(|id| id.strip_prefix(self.prefix)?.trim_end_matches('/').parse().ok())
-            .collect()
+        task_ids(self.prefix, own_ids)
     }
 
     pub(super) fn has_paid_job(&self, task: TaskId) -> bool {
@@ -142,6 +140,22 @@ impl<N: Network> Shift<'_, N> {
         }
     }
 
+    /// Only keeps the miner online until `start` is ready.
+    pub(crate) async fn stand_by(&self, start: impl Future<Output = ()>) {
+        let heartbeats = async {
+            let report = self.report_keeping(None);
+            while self.link.send_heartbeat(self.generator, &report).await.is_err() {
+                tokio::time::sleep(FIRST_HEARTBEAT_RETRY).await;
+            }
+            self.send_heartbeats(&report).await
+        };
+        tokio::select! {
+            biased;
+            () = start => {}
+            never = heartbeats => match never {},
+        }
+    }
+
     async fn send_heartbeats(&self, report: &Report) -> Infallible {
         while let Some(interval) = self.link.heartbeat_interval() {
             tokio::time::sleep(interval).await;
@@ -150,6 +164,11 @@ impl<N: Network> Shift<'_, N> {
         }
         std::future::pending().await
     }
+}
+
+/// The tasks that a generator knows by `own_ids`.
+pub(crate) fn task_ids(prefix: &str, own_ids: &BTreeSet<String>) -> Vec<TaskId> {
+    own_ids.iter().filter_map(|id| id.strip_prefix(prefix)?.trim_end_matches('/').parse().ok()).collect()
 }
 
 pub(super) fn assigned_task(pulled: &Pulled) -> Option<TaskId> {

@@ -109,7 +109,7 @@ async fn a_task_is_finished_before_a_validator_is_left() {
     let place = Place { attempts: Attempts::default(), turns: Arc::new(Semaphore::new(1)), left };
     let link = link(&validator);
     let generator = Generator::procedural(procedural::Quality::Intact, link.keypair.hotkey(), None);
-    mine_at(&place, &link, &generator, &options).await;
+    mine_at(&place, std::future::ready(()), &link, &generator, &options).await;
     let lines: Vec<String> = validator.asked().into_iter().map(|asked| asked.line).collect();
     assert_eq!(lines, ["GET /v1/rules", "POST /PullTask", "POST /SubmitResults"]);
 }

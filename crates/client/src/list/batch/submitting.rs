@@ -14,7 +14,6 @@ use crate::api::error::CallError;
 use crate::list::item::{Item, State};
 use crate::list::receipts::LastRun;
 use crate::list::run::ListRun;
-use crate::list::unbatched::tell_accepted;
 use crate::picture::frame_of;
 
 /// Maximum size of the images in one request. Lambda accepts 6 MB. A larger image is sent alone.
@@ -54,7 +53,7 @@ impl ListRun<'_> {
         let to_make = self.places(&State::ToMake);
         let outcome = Box::pin(self.send_all()).await;
         let is_accepted = |place: &&usize| self.items[**place].state == State::Open;
-        tell_accepted(to_make.iter().filter(is_accepted).count());
+        self.tell_accepted(to_make.iter().filter(is_accepted).count());
         outcome
     }
 

@@ -1,0 +1,96 @@
+//! Keeps a process from exiting during a paid request (OD-6). Without the response, the job could not be resumed.
+
+use std::sync::LazyLock;
+
+use sn17_program::stop_signal;
+use tokio::sync::watch;
+
+/// An exit ends every generator of the process, so they all share one gate.
+static GATE: LazyLock<Gate> = LazyLock::new(Gate::default);
+
+#[derive(Debug, Default)]
+struct Gate(watch::Sender<State>);
+
+#[derive(Debug, Default)]
+struct State {
+    is_closed: bool,
+    permits: usize,
+}
+
+/// Lasts from before a paid request is sent until its response is in the journal.
+#[derive(Debug)]
+pub(crate) struct Permit<'a>(&'a Gate);
+
+/// Never returns once the process is exiting.
+pub(crate) async fn permit() -> Permit<'static> {
+    GATE.enter().await
+}
+
+/// Call this before the process exits, while its miners are still being polled. Allows no further paid request, and waits for
+/// the responses to those that are in flight. Each request has a timeout, and another stop signal ends the wait sooner.
+pub async fn wait_for_paid_responses() {
+    if !GATE.close() {
+        return;
+    }
+    let signal = stop_signal();
+    eprintln!(
+        "waiting for the response to a paid request, so that its job can be resumed; press Ctrl-C to stop now and lose the job"
+    );
+    tokio::select! {
+        () = GATE.emptied() => {}
+        Ok(()) = signal => {}
+    }
+}
+
+/// Like [`stop_signal`], for a command that races its generators against the signal.
+pub async fn stop_after_paid_responses() -> anyhow::Result<()> {
+    let told = stop_signal().await;
+    wait_for_paid_responses().await;
+    told
+}
+
+impl Gate {
+    async fn enter(&self) -> Permit<'_> {
+        let has_entered = self.0.send_if_modified(|state| {
+            state.permits += usize::from(!state.is_closed);
+            !state.is_closed
+        });
+        if has_entered { Permit(self) } else { std::future::pending().await }
+    }
+
+    /// Returns whether a request is in flight.
+    fn close(&self) -> bool {
+        self.0.send_modify(|state| state.is_closed = true);
+        self.0.borrow().permits > 0
+    }
+
+    async fn emptied(&self) {
+        // The gate itself is the sender, so the channel cannot close.
+        let _ = self.0.subscribe().wait_for(|state| state.permits == 0).await;
+    }
+}
+
+impl Drop for Permit<'_> {
+    fn drop(&mut self) {
+        self.0.0.send_modify(|state| state.permits -= 1);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt as _;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_closed_gate_admits_no_request_and_waits_for_every_earlier_request() {
+        let gate = Gate::default();
+        let (first, second) = (gate.enter().await, gate.enter().await);
+        assert!(gate.close());
+        assert!(gate.enter().now_or_never().is_none());
+        drop(first);
+        assert!(gate.emptied().now_or_never().is_none());
+        drop(second);
+        assert!(gate.emptied().now_or_never().is_some() && !gate.close());
+    }
+}
