@@ -11,6 +11,7 @@ use crate::{TaskId, UnixMs};
 
 pub use crate::policy::incentives::{IncentiveRules, IncentivesSection};
 pub use crate::pull::owners::Owners;
+pub use crate::state::in_library::derived_seed;
 
 /// The options of [`crate::pull::decide`].
 #[derive(Clone, Copy, Debug)]

@@ -5,7 +5,7 @@
 
 mod duels;
 mod extras;
-mod in_library;
+pub(crate) mod in_library;
 mod leaderboard;
 mod lending;
 mod models;

@@ -236,6 +236,9 @@ impl External {
         // The seed is part of a job's name, and a network may derive another seed after an upgrade.
         let started = self.jobs().find_map(|job| job.as_started(task));
         let task = started.as_ref().unwrap_or(task);
+        if let Some(request) = &order.request {
+            Box::pin(self.take_over_paid_job(task, request)).await;
+        }
         let mut made = self.make_once(task, order).await;
         let retries_end = parks_at.min(tokio::time::Instant::now() + PAID_RETRIES_WITHIN);
         for secs in PAID_RETRY_SECS {
@@ -249,6 +252,19 @@ impl External {
             made = self.make_once(task, order).await;
         }
         made
+    }
+
+    /// The object's job comes first, because a task that has such a job needs no image.
+    async fn take_over_paid_job(&self, task: &ProtocolTask, request: &str) {
+        let jobs: Vec<&Job> = self.jobs().collect();
+        for job in jobs {
+            if !job.has_live_job(task) {
+                job.take_over(task, request).await;
+            }
+            if job.has_live_job(task) {
+                return;
+            }
+        }
     }
 
     async fn make_once(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Option<Made>> {
@@ -302,7 +318,8 @@ impl External {
         }
         // No picture is paid for that the generator's own limit would leave unused.
         let own_job = self.adapter.job();
-        if !server.is_paid() && own_job.is_some_and(|job| job.has_sent_images(&task.id)) {
+        let has_paid_image = server.is_paid() && server.has_open_task(&task.id);
+        if !has_paid_image && own_job.is_some_and(|job| job.has_sent_images(&task.id)) {
             let task = ProtocolTask { kind: PromptKind::Image, prompt: String::new(), ..task.clone() };
             return self.generate(&task, order).await;
         }

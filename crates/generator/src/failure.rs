@@ -34,6 +34,8 @@ pub(crate) struct Unreachable(pub(crate) String);
 pub struct StillRunning {
     /// The time since the job was paid for.
     pub age: Duration,
+    /// Whether the job has ended, and its file is being [downloaded](crate::Order::downloads_in_background).
+    pub is_downloading: bool,
 }
 
 /// A classified error of a generator.
@@ -45,8 +47,8 @@ pub struct Diagnosis {
     pub category: Category,
     /// Whether an immediate retry would fail in the same way, or pay twice. A miner in a competition then skips the task.
     pub is_permanent: bool,
-    /// Whether the status was 429, with which services reject too many jobs as well as too many requests.
-    is_too_many: bool,
+    /// The status of the response that has failed.
+    pub(crate) status: Option<StatusCode>,
 }
 
 impl Diagnosis {
@@ -74,7 +76,8 @@ impl Diagnosis {
 
     /// Whether the service asks for fewer jobs or requests. Some services also report an empty account with status 429.
     pub fn is_throttled(&self) -> bool {
-        self.is_too_many && self.category == Category::Busy
+        // Services reject too many jobs with this status, as well as too many requests.
+        self.status == Some(StatusCode::TOO_MANY_REQUESTS) && self.category == Category::Busy
     }
 
     pub(crate) fn new(message: impl fmt::Display) -> Self {
@@ -83,13 +86,7 @@ impl Diagnosis {
 
     pub(crate) fn of_status(status: StatusCode, message: String) -> Self {
         let (failure, category) = classify_status(status.as_u16());
-        Self {
-            message,
-            failure,
-            category,
-            is_permanent: false,
-            is_too_many: status == StatusCode::TOO_MANY_REQUESTS,
-        }
+        Self { message, failure, category, is_permanent: false, status: Some(status) }
     }
 
     pub(crate) fn with(self, failure: Failure) -> Self {
@@ -139,6 +136,11 @@ pub(crate) fn lost_response(cause: impl fmt::Display) -> anyhow::Error {
 
 pub(crate) fn earlier_lost_response() -> anyhow::Error {
     lost_response("an earlier attempt was interrupted")
+}
+
+pub(crate) fn job_gone(cause: impl fmt::Display) -> anyhow::Error {
+    let message = format!("the service no longer has the paid job: {cause:#}");
+    Diagnosis::new(message).with(Failure::JobGone).permanent().into()
 }
 
 pub(crate) fn unusable_file(message: String) -> anyhow::Error {

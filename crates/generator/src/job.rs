@@ -3,11 +3,14 @@
 mod attempt;
 mod calls;
 mod cancellation;
+mod doubts;
+mod downloads;
 mod handover;
 mod journal;
 mod probe;
 mod progress;
 mod run;
+mod written_off;
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -34,6 +37,7 @@ use crate::prompt::short_hash;
 use crate::service::{POLL_TIMEOUT, Service, host_of};
 use crate::storage::StateFolder;
 use attempt::paid_calls;
+use downloads::Downloads;
 use journal::{Entry, Journal};
 use progress::Progress;
 use run::{Run, check_reply};
@@ -58,6 +62,7 @@ pub(crate) struct Job {
     /// The paid calls of the preset's `text_to_image` steps, which count against this job's daily limit.
     text_to_image_calls: u32,
     journal: Option<Journal>,
+    downloads: Downloads,
     timeout: Duration,
     /// Whether its files are only the input of another generator, and so worthless without their tasks.
     pub(crate) is_intermediate: bool,
@@ -144,6 +149,7 @@ impl Job {
             parameters: Parameters::default(),
             text_to_image_calls: 0,
             journal,
+            downloads: Downloads::default(),
             timeout: options.timeout,
             is_intermediate: false,
             workflow_hash: None,
@@ -226,7 +232,7 @@ impl Job {
     /// The time since the task's last paid request, also if its job has failed since.
     pub(crate) fn age(&self, task_id: &str) -> Option<Duration> {
         let mut jobs = self.journal.iter().flat_map(Journal::entries).map(|entry| entry.job);
-        jobs.find(|job| job.task == task_id)?.paid_at?.elapsed().ok()
+        jobs.find(|job| job.task == task_id)?.age()
     }
 
     pub(crate) fn has_open_task(&self, prefix: &str) -> bool {
@@ -313,7 +319,7 @@ impl Job {
     /// Goes on with the job for this task and seed if there is one, and starts one otherwise.
     pub(crate) async fn generate(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Vec<u8>> {
         let attempt = self.begin(task, order)?;
-        let finished = async { Run::new(attempt, &self.constants, &self.parameters, task)?.finish().await };
+        let finished = async { Run::new(attempt, self, task)?.finish().await };
         finished.await.inspect_err(|error| self.note_failure(task, error))
     }
 
@@ -396,6 +402,7 @@ impl Job {
     pub(crate) fn accept_file(&self, task: &ProtocolTask) {
         let Some((journal, job)) = self.stored(task) else { return };
         journal.note_delivery(&job);
+        journal.forget_written_off(&job);
         for path in job.bad_files {
             // The operator may have removed the copy already.
             journal.folder.storage.remove(&path);
@@ -472,6 +479,7 @@ impl Job {
             if is_abandoned && !self.is_intermediate && matches!(journal.rescue_result(&job), Some(Err(_))) {
                 continue;
             }
+            self.downloads.abort(&job.task);
             let request = job.cancel.clone().filter(|_| !is_abandoned && job.state != JobState::Fetched);
             if is_first_try && (request.is_some() || job.reserved.count > 0) {
                 journal.cancel(&mut job);

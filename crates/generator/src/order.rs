@@ -5,19 +5,20 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
+use serde_json::json;
 use sn17_core::on_demand::paid_job::Demand;
 use sn17_core::policy::TaskRules;
 use sn17_domain::model::task::inputs::{OptionValues, View};
 use sn17_picture::{Frame, Picture};
 use sn17_teams::decisions::warnings::SEED_IGNORED;
 use sn17_teams::model::category::Category;
-use sn17_wire::synapse::ProtocolTask;
+use sn17_wire::synapse::{PromptKind, ProtocolTask};
 use sn17_wire::v1::Warning;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
 use crate::failure::{not_started, withdrawn};
-use crate::prompt::{decode_picture, png_or_jpeg};
+use crate::prompt::{decode_picture, png_or_jpeg, short_hash};
 
 /// Enough to decode an image of 4096 by 4096 pixels.
 const IMAGE_MEMORY_BYTES: u64 = 256 << 20;
@@ -55,6 +56,10 @@ pub struct Order<'a> {
     /// Set on a host that pays for waiting. The attempt never sleeps: it ends with [`StillRunning`](crate::StillRunning) or
     /// with the first error, and the caller schedules the next attempt.
     pub is_stepwise: bool,
+    /// Whether a stepwise attempt leaves a slow download running, and ends with [`StillRunning`](crate::StillRunning).
+    pub downloads_in_background: bool,
+    /// The task's [`request_hash`]. Without it, no job is taken over from an earlier task, or left to a later task.
+    pub request: Option<String>,
     /// The `Retry-After` of the response that has ended a stepwise attempt.
     pub retry_after: Mutex<Duration>,
     pub warnings: Mutex<Vec<Warning>>,
@@ -110,6 +115,15 @@ impl Order<'_> {
             done = work => done,
         }
     }
+}
+
+/// Equal for the tasks of one `miner` that ask for the same object, such as a task and its retry.
+pub fn request_hash(miner: &str, task: &ProtocolTask, chosen_seed: Option<u32>, inputs: &Inputs) -> String {
+    let views = Vec::from_iter(inputs.views.iter().map(|(view, image)| (view.name(), short_hash(image))));
+    let is_text = task.kind == PromptKind::Text;
+    short_hash(
+        json!([miner, is_text, short_hash(&task.prompt), chosen_seed, views, inputs.options]).to_string(),
+    )
 }
 
 pub(crate) fn seed_ignored() -> Warning {

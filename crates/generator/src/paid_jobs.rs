@@ -92,6 +92,22 @@ impl Generator {
         Probe::default()
     }
 
+    /// The IDs, beginning with `prefix`, of the tasks whose files are being [downloaded](crate::Order::downloads_in_background).
+    pub fn downloading_tasks(&self, prefix: &str) -> BTreeSet<String> {
+        self.jobs()
+            .into_iter()
+            .flat_map(Job::downloading_tasks)
+            .filter(|task| task.starts_with(prefix))
+            .collect()
+    }
+
+    /// Waits for the downloads, and writes their files and errors to the journal, where another process finds them.
+    pub async fn store_downloads(&self) {
+        for job in self.jobs() {
+            job.store_downloads().await;
+        }
+    }
+
     /// The number of paid jobs that have failed since the last usable file, also before a restart.
     pub fn failures_in_a_row(&self) -> u32 {
         self.jobs().into_iter().map(Job::failures_in_a_row).max().unwrap_or(0)

@@ -43,6 +43,7 @@ pub(crate) struct Preset {
     pub(crate) task_refusals: Vec<String>,
     /// The responses with which the service blames a task's input. Unlike `task_refusals`, they say where the code is.
     pub(crate) input_errors: Vec<Condition>,
+    pub(crate) job_gone: JobGone,
     /// The largest seed that the service takes.
     pub(crate) seed_max: Option<u32>,
     pub(crate) views: Vec<View>,
@@ -156,6 +157,14 @@ pub(crate) struct JobError {
     pub(crate) field: String,
 }
 
+/// How a service responds to a request for a job that it has deleted.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct JobGone {
+    pub(crate) statuses: Vec<u16>,
+    pub(crate) when: Vec<Condition>,
+}
+
 /// One function of a Gradio app.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -239,9 +248,15 @@ impl Preset {
             })?;
         }
         self.validate_text_to_image()?;
-        // An empty condition is always true, and would blame every failure on its task.
-        ensure!(!self.input_errors.iter().any(Condition::is_empty), "`input_errors` has an empty condition");
-        check_pointers(self.input_errors.iter().flat_map(|condition| condition.0.keys()))?;
+        for (field, conditions) in [("input_errors", &self.input_errors), ("job_gone", &self.job_gone.when)] {
+            // An empty condition is always true, and would end every task.
+            ensure!(!conditions.iter().any(Condition::is_empty), "`{field}` has an empty condition");
+            check_pointers(conditions.iter().flat_map(|condition| condition.0.keys()))?;
+        }
+        ensure!(
+            self.job_gone.statuses.iter().all(|status| (400..500).contains(status)),
+            "the `statuses` of `job_gone` must be from 400 to 499"
+        );
         check_pointers(&self.errors)
     }
 

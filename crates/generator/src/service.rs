@@ -11,7 +11,7 @@ use reqwest::{Client, ClientBuilder, RequestBuilder, Response, StatusCode, Url, 
 use serde_json::Value;
 use sn17_outbound::address;
 use sn17_program::proxy::{self, Proxy};
-use sn17_teams::decisions::failure::Failure;
+use sn17_teams::decisions::failure::{Absence, Failure};
 use sn17_teams::model::category::Category;
 
 use crate::answer::shown;
@@ -19,7 +19,7 @@ use crate::failure::{Diagnosis, Unreachable, permanent};
 use crate::formats::ANSWER_BYTES_MAX;
 use crate::key::{ApiKey, Environment};
 use crate::placeholders::plain;
-use crate::preset::{Condition, Preset, Request};
+use crate::preset::{Condition, JobGone, Preset, Request};
 use crate::prompt::{extension_of, short_hash};
 use crate::retirement::is_retirement;
 
@@ -47,6 +47,7 @@ pub(crate) struct Service {
     errors: Vec<String>,
     task_refusals: Vec<String>,
     input_errors: Vec<Condition>,
+    job_gone: JobGone,
     /// Those of a login. Like the key, they go only to the base's origin.
     cookies: Arc<Mutex<Option<HeaderValue>>>,
 }
@@ -109,6 +110,7 @@ impl Service {
             errors: preset.errors.clone(),
             task_refusals: preset.task_refusals.clone(),
             input_errors: preset.input_errors.clone(),
+            job_gone: preset.job_gone.clone(),
             cookies: Arc::default(),
         })
     }
@@ -258,6 +260,22 @@ impl Service {
             Diagnosis::new(format!("the preset's route or model is retired: {} {words}", self.name));
         is_retirement(reply.status.as_u16(), &reply.json, &message, prompt)
             .then(|| retired.with(Failure::Unavailable).in_category(Category::Retired).permanent().into())
+    }
+
+    /// The sign, if any, in the response to a request for a job that the service no longer has that job.
+    pub(crate) fn absence(&self, reply: &Reply) -> Option<Absence> {
+        let status = reply.status.as_u16();
+        let is_from_service = !reply.json.is_null();
+        if is_from_service
+            && self.job_gone.when.iter().any(|condition| condition.unmet(&reply.json).is_none())
+        {
+            return Some(Absence::Stated);
+        }
+        let is_declared = self.job_gone.statuses.contains(&status);
+        if is_from_service && is_declared {
+            return Some(Absence::DeclaredStatus);
+        }
+        (is_declared || matches!(status, 404 | 410)).then_some(Absence::NotFound)
     }
 
     /// A permanent failure; `words` follow the service's name.

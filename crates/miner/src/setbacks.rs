@@ -52,7 +52,7 @@ impl Setbacks {
     pub(crate) fn note(&mut self, task: TaskId, failure: Failure, pause: Pause) -> Backoff {
         let age = self.since.get_or_insert_with(Moment::now).elapsed();
         let backoff = self.streak.record(task, failure, age);
-        if let Failure::JobFailed { .. } = failure {
+        if let Failure::JobFailed { .. } | Failure::JobGone = failure {
             self.last_paid_failure = Some(Moment::now());
             self.last_failed_job = self.last_paid_failure;
         }

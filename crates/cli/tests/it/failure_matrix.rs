@@ -19,6 +19,7 @@ mod function_scenarios;
 mod network;
 mod outage;
 mod quirks;
+mod resuming_scenarios;
 mod rig;
 mod runner;
 mod scenarios;
@@ -54,6 +55,7 @@ fn selected_cases() -> Vec<Case> {
     for host in [Host::Function, Host::Miner] {
         let sample = |seed| table::sample(host, seed);
         let rows = if is_sampled { seeds().flat_map(sample).collect() } else { table::rows(host) };
+        cases.extend(resuming_scenarios::all(host));
         cases.extend(scenarios::all(host));
         cases.extend(concurrency_scenarios::all(host));
         cases.extend(rows.into_iter().map(table::Row::into_case));

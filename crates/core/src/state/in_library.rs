@@ -46,7 +46,7 @@ impl Task {
 }
 
 /// It has 31 bits, which every service takes. Stored objects name their seeds by this function, so it must never change.
-fn derived_seed(id: TaskId, hotkey: &Hotkey) -> u32 {
+pub fn derived_seed(id: TaskId, hotkey: &Hotkey) -> u32 {
     let bytes = id.0.to_le_bytes().into_iter().chain(hotkey.0);
     let hash = bytes.fold(0, |hash, byte| mix(hash ^ u64::from(byte)));
     (hash >> 33) as u32

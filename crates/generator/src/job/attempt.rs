@@ -112,6 +112,7 @@ impl Attempt<'_, '_> {
     pub(crate) fn advance(&mut self, saved: Values) {
         self.progress.saved.0.extend(saved.0);
         self.progress.step += 1;
+        self.progress.missing = None;
         if self.steps[..self.progress.step].iter().any(|step| step.paid || step.cancel.is_some()) {
             self.progress.state = JobState::Running;
             self.save();
@@ -153,8 +154,7 @@ impl Attempt<'_, '_> {
     pub(super) fn is_out_of_time(&self) -> bool {
         let Some(parks_at) = self.order.parks_at.filter(|_| paid_calls(self.steps) > 0) else { return false };
         // A restart of the miner does not give a slow job its whole time again.
-        let age = self.progress.paid_at.and_then(|paid_at| paid_at.elapsed().ok());
-        Instant::now() >= parks_at || age >= Some(self.timeout)
+        Instant::now() >= parks_at || self.progress.age() >= Some(self.timeout)
     }
 
     /// Fails if the attempt should stop waiting for a job that is still running.
@@ -166,16 +166,15 @@ impl Attempt<'_, '_> {
         Err(Diagnosis::new(message).in_category(Category::Timeout).into())
     }
 
-    pub(super) fn still_running(&self) -> anyhow::Error {
-        let age = self.progress.paid_at.and_then(|paid_at| paid_at.elapsed().ok());
-        StillRunning { age: age.unwrap_or_default() }.into()
+    pub(super) fn still_running(&self) -> StillRunning {
+        StillRunning { age: self.progress.age().unwrap_or_default(), is_downloading: false }
     }
 
     /// Sends the current step's paid request, which counts unless it has certainly started nothing.
     pub(crate) async fn pay(&mut self, request: RequestBuilder) -> anyhow::Result<Reply> {
         self.next(self.order.confirmed().await?)?;
         let journal = self.journal.expect("a job with a paid step has a journal");
-        let before = self.progress.state;
+        let before = (self.progress.state, self.progress.paid_at);
         self.permit = Some(exit_gate::permit().await);
         journal.start(&mut self.progress)?;
         // Giving up on this response loses the payment, so the request gets more time than any other.
@@ -189,7 +188,7 @@ impl Attempt<'_, '_> {
             self.service.check_status(&reply).map_err(lost_response)?;
             return Ok(reply);
         }
-        self.progress.state = before;
+        (self.progress.state, self.progress.paid_at) = before;
         self.progress.reserved.count += 1;
         self.progress.sent -= 1;
         self.save();
@@ -232,6 +231,7 @@ impl Attempt<'_, '_> {
         job.step = if has_earlier_stage { last_paid } else { 0 };
         job.last_failure = Some((SystemTime::now(), format!("{error:#}")));
         job.result_rejections = 0;
+        job.missing = None;
         job.cancel = None;
         self.save();
         if has_evidence {

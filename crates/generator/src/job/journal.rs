@@ -313,7 +313,7 @@ impl Journal {
     }
 
     /// A damaged file is an error: taking it for a missing one could pay again.
-    fn read<T: DeserializeOwned>(&self, file: &Path) -> anyhow::Result<Option<T>> {
+    pub(super) fn read<T: DeserializeOwned>(&self, file: &Path) -> anyhow::Result<Option<T>> {
         match self.folder.storage.read(file) {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
             bytes => bytes.and_then(|bytes| Ok(Some(serde_json::from_slice(&bytes)?))).with_context(|| {

@@ -28,9 +28,11 @@ impl Job {
     pub(crate) async fn probe(&self, task_id: &str) -> Option<Probe> {
         let mut jobs = self.journal.as_ref()?.entries().into_iter().map(|entry| entry.job);
         let job = jobs.find(|job| job.task == task_id && job.state == JobState::Running)?;
-        let age = job.paid_at?.elapsed().ok().filter(|age| *age < self.timeout)?;
+        let age = job.age().filter(|age| *age < self.timeout)?;
         let step = self.next_step(&job).filter(|step| step.repeat_while.is_some())?;
-        let Some(reply) = self.send_poll(step, &job).await else { return Some(Probe::default()) };
+        let Some(reply) = self.send_poll(step, &job, PROBE_TIMEOUT).await else {
+            return Some(Probe::default());
+        };
         let is_still_running = reply.status.is_success() && is_running(step, &reply);
         Some(Probe { running_for: is_still_running.then_some(age), retry_after: reply.retry_after })
     }
@@ -49,7 +51,7 @@ impl Job {
     }
 
     /// `None` for a ComfyUI workflow, and for a job of a release that did not record its pipeline.
-    fn steps_of(&self, job: &Progress) -> Option<&[Step]> {
+    pub(super) fn steps_of(&self, job: &Progress) -> Option<&[Step]> {
         match job.pipeline.as_str() {
             "text" => Some(&self.steps.text),
             "views" if !self.steps.views.is_empty() => Some(&self.steps.views),
@@ -62,13 +64,13 @@ impl Job {
         Values(self.constants.0.clone().into_iter().chain(job.saved.0.clone()).collect())
     }
 
-    async fn send_poll(&self, step: &Step, job: &Progress) -> Option<Reply> {
+    pub(super) async fn send_poll(&self, step: &Step, job: &Progress, timeout: Duration) -> Option<Reply> {
         let values = Some(self.values_of(job)).filter(|values| can_fill(step, values))?;
         let mut request = self.service.request(&filled(&step.request, &values)).ok()?;
         if let Some(body) = &step.json {
             request = request.json(&values.fill(body));
         }
-        self.service.send(request.timeout(PROBE_TIMEOUT)).await.ok()
+        self.service.send(request.timeout(timeout)).await.ok()
     }
 }
 

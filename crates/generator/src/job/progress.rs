@@ -2,14 +2,16 @@
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
 use sn17_core::on_demand::paid_job::JobState;
+use sn17_teams::decisions::failure::Absence;
 use sn17_wire::synapse::ProtocolTask;
 use sn17_wire::v1::Warning;
 
 use super::calls::Calls;
+use super::downloads::FailedDownload;
 use crate::placeholders::Values;
 use crate::preset::Request;
 
@@ -49,6 +51,12 @@ pub(super) struct Progress {
     /// When the first of those responses arrived.
     #[serde(default)]
     pub(super) rejected_since: Option<SystemTime>,
+    /// The latest signs in a row that the service no longer has the job.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) missing: Option<Missing>,
+    /// The error of a download that has ended after its attempt, for the next attempt.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) failed_download: Option<FailedDownload>,
     /// The number of downloads that could not be parsed.
     #[serde(default)]
     pub(super) bad_downloads: u32,
@@ -65,6 +73,13 @@ pub(super) struct Progress {
     pub(super) is_sent: bool,
     #[serde(default, skip_serializing)]
     pub(super) is_released: bool,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
+pub(super) struct Missing {
+    pub(super) absence: Absence,
+    pub(super) since: SystemTime,
+    pub(super) count: u32,
 }
 
 const fn running() -> JobState {
@@ -93,6 +108,16 @@ impl Progress {
     /// A task that waits in the queue after a failed job holds none of the day's calls.
     pub(super) fn needs_reservation(&self) -> bool {
         self.state == JobState::Reserved && self.reserved.count == 0
+    }
+
+    /// The time since the last paid request.
+    pub(super) fn age(&self) -> Option<Duration> {
+        self.paid_at?.elapsed().ok()
+    }
+
+    /// Whether the task's last paid job has failed, and no other job has been bought since.
+    pub(super) fn awaits_retry(&self) -> bool {
+        self.last_failure.as_ref().is_some_and(|(failed_at, _)| Some(*failed_at) >= self.paid_at)
     }
 
     /// Whether the service has been asked for anything that its task still waits for.

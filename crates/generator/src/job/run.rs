@@ -1,7 +1,7 @@
 //! One job, from its first request or from where it was interrupted, to its file.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use anyhow::{Context as _, anyhow};
 use base64::Engine as _;
@@ -10,15 +10,16 @@ use reqwest::{Method, RequestBuilder, StatusCode};
 use serde_json::Value;
 use sn17_core::on_demand::paid_job::{Action, JobState};
 use sn17_domain::model::task::inputs::View;
-use sn17_teams::decisions::failure::{BAD_DOWNLOADS_MAX, Failure, is_failed_status, is_result_error_final};
+use sn17_teams::decisions::failure::{BAD_DOWNLOADS_MAX, Failure, LONG_OUTAGE, is_failed_status};
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 use tokio::time::Instant;
 
+use super::Job;
 use super::attempt::Attempt;
+use super::downloads::{Downloaded, Downloads};
 use crate::backoff::Backoff;
-use crate::failure::{Diagnosis, invalid_task, is_permanent, lost_response, unusable_file};
+use crate::failure::{Diagnosis, StillRunning, invalid_task, is_permanent, lost_response, unusable_file};
 use crate::order::{option_ignored, seed_ignored};
-use crate::parameters::Parameters;
 use crate::placeholders::{Values, descendants, names_in, plain};
 use crate::preset::{Request, Step};
 use crate::prompt::extension_of;
@@ -34,18 +35,15 @@ const BUSY_TRIES: u32 = 10;
 
 pub(super) struct Run<'a, 'o> {
     service: &'a Service,
+    downloads: &'a Downloads,
     attempt: Attempt<'a, 'o>,
     values: Values,
     images: BTreeMap<View, Vec<u8>>,
 }
 
 impl<'a, 'o> Run<'a, 'o> {
-    pub(super) fn new(
-        attempt: Attempt<'a, 'o>,
-        constants: &Values,
-        parameters: &Parameters,
-        task: &ProtocolTask,
-    ) -> anyhow::Result<Self> {
+    pub(super) fn new(attempt: Attempt<'a, 'o>, job: &'a Job, task: &ProtocolTask) -> anyhow::Result<Self> {
+        let Job { constants, parameters, downloads, .. } = job;
         let inputs = &attempt.order.inputs;
         let mut values = parameters.values(task, &inputs.options);
         let mut images = BTreeMap::new();
@@ -57,12 +55,15 @@ impl<'a, 'o> Run<'a, 'o> {
             values.set("image_base64", BASE64_STANDARD.encode(&images[&View::Front]));
         }
         values.0.extend(constants.0.clone().into_iter().chain(attempt.saved().0.clone()));
-        Ok(Self { service: attempt.service, attempt, values, images })
+        Ok(Self { service: attempt.service, downloads, attempt, values, images })
     }
 
     pub(super) async fn finish(mut self) -> anyhow::Result<Vec<u8>> {
         if let Some(file) = self.attempt.stored_result()? {
             return Ok(file);
+        }
+        if let Some(downloaded) = self.earlier_download().await {
+            return self.file_of(downloaded).inspect(|file| self.attempt.store_result(file));
         }
         if self.attempt.progress.step > 0 {
             tracing::info!("resuming a job of {}", self.service.name);
@@ -72,8 +73,8 @@ impl<'a, 'o> Run<'a, 'o> {
             let saved = if self.is_needless(step) { Values::default() } else { self.run_step(step).await? };
             self.attempt.advance(saved);
         }
-        let file = match &self.attempt.progress.file_url {
-            Some(url) => self.fetch(url).await?,
+        let file = match self.attempt.progress.file_url.clone() {
+            Some(url) => self.fetch(&url).await?,
             None => self.run_last_step(last).await?,
         };
         self.attempt.store_result(&file);
@@ -143,16 +144,15 @@ impl<'a, 'o> Run<'a, 'o> {
         let error = self.classify(step, reply, error);
         let may_hold_file = Diagnosis::of(&error).failure == Failure::LostResponse && !reply.json.is_null();
         if may_hold_file || self.keeps_listing_other_files(reply) {
-            self.keep_response(reply, &error)
-        } else {
-            error
+            return self.keep_response(reply, &error);
         }
+        let is_unexplained = Diagnosis::of(&error).failure == Failure::Uncertain && !has_url(reply);
+        if is_unexplained { self.attempt.file_is_missing(error) } else { error }
     }
 
     /// Whether a finished job has repeatedly returned URLs, but none where the preset expects the file.
     fn keeps_listing_other_files(&mut self, reply: &Reply) -> bool {
-        let has_url = descendants(&reply.json).into_iter().filter_map(Value::as_str).any(download::is_link);
-        if !has_url || !self.attempt.can_park() || self.service.stated_error(&reply.json).is_some() {
+        if !has_url(reply) || !self.attempt.can_park() || self.service.stated_error(&reply.json).is_some() {
             return false;
         }
         self.attempt.progress.bad_downloads += 1;
@@ -160,9 +160,34 @@ impl<'a, 'o> Run<'a, 'o> {
         self.attempt.progress.bad_downloads >= BAD_DOWNLOADS_MAX
     }
 
-    async fn fetch(&self, found: &str) -> anyhow::Result<Vec<u8>> {
-        let file = download::fetch(self.service, found, self.attempt.download_retry_secs());
-        self.attempt.order.unless_gone(file).await
+    async fn fetch(&mut self, found: &str) -> anyhow::Result<Vec<u8>> {
+        let attempt = &self.attempt;
+        let downloaded =
+            if attempt.order.downloads_in_background && attempt.can_park() && download::is_link(found) {
+                self.downloads.start(&attempt.progress.task, self.service, found).await
+            } else {
+                let file = download::fetch(self.service, found, attempt.download_retry_secs());
+                Downloaded::Ended(attempt.order.unless_gone(file).await)
+            };
+        self.file_of(downloaded)
+    }
+
+    /// The download that an earlier attempt has left running.
+    async fn earlier_download(&mut self) -> Option<Downloaded> {
+        let Some(failure) = self.attempt.progress.failed_download.take() else {
+            return self.downloads.take(&self.attempt.progress.task).await;
+        };
+        self.attempt.save();
+        Some(Downloaded::Ended(Err(failure.into_error())))
+    }
+
+    fn file_of(&mut self, downloaded: Downloaded) -> anyhow::Result<Vec<u8>> {
+        match downloaded {
+            Downloaded::NotYet => {
+                Err(StillRunning { is_downloading: true, ..self.attempt.still_running() }.into())
+            }
+            Downloaded::Ended(ended) => ended.map_err(|error| self.attempt.download_failed(error)),
+        }
     }
 
     /// Keeps a paid response in which no file was found, so that the operator can recover the file.
@@ -183,6 +208,7 @@ impl<'a, 'o> Run<'a, 'o> {
             } else {
                 self.send(step, body.as_ref()).await?
             };
+            self.attempt.check_presence(&reply)?;
             let Err(error) = check_reply(self.service, step, &reply) else { return Ok(reply) };
             if reply.is_about_account() {
                 return Err(error.context("the account cannot be used"));
@@ -238,6 +264,12 @@ impl<'a, 'o> Run<'a, 'o> {
         if is_starting {
             return self.attempt.unexpected_response(reply, error);
         }
+        if self.attempt.can_park() && is_job_error(step, reply) && reply.status.is_server_error() {
+            let minutes = LONG_OUTAGE.as_secs() / 60;
+            return error.context(format!(
+                "this may be an outage, so the job counts as failed only after {minutes} minutes"
+            ));
+        }
         if self.attempt.can_park() && has_job_status(step, reply) && step.expect.unmet(&reply.json).is_some()
         {
             return anyhow!(
@@ -250,16 +282,7 @@ impl<'a, 'o> Run<'a, 'o> {
     fn keeps_rejecting_result(&mut self, step: &Step, reply: &Reply) -> bool {
         let is_result_request = is_poll(step) && step.repeat_while.is_none() && self.attempt.can_park();
         let is_rejection = reply.status == StatusCode::UNPROCESSABLE_ENTITY || is_job_error(step, reply);
-        if !is_result_request || !is_rejection {
-            return false;
-        }
-        let job = &mut self.attempt.progress;
-        let since = job.rejected_since.filter(|_| job.result_rejections > 0).unwrap_or_else(SystemTime::now);
-        job.rejected_since = Some(since);
-        job.result_rejections += 1;
-        self.attempt.save();
-        let lasted = since.elapsed().unwrap_or_default();
-        is_result_error_final(self.attempt.progress.result_rejections, lasted, reply.status.is_server_error())
+        is_result_request && is_rejection && self.attempt.has_failed_after(reply)
     }
 
     fn request(&self, step: &Step, body: Option<&Value>) -> anyhow::Result<RequestBuilder> {
@@ -293,7 +316,7 @@ impl<'a, 'o> Run<'a, 'o> {
     }
 
     /// Repeats a request that starts nothing while the job runs, and when its answer is lost.
-    async fn poll(&self, step: &Step, body: Option<&Value>) -> anyhow::Result<Reply> {
+    async fn poll(&mut self, step: &Step, body: Option<&Value>) -> anyhow::Result<Reply> {
         let attempt = &self.attempt;
         let mut backoff = Backoff::default();
         let mut lost_since: Option<Instant> = None;
@@ -301,6 +324,7 @@ impl<'a, 'o> Run<'a, 'o> {
         let is_file = step.file.is_empty() && attempt.progress.step + 1 >= attempt.steps.len();
         let timeout = if is_file { attempt.timeout + POLL_TIMEOUT } else { POLL_TIMEOUT };
         loop {
+            let attempt = &self.attempt;
             attempt.next(attempt.order.latest())?;
             let request = self.request(step, body)?.timeout(timeout);
             let sent = attempt.order.unless_gone(self.service.send(request)).await;
@@ -318,11 +342,15 @@ impl<'a, 'o> Run<'a, 'o> {
                 Ok(reply) => return Ok(reply),
                 Err(error) => Some(error),
             };
+            if error.is_none() {
+                self.attempt.note_presence();
+            }
+            let attempt = &self.attempt;
             if attempt.order.is_stepwise {
                 *attempt.order.retry_after.lock() = asked;
                 return Err(error
                     .or_else(|| attempt.check_time().err())
-                    .unwrap_or_else(|| attempt.still_running()));
+                    .unwrap_or_else(|| attempt.still_running().into()));
             }
             let has_lasted = lost_since.is_some_and(|since| since.elapsed() >= patience);
             match error {
@@ -344,6 +372,10 @@ impl<'a, 'o> Run<'a, 'o> {
 
 fn data_url(image: &[u8]) -> String {
     format!("data:image/{};base64,{}", extension_of(image), BASE64_STANDARD.encode(image))
+}
+
+fn has_url(reply: &Reply) -> bool {
+    descendants(&reply.json).into_iter().filter_map(Value::as_str).any(download::is_link)
 }
 
 fn is_poll(step: &Step) -> bool {

@@ -1,90 +1,17 @@
 //! What the hosted services document: their errors, their models' inputs and their limits.
 
-use std::time::{Duration, SystemTime};
-
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use serde_json::{Value, json};
+use serde_json::json;
 use sn17_domain::model::task::inputs::View;
 use sn17_generator::{Diagnosis, Generator, GeneratorArgs, Inputs, Order, preset_text};
-use sn17_splat::procedural::{Quality, object};
 use sn17_teams::decisions::failure::Failure;
 use sn17_test_support::services::common::{Cause, INPUT_ERROR};
-use sn17_test_support::services::{
-    Fault, KEY, MockService, Role, Route, Status, fal, image, meshy, replicate,
-};
-use sn17_wire::synapse::{PromptKind, ProtocolTask};
-use tempfile::TempDir;
-use tokio::time::Instant;
+use sn17_test_support::services::{Fault, KEY, Role, Status, fal, image, meshy, replicate};
+use sn17_wire::synapse::PromptKind;
 
+use crate::hosted::{Hosted, image_task, stepwise};
 use crate::service::{Service, reply, task};
-
-struct Hosted {
-    name: &'static str,
-    server: MockService,
-    jobs: TempDir,
-}
-
-impl Hosted {
-    fn start(name: &'static str, routes: &'static [Route]) -> Self {
-        let lamp = sn17_splat_file::encode_for_network(&object("a lamp", Quality::Intact, 1)).unwrap();
-        Self { name, server: MockService::start(routes, lamp), jobs: tempfile::tempdir().unwrap() }
-    }
-
-    fn fail_first_job(&self, cause: Cause) {
-        self.server.set_failure_cause(cause);
-        self.server.set_status(|job| if job.number == 0 { Status::Failed } else { Status::Succeeded });
-    }
-
-    /// Edits the journal as if the service had first rejected a result so many seconds ago.
-    fn backdate_rejections(&self, secs: u64) {
-        let folders = std::fs::read_dir(self.jobs.path()).unwrap().map(|entry| entry.unwrap().path());
-        let entries = folders.filter_map(|folder| std::fs::read_dir(folder).ok()).flatten();
-        for file in entries.map(|entry| entry.unwrap().path()) {
-            if file.extension().is_some_and(|extension| extension == "job") {
-                let mut job: Value = serde_json::from_slice(&std::fs::read(&file).unwrap()).unwrap();
-                job["rejected_since"] = json!(SystemTime::now() - Duration::from_secs(secs));
-                std::fs::write(file, job.to_string()).unwrap();
-            }
-        }
-    }
-
-    /// As after a restart.
-    fn generator(&self) -> Generator {
-        self.named(self.name)
-    }
-
-    fn named(&self, name: &str) -> Generator {
-        let args = GeneratorArgs { paid_jobs: Some(self.jobs.path().into()), ..GeneratorArgs::default() };
-        let name = format!("{name}@{}", self.server.url());
-        Generator::named_in(&name, &args, &|_| Some(KEY.to_owned())).unwrap()
-    }
-
-    async fn attempt(&self, task: &ProtocolTask, inputs: Inputs) -> Result<(), Diagnosis> {
-        let order = Order { inputs, ..stepwise() };
-        self.generator().make_for(task, &order).await.map(drop).map_err(|error| Diagnosis::of(&error))
-    }
-
-    async fn failure(&self, task: &ProtocolTask) -> Failure {
-        self.attempt(task, Inputs::default()).await.unwrap_err().failure
-    }
-
-    /// The line and the body of the only paid request.
-    fn purchase(&self) -> (String, Value) {
-        let [request] = &self.server.paid_requests()[..] else { panic!("exactly one request is paid for") };
-        (request.line.clone(), request.body.clone())
-    }
-}
-
-fn stepwise() -> Order<'static> {
-    let parks_at = Some(Instant::now() + Duration::from_secs(600));
-    Order { parks_at, is_stepwise: true, ..Order::default() }
-}
-
-fn image_task() -> ProtocolTask {
-    let prompt = BASE64_STANDARD.encode(image(70));
-    ProtocolTask { kind: PromptKind::Image, prompt, seed: Some(7), ..task("a") }
-}
 
 fn read_preset(text: &str) -> anyhow::Result<Generator> {
     let home = tempfile::tempdir().unwrap();
@@ -99,7 +26,7 @@ fn copy_of(name: &str) -> Generator {
 }
 
 #[tokio::test]
-async fn a_crashed_fal_job_has_failed_after_ninety_seconds_and_is_replaced() {
+async fn a_crashed_fal_job_has_failed_after_five_minutes_and_is_replaced() {
     for (name, task, paid_calls) in [
         ("fal", image_task(), 2),
         ("fal", task("a"), 3),
@@ -110,10 +37,10 @@ async fn a_crashed_fal_job_has_failed_after_ninety_seconds_and_is_replaced() {
         let fal = Hosted::start(name, fal::API);
         fal.fail_first_job(Cause::Crash);
         for _ in 0..5 {
-            fal.backdate_rejections(60);
+            fal.backdate_rejections(200);
             assert_eq!(fal.failure(&task).await, Failure::Uncertain, "{name}");
         }
-        fal.backdate_rejections(90);
+        fal.backdate_rejections(300);
         assert_eq!(fal.failure(&task).await, Failure::JobFailed { count: 1 }, "{name}");
         fal.attempt(&task, Inputs::default()).await.unwrap();
         assert_eq!(fal.server.paid_requests().len(), paid_calls, "{name}");
@@ -131,7 +58,7 @@ async fn a_crashed_fal_job_also_ends_an_attempt_that_waits() {
         if Diagnosis::of(&error).failure == (Failure::JobFailed { count: 1 }) {
             return;
         }
-        fal.backdate_rejections(90);
+        fal.backdate_rejections(300);
     }
     panic!("the job is still polled");
 }

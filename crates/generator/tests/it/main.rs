@@ -4,6 +4,8 @@
 
 mod documented;
 mod first_object;
+mod hosted;
+mod lost_jobs;
 mod on_demand;
 mod paid;
 mod presets;

@@ -10,8 +10,11 @@ use sn17_core::alerts::Alert;
 use sn17_core::on_demand::paid_job::Demand;
 use sn17_core::spending::Spent;
 use sn17_domain::model::task::inputs::TaskInputs;
-use sn17_generator::{Diagnosis, Made, Order, StillRunning, without_public_addresses, words_for_clients};
-use sn17_teams::decisions::failure::{Failure, Reaction, react};
+use sn17_generator::{
+    Diagnosis, Made, Order, StillRunning, request_hash, without_public_addresses, words_for_clients,
+};
+use sn17_teams::decisions::failure::{Failure, Reaction, chosen_seed, react};
+use sn17_teams::decisions::warnings::JOB_GONE;
 use sn17_teams::model::category::Category;
 use sn17_teams::model::pause::Pause;
 use sn17_teams::model::report::Report;
@@ -21,6 +24,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::network::Network;
+use super::running::DOWNLOAD_CHECK_GAP;
 use super::shift::{Memory, Shift, assigned_task};
 use crate::ending::Ending;
 use crate::events::Event;
@@ -85,8 +89,14 @@ impl<N: Network> Shift<'_, N> {
         let patience = if memory.jobs.is_parked(id) { Duration::ZERO } else { self.within };
         let parks_at = Some(Instant::now() + patience);
         let is_stepwise = self.is_stepwise();
-        let mut order =
-            Order { latest: Some(receiver), ask: Some(&ask), parks_at, is_stepwise, ..Order::default() };
+        let mut order = Order {
+            latest: Some(receiver),
+            ask: Some(&ask),
+            parks_at,
+            is_stepwise,
+            downloads_in_background: self.is_concurrent() && !memory.saves_memory,
+            ..Order::default()
+        };
         let made = tokio::select! {
             made = Box::pin(self.generate(id, &task, inputs, &mut order)) => made,
             never = heartbeats => never,
@@ -103,8 +113,12 @@ impl<N: Network> Shift<'_, N> {
             Err(error) => error,
         };
         let retry_after = *order.retry_after.lock();
-        if let Some(StillRunning { age }) = error.downcast_ref() {
-            memory.jobs.probe_in(id, Self::probe_delay(*age, retry_after));
+        if let Some(&StillRunning { age, is_downloading }) = error.downcast_ref() {
+            if is_downloading {
+                memory.jobs.resume_in(id, DOWNLOAD_CHECK_GAP);
+            } else {
+                memory.jobs.probe_in(id, Self::probe_delay(age, retry_after));
+            }
             return Outcome::Running;
         }
         if is_stepwise
@@ -155,6 +169,10 @@ impl<N: Network> Shift<'_, N> {
         order: &mut Order<'_>,
     ) -> anyhow::Result<Option<Made>> {
         order.inputs = self.load_inputs(id, inputs).await?;
+        if self.generator.is_paid() {
+            let seed = chosen_seed(task.seed, id, &self.link.miner());
+            order.request = Some(request_hash(self.prefix, task, seed, &order.inputs));
+        }
         let had_paid_job = self.has_paid_job(id);
         let made = self.generator.make_for(task, order).await;
         // The attempt that finishes a paid job may no longer have the image from which the job was started.
@@ -249,15 +267,20 @@ impl<N: Network> Shift<'_, N> {
         (self.report)(Event::Failed(format!("skipping the task with an empty result: {}", pause.cause)));
         let error = without_public_addresses(&pause.cause);
         let setbacks = &mut memory.setbacks;
-        setbacks.note_given_up(id, failure, pause, memory.jobs.running_since(id));
+        // Jobs that have expired together, as during a stop, say nothing about the next job.
+        let age = self.generator.job_age(&self.own_id(id));
+        if failure != Failure::JobGone || !setbacks.precedes_failed_job(age) {
+            setbacks.note_given_up(id, failure, pause, memory.jobs.running_since(id));
+        }
         if setbacks.streak.stops_paying() {
             let reason =
                 "its paid files are unusable, so the miner buys no more until it is restarted".to_owned();
             tell(Some(Alert::GeneratorAway { reason }), &self.report);
         }
         // Unlike the error, a warning also shows if another miner completes the task.
-        let warnings =
-            Vec::from_iter((failure == Failure::UnusableFile).then(|| Warning::new("unusable_file", &error)));
+        let codes = [(Failure::UnusableFile, "unusable_file"), (Failure::JobGone, JOB_GONE)];
+        let code = codes.into_iter().find(|(cause, _)| *cause == failure);
+        let warnings = Vec::from_iter(code.map(|(_, code)| Warning::new(code, &error)));
         let ending = if self.generator.is_built_in() { Ending::Passed } else { Ending::Failed };
         Outcome::Submit(ending, SubmitNotes { error: Some(error), warnings, ..SubmitNotes::default() })
     }

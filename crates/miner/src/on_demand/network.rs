@@ -4,8 +4,8 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use sn17_core::TaskId;
 use sn17_core::policy::SubmissionRules;
+use sn17_core::{Hotkey, TaskId};
 use sn17_domain::model::task::inputs::View;
 use sn17_generator::Generator;
 use sn17_teams::model::report::Report;
@@ -33,6 +33,9 @@ pub(crate) struct Delivery<'a> {
 pub(crate) trait Network: Sync {
     /// Whether the host pays for waiting, so that a round must end while a service works.
     const IS_STEPWISE: bool;
+
+    /// The hotkey by which the network knows the miner.
+    fn miner(&self) -> Hotkey;
 
     /// `None` if the network is not on demand.
     fn heartbeat_interval(&self) -> Option<Duration>;
@@ -69,6 +72,10 @@ pub(crate) trait Network: Sync {
 #[async_trait]
 impl Network for Link {
     const IS_STEPWISE: bool = false;
+
+    fn miner(&self) -> Hotkey {
+        self.identity()
+    }
 
     fn heartbeat_interval(&self) -> Option<Duration> {
         Self::heartbeat_interval(self)

@@ -79,8 +79,9 @@ impl<N: Network> Shift<'_, N> {
             return backoff;
         }
         if report.parked.iter().filter(|task| memory.jobs.is_parked(**task)).count() >= PARKED_MAX {
-            let cause =
-                format!("{PARKED_MAX} paid jobs are not delivered yet; wait for them, or delete their tasks");
+            let cause = format!(
+                "{PARKED_MAX} paid jobs are not delivered yet; wait for them, or end their tasks with `sn17 objects delete` or `sn17 batches cancel --running`"
+            );
             return Some(pause_of(Category::Timeout, cause));
         }
         if let Some(cause) = self.outbox.backlog() {

@@ -15,6 +15,8 @@ use crate::open_jobs::Room;
 
 /// The longest time between two probes of a job, on a host that does not pay for them.
 const FREE_PROBE_GAP_MAX: Duration = Duration::from_secs(2);
+/// How often the miner looks whether a download has ended, which takes no request.
+pub(super) const DOWNLOAD_CHECK_GAP: Duration = Duration::from_millis(200);
 
 impl<N: Network> Shift<'_, N> {
     pub(super) fn is_concurrent(&self) -> bool {
@@ -52,6 +54,13 @@ impl<N: Network> Shift<'_, N> {
                 None => memory.jobs.resume_in(task, retry_after),
             }
         }
+        for task in self.downloading_tasks() {
+            memory.jobs.resume_in(task, DOWNLOAD_CHECK_GAP);
+        }
+    }
+
+    pub(crate) fn downloading_tasks(&self) -> Vec<TaskId> {
+        self.task_ids(&self.generator.downloading_tasks(self.prefix))
     }
 
     /// Waits for `rest`, or until a running job needs an attempt.

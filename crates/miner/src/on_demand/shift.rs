@@ -54,6 +54,9 @@ pub(crate) struct Memory {
     /// Set if the miner ends after this many more submissions, and so must not start more jobs.
     #[serde(skip)]
     pub(crate) submissions_left: Option<u32>,
+    /// Set if the process may have run out of memory before, and so downloads one file at a time.
+    #[serde(skip)]
+    pub(crate) saves_memory: bool,
     /// The last task that the miner asked for because its image is paid for.
     pub(super) last_image_task: Option<TaskId>,
     /// The task whose paid file has killed the process several times.

@@ -86,6 +86,10 @@ pub(super) fn protocol_task(task: AssignedTask) -> ProtocolTask {
 impl Network for LocalNetwork<'_> {
     const IS_STEPWISE: bool = true;
 
+    fn miner(&self) -> Hotkey {
+        self.hotkey
+    }
+
     fn heartbeat_interval(&self) -> Option<Duration> {
         self.app.on_demand().map(|rules| Duration::from_secs(rules.absent_secs) / 6)
     }

@@ -250,12 +250,16 @@ impl Step<'_> {
             report: &|event| log.write(event),
             hold,
         };
-        if self.lease.read(|state| state.interruptions) >= INTERRUPTIONS_MAX {
+        let interruptions = self.lease.read(|state| state.interruptions);
+        remembered.miner.saves_memory = interruptions > 0;
+        if interruptions >= INTERRUPTIONS_MAX {
             let fetched = &generator.paid_tasks(TASK_PREFIX) - &generator.unfetched_tasks(TASK_PREFIX);
             remembered.miner.unconvertible = remembered.miner.jobs.first_to_resume(&shift.task_ids(&fetched));
         }
         let mut intervention = None;
         let mut ended = Box::pin(self.run_rounds(&shift, remembered, &mut intervention)).await;
+        // Lambda freezes the function once the step has ended.
+        generator.store_downloads().await;
         ended.intervention = intervention;
         if !ended.has_task || self.lease.read(|state| state.turn).is_multiple_of(TIDY_EVERY_STEPS) {
             self.forget_ended_tasks(generator).await?;
@@ -312,6 +316,11 @@ impl Step<'_> {
             if let Some(due_in) = jobs.next_running_due_in() {
                 let has_work = rest.is_zero() || jobs.has_resumable_job();
                 if has_work && started.elapsed() < ROUNDS_WITHIN {
+                    continue;
+                }
+                // The step has to wait for its downloads anyway, so the other jobs go on meanwhile.
+                if !shift.downloading_tasks().is_empty() && started.elapsed() < ROUNDS_WITHIN {
+                    shift.watch_jobs(&mut remembered.miner, rest.max(STEP_GAP_MIN)).await;
                     continue;
                 }
                 // A new task wakes the generator by a message, so only the jobs set the pace.

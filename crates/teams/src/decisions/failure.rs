@@ -5,6 +5,8 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use sn17_core::internal::derived_seed;
+use sn17_core::{Hotkey, TaskId};
 
 use crate::model::category::Category;
 
@@ -16,14 +18,57 @@ const ERROR_TEXT_BYTES_MAX: usize = 1024;
 /// fal returns a failed job's error in place of its result. The job counts as failed after this many such responses, because
 /// a brief failure of the service looks the same, and must not buy a finished job again.
 const RESULT_ERRORS_MAX: u32 = 4;
-/// An outage also produces a 5xx status, so such responses must persist for this long as well. `make` waits two minutes for a
-/// parked job, and so still sees the next job.
-const SERVER_ERRORS_LAST: Duration = Duration::from_secs(90);
+/// An outage can look like a failed or missing job, so such responses must persist for this long as well. `make` waits two
+/// minutes for a parked job, and so still sees what follows.
+const SHORT_OUTAGE: Duration = Duration::from_secs(90);
+/// A 5xx status must persist for this long if nothing shows that the service works for other jobs.
+pub const LONG_OUTAGE: Duration = Duration::from_secs(300);
+/// The services that the presets describe keep a result for at least this long.
+const KEPT_AT_LEAST: Duration = Duration::from_secs(3600);
 
-/// Whether an ended job has failed, after the request for its result has returned `errors` errors over the time `lasted`.
-pub fn is_result_error_final(errors: u32, lasted: Duration, is_server_error: bool) -> bool {
-    let may_be_outage = is_server_error && lasted < SERVER_ERRORS_LAST;
-    errors >= RESULT_ERRORS_MAX && !may_be_outage
+/// Responses of one kind to the requests for one job, with no other response in between.
+#[derive(Clone, Copy, Debug)]
+pub struct Repeated {
+    pub count: u32,
+    pub lasted: Duration,
+}
+
+/// Whether an ended job has failed, after the request for its result has returned these errors. `works_for_others` says that
+/// the service has delivered a job that was bought after the first error.
+pub fn is_result_error_final(errors: Repeated, is_server_error: bool, works_for_others: bool) -> bool {
+    let outage = if works_for_others { SHORT_OUTAGE } else { LONG_OUTAGE };
+    let may_be_outage = is_server_error && errors.lasted < outage;
+    errors.count >= RESULT_ERRORS_MAX && !may_be_outage
+}
+
+/// A sign that a service no longer has a paid job or its file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Absence {
+    /// The response says so, in words that the preset declares.
+    Stated,
+    /// The service responds with a status that the preset declares.
+    DeclaredStatus,
+    /// The job's URL is not found, but the response may come from a proxy.
+    NotFound,
+    /// The ended job names no file, or the file's URL is not found or has expired.
+    FileNotFound,
+}
+
+/// Whether a job that was paid for `age` ago is gone for good.
+pub fn is_job_gone(absence: Absence, responses: Repeated, age: Duration) -> bool {
+    let has_persisted = responses.count >= RESULT_ERRORS_MAX && responses.lasted >= SHORT_OUTAGE;
+    match absence {
+        Absence::Stated => true,
+        Absence::DeclaredStatus => has_persisted,
+        Absence::NotFound | Absence::FileNotFound => has_persisted && age >= KEPT_AT_LEAST,
+    }
+}
+
+/// The seed of a task as a miner gets it, unless the network has derived that seed. A retry gets another derived seed, but asks
+/// for the same object.
+pub fn chosen_seed(seed: Option<u32>, task: TaskId, miner: &Hotkey) -> Option<u32> {
+    seed.filter(|seed| *seed != derived_seed(task, miner))
 }
 
 /// What a failed attempt says about the task and the generator.
@@ -52,6 +97,8 @@ pub enum Failure {
         /// The number of failed jobs for this task, including this job.
         count: u32,
     },
+    /// The service no longer has a paid job or its file.
+    JobGone,
     /// A paid job has delivered a file that cannot be used.
     UnusableFile,
 }
@@ -59,7 +106,7 @@ pub enum Failure {
 impl Failure {
     /// Whether a service may have charged for the attempt, although it has delivered nothing usable.
     pub const fn has_cost_money(self) -> bool {
-        matches!(self, Self::JobFailed { .. } | Self::LostResponse | Self::UnusableFile)
+        matches!(self, Self::JobFailed { .. } | Self::JobGone | Self::LostResponse | Self::UnusableFile)
     }
 }
 
@@ -95,7 +142,9 @@ pub const fn classify_status(status: u16) -> (Failure, Category) {
 pub const fn react(failure: Failure, has_paid_job: bool) -> Reaction {
     match failure {
         Failure::Withdrawn => Reaction::Drop,
-        Failure::InvalidTask | Failure::LostResponse | Failure::UnusableFile => Reaction::GiveUp,
+        Failure::InvalidTask | Failure::LostResponse | Failure::JobGone | Failure::UnusableFile => {
+            Reaction::GiveUp
+        }
         Failure::NotStarted
         | Failure::Unavailable
         | Failure::Uncertain
@@ -157,6 +206,33 @@ mod tests {
             let (failure, _) = classify_status(status);
             assert_eq!([react(failure, false), react(failure, true)], [Reaction::Requeue, Reaction::Park]);
         }
+    }
+
+    #[test]
+    fn the_weaker_the_sign_the_longer_a_missing_job_is_awaited() {
+        let signs = [Absence::Stated, Absence::DeclaredStatus, Absence::NotFound, Absence::FileNotFound];
+        let gone = |count, secs, age_secs| {
+            let responses = Repeated { count, lasted: Duration::from_secs(secs) };
+            signs
+                .into_iter()
+                .filter(|sign| is_job_gone(*sign, responses, Duration::from_secs(age_secs)))
+                .count()
+        };
+        assert_eq!([gone(1, 0, 0), gone(3, 9000, 9000), gone(99, 89, 9000)], [1, 1, 1]);
+        assert_eq!([gone(4, 90, 3599), gone(4, 90, 3600)], [2, 4]);
+    }
+
+    #[test]
+    fn server_errors_fail_a_job_sooner_if_the_service_works_for_other_jobs() {
+        let is_final = |secs, works_for_others| {
+            is_result_error_final(
+                Repeated { count: 4, lasted: Duration::from_secs(secs) },
+                true,
+                works_for_others,
+            )
+        };
+        assert_eq!([is_final(89, true), is_final(90, true)], [false, true]);
+        assert_eq!([is_final(299, false), is_final(300, false)], [false, true]);
     }
 
     #[test]

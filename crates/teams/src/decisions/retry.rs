@@ -89,6 +89,10 @@ impl FailureStreak {
                 let delay = paid_delay(self.failed_jobs, 2).max(5 * SECOND);
                 Backoff { delay, suspects_task: true, needs_control: false }
             }
+            Failure::JobGone => {
+                self.failed_jobs += 1;
+                Backoff { delay: paid_delay(self.failed_jobs, 2), ..Backoff::default() }
+            }
             Failure::UnusableFile => {
                 self.unusable_files += 1;
                 Backoff::default()

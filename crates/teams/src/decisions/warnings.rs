@@ -10,6 +10,8 @@ use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_domain::model::task::metadata::{MeshGap, MinerWarning, TaskMetadata};
 use sn17_domain::model::task::{Priority, TaskModel};
 
+/// With an empty submission: the service has deleted the paid job.
+pub const JOB_GONE: &str = "job_gone";
 pub const RESULT_PENDING: &str = "result_pending";
 pub const SEED_IGNORED: &str = "seed_ignored";
 pub const SEED_UNSUPPORTED: &str = "seed_unsupported";

@@ -20,6 +20,8 @@ pub struct Job {
     pub status: Status,
     pub is_paid: bool,
     pub is_deleted: bool,
+    /// Whether the service has deleted the job by itself.
+    pub has_expired: bool,
     pub polls: u32,
     pub downloads: u32,
     /// What the API remembers beside the input, such as a session or a stage.
@@ -44,7 +46,7 @@ impl Job {
         }
     }
 
-    fn is_named_in(&self, text: &str) -> bool {
+    pub(super) fn is_named_in(&self, text: &str) -> bool {
         text.split(['/', '.', '=', '"']).any(|word| word == self.id)
     }
 }
@@ -89,6 +91,7 @@ impl Backend {
             status: Status::Running,
             is_paid: self.bills_request,
             is_deleted: false,
+            has_expired: false,
             polls: 0,
             downloads: 0,
             label: label.to_owned(),
@@ -96,11 +99,11 @@ impl Backend {
         &mut self.jobs[number]
     }
 
-    /// The job whose id is in `text`, unless the job is deleted.
+    /// The job whose id is in `text`, unless the job is deleted or has expired.
     pub(super) fn find(&mut self, text: &str) -> Result<&mut Job, Response> {
         self.jobs
             .iter_mut()
-            .find(|job| job.is_named_in(text) && !job.is_deleted)
+            .find(|job| job.is_named_in(text) && !job.is_deleted && !job.has_expired)
             .ok_or_else(Response::not_found)
     }
 

@@ -27,20 +27,25 @@ pub enum Fault {
     Hang,
     /// The miner gets `SIGKILL` during the request, and is restarted.
     Kill,
+    /// The request is carried out, but its response waits for [`MockService::release_response`](super::MockService::release_response).
+    /// The failure matrix sends `SIGTERM` meanwhile.
+    Stop,
+    /// The service deletes the job that the request is about.
+    Deleted,
 }
 
 impl Fault {
     pub fn all() -> impl Iterator<Item = Self> {
         let bodies = [Self::ErrorText, Self::Html, Self::JobFailed, Self::Empty, Self::Truncated];
-        let connections = [Self::Interrupted, Self::Reset, Self::Hang, Self::Kill];
-        STATUSES.into_iter().map(Self::Status).chain(bodies).chain(connections)
+        let connections = [Self::Interrupted, Self::Reset, Self::Hang, Self::Kill, Self::Stop];
+        STATUSES.into_iter().map(Self::Status).chain(bodies).chain(connections).chain([Self::Deleted])
     }
 
     /// Whether the miner cannot tell if the request has taken effect. The mock assumes the worst: it carries the request out.
     pub fn loses_response(self) -> bool {
         match self {
             Self::Status(status) => matches!(status, 408 | 409 | 500 | 502),
-            Self::ErrorText | Self::JobFailed => false,
+            Self::ErrorText | Self::JobFailed | Self::Stop | Self::Deleted => false,
             Self::Html | Self::Empty | Self::Truncated | Self::Interrupted => true,
             Self::Reset | Self::Hang | Self::Kill => true,
         }
@@ -48,11 +53,12 @@ impl Fault {
 
     /// Replaces or damages the response of `handle`, which is not called if the fault is a refusal.
     pub(super) fn apply(self, handle: impl FnOnce() -> Response) -> Transfer {
-        let is_handled = self.loses_response() || self == Self::JobFailed;
+        let is_handled =
+            self.loses_response() || matches!(self, Self::JobFailed | Self::Stop | Self::Deleted);
         let mut response = if is_handled { handle() } else { Response::error(200, UNKNOWN_ERROR) };
         match self {
             Self::Status(status) => Transfer::Complete(Response::error(status, UNKNOWN_ERROR)),
-            Self::ErrorText | Self::JobFailed => Transfer::Complete(response),
+            Self::ErrorText | Self::JobFailed | Self::Stop | Self::Deleted => Transfer::Complete(response),
             Self::Html => Transfer::Complete(Response::ok(format!("<html>{UNKNOWN_ERROR}</html>"))),
             Self::Empty => Transfer::Complete(Response::ok("")),
             Self::Truncated => {
@@ -79,6 +85,8 @@ impl fmt::Display for Fault {
             Self::Reset => "reset",
             Self::Hang => "hang",
             Self::Kill => "kill",
+            Self::Stop => "stop",
+            Self::Deleted => "deleted",
         })
     }
 }

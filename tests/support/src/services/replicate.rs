@@ -37,6 +37,11 @@ fn start(backend: &mut Backend, request: &Request) -> Handled {
 }
 
 fn poll(backend: &mut Backend, request: &Request) -> Handled {
+    if backend.jobs.iter().any(|job| job.has_expired && job.is_named_in(&request.line)) {
+        return Ok(Response::json(
+            json!({ "status": "succeeded", "error": null, "output": null, "data_removed": true }),
+        ));
+    }
     let job = backend.poll(&request.line)?;
     let mesh = file_url(job, request).filter(|_| job.label == WITH_MESH);
     Ok(Response::json(json!({

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 use serde_json::Value;
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::watch;
+use tokio::sync::{Semaphore, watch};
 
 use super::common::Cause;
 use super::http::Transfer;
@@ -42,6 +42,8 @@ struct State {
     faults: Faults,
     requests: Vec<Received>,
     started: Instant,
+    /// One permit for each response that [`Fault::Stop`] may let go.
+    releases: Arc<Semaphore>,
 }
 
 /// Serves on its own thread until it is dropped.
@@ -66,6 +68,7 @@ impl MockService {
             faults: Box::new(|_, _| None),
             requests: Vec::new(),
             started: Instant::now(),
+            releases: Arc::new(Semaphore::new(0)),
         }));
         let (holds_paid_responses, holds) = watch::channel(false);
         let served = Arc::clone(&state);
@@ -135,6 +138,16 @@ impl MockService {
     pub fn hold_paid_responses(&self, holds: bool) {
         self.holds_paid_responses.send_replace(holds);
     }
+
+    /// Sends the oldest response that [`Fault::Stop`] holds back.
+    pub fn release_response(&self) {
+        self.state.lock().releases.add_permits(1);
+    }
+
+    /// Deletes every job so far, as a service does after its retention period.
+    pub fn expire_jobs(&self) {
+        self.state.lock().backend.jobs.iter_mut().for_each(|job| job.has_expired = true);
+    }
 }
 
 impl Received {
@@ -148,8 +161,8 @@ impl Received {
 }
 
 impl State {
-    /// Also returns the role of the request's route.
-    fn respond(&mut self, request: &Request) -> (Transfer, Option<Role>) {
+    /// Also returns the role of the request's route, and the fault that has hit the request.
+    fn respond(&mut self, request: &Request) -> (Transfer, Option<Role>, Option<Fault>) {
         let route = self.routes.iter().rfind(|route| route.matches(&self.backend, request));
         let (transfer, fault) = match route {
             Some(route) if self.is_authorized(route, request) => self.handle(route, request),
@@ -171,7 +184,7 @@ impl State {
             status,
             time: self.started.elapsed(),
         });
-        (transfer, role)
+        (transfer, role, fault)
     }
 
     fn is_authorized(&self, route: &Route, request: &Request) -> bool {
@@ -184,6 +197,11 @@ impl State {
         let fault = (self.faults)(route, &self.backend.jobs);
         self.backend.bills_request = route.role == Role::Paid;
         self.backend.fails_job = fault == Some(Fault::JobFailed);
+        if fault == Some(Fault::Deleted)
+            && let Ok(job) = self.backend.find(&request.line)
+        {
+            job.has_expired = true;
+        }
         let transfer = match fault {
             Some(fault) => fault.apply(|| route.respond(&mut self.backend, request)),
             None => Transfer::Complete(route.respond(&mut self.backend, request)),
@@ -208,7 +226,11 @@ async fn serve(listener: std::net::TcpListener, state: Arc<Mutex<State>>, holds:
 
 async fn serve_connection(mut stream: TcpStream, state: Arc<Mutex<State>>, mut holds: watch::Receiver<bool>) {
     let Some(request) = read_request(&mut stream).await.map(Request::new) else { return };
-    let (transfer, role) = state.lock().respond(&request);
+    let (transfer, role, fault) = state.lock().respond(&request);
+    if fault == Some(Fault::Stop) {
+        let releases = Arc::clone(&state.lock().releases);
+        releases.acquire().await.unwrap().forget();
+    }
     if role == Some(Role::Paid) && holds.wait_for(|holds| !holds).await.is_err() {
         return;
     }

@@ -31,23 +31,29 @@ const COMFYUI: Adapter = Adapter::new("comfyui", "--generator comfyui:workflow.j
 const PAID_COMFYUI: Adapter = Adapter { name: "comfyui-paid", routes: comfyui::PAID_API, ..COMFYUI }
     .with_key("SN17_COMFY_KEY")
     .failing_at_most("queue", 7);
-pub(super) const MESHY: Adapter =
-    Adapter::new("meshy", "--generator meshy@{url}", meshy::TEXT_JOB).with_key("MESHY_API_KEY");
+pub(super) const MESHY: Adapter = Adapter::new("meshy", "--generator meshy@{url}", meshy::TEXT_JOB)
+    .with_key("MESHY_API_KEY")
+    .with_job_gone();
 /// Only for scenarios, because a task with views needs a generator that has already reported them.
 pub(super) const MESHY_VIEWS: Adapter = Adapter { routes: meshy::VIEWS_JOB, ..MESHY }.for_images();
 pub(super) const TWO_STAGE: Adapter =
     Adapter::new("two-stage", "--generator preset:meshy.json@{url}", meshy::API_V1)
         .with_file("meshy.json", include_str!("../../../../generator/presets/superseded/meshy-v1.json"))
         .with_key("MESHY_API_KEY");
-const TRIPO: Adapter =
-    Adapter::new("tripo", "--generator tripo@{url}", tripo::IMAGE_JOB).with_key("TRIPO_API_KEY").for_images();
-const FAL: Adapter =
-    Adapter::new("fal", "--generator fal:owner/model@{url}", fal::IMAGE_JOB).with_key("FAL_KEY").for_images();
+const TRIPO: Adapter = Adapter::new("tripo", "--generator tripo@{url}", tripo::IMAGE_JOB)
+    .with_key("TRIPO_API_KEY")
+    .with_job_gone()
+    .for_images();
+const FAL: Adapter = Adapter::new("fal", "--generator fal:owner/model@{url}", fal::IMAGE_JOB)
+    .with_key("FAL_KEY")
+    .with_job_gone()
+    .for_images();
 pub(super) const FAL_TEXT: Adapter =
-    Adapter::new("fal-text", FAL.options, fal::TEXT_JOB).with_key("FAL_KEY").not_sampled();
-const REPLICATE: Adapter =
+    Adapter::new("fal-text", FAL.options, fal::TEXT_JOB).with_key("FAL_KEY").with_job_gone().not_sampled();
+pub(super) const REPLICATE: Adapter =
     Adapter::new("replicate", "--generator replicate:owner/model@{url}", replicate::API)
         .with_key("REPLICATE_API_TOKEN")
+        .with_job_gone()
         .for_images();
 
 const WORKFLOW: &str = r#"{
@@ -67,6 +73,8 @@ pub(crate) struct Adapter {
     pub(super) takes_images: bool,
     /// Whether the default sample of the table has rows of this adapter.
     pub(super) is_sampled: bool,
+    /// Whether the preset has `job_gone`.
+    pub(super) knows_deleted_jobs: bool,
     /// The most requests that a fault hits at a step where the mock cannot see that the miner has started over.
     pub(super) short_outage: Option<(&'static str, u32)>,
     /// In the order of a job's steps. A request for any other route fails the case.
@@ -82,6 +90,7 @@ impl Adapter {
             key_variable: None,
             takes_images: false,
             is_sampled: true,
+            knows_deleted_jobs: false,
             short_outage: None,
             routes,
         }
@@ -97,6 +106,10 @@ impl Adapter {
 
     const fn failing_at_most(self, step: &'static str, hits: u32) -> Self {
         Self { short_outage: Some((step, hits)), ..self }
+    }
+
+    const fn with_job_gone(self) -> Self {
+        Self { knows_deleted_jobs: true, ..self }
     }
 
     const fn not_sampled(self) -> Self {

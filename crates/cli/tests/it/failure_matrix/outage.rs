@@ -67,7 +67,9 @@ impl Outage {
 
 fn hits_max(role: Role, fault: Fault) -> u32 {
     match (role, fault) {
-        (_, Fault::Hang | Fault::Kill) => 1,
+        (_, Fault::Hang | Fault::Kill | Fault::Stop | Fault::Deleted) => 1,
+        // A lasting 404 is how services report a deleted job. These hits outlast the quick retries, so the job is parked.
+        (Role::Poll | Role::Result, Fault::Status(404)) => 10,
         // A second lost response or failed job would pause a paid generator for a minute.
         (Role::Paid, _) if fault.loses_response() => 1,
         (Role::Paid, Fault::ErrorText) | (Role::Poll | Role::Result, Fault::JobFailed) => 1,

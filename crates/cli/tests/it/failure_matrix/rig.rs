@@ -248,13 +248,32 @@ impl Rig {
         self.start_miner()
     }
 
+    /// Sends `SIGTERM` while the service holds a response back. The miner must wait only for the response to a paid request.
+    pub(super) fn stop_and_restart_miner(&mut self, is_paid_request: bool) -> Result<()> {
+        self.miner.as_ref().context("the miner is no process")?.signal("TERM");
+        if is_paid_request {
+            self.wait_until("the miner waits for the response", |rig| {
+                Ok(rig.user.read_text(MINER_LOG).contains("waiting for the response to a paid request"))
+            })?;
+            self.service.release_response();
+        }
+        let status = self.miner.take().map(|mut miner| miner.wait());
+        ensure!(status.is_some_and(|status| status.success()), "the miner has ended with {status:?}");
+        self.service.release_response();
+        self.start_miner()
+    }
+
     /// Makes a function forget its schedules and backoffs, as a miner's restart does.
     pub(super) fn redeploy(&self) {
         self.function.iter().for_each(|function| function.redeploy(|_| ()));
     }
 
     pub(super) fn add_task(&mut self) -> Result<Subject> {
-        let subject = self.next_subject()?;
+        self.add_task_for(self.next_subject()?)
+    }
+
+    /// A retry, if the subject already has a task. The new task replaces that task in the rig.
+    pub(super) fn add_task_for(&mut self, subject: Subject) -> Result<Subject> {
         let body = if self.adapter.takes_images {
             json!({ "image": BASE64_STANDARD.encode(subject.image()), "results": 1 })
         } else {
@@ -311,11 +330,16 @@ impl Rig {
 
     /// Waits until the task has succeeded with its own object, and checks that the object was paid for once.
     pub(super) fn expect_delivery(&mut self, subject: Subject) -> Result<()> {
+        self.expect_object(subject)?;
+        self.expect_paid_once(subject)
+    }
+
+    pub(super) fn expect_object(&mut self, subject: Subject) -> Result<()> {
         let task = self.expect_end(subject, "succeeded")?;
         let path = task["results"][0]["splats"]["spz"].as_str().context("the task has no splat")?;
         let delivered = Subject::of_object(&self.network.client().download(path)?)?;
         ensure!(delivered == subject, "{subject:?} got the object of {delivered:?}");
-        self.expect_paid_once(subject)
+        Ok(())
     }
 
     pub(super) fn expect_paid_once(&mut self, subject: Subject) -> Result<()> {
@@ -352,10 +376,16 @@ impl Rig {
         violations.retain(|request| request.role.is_none() || request.status == Some(401));
         ensure!(violations.is_empty(), "the miner sent invalid requests: {violations:?}");
         ensure!(self.bill(Subject::CONTROL) == 0, "the miner paid for a prompt that belongs to no task");
-        for job in self.service.jobs().iter().filter(|job| job.is_billed()) {
+        let jobs = self.service.jobs();
+        for job in jobs.iter().filter(|job| job.is_billed()) {
             ensure!(!job.is_deleted, "the miner deleted the paid job {}", job.id);
             let subject = Subject::of_job(job);
-            ensure!(self.bill(subject) <= paid_calls(self.adapter.routes), "{subject:?} was paid twice");
+            let expired =
+                jobs.iter().filter(|job| job.has_expired && Subject::of_job(job) == subject).count();
+            ensure!(
+                self.bill(subject) - expired <= paid_calls(self.adapter.routes),
+                "{subject:?} was paid twice"
+            );
         }
         Ok(())
     }

@@ -2,13 +2,15 @@
 
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use sn17_core::random::SplitMix;
-use sn17_test_support::services::{Fault, Role};
+use sn17_test_support::services::{Fault, Role, Route};
 
 use super::adapters::{self, Adapter, paid_calls};
+use super::resuming_scenarios::GONE;
 use super::rig::{Host, Rig};
 use super::runner::Case;
+use super::subject::Subject;
 
 /// The `--timeout` for a hang that no other limit ends.
 const HANG_TIMEOUT: Duration = Duration::from_secs(10);
@@ -28,11 +30,20 @@ pub(super) fn rows(host: Host) -> Vec<Row> {
         for (step, route) in
             adapter.routes.iter().enumerate().filter(|(_, route)| route.role != Role::Auxiliary)
         {
-            let faults = Fault::all().filter(|fault| *fault != Fault::JobFailed || route.reports_failure);
+            let faults = Fault::all().filter(|fault| can_happen(*fault, host, adapter, route));
             rows.extend(faults.map(|fault| Row { adapter, host, step, fault }));
         }
     }
     rows
+}
+
+fn can_happen(fault: Fault, host: Host, adapter: &Adapter, route: &Route) -> bool {
+    let is_about_job = matches!(route.role, Role::Poll | Role::Result | Role::Download);
+    let is_excluded = fault == Fault::JobFailed && !route.reports_failure
+        // Lambda sends no signal to a running invocation. The function's scenarios pause and redeploy the stack instead.
+        || fault == Fault::Stop && host == Host::Function
+        || fault == Fault::Deleted && !(is_about_job && adapter.knows_deleted_jobs);
+    !is_excluded
 }
 
 /// Random rows that cover every step of every sampled adapter, and every fault.
@@ -68,12 +79,23 @@ impl Row {
         }
         let (first, second) = (rig.add_task()?, rig.add_task()?);
         rig.start_miner()?;
-        if fault == Fault::Kill {
+        if matches!(fault, Fault::Kill | Fault::Stop | Fault::Deleted) {
             rig.wait_until("the miner sends the request", |rig| Ok(rig.has_injected_fault()))?;
+        }
+        if fault == Fault::Kill {
             rig.kill_and_restart_miner()?;
+        } else if fault == Fault::Stop {
+            rig.stop_and_restart_miner(role == Role::Paid)?;
         }
 
-        if role == Role::Paid && fault.loses_response() {
+        if fault == Fault::Deleted {
+            let deleted =
+                rig.service.jobs().into_iter().find(|job| job.has_expired).context("no job is deleted")?;
+            let lost = Subject::of_job(&deleted);
+            rig.expect_failure(lost, GONE)?;
+            rig.expect_bill(lost, paid_calls(&routes[..=step]))?;
+            rig.expect_delivery(if lost == first { second } else { first })?;
+        } else if role == Role::Paid && fault.loses_response() {
             rig.expect_failure(first, "may have started a paid job")?;
             rig.expect_delivery(second)?;
             rig.expect_bill(first, paid_calls(&routes[..=step]))?;

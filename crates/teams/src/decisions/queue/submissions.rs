@@ -44,7 +44,12 @@ pub fn receive(
     if let Some(ended) = held.filter(|_| tx.staged(Key::Session(hotkey)).is_some()) {
         free_miner(tx, submit, ended, rules)?;
         store_report(tx, submit, report)?;
-        update_performance(tx, view, id, hotkey)?;
+        // A job that has expired says nothing about the generator, so it causes neither a backoff nor a loss (OD-7).
+        let has_expired = submit.payload.is_none()
+            && report.warnings.iter().any(|warning| warning.code == warnings::JOB_GONE);
+        if !has_expired {
+            update_performance(tx, view, id, hotkey)?;
+        }
     }
     if !submit.needs_scoring() {
         tx.emit(Event::TaskNeedsReview(id));
