@@ -176,6 +176,38 @@ fn an_open_job_survives_a_removal_and_a_move_without_a_second_payment() {
 
 #[test]
 #[ignore = "needs the emulator; `cargo xtask ci aws-operations` runs it"]
+fn a_paid_request_survives_a_hard_pause_and_its_deleted_job_fails_the_task() {
+    let service = start_meshy();
+    let mut operator = Operator::of("jobs-gone", REGION);
+    operator.set_variable("MESHY_API_KEY", Some(VALID_KEY));
+    let deploy = format!("sn17-aws deploy Worker=none --generator meshy@{}", service.url());
+    let said = operator.succeeds(&deploy, "meshy is ready");
+    let key = said.split_once("\nkey ").unwrap().1.split_whitespace().next().unwrap();
+    let network = operator.deployed();
+    let order = || network.send("POST /v1/tasks", ("x-api-key", key), &json!({ "prompt": "a red robot" })).1;
+    service.hold_paid_responses(true);
+    let task: Value = serde_json::from_slice(&order()).unwrap();
+    until(|| !service.jobs().is_empty());
+    operator.succeeds("sn17-aws pause --hard", "");
+    service.hold_paid_responses(false);
+    operator.succeeds("sn17-aws resume", "");
+    wait_for_poll(&service);
+    wait_for_poll(&service);
+
+    service.expire_jobs();
+    let path = format!("/v1/tasks/{}?wait=10", task["id"].as_str().unwrap());
+    let current = || serde_json::from_slice::<Value>(&network.get(&path, key)).unwrap();
+    until(|| current()["status"] == "failed");
+    assert!(current()["failure"].to_string().contains("no longer has the paid job"), "{}", current());
+    assert_eq!(service.paid_requests().len(), 1);
+    order();
+    until(|| service.paid_requests().len() == 2);
+    // The job would otherwise be polled for as long as the emulator runs.
+    operator.succeeds("sn17-aws delete --yes --no-backup", "");
+}
+
+#[test]
+#[ignore = "needs the emulator; `cargo xtask ci aws-operations` runs it"]
 fn a_stack_name_that_is_too_long_is_refused_before_anything_is_created() {
     const STACK: &str = "a-name-with-forty-one-characters-in-total";
     let operator = Operator::of(STACK, REGION);
