@@ -5,7 +5,7 @@ use anyhow::Context as _;
 use crate::table::{DELIMITERS, LINES_ABOVE_MAX, first_line, reader};
 
 /// Maximum number of columns, which is a spreadsheet's. A longer line is no header.
-const COLUMNS_MAX: usize = 16_384;
+pub const COLUMNS_MAX: usize = 16_384;
 /// A last row that no text has. If it turns up within a cell, that cell's quote was never closed.
 const END: &str = "\0";
 
@@ -29,6 +29,14 @@ pub struct Row<const N: usize> {
     pub line: usize,
     /// One for each wanted column; empty if the table has no such column.
     pub cells: [String; N],
+}
+
+/// All cells of a row, whichever table the row belongs to.
+#[derive(Debug)]
+pub struct Record {
+    /// The line in which it begins.
+    pub line: usize,
+    pub cells: Vec<String>,
 }
 
 impl<const N: usize> Header<N> {
@@ -59,6 +67,11 @@ impl<const N: usize> Header<N> {
     /// The header of a table that has none: the wanted columns are the first `N`.
     pub fn absent(delimiter: char) -> Self {
         Self { line: 0, names: vec![String::new(); N], places: std::array::from_fn(Some), delimiter }
+    }
+
+    /// The header in a line that is known to be one, without wanted columns.
+    pub fn of_line(line: usize, content: &str, delimiter: char) -> Self {
+        Self { line, names: cells_of(content, delimiter), places: [None; N], delimiter }
     }
 
     /// The same header with other wanted columns.
@@ -96,6 +109,24 @@ impl<const N: usize> Header<N> {
             rows.push(Row { line, cells: self.places.map(|place| as_shown(cell(place)).to_owned()) });
         }
         Ok(rows)
+    }
+
+    /// The lines above it that have text. Each line is split on its own, because a title may have a stray quote.
+    pub fn records_above(&self, text: &str) -> impl Iterator<Item = Record> {
+        let above = first_lines(text).take_while(|(line, _)| *line < self.line);
+        above.map(|(line, content)| Record { line, cells: cells_of(content, self.delimiter) })
+    }
+
+    /// The rows below it, unchecked.
+    pub fn records_below(&self, text: &str) -> impl Iterator<Item = Record> {
+        let start = text.split_inclusive('\n').take(self.line).map(str::len).sum();
+        let below = text[start..].trim_start_matches('\u{feff}');
+        let records =
+            reader(self.delimiter).from_reader(below.as_bytes()).into_records().map_while(Result::ok);
+        records.map(move |record| Record {
+            line: self.line + record.position().map_or(0, |at| first_line(below, at)),
+            cells: record.iter().take(COLUMNS_MAX).map(str::to_owned).collect(),
+        })
     }
 
     fn is_filler(&self, record: &csv::StringRecord) -> bool {

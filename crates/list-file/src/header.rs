@@ -85,7 +85,7 @@ pub(crate) struct TableHeader {
 }
 
 impl Columns {
-    fn of(names: &[String]) -> Self {
+    pub(crate) fn of(names: &[String]) -> Self {
         let plain: Vec<String> = names.iter().map(|name| plain_name(name)).collect();
         let place = |known: Names| known.iter().find_map(|known| plain.iter().position(|name| name == known));
         let mut columns = Self {
@@ -120,7 +120,7 @@ impl Columns {
 }
 
 impl TableHeader {
-    fn of<const N: usize>(header: &Header<N>) -> Self {
+    pub(crate) fn of<const N: usize>(header: &Header<N>) -> Self {
         Self { line: header.with_places([]), columns: Columns::of(&header.names) }
     }
 
@@ -176,6 +176,11 @@ pub(crate) fn is_prompt_heading(cell: &str) -> bool {
     is_among(cell, PROMPT) || is_among(cell, OTHER_PROMPT)
 }
 
+/// Whether a cell is the word `prompt` or a variant, unlike `Description` or `needs prompt`.
+pub(crate) fn is_prompt(cell: &str) -> bool {
+    is_prompt_heading(cell) && plain_name(cell).contains("prompt")
+}
+
 fn is_among(cell: &str, names: Names) -> bool {
     names.contains(&plain_name(cell).as_str())
 }
@@ -185,7 +190,7 @@ fn words_of(name: &str) -> Vec<String> {
     words.filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
 }
 
-fn mentions_prompt(name: &str) -> bool {
+pub(crate) fn mentions_prompt(name: &str) -> bool {
     let words = words_of(name);
     words.iter().any(|word| ["prompt", "prompts", "aiprompt", "textprompt"].contains(&word.as_str()))
         && !words.iter().any(|word| NOT_THE_PROMPT.contains(&word.as_str()))

@@ -9,7 +9,7 @@ use sn17_teams::model::batch::list_file::ParsedList;
 
 use crate::appearance::Appearance;
 use crate::cell::{has_article, is_separator, without_placeholder};
-use crate::header::{Columns, Format};
+use crate::header::{Columns, Format, is_name_heading, is_prompt, is_prompt_heading};
 use crate::image;
 use crate::lines::without_bullet;
 use crate::review::Review;
@@ -52,18 +52,42 @@ pub(crate) fn delimiter(text: &str, format: Format) -> Option<char> {
     }
 }
 
-pub(crate) fn read(text: &str, delimiter: char, appearance: &Appearance) -> anyhow::Result<ParsedList> {
+/// `header_line` is set if a line is known to be a header, although it names no known column.
+pub(crate) fn read(
+    text: &str,
+    delimiter: char,
+    header_line: Option<usize>,
+    appearance: &Appearance,
+) -> anyhow::Result<ParsedList> {
     let rows = Header::<WIDTH>::absent(delimiter).rows(text, LIST_ROWS_MAX)?;
     let roles = roles_of(&rows)?;
     let mut list = ParsedList::default();
     list.notes.push(describe(&roles));
     let mut rows: Vec<Cells> = rows.iter().map(|row| cells_of(row, &roles)).collect();
-    let first = rows.iter().position(|row| !row.prompt.is_empty() && !row.name.is_empty());
-    if let Some(first) = first.filter(|first| may_be_header(&rows[*first], &rows[first + 1..])) {
-        rows.remove(first).skip(&mut list, &format!("the row looks like a header: {ADVICE}"));
+    if let Some(place) = header_place(&rows, header_line) {
+        let header = rows.remove(place);
+        header.skip(&mut list, &format!("the row looks like a header: {ADVICE}"));
+        rows.retain(|row| !row.is_same_object(&header));
+    }
+    if let Some(Cells { line, .. }) = rows.iter().find(|row| is_known_header(row)) {
+        anyhow::bail!("line {line} is the header of another table: put that table into a list of its own");
     }
     add_rows(&mut list, rows, roles.name.is_none_or(|name| roles.content < name), Review::new(appearance, 0));
     Ok(list)
+}
+
+fn header_place(rows: &[Cells], header_line: Option<usize>) -> Option<usize> {
+    if let Some(line) = header_line {
+        return rows.iter().position(|row| row.line == line);
+    }
+    let first = rows.iter().position(|row| !row.prompt.is_empty() && !row.name.is_empty())?;
+    may_be_header(&rows[first], &rows[first + 1..]).then_some(first)
+}
+
+/// Only the first lines of a text are searched for its header.
+fn is_known_header(row: &Cells) -> bool {
+    let names_both = |name: &str, prompt: &str| is_name_heading(name) && is_prompt_heading(prompt);
+    is_prompt(&row.prompt) || names_both(&row.name, &row.prompt) || names_both(&row.prompt, &row.name)
 }
 
 fn roles_of(rows: &[Row<WIDTH>]) -> anyhow::Result<Roles> {

@@ -16,6 +16,7 @@ pub mod numbers;
 pub mod prompt_set;
 mod review;
 mod row;
+mod several_tables;
 mod table;
 #[cfg(test)]
 mod tests;

@@ -2,6 +2,7 @@
 
 mod appearance;
 mod measures;
+mod several_tables;
 mod tables;
 mod texts;
 mod workbooks;

@@ -4,7 +4,8 @@ use sn17_input_file::{WRITTEN_BYTES_MAX, columns, decode_text, key_file};
 use sn17_teams::model::batch::list_file::ParsedList;
 
 use crate::appearance::Appearance;
-use crate::header::{self, Format};
+use crate::header::Format;
+use crate::several_tables::{self, Heading, Selection};
 use crate::{headerless, lines, table};
 
 const EXPECTED: &str = "a list of prompts";
@@ -16,11 +17,11 @@ pub(crate) fn decode(bytes: &[u8]) -> anyhow::Result<String> {
 
 pub(crate) fn read(text: &str, format: Format, appearance: &Appearance) -> anyhow::Result<ParsedList> {
     key_file::refuse(text.as_bytes(), EXPECTED)?;
-    if let Some(header) = header::find(text, format) {
-        return table::read(text, &header, appearance);
+    if let Some(selection) = several_tables::select(text, format)? {
+        return read_selection(selection, appearance);
     }
     if let Some(delimiter) = headerless::delimiter(text, format) {
-        return headerless::read(text, delimiter, appearance);
+        return headerless::read(text, delimiter, None, appearance);
     }
     // A comma may be part of a prompt, so comma-separated columns are never guessed.
     let has_columns = match format {
@@ -34,6 +35,18 @@ pub(crate) fn read(text: &str, format: Format, appearance: &Appearance) -> anyho
          is a prompt"
     );
     lines::read(text, appearance)
+}
+
+fn read_selection(
+    Selection { text, heading, notes }: Selection,
+    appearance: &Appearance,
+) -> anyhow::Result<ParsedList> {
+    let mut list = match heading {
+        Heading::Known(header) => table::read(&text, &header, appearance)?,
+        Heading::Unknown(line) => headerless::read(&text, '|', Some(line), appearance)?,
+    };
+    list.notes.splice(..0, notes);
+    Ok(list)
 }
 
 /// Programs write no space after a delimiter, but people do.

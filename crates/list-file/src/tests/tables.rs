@@ -88,10 +88,7 @@ fn a_doubtful_row_is_named() {
     let list = list_of("a.csv", "prompt,name,seed\nHarbour,,\nan oar,Oar,\na net,Net,\"1,5\"");
     assert_eq!((rows(&list), problem_lines(&list)), (vec!["Oar=an oar".to_owned()], vec![2, 4]));
     assert!(list.problems[1].message.starts_with("the seed `1,5` must be a whole number"));
-    assert!(
-        error_of("a.csv", "name,prompt\nOar,an oar\nprompt,name\na net,Net")
-            .contains("line 3 begins a table")
-    );
+    assert!(error_of("a.csv", "name,prompt\nprompt,name\na net,Net").contains("line 2 begins a table"));
 }
 
 #[test]

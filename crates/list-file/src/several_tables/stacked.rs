@@ -1,0 +1,124 @@
+//! Finds the tables above and below a table in a CSV file or a sheet, where only their words tell a header from a row.
+//!
+//! A row that is mistaken for a header would end the list, so a word that may describe an object never marks a header.
+
+use sn17_input_file::columns::{Record, plain_name};
+
+use super::{Heading, Line, OtherTable, Selection};
+use crate::cell::{has_article, is_unfinished};
+use crate::header::{Columns, TableHeader, is_prompt, is_prompt_heading, mentions_prompt};
+use crate::image;
+
+/// Maximum number of words in the name of a column, or in a table's title.
+const NAME_WORDS_MAX: usize = 4;
+/// Names of the columns of other tables, which nobody writes as a prompt.
+#[rustfmt::skip]
+const OTHER_HEADINGS: [&str; 24] = [
+    "name", "value", "values", "notes", "comment", "comments", "details", "status", "owner", "assignee", "role", "due", "deadline",
+    "cost", "price", "budget", "quantity", "qty", "count", "total", "type", "category", "priority", "meaning",
+];
+/// Names of the prompt's column that may also be objects.
+const AMBIGUOUS_HEADINGS: [&str; 2] = ["text", "caption"];
+
+pub(super) fn select(text: &str, header: TableHeader) -> Selection {
+    let mut others = tables_above(text, &header);
+    others.extend(tables_below(text, &header));
+    Selection::new(text, Heading::Known(Box::new(header)), &others, |_| Line::Row)
+}
+
+/// Nothing above the header is read, so any two adjacent lines count as a table, unless one of them may be a title.
+fn tables_above(text: &str, header: &TableHeader) -> Vec<OtherTable> {
+    let mut tables = Vec::new();
+    let mut block: Vec<Record> = Vec::new();
+    for record in header.line.records_above(text) {
+        if block.last().is_some_and(|above| above.line + 1 != record.line) {
+            block.clear();
+        }
+        let has_prompt_column = filled(block.first().unwrap_or(&record)).any(is_prompt);
+        if filled(&record).count() < 2 && !has_prompt_column {
+            continue;
+        }
+        if let [first] = &block[..] {
+            tables.push(OtherTable::unread(first.line, &first.cells));
+        }
+        block.push(record);
+    }
+    tables
+}
+
+fn tables_below(text: &str, header: &TableHeader) -> Vec<OtherTable> {
+    let mut tables = Vec::new();
+    let mut next_line = header.line.line + 1;
+    let mut title_line = None;
+    for record in header.line.records_below(text).filter(|record| filled(record).next().is_some()) {
+        let follows_empty_line = record.line > next_line;
+        // A merged header takes two lines.
+        let is_second_line = record.line == header.line.line + 1;
+        if !is_second_line && is_header(&record, header, follows_empty_line || title_line.is_some()) {
+            tables.push(if header.is_continued_by(&record.cells) {
+                OtherTable::continuing(record.line)
+            } else {
+                OtherTable::unread(title_line.unwrap_or(record.line), &record.cells)
+            });
+        }
+        let may_be_title = header.line.names.len() > 1 && follows_empty_line && is_title(&record);
+        title_line = may_be_title.then_some(record.line);
+        next_line =
+            record.line + 1 + record.cells.iter().map(|cell| cell.matches('\n').count()).sum::<usize>();
+    }
+    tables
+}
+
+/// `starts_block` says that an empty line is above the record, or above its title.
+fn is_header(record: &Record, header: &TableHeader, starts_block: bool) -> bool {
+    let names = &header.line.names;
+    let repeats = |place: usize| {
+        let pair = record.cells.get(place).zip(names.get(place));
+        pair.is_some_and(|(cell, name)| !cell.is_empty() && plain_name(cell) == plain_name(name))
+    };
+    let is_one_line = record.cells.iter().all(|cell| !cell.contains('\n'));
+    let is_repetition =
+        names.len() > 1 && (0..names.len()).all(|place| names[place].is_empty() || repeats(place));
+    if is_one_line && is_repetition {
+        return true;
+    }
+    let Some(place) = header.columns.content() else { return false };
+    let content = record.cells.get(place).map_or("", String::as_str);
+    if !(is_one_line && filled(record).all(may_be_name)) {
+        return false;
+    }
+    let has_prompt_column = filled(record).any(is_prompt);
+    // The commas in a single column are a part of its prompts, and a lone word may be an object.
+    if names.len() == 1 || filled(record).count() == 1 {
+        return has_prompt_column;
+    }
+    let plain = plain_name(content);
+    if repeats(place) || (is_prompt_heading(content) && !AMBIGUOUS_HEADINGS.contains(&plain.as_str())) {
+        return true;
+    }
+    let shares_column = (0..names.len()).any(repeats);
+    let is_other_heading = OTHER_HEADINGS.contains(&plain.as_str());
+    let is_heading = is_other_heading || Columns::of(&[content.to_owned()]).count() > 0;
+    if is_heading && (has_prompt_column || shares_column) {
+        return true;
+    }
+    let is_one_word = content.split_whitespace().count() == 1 && !is_unfinished(content);
+    let has_other_sign = shares_column || filled(record).any(mentions_prompt);
+    // `Meshy prompt` is a column, but `command prompt` is an object.
+    let names_prompt = mentions_prompt(content) && content.starts_with(char::is_uppercase);
+    starts_block && (is_other_heading || names_prompt || (is_one_word && has_other_sign))
+}
+
+fn is_title(record: &Record) -> bool {
+    filled(record).count() == 1 && filled(record).all(may_be_name)
+}
+
+fn may_be_name(cell: &str) -> bool {
+    let is_number = cell.contains(char::is_numeric) && !cell.contains(char::is_alphabetic);
+    let is_short = cell.split_whitespace().count() <= NAME_WORDS_MAX;
+    is_short && !is_number && !has_article(cell) && image::named_by(cell).is_none()
+}
+
+fn filled(record: &Record) -> impl Iterator<Item = &str> {
+    record.cells.iter().map(String::as_str).filter(|cell| !cell.is_empty())
+}
