@@ -240,10 +240,8 @@ async fn download(args: &OneBatch, files: &DownloadArgs) -> anyhow::Result<()> {
         eprintln!("{}", printable(note));
     }
     run.work_and_report(args.json).await?;
-    anyhow::ensure!(
-        !run.has_failures(),
-        "some assets have no object; `sn17 batches retry {id}` retries the failed and cancelled assets"
-    );
+    let retry = format!("`sn17 batches retry {id}` retries the failed and cancelled assets");
+    anyhow::ensure!(!run.has_failures(), "some assets have no object; {}", run.advice_after_failures(&retry));
     anyhow::ensure!(
         run.is_complete(),
         "some assets are not ready; run the command again later, or add --wait"

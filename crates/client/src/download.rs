@@ -53,13 +53,18 @@ impl Download<'_> {
         self.object(&refused.hotkey, &refused.file, path).await
     }
 
+    /// Whether the format needs a source mesh that is announced, but not ready.
+    pub(crate) fn awaits_source_mesh(self, hotkey: &str) -> bool {
+        self.format.is_mesh() && original_of(self.task, hotkey).is_some_and(|original| !original.ready)
+    }
+
     /// The task once a result's source mesh is ready or refused, if the format needs that mesh. Fails if the mesh is later than `limit`.
     pub(crate) async fn task_with_source_mesh(
         self,
         hotkey: &str,
         limit: Duration,
     ) -> anyhow::Result<TaskReply> {
-        if !self.format.is_mesh() || original_of(self.task, hotkey).is_none_or(|original| original.ready) {
+        if !self.awaits_source_mesh(hotkey) {
             return Ok(self.task.clone());
         }
         let ready = Self { original_within: Some(limit), ..self }.ready_original(hotkey);

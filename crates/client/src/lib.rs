@@ -33,6 +33,7 @@ mod obstacle;
 mod patience;
 mod picture;
 pub mod ratings;
+mod rejected;
 mod saved;
 mod spreadsheet;
 pub mod spz;

@@ -17,6 +17,7 @@ mod pace;
 mod polling;
 mod previous;
 mod receipts;
+mod rejections;
 pub(crate) mod report;
 mod rounds;
 mod row;

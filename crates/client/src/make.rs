@@ -11,7 +11,6 @@ pub(crate) mod text_support;
 mod views;
 
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use anyhow::Context as _;
 use serde_json::{Value, json};
@@ -35,13 +34,12 @@ use crate::follow::{Followed, follow};
 use crate::full_queue::submit_when_room;
 use crate::mesh::Files;
 use crate::names::Target;
+use crate::rejected;
 use crate::saved::Saved;
 pub use arguments::MakeArgs;
 pub use given_up::GivenUp;
 use resume::Marker;
 
-/// A failed command waits only this long for a rejected result that it was not asked to save.
-const REJECTED_WITHIN: Duration = Duration::from_secs(120);
 /// Scripts parse a time after `kept until`, although nothing expires in a library.
 const NO_EXPIRY: &str = "9999-12-31T00:00:00Z";
 
@@ -320,11 +318,9 @@ async fn save_refused(
             printable(&task.id)
         );
         let remark = match save_aside(args, download, destination, best).await {
-            Ok(Some(file)) => {
-                format!("the best rejected result is saved as {file}; check it before you use it")
-            }
+            Ok(Some(file)) => rejected::saved_remark(file),
             Ok(None) => advice,
-            Err(error) => format!("the rejected result cannot be saved ({error:#}); {advice}"),
+            Err(error) => format!("{}; {advice}", rejected::unsaved_remark(&error)),
         };
         anyhow::bail!("{failure}; {}", printable(&remark));
     }
@@ -334,27 +330,22 @@ async fn save_refused(
     file.say(&printable(&format!("{file}  REFUSED: {}", best.reason)))
 }
 
-/// Saves a rejected result as `robot.rejected.glb`, because scripts take `robot.glb` for an accepted one. Saves nothing if the
-/// result is no valid object, or the output is a pipe or a device.
+/// Saves a rejected result as `robot.rejected.glb`. Saves nothing if the result is no valid object, or the output is a pipe or a device.
 async fn save_aside(
     args: &MakeArgs,
     download: Download<'_>,
     destination: &Destination,
-    rejected: &RefusedResult,
+    best: &RefusedResult,
 ) -> anyhow::Result<Option<Output>> {
     let requested = first_output(args, download.task, destination)?;
-    let is_valid = rejected.score.is_some() || rejected.original.is_some();
+    let is_valid = rejected::is_valid_object(best);
     let Some(requested) = regular_file(&requested).filter(|_| is_valid) else { return Ok(None) };
     // A mesh that is rebuilt from splats must not stand in for a source mesh that is only late.
-    let task = download.task_with_source_mesh(&rejected.hotkey, REJECTED_WITHIN).await?;
-    let extension = requested.extension().unwrap_or(destination.format.ending().as_ref());
-    let names = || {
-        file_name::numbered("rejected")
-            .map(|mark| requested.with_extension(mark).with_added_extension(extension))
-    };
+    let task = download.task_with_source_mesh(&best.hotkey, rejected::SOURCE_MESH_WITHIN).await?;
+    let names = || rejected::file_names(requested, destination.format.ending());
     // An earlier rejected result was paid for too.
     let free = names().find(|file| !file.exists()).context("no file name is free")?;
-    let files = Download { task: &task, ..download }.refused(rejected, Some(&free)).await?;
+    let files = Download { task: &task, ..download }.refused(best, Some(&free)).await?;
     let has_same_content = |file: &PathBuf| std::fs::read(file).is_ok_and(|content| content == files.main);
     if args.task.is_some()
         && let Some(copy) = names().take_while(|file| *file != free).find(has_same_content)

@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails there")]
 
 mod batches;
+mod rejected;
 
 use std::fs;
 use std::io::{Read as _, Write as _};

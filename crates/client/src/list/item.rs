@@ -1,5 +1,6 @@
 //! A row with its job, and how far it is in this run.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use sn17_core::library::Labels;
@@ -12,6 +13,7 @@ use super::batch_state::AssetLink;
 use super::folder::Folder;
 use super::journal::{Job, Object, SavedFile};
 use super::receipts::Receipts;
+use super::rejections::Rejection;
 use super::row::{Locate, Row, Wish};
 use super::source::list_tag;
 use crate::api::{blocked, is_open};
@@ -92,6 +94,8 @@ pub(super) struct Item {
     pub(super) awaits_original_since: Option<Instant>,
     /// Whether this run has read its task with no source mesh pending.
     pub(super) has_current_warnings: bool,
+    /// `None` unless a task of the row has failed.
+    pub(super) rejection: Option<Rejection>,
     /// Set if the row has both a prompt and an image.
     ignored_prompt: Option<Warning>,
 }
@@ -150,6 +154,7 @@ impl Item {
             polled_in: 0,
             awaits_original_since: None,
             has_current_warnings: false,
+            rejection: None,
             ignored_prompt: None,
         }
     }
@@ -193,11 +198,12 @@ impl Item {
     }
 
     /// Why it has failed, or what there is to say about its object.
-    pub(super) fn note(&self) -> &str {
+    pub(super) fn note(&self) -> Cow<'_, str> {
         if let State::Failed(reason) = &self.state {
-            return reason;
+            let remark = self.rejection.as_ref().and_then(Rejection::remark);
+            return remark.map_or_else(|| reason.into(), |remark| format!("{reason}; {remark}").into());
         }
-        self.object().map_or("", |object| &object.note)
+        self.object().map_or("", |object| &object.note).into()
     }
 
     /// The warnings about the row, its task and its saved file.

@@ -15,7 +15,6 @@ use crate::api::is_open;
 pub(super) const WATCHED: usize = 2;
 /// In a competition, no more tasks are requested after this many new rows have failed consecutively.
 const FAILURES_MAX: usize = 5;
-pub(super) const REFUSED_ADVICE: &str = "; run the command again with --refused to save the rejected result";
 
 impl ListRun<'_> {
     pub(super) async fn poll_tasks(&mut self, polls_all: bool) -> anyhow::Result<()> {
@@ -97,8 +96,7 @@ impl ListRun<'_> {
         // Rows that always fail must not keep the other rows from their second attempt.
         self.pace.consecutive_failures += usize::from(!item.job.is_retry());
         let failure = task.failure.as_deref().unwrap_or("its task was cancelled");
-        let advice = if task.refused.is_empty() { "" } else { REFUSED_ADVICE };
-        self.settle(place, State::Failed(format!("{failure}{advice}")));
+        self.settle(place, State::Failed(failure.to_owned()));
         if self.pace.consecutive_failures >= FAILURES_MAX && !self.has_library() {
             let reason = format!("{FAILURES_MAX} tasks in a row have failed: {failure}");
             self.pace.hold_back(Hold { reason, until: Instant::now() + Duration::from_secs(HOLD_SECS) });

@@ -1,5 +1,6 @@
 //! What has become of each row: as a table, as JSON, and as CSV.
 
+use std::borrow::Cow;
 use std::path::PathBuf;
 
 use serde::Serialize;
@@ -53,7 +54,7 @@ struct Outcome<'a> {
     paid_calls: u64,
     usd: Option<f64>,
     task: Option<&'a str>,
-    note: &'a str,
+    note: Cow<'a, str>,
     choice: &'a str,
     warnings: Vec<Warning>,
 }
@@ -197,7 +198,7 @@ impl ListRun<'_> {
                 item.score().unwrap_or_default(),
                 cost::amount(item.cost()).unwrap_or_default(),
                 outcome.choice.to_owned(),
-                outcome.note.to_owned(),
+                outcome.note.into_owned(),
             ]
         };
         let ended = self.items.iter().filter(|item| item.state.has_ended());

@@ -83,6 +83,7 @@ impl ListRun<'_> {
             self.start_miners_after(&requested);
             Box::pin(self.poll_tasks(polls_all)).await?;
         }
+        Box::pin(self.save_rejected_results()).await;
         self.blocked_by = self.blocking_cause();
         requested.map(|()| self.blocked_by.clone())
     }

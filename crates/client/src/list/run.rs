@@ -146,6 +146,7 @@ impl<'a> ListRun<'a> {
         if !Box::pin(run.plan_batch(list.sheet, list.other_sheets, omitted)).await? {
             Box::pin(run.plan_unbatched()).await?;
         }
+        run.note_retried_rejections().await?;
         Ok(run)
     }
 
@@ -189,7 +190,11 @@ impl<'a> ListRun<'a> {
     pub(crate) async fn work(&mut self) -> anyhow::Result<()> {
         self.rename_files()?;
         self.relabel().await?;
+        Box::pin(self.save_rejected_results()).await;
         let outcome = Box::pin(self.run_rounds()).await;
+        if outcome.is_ok() {
+            Box::pin(self.finish_rejected_results()).await;
+        }
         if !outcome.as_ref().is_err_and(CallError::may_pass)
             && let Err(error) = self.refresh_warnings().await
         {

@@ -101,6 +101,12 @@ fn replaces(new: &SavedFile, old: &SavedFile, extension: &str) -> bool {
     old.name == new.name || has_former_name
 }
 
+/// Whether a download's error concerns all rows. A file that the network has lost gives 500, and must not hold up the other rows.
+pub(super) fn is_outage(error: &anyhow::Error) -> bool {
+    let is_lost = CallError::of(error).is_some_and(|call| call.is("internal"));
+    CallError::may_pass(error) && !is_lost
+}
+
 impl ListRun<'_> {
     /// Returns the row's new state, which stays open while the source mesh is pending. An error concerns the network or the disk,
     /// and so is not this row's alone.
@@ -134,11 +140,9 @@ impl ListRun<'_> {
             }
         }
         let _saving = Arc::clone(&self.settings.saving).lock_owned().await;
-        // A file that the network has lost gives 500, and must not hold up the other rows.
-        let is_lost = |error: &anyhow::Error| CallError::of(error).is_some_and(|call| call.is("internal"));
         let mut files = match self.fetch(task, &pick, &self.items[place]).await {
             Ok(files) => files,
-            Err(error) if CallError::may_pass(&error) && !is_lost(&error) => return Err(error),
+            Err(error) if is_outage(&error) => return Err(error),
             Err(error) => {
                 return Ok(State::Failed(format!(
                     "the object was generated, but cannot be saved: {error:#}"

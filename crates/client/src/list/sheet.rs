@@ -69,7 +69,7 @@ fn card(item: &Item, folder: &Folder) -> String {
     let repeats_warning =
         warnings.iter().any(|warning| item.note() == crate::warnings::line(&warning.message));
     if !item.note().is_empty() && !repeats_warning {
-        caption += &format!(r#"<p class="note">{}</p>"#, escaped(item.note()));
+        caption += &format!(r#"<p class="note">{}</p>"#, escaped(&item.note()));
     }
     caption.extend(warnings.iter().map(paragraph));
     format!("<figure>{picture}<figcaption>{caption}</figcaption></figure>\n")

@@ -129,7 +129,8 @@ pub(super) fn run(args: &MakeArgs, list: List) -> anyhow::Result<()> {
             confirm()?;
         }
         Box::pin(run.work_and_report(args.json)).await?;
-        anyhow::ensure!(run.is_complete(), "some rows have failed; run the same command again to retry only those rows");
+        let advice = run.advice_after_failures("run the same command again to retry only those rows");
+        anyhow::ensure!(run.is_complete(), "some rows have failed; {advice}");
         Ok(())
     })
 }

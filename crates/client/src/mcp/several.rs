@@ -162,6 +162,11 @@ pub(super) async fn work_until(
     let later = "Tell the user, and call again with the same arguments only when they ask.";
     let next = match (ended, &run.blocked_by) {
         (Some(Ok(())), _) if run.is_complete() => "All are saved.".to_owned(),
+        (Some(Ok(())), _) if run.rejected_rows() > 0 => {
+            format!(
+                "{after_failures} A retry may cost money, so first show the user the rejected results in the notes below."
+            )
+        }
         (Some(Ok(())), _) => after_failures.to_owned(),
         (Some(Err(error)), _) => format!("Stopped: {error:#}. {later}"),
         (None, Some(cause)) => format!("No generator can work now: {cause}. {later}"),

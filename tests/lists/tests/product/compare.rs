@@ -79,7 +79,10 @@ impl World<'_> {
         let mut files = Vec::new();
         for entry in fs::read_dir(self.user.path(folder)).into_iter().flatten().map(Result::unwrap) {
             let name = entry.file_name().into_string().unwrap();
-            if entry.path().is_file() && !name.starts_with('.') && !REPORTS.contains(&name.as_str()) {
+            // The model has only the rows' own files, which a rejected result never replaces.
+            let is_modelled =
+                !name.starts_with('.') && !REPORTS.contains(&name.as_str()) && !name.contains(".rejected");
+            if entry.path().is_file() && is_modelled {
                 let content = self.describe_content(&fs::read(entry.path()).unwrap());
                 files.push(format!("{folder}/{} has {content}", without_version(&name)));
             }

@@ -12,7 +12,7 @@ use super::progress::{Step, failed_version, next_step};
 use crate::api::error::CallError;
 use crate::download::best_refused;
 use crate::list::item::{Item, Seen, State};
-use crate::list::polling::{REFUSED_ADVICE, WATCHED};
+use crate::list::polling::WATCHED;
 use crate::list::run::{ListRun, MISSING};
 use crate::wording::{counted, progress_of};
 
@@ -194,7 +194,7 @@ impl ListRun<'_> {
         }
     }
 
-    async fn fail(&mut self, place: usize, mut reason: String) -> anyhow::Result<()> {
+    async fn fail(&mut self, place: usize, reason: String) -> anyhow::Result<()> {
         let item = &mut self.items[place];
         let failed = item.link.as_ref().and_then(|link| failed_version(link.body.as_ref()?)).cloned();
         if let Some(failed) = failed {
@@ -203,7 +203,6 @@ impl ListRun<'_> {
                 && let Some(task) = self.api.task_if_any(&failed.task).await?
             {
                 item.observe(&task);
-                reason += if task.refused.is_empty() { "" } else { REFUSED_ADVICE };
             }
             if item.job.task == Some(failed.task) {
                 item.job.has_failed = true;

@@ -208,3 +208,26 @@ async fn a_users_file_with_the_name_of_a_companion_is_moved_and_reported() {
     );
     assert!(run.warning_lines()[0].ends_with("is now previous/pot-1.obj.untracked.mtl"));
 }
+
+/// A failed task with one rejected result. `is_ready` is `None` if the result is no valid object.
+fn rejected(is_ready: Option<bool>) -> Value {
+    let original = is_ready.map(|ready| json!({ "glb": "/original.glb", "bytes": 4, "ready": ready }));
+    let result = json!({ "hotkey": "5F", "reason": "too low", "synthetic": false, "file": "/splat.spz", "original": original });
+    json!({ "status": "failed", "refused": [result] })
+}
+
+#[tokio::test]
+async fn a_rejected_row_waits_for_its_source_mesh_without_delaying_other_rows() {
+    let network = Network::start(3).await;
+    network.set(0..1, rejected(Some(false)));
+    network.set(1..2, rejected(Some(true)));
+    network.set(2..3, rejected(None));
+    let mut run = network.run_as(MeshFormat::Obj).await;
+    run.round(true).await.unwrap();
+    let saved = |run: &ListRun<'_>| [1, 2, 3].map(|row| run.folder.has(format!("pot-{row}.rejected.obj")));
+    assert_eq!(saved(&run), [false, true, false]);
+    network.set(0..1, rejected(Some(true)));
+    run.finish_rejected_results().await;
+    assert_eq!((saved(&run), run.rejected_rows()), ([true, true, false], 2));
+    assert!(run.folder.has("pot-1.rejected.obj.mtl") && run.items[2].note().contains("--refused"));
+}
