@@ -9,8 +9,8 @@ use clap::{Args, Subcommand};
 use hex::FromHex;
 use sn17_app::{MinerCost, MinerList, PaidJobs, PublicUrl, RankedMiner, Ranking};
 use sn17_client::ratings::{Rated, Ratings, with_margin};
-use sn17_core::Hotkey;
 use sn17_core::spending::MicroUsd;
+use sn17_core::{Hotkey, TaskId};
 use sn17_domain::model::cost::lower_bound_prefix;
 use sn17_program::network_url::network_url;
 use sn17_program::runtime;
@@ -184,10 +184,30 @@ async fn replace_key(name: &str, hotkey: Hotkey, network: NetworkArgs) -> anyhow
     Ok(())
 }
 
+async fn remove(name: &str, network: NetworkArgs) -> anyhow::Result<()> {
+    let paid_jobs = match network.open()? {
+        Admin::Server(server) => server.remove_miner(name).await?,
+        Admin::Store(app) => app.remove_member(name).await?,
+    };
+    println!("removed {name}");
+    let Some(PaidJobs { tasks, in_stack }) = paid_jobs else { return Ok(()) };
+    eprintln!("warning: {name} had open paid jobs for these tasks: {}.", listed(&tasks));
+    let cause = if in_stack {
+        "The stack's function stops the generator without finishing these jobs."
+    } else {
+        "A removed miner cannot deliver their results, and no other miner can fetch them."
+    };
+    eprintln!("{cause} The tasks may be paid for again, by another generator or by a retry.");
+    Ok(())
+}
+
+fn listed(tasks: &[TaskId]) -> String {
+    tasks.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
+}
+
 fn warn_of_paid_jobs(name: &str, paid_jobs: Option<PaidJobs>) {
     let Some(PaidJobs { tasks, in_stack }) = paid_jobs else { return };
-    let tasks: Vec<String> = tasks.iter().map(ToString::to_string).collect();
-    eprintln!("{name} has open paid jobs for these tasks: {}.", tasks.join(", "));
+    eprintln!("{name} has open paid jobs for these tasks: {}.", listed(&tasks));
     if in_stack {
         eprintln!(
             "Only the stack's function can finish them. Let the tasks end before the new miner starts, or they are paid for again."
@@ -252,13 +272,7 @@ pub fn run(args: MinersArgs) -> anyhow::Result<()> {
                     None => println!("{name} has no price from now on"),
                 }
             }
-            Action::Remove { name, network } => {
-                match network.open()? {
-                    Admin::Server(server) => server.remove_miner(&name).await?,
-                    Admin::Store(app) => app.remove_member(&name).await?,
-                }
-                println!("removed {name}");
-            }
+            Action::Remove { name, network } => remove(&name, network).await?,
         }
         Ok(())
     })

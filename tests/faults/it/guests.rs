@@ -45,7 +45,7 @@ impl Call<'_> {
     async fn make(self, app: &App) -> Result<(), MemberError> {
         match self {
             Self::Join(request) => app.join(request).await,
-            Self::Remove(name) => app.remove_member(name).await,
+            Self::Remove(name) => app.remove_member(name).await.map(drop),
         }
     }
 

@@ -34,7 +34,7 @@ pub struct Invitation {
     pub paid_jobs: Option<PaidJobs>,
 }
 
-/// The open paid jobs of a miner that gets a new key.
+/// The open paid jobs of a miner that gets a new key or is removed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PaidJobs {
     pub tasks: Vec<TaskId>,
@@ -137,13 +137,16 @@ impl App {
     }
 
     /// Removes a miner with its rating, or revokes an invitation. The miner's current task goes to another miner.
-    pub async fn remove_member(&self, name: &str) -> Result<(), MemberError> {
+    /// Returns the paid jobs that were open.
+    pub async fn remove_member(&self, name: &str) -> Result<Option<PaidJobs>, MemberError> {
         let name = valid_name(name)?;
         // Checked before the transaction, whose retry after a lost response finds the name already removed.
         if self.record::<Member>(&name).await?.is_none() {
             return Err(MemberRejection::Unknown(name).into());
         }
-        Ok(transact_and_follow_up(self, move |tx| members::remove(tx, &name)).await?)
+        let paid_jobs = self.paid_jobs(&name).await?;
+        transact_and_follow_up(self, move |tx| members::remove(tx, &name)).await?;
+        Ok(paid_jobs)
     }
 }
 

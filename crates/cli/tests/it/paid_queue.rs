@@ -224,3 +224,16 @@ fn one_result_pays_one_of_two_generators() {
     studio.assert_gets_the_original(&id);
     assert_eq!(studio.paid(), ["preview", "refine"]);
 }
+
+#[test]
+fn removing_a_miner_warns_of_its_open_paid_jobs() {
+    let studio = Studio::new();
+    let network = studio.serve("--name meshy --concurrency 2");
+    let tasks = ["a chair", "a table"].map(|prompt| network.ask_for(prompt));
+    studio.wait_for_job(1, |job| job.polls > 0);
+    let output = studio.user.run("miners remove meshy");
+    let warning = String::from_utf8(output.stderr).unwrap();
+    assert_eq!((output.status.code(), &output.stdout[..]), (Some(0), &b"removed meshy\n"[..]));
+    assert!(tasks.iter().all(|task| warning.matches(task).count() == 1), "{warning}");
+    assert!(warning.contains("may be paid for again"), "{warning}");
+}

@@ -48,7 +48,7 @@ struct Made {
 }
 
 #[derive(Deserialize)]
-struct KeyReplaced {
+struct MinerChanged {
     paid_jobs: Option<PaidJobs>,
 }
 
@@ -170,7 +170,7 @@ impl AdminClient {
         hotkey: &str,
     ) -> anyhow::Result<Option<PaidJobs>> {
         let body = serde_json::json!({ "name": name, "hotkey": hotkey });
-        Ok(self.post_again::<KeyReplaced>("miners", body).await?.paid_jobs)
+        Ok(self.post_again::<MinerChanged>("miners", body).await?.paid_jobs)
     }
 
     async fn post_again<T: DeserializeOwned>(
@@ -207,8 +207,9 @@ impl AdminClient {
         self.send::<IgnoredAny>(request).await.map(drop)
     }
 
-    pub(crate) async fn remove_miner(&self, name: &str) -> anyhow::Result<()> {
-        self.send::<IgnoredAny>(self.client.delete(self.url(&format!("miners/{name}")))).await.map(drop)
+    pub(crate) async fn remove_miner(&self, name: &str) -> anyhow::Result<Option<PaidJobs>> {
+        let request = self.client.delete(self.url(&format!("miners/{name}")));
+        Ok(self.send::<MinerChanged>(request).await?.paid_jobs)
     }
 
     pub(crate) async fn library(&self) -> anyhow::Result<LibraryState> {

@@ -109,8 +109,10 @@ async fn list(State(server): State<Arc<Server>>) -> Result<Response, Refusal> {
 
 /// `DELETE /admin/miners/{name}`.
 async fn remove(State(server): State<Arc<Server>>, Path(name): Path<String>) -> Result<Response, Refusal> {
-    server.app.remove_member(&name).await?;
-    Ok(named(&name))
+    Ok(match server.app.remove_member(&name).await? {
+        Some(paid_jobs) => json(&serde_json::json!({ "name": name, "paid_jobs": paid_jobs })),
+        None => named(&name),
+    })
 }
 
 /// `PUT /admin/miners/{name}/price`.

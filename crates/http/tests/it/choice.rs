@@ -208,7 +208,7 @@ async fn od_2_a_batch_does_not_wait_for_a_best_miner_that_falters() {
                     pull(&world, 2).await;
                 }
             }
-            "removed" => world.app.remove_member("m2").await.unwrap(),
+            "removed" => drop(world.app.remove_member("m2").await.unwrap()),
             _ => {
                 deliver(&world, 2, &ids[0], 0.1).await;
                 world.advance(60);

@@ -163,3 +163,20 @@ async fn the_operator_is_told_of_parked_paid_jobs() {
         json!({ "tasks": ids, "in_stack": false })
     );
 }
+
+#[tokio::test]
+async fn a_removal_names_the_open_paid_jobs_of_a_stacks_generator() {
+    let world = present(1).await;
+    let ids = world.queue(1).await;
+    take_and_park(&world, &ids[0]).await;
+    world.app.adopt_keyless_member("m1").await.unwrap();
+    world.app.adopt_keyless_member("m2").await.unwrap();
+    let paid_jobs = json!({ "tasks": ids, "in_stack": true });
+    assert_eq!(remove(&world, "m2").await, json!({ "name": "m2" }));
+    assert_eq!(remove(&world, "m1").await, json!({ "name": "m1", "paid_jobs": paid_jobs }));
+}
+
+async fn remove(world: &World, name: &str) -> Value {
+    let request = Request::delete(format!("/admin/miners/{name}")).header("x-admin-key", ADMIN_KEY);
+    world.send(request.body(Body::empty()).unwrap()).await.json()
+}
