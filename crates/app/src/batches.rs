@@ -7,3 +7,4 @@ mod reading;
 pub(crate) mod retrying;
 mod reuse;
 pub(crate) mod submitting;
+mod target;

@@ -41,7 +41,7 @@ pub fn request(values: &Values, flags: &Values) -> Values {
 }
 
 /// A field that `asked` does not have matches any value.
-pub fn fulfils(request: &Values, asked: &Values) -> bool {
+pub(crate) fn fulfils(request: &Values, asked: &Values) -> bool {
     asked.iter().all(|(field, asked)| value(request, *field) == asked)
 }
 

@@ -69,7 +69,10 @@ fn rank(team: &Team, folder: &Folder, run: &Run, batch: BatchId) -> Option<Rank>
 /// A list that asks for other flags starts a batch, so that its objects replace no other folder's files.
 fn was_ordered_with(team: &Team, id: AssetId, run: &Run) -> bool {
     let asset = &team.assets[id];
-    fulfils(&request(&asset.values, &asset.flags), &request(&asset.values, &run.flags))
+    let asked = request(&asset.values, &run.flags);
+    let kept = team.usable_version(asset).map(|task| &team.tasks[task]);
+    kept.is_some_and(|kept| kept.has_object() && kept.fulfils(&asked))
+        || fulfils(&request(&asset.values, &asset.flags), &asked)
 }
 
 fn changes_by_asset(

@@ -1,7 +1,7 @@
 //! Rule 3: which object each row gets.
 
 use crate::files::{FileChange, Folder};
-use crate::list::{BatchId, Field, Row, Run, Target, Values, fulfils, request, title};
+use crate::list::{BatchId, Field, Row, Run, Target, Values, request, title};
 use crate::matching;
 use crate::patch::{self, Change};
 use crate::state::{Asset, AssetId, State, TaskId, Team};
@@ -115,7 +115,7 @@ impl Planner<'_> {
         let task = &self.team.tasks[id];
         // A script that always passes the same flags must not replace a colleague's queued correction.
         let is_own = self.folder.last_order(&self.run.list.name, asset_id) == Some(id);
-        if task.state == State::Waiting && is_own && !fulfils(&task.request, flagged) {
+        if task.state == State::Waiting && is_own && !task.fulfils(flagged) {
             self.own_or_new(asset, flagged, flagged)
         } else if task.is_open() && !asset.wishes(id) {
             // The task has outlived a cancellation, and is wanted again.
@@ -131,8 +131,8 @@ impl Planner<'_> {
     /// trash blocks a new task if it fulfils `blocking`.
     fn own_or_new(&self, asset: &Asset, asked: &Values, blocking: &Values) -> Object {
         let tasks = &self.team.tasks;
-        let fitting = asset.tasks().filter(|task| fulfils(&tasks[*task].request, asked));
-        let mut earlier = asset.tasks().filter(|task| fulfils(&tasks[*task].request, blocking));
+        let fitting = asset.tasks().filter(|task| tasks[*task].fulfils(asked));
+        let mut earlier = asset.tasks().filter(|task| tasks[*task].fulfils(blocking));
         let exact =
             fitting.clone().find(|task| tasks[*task].is_promising() && tasks[*task].request == *asked);
         if let Some(task) = exact.or_else(|| fitting.clone().find(|task| tasks[*task].has_object())) {

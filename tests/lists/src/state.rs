@@ -107,6 +107,14 @@ impl Task {
         self.allowance.is_none()
     }
 
+    /// An object also fulfils the generator that has made it, whichever generators the task was asked for.
+    pub fn fulfils(&self, asked: &Values) -> bool {
+        let mut made = self.request.clone();
+        let maker = self.jobs.last().filter(|_| self.state == State::Done);
+        made.extend(maker.map(|maker| (Field::Generator, maker.clone())));
+        fulfils(&made, asked)
+    }
+
     pub const fn is_open(&self) -> bool {
         matches!(self.state, State::Waiting | State::Running)
     }
@@ -180,7 +188,7 @@ impl Team {
     }
 
     pub(crate) fn is_usable(&self, task: TaskId, asked: &Values) -> bool {
-        self.tasks[task].is_promising() && fulfils(&self.tasks[task].request, asked)
+        self.tasks[task].is_promising() && self.tasks[task].fulfils(asked)
     }
 
     /// Makes the task the asset's only wish.

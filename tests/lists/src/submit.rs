@@ -161,7 +161,7 @@ impl Team {
     pub fn select(&mut self, id: AssetId, task: TaskId) {
         for (field, asked) in request(&self.assets[id].values, &Values::new()) {
             let used = self.tasks[task].request.get(&field).cloned().unwrap_or_default();
-            if used != asked {
+            if !self.tasks[task].fulfils(&[(field, asked)].into()) {
                 self.assets[id].set(field, &used);
             }
         }

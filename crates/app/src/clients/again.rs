@@ -5,8 +5,10 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use sn17_core::TaskId;
 use sn17_core::state::{Extras, Prompt, Task};
+use sn17_domain::model::id::AssetId;
 use sn17_domain::model::task::inputs::View;
 use sn17_domain::model::task::metadata::TaskMetadata;
+use sn17_teams::decisions::asset::repeats;
 use sn17_teams::decisions::asset::versions::Predecessor;
 use sn17_teams::decisions::warnings;
 use sn17_wire::ss58;
@@ -14,6 +16,7 @@ use sn17_wire::ss58;
 use crate::files::blobs::whole;
 use crate::library::metadata::metadata_of;
 use crate::ports::PortError;
+use crate::transaction::transact;
 use crate::{AddTask, App, Caller, LoadedPrompt};
 
 /// The seed of a repeated task.
@@ -81,6 +84,25 @@ impl App {
             request.predecessor = Some(Predecessor { task: id, asset: None, retry: None });
         }
         Ok(request)
+    }
+
+    /// Makes a request of [`Self::request_like`] the next version of an asset. `None` selects the task's first asset.
+    pub async fn repeat_for_asset(
+        &self,
+        caller: &Caller,
+        request: &mut AddTask,
+        asset: Option<AssetId>,
+    ) -> Result<(), AgainError> {
+        let Some(predecessor) = &mut request.predecessor else { return Ok(()) };
+        predecessor.asset = asset;
+        let (caller, predecessor) = (caller.clone(), predecessor.clone());
+        let generators =
+            transact(self, move |tx| repeats::generators_of_repeat(tx, &caller, &predecessor)).await?;
+        if let Some(generators) = generators {
+            request.results = u8::try_from(generators.len()).ok();
+            request.options.miners = generators;
+        }
+        Ok(())
     }
 
     /// The most memory that the images of [`Self::request_like`] take.

@@ -3,6 +3,7 @@
 pub mod changes;
 pub mod links;
 pub mod orders;
+pub mod repeats;
 pub mod store;
 pub mod versions;
 pub mod wishes;

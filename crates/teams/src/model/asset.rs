@@ -2,6 +2,7 @@
 
 pub mod editing;
 pub mod field;
+mod fulfilment;
 pub mod request;
 
 use std::collections::BTreeMap;
@@ -97,6 +98,10 @@ pub struct Version {
     /// Whether another asset requested the task, and bears its cost.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_reused: bool,
+    /// The asset's own generators, if the version was chosen because they had made its object. A later vote for another
+    /// generator's result then buys nothing.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub chosen_for: Vec<String>,
     // The remaining fields are copies from the task, so that a batch can be read without its tasks.
     pub status: Status,
     /// Whether the task is also a version of another asset.
@@ -109,6 +114,9 @@ pub struct Version {
     /// The SS58 address of that result's miner.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hotkey: Option<String>,
+    /// The names of the generators with a result, the best result's generator first. Releases up to 0.8.0 recorded none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub makers: Vec<String>,
     pub failure: Option<String>,
     pub cost: Cost,
     /// Whether a paid job may still deliver a result, although the task has ended.
@@ -203,29 +211,6 @@ impl Version {
     /// Whether the version has no object, and a new task would not pay for the same job twice.
     fn can_be_retried(&self) -> bool {
         matches!(self.own_status(), Status::Failed | Status::Cancelled) && !self.is_awaited
-    }
-
-    pub(crate) fn fulfils(&self, request: &Request) -> bool {
-        let asked = request.settings();
-        let has_settings = if let Some(used) = &self.settings {
-            asked.are_fulfilled_by(used)
-        } else {
-            // The seed and the options of release 0.7.0's flags are unknown. They count as equal, so that nothing is paid again.
-            let own = request.own.hash();
-            let used = GeneratorSettings { generators: self.order.generators.clone(), ..asked.clone() };
-            let fulfils_row = own.is_empty() || own == self.fingerprint.settings;
-            let fulfils_flags = !request.own.generators.is_empty() || asked.are_fulfilled_by(&used);
-            fulfils_row && fulfils_flags
-        };
-        self.fingerprint.content == request.content && has_settings
-    }
-
-    /// Whether the task was asked for nothing beyond a request that it fulfils.
-    pub(crate) fn is_exactly(&self, request: &Request) -> bool {
-        match &self.settings {
-            Some(used) => used.are_fulfilled_by(&request.settings()),
-            None => self.fingerprint.settings == request.own.hash(),
-        }
     }
 }
 
@@ -373,6 +358,8 @@ pub(crate) mod tests {
             prompt: Some(content.to_owned()),
             result: None,
             hotkey: None,
+            makers: Vec::new(),
+            chosen_for: Vec::new(),
             failure: None,
             cost: Cost::default(),
             is_awaited: false,

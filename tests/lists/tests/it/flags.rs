@@ -149,3 +149,15 @@ fn changed_flags_reach_a_row_whose_job_fails_after_the_change() {
     submit(&mut team, &mut folder, &with_generator(&rows, "beta"));
     assert_eq!(team.tasks[team.awaited(0).unwrap()].request[&Field::Generator], "beta");
 }
+
+#[test]
+fn naming_the_generator_that_has_made_an_object_buys_nothing() {
+    let (mut team, mut ann, mut ben) = start();
+    let rows = list("kit", "name,prompt;mug,mug");
+    make(&mut team, &mut ann, &rows);
+    assert!(!make(&mut team, &mut ben, &with_generator(&rows, "alpha")).rows[0].ignores_flags);
+    make(&mut team, &mut ann, &list("kit", "name,prompt,generator;mug,mug,alpha"));
+    assert_eq!(team.batches.len(), 1);
+    make(&mut team, &mut Folder::default(), &with_generator(&list("other", "name,prompt;mug,mug"), "alpha"));
+    assert_eq!(team.bill(), 1);
+}

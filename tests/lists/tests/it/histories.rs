@@ -3,7 +3,7 @@
 use proptest::collection::{btree_map, vec};
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
-use sn17_list_model::{Field, Folder, Object, Plan, Row, Run, State, Target, Team, fulfils, request};
+use sn17_list_model::{Field, Folder, Object, Plan, Row, Run, State, Target, Team, request};
 
 use crate::steps::{generate, list, make, submit};
 
@@ -184,7 +184,7 @@ proptest! {
                 continue;
             }
             let asked = request(row, &request(&team.assets[asset].values, &run.flags));
-            prop_assert!(fulfils(&team.tasks[folder.files[&asset].task].request, &asked), "{plan:#?}");
+            prop_assert!(team.tasks[folder.files[&asset].task].fulfils(&asked), "{plan:#?}");
         }
     }
 

@@ -67,9 +67,7 @@ pub(super) async fn again(
         let rules = &server.app.policy().tasks;
         task.correct_prompt(read_prompt(prompt, rules.prompt_chars_min, rules.prompt_chars_max)?);
     }
-    if let Some(predecessor) = &mut task.predecessor {
-        predecessor.asset = wanted.asset;
-    }
+    server.app.repeat_for_asset(&caller, &mut task, wanted.asset).await?;
     let id = server.app.add_task(&caller, AddTask { idempotency_key, ..task }).await?;
     drop(body);
     accepted(&server, &caller, &parts, id).await

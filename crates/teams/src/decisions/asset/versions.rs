@@ -13,10 +13,11 @@ use sn17_domain::model::task::metadata::{TaskMetadata, VersionLink, assets_of};
 use sn17_domain::transaction::{Decision, Transaction};
 use sn17_wire::v1::Cost;
 
+use crate::decisions::asset::repeats::settings_of_repeat;
 use crate::decisions::asset::{links, orders, store, wishes};
 use crate::decisions::warnings;
 use crate::model::access::Caller;
-use crate::model::asset::request::GeneratorSettings;
+use crate::model::asset::request::{GeneratorSettings, makers_of};
 use crate::model::asset::{Asset, Order, Status, Version};
 use crate::model::file_name;
 use crate::model::keys;
@@ -84,7 +85,7 @@ pub fn create_successor(
     {
         asset.listed.content = Fingerprint::content_of_prompt(prompt);
     }
-    let settings = repeated.and_then(|repeated| repeated.settings);
+    let settings = repeated.and_then(|repeated| settings_of_repeat(&repeated, &first, request));
     let run = store::run_of(tx, asset.id)?;
     if predecessor.retry.is_some()
         && let Some(id) = retry_without_task(tx, caller, &mut asset, &first, run)?
@@ -197,6 +198,7 @@ pub(crate) fn choose_task(
         task.metadata.versions.push(VersionLink { asset: asset.id, number });
     }
     asset.choose(number, run);
+    asset.record_choice(number);
     // The write also conflicts with a concurrent decision that finds the task unwanted.
     tx.put_task(task)
 }
@@ -249,6 +251,7 @@ fn forget_task(asset: &mut Asset, task: TaskId) {
             prompt: None,
             result: None,
             hotkey: None,
+            makers: Vec::new(),
             failure: None,
             is_awaited: false,
             ..version.clone()
@@ -272,7 +275,7 @@ fn is_forgotten(version: &Version) -> bool {
     version.status == Status::Deleted && version.prompt.is_none() && version.result.is_none()
 }
 
-fn asset_of(
+pub(super) fn asset_of(
     tx: &Transaction<'_>,
     caller: &Caller,
     task: &TaskModel,
@@ -319,7 +322,11 @@ fn add_existing(tx: &Transaction<'_>, asset: &mut Asset, task: &TaskModel) -> u3
     let mut version = open_version(tx, number, task.id, &task.prompt, &task.metadata);
     version.fingerprint = asset.listed.clone();
     // The version must fulfil the asset's request, or the next run would order the row again.
-    version.settings = Some(asset.values().settings.or(&GeneratorSettings::of_task(task)));
+    let mut own = asset.values().settings;
+    if own.names_makers(&makers_of(task)) {
+        own.generators.clear();
+    }
+    version.settings = Some(own.or(&GeneratorSettings::of_task(task)));
     version.created = task.created;
     version.order.results = Some(task.work.copies);
     version.is_reused = !task.metadata.versions.is_empty();
@@ -353,6 +360,8 @@ fn open_version(
         prompt: text_of(prompt).map(summary),
         result: None,
         hotkey: None,
+        makers: Vec::new(),
+        chosen_for: Vec::new(),
         failure: None,
         cost: Cost::default(),
         is_awaited: false,
@@ -376,6 +385,7 @@ pub(crate) fn copy_progress(tx: &Transaction<'_>, asset: &mut Asset, task: &Task
         version.prompt = text_of(&task.prompt).map(summary);
         version.result = result.map(|(number, _)| number);
         version.hotkey = best.as_ref().map(sn17_wire::ss58::encode);
+        version.makers = makers_of(task);
         version.failure = task.state.failure().filter(|_| result.is_none()).map(summary);
         version.is_awaited = result.is_none() && warnings::has_pending_result(&item, &task.metadata, tx.now);
         version.is_shared = version.is_reused || task.metadata.versions.len() > 1;

@@ -11,9 +11,9 @@ use sn17_core::state::KeyHash;
 use sn17_domain::model::id::{BatchId, short_hash};
 
 use crate::decisions::batch::pairing::{Comparison, List, is_other_sheet, plain_list_name};
-use crate::model::asset::Asset;
 use crate::model::asset::field::Field;
 use crate::model::asset::request::GeneratorSettings;
+use crate::model::asset::{Asset, Status};
 use crate::model::batch::patch;
 use crate::model::batch::row::ValidRow;
 use crate::model::file_name::folded;
@@ -102,7 +102,9 @@ fn effects(comparison: &Comparison<'_>) -> Effects {
 /// A list that asks for other flags starts a batch, so that its objects replace no other folder's files.
 fn was_ordered_with(asset: &Asset, flags: &GeneratorSettings) -> bool {
     let request = asset.request(flags);
+    let kept = asset.usable_version(&request.without_flags());
     match &asset.flags {
+        _ if kept.is_some_and(|kept| kept.status == Status::Done && kept.fulfils(&request)) => true,
         Some(ordered) => request.settings().are_fulfilled_by(&request.own.or(ordered)),
         None => asset.versions.iter().any(|version| version.fulfils(&request)),
     }

@@ -13,7 +13,7 @@ use crate::decisions::batch::need::{Need, PatchedRow};
 use crate::model::access::Caller;
 use crate::model::asset::field::{Field, digest};
 use crate::model::asset::request::{GeneratorSettings, Request};
-use crate::model::asset::{Asset, Status};
+use crate::model::asset::{Asset, Status, Version};
 use crate::model::batch::api::{RowDefaults, RowSubmission};
 use crate::model::batch::patch::{self, Change, Reverts};
 use crate::model::batch::row::ValidRow;
@@ -129,7 +129,7 @@ pub fn apply(
     if let Some(task) = asset.task_with_unknown_settings().map(|task| tx.task(task)).transpose()?.flatten() {
         asset.upgrade_from_task(&GeneratorSettings::of_task(&task));
     }
-    refresh_unwanted_versions(tx, &batch, &mut asset)?;
+    refresh_versions(tx, &batch, &mut asset, &row.values.content)?;
     let Some(changes) = patch_as_planned(&mut asset, submitted, caller) else {
         return Ok(Applied::Rejected(RowRejection::PlanOutdated));
     };
@@ -192,11 +192,14 @@ pub fn adopted_task(tx: &Transaction<'_>, caller: &Caller, row: &ValidRow) -> De
     Ok((orders::is_available(caller, &task) && is_same_prompt && is_wanted).then_some(task))
 }
 
-/// An unwanted task may have been cancelled before its asset has learnt of that.
-fn refresh_unwanted_versions(tx: &Transaction<'_>, batch: &Batch, asset: &mut Asset) -> Decision<()> {
-    let open = asset.versions.iter().filter(|version| version.status == Status::Open);
-    let tasks =
-        Vec::from_iter(open.filter(|own| !wishes::wants(Some(batch), asset, own)).map(|own| own.task));
+/// Copies the tasks of the versions that could mislead a row with this content.
+fn refresh_versions(tx: &Transaction<'_>, batch: &Batch, asset: &mut Asset, content: &str) -> Decision<()> {
+    let is_doubtful = |own: &&Version| {
+        // An unwanted task may have been cancelled before its asset has learnt of that.
+        let is_unwanted = own.status == Status::Open && !wishes::wants(Some(batch), asset, own);
+        is_unwanted || (own.lacks_makers() && own.fingerprint.content == content)
+    };
+    let tasks = Vec::from_iter(asset.versions.iter().filter(is_doubtful).map(|own| own.task));
     tx.load_keys(tasks.iter().copied().map(Key::Task))?;
     tasks.into_iter().try_for_each(|task| versions::copy_task(tx, asset, task))
 }
@@ -233,6 +236,7 @@ fn choose_version(tx: &mut Transaction<'_>, asset: &mut Asset, number: u32, run:
         return versions::choose_task(tx, asset, task, run);
     }
     asset.choose(number, run);
+    asset.record_choice(number);
     Ok(())
 }
 

@@ -185,6 +185,7 @@ impl Asset {
         if self.settings.is_none() {
             self.listed = version.fingerprint;
         }
+        self.record_choice(number);
     }
 
     fn remember(&mut self, field: Field, old: &str) {

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use sn17_core::state::TaskState;
 use sn17_domain::model::id::{Fingerprint, hex_hash};
+use sn17_domain::model::stored;
 use sn17_domain::model::task::TaskModel;
 use sn17_wire::client::chosen_seed_of;
 use sn17_wire::ss58;
@@ -60,14 +62,35 @@ impl GeneratorSettings {
             && self.options.iter().all(|(name, value)| used.options.get(name) == Some(value))
     }
 
-    /// Unlike [`Self::are_fulfilled_by`], also recognises a generator that is named by its address.
+    /// Whether one of these generators has made the best result, and each has made a result. `makers` are as in [`makers_of`].
+    pub(crate) fn names_makers(&self, makers: &[String]) -> bool {
+        let asked = self.generator_names();
+        let makers = Vec::from_iter(makers.iter().map(|name| folded(name.trim())));
+        makers.first().is_some_and(|best| asked.contains(best))
+            && asked.iter().all(|name| makers.contains(name))
+    }
+
+    pub(crate) fn names_exactly(&self, generators: &[String]) -> bool {
+        self.generator_names()
+            == Self { generators: generators.to_vec(), ..Self::default() }.generator_names()
+    }
+
+    #[must_use]
+    fn without_generators(&self) -> Self {
+        Self { generators: Vec::new(), ..self.clone() }
+    }
+
+    /// Unlike [`Self::are_fulfilled_by`], also recognises a generator that is named by its address, or has made the object.
     pub fn are_fulfilled_by_task(&self, task: &TaskModel) -> bool {
         let mut asked = self.clone();
         for name in &mut asked.generators {
-            let mut miners = task.metadata.requested_miners().iter();
+            let mut miners = task.metadata.requested_miners().iter().chain(&task.metadata.makers);
             if let Some(miner) = miners.find(|miner| ss58::encode(&miner.hotkey) == *name) {
                 name.clone_from(&miner.name);
             }
+        }
+        if !asked.generators.is_empty() && asked.names_makers(&makers_of(task)) {
+            asked.generators.clear();
         }
         asked.are_fulfilled_by(&Self::of_task(task))
     }
@@ -106,7 +129,28 @@ impl Request {
         Self { flags: GeneratorSettings::default(), ..self.clone() }
     }
 
+    #[must_use]
+    pub(crate) fn without_generators(&self) -> Self {
+        Self {
+            content: self.content.clone(),
+            own: self.own.without_generators(),
+            flags: self.flags.without_generators(),
+        }
+    }
+
     pub fn fingerprint(&self) -> Fingerprint {
         Fingerprint { content: self.content.clone(), settings: self.own.hash() }
     }
+}
+
+/// The names of the generators that have a result in an ended task, the best result's generator first.
+pub(crate) fn makers_of(task: &TaskModel) -> Vec<String> {
+    if task.state == TaskState::Open {
+        return Vec::new();
+    }
+    let best = stored::encode(task.clone()).best().map(|best| best.hotkey);
+    let mut makers = Vec::from_iter(&task.metadata.makers);
+    makers.retain(|maker| task.work.results.iter().any(|result| result.hotkey == maker.hotkey));
+    makers.sort_by_key(|maker| Some(maker.hotkey) != best);
+    makers.into_iter().map(|maker| maker.name.clone()).collect()
 }
