@@ -23,6 +23,7 @@ mod rounds;
 mod row;
 pub(crate) mod run;
 mod save;
+mod shared_files;
 mod sheet;
 pub(crate) mod source;
 mod unbatched;

@@ -117,6 +117,13 @@ impl Columns {
     pub(crate) fn has_content(&self) -> bool {
         self.prompt.or(self.better_prompt).or(self.image).is_some()
     }
+
+    /// Whether the table can only change the settings of existing assets.
+    pub(crate) fn has_only_settings(&self) -> bool {
+        let lengths = self.size.or(self.height).map(|(place, _)| place);
+        let settings = [self.tags, self.seed, self.generators, lengths, self.origin, self.triangles];
+        !self.has_content() && self.name.is_some() && settings.iter().any(Option::is_some)
+    }
 }
 
 impl TableHeader {

@@ -37,7 +37,11 @@ pub(crate) struct Cells {
 }
 
 impl Cells {
+    /// Whether the row says what to generate, or names the asset that gets its settings.
     pub(crate) fn has_content(&self) -> bool {
+        if self.columns.has_only_settings() {
+            return !is_separator(&self.name);
+        }
         !(self.image.is_empty() && is_separator(&self.prompt))
     }
 
@@ -151,6 +155,9 @@ impl Cells {
                     shortened(cell)
                 ));
             }
+        }
+        if self.columns.has_only_settings() {
+            return Ok(());
         }
         let (column, content) =
             image.map_or(("prompt", prompt.unwrap_or_default()), |image| ("image", image));

@@ -16,10 +16,12 @@ use crate::row::Cells;
 
 /// Maximum number of words in a section title that has no other sign of being a title.
 const TITLE_WORDS_MAX: usize = 2;
+const ONLY_SETTINGS: &str =
+    "no column is called `prompt` or `image`, so the list changes only the settings of existing assets";
 
 pub(crate) fn read(text: &str, header: &TableHeader, appearance: &Appearance) -> anyhow::Result<ParsedList> {
     anyhow::ensure!(
-        header.columns.has_content(),
+        header.columns.has_content() || header.columns.has_only_settings(),
         "no column in line {} is called `prompt` or `image`: rename the column that says what to generate",
         header.line.line
     );
@@ -45,6 +47,7 @@ pub(crate) fn read(text: &str, header: &TableHeader, appearance: &Appearance) ->
             listed(&ignored)
         ));
     }
+    list.notes.extend(columns.has_only_settings().then(|| ONLY_SETTINGS.to_owned()));
     list.notes.extend(hidden_columns_note(&selected, appearance));
     let mut review = Review::new(appearance, header.line.line);
     let mut meshes = mesh_reader(&columns);
@@ -144,6 +147,7 @@ pub(crate) fn add_rows(
     is_prompt_first: bool,
     mut review: Review<'_>,
 ) {
+    list.keeps_images = rows.iter().all(|row| row.columns.image.is_none());
     rows.dedup_by(|row, above| review.continues(row, above));
     // A section title is in the first column, so only there can it be mistaken for a prompt.
     let are_others_named = rows.iter().any(|row| !row.name.is_empty())

@@ -60,6 +60,7 @@ export class BatchSender {
             other_sheets: list.sheets.filter((sheet) => sheet !== list.sheet),
             rows,
             omitted: list.omitted,
+            keeps_images: list.keeps_images,
             defaults: this.#defaults,
             batch,
             previous_batch: lastRun?.batch,

@@ -24,7 +24,8 @@ import { IMAGE_TYPES } from "./picture-choice.js";
 /**
  * @typedef {{
  *     batch: Batch | null, rows: PlannedRow[], unlisted: string[], estimate: import("./batch-api.js").Estimate,
- *     dropped?: { asset: string, name: string }[], kept_receipts?: string[], ignore_defaults?: string[], limit?: unknown
+ *     dropped?: { asset: string, name: string }[], kept_receipts?: string[], ignore_defaults?: string[], limit?: unknown,
+ *     may_correct?: Batch
  * }} Plan
  */
 /**
@@ -74,6 +75,8 @@ class ListDialog {
     #found = null;
     /** @type {Batch[] | undefined} A list of corrections has no row in common with its batch, so the user selects the batch. */
     #recent;
+    /** @type {string | undefined} The batch of which the list may or may not be a correction. Only the first plan names it. */
+    #doubtful;
     /** @type {Outcome} */
     #outcome = { isComplete: false, destination: "" };
     #isSending = false;
@@ -184,6 +187,7 @@ class ListDialog {
         };
         const plan = list.items.length > 0 ? await this.#sender.plan(list.items, choice, signal) : EMPTY_PLAN;
         signal.throwIfAborted();
+        this.#doubtful = plan.may_correct?.id ?? this.#doubtful;
         // From now on the list continues this batch, so that a second attempt does not start another batch.
         if (plan.batch || this.#found === null) {
             this.#found = plan.batch;
@@ -254,7 +258,11 @@ class ListDialog {
             );
         }
         const origin = batch && [`${batch.created_by} started this batch `, ago(batch.created_at), ". "];
-        return origin && aside(origin, "Only new, changed and failed rows are generated.");
+        const advice =
+            batch?.id === this.#doubtful
+                ? "This list corrects the batch for everybody. If it is another list, select “Start a new batch”."
+                : "Only new, changed and failed rows are generated.";
+        return origin && aside(origin, advice);
     }
 
     async #send() {

@@ -15,7 +15,7 @@ import { folded } from "./file-name.js";
 /**
  * @typedef {{
  *     name: string, items: Item[], problems: RowProblem[], notes: string[], sheets: string[], sheet: string | null,
- *     omitted: ListRow[], lacksImages: boolean
+ *     omitted: ListRow[], keeps_images?: boolean, lacksImages: boolean
  * }} List
  */
 /** `content` is a file or pasted text. Without it, each image is a row. @typedef {{ content?: Blob, images: File[] }} Source */

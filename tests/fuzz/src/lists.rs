@@ -60,13 +60,17 @@ pub(crate) fn list(input: &[u8]) -> bool {
     prompts(input)
 }
 
-/// Each row has a line of its own, and says what to generate.
+/// Each row has a line of its own, and says what to generate or names its asset.
 fn objects(input: &[u8], file: &str) -> bool {
     let Ok(list) = sn17_list_file::read(input, file, None) else { return false };
     assert!(list.rows.is_sorted_by(|first, second| first.line < second.line), "{list:?}");
     for row in &list.rows {
         assert!(
-            row.image.as_ref().or(row.prompt.as_ref()).is_some_and(|content| !content.is_empty()),
+            row.image
+                .as_ref()
+                .or(row.prompt.as_ref())
+                .or(row.name.as_ref())
+                .is_some_and(|content| !content.is_empty()),
             "{row:?}"
         );
         assert!(list.problems.iter().all(|problem| problem.line != row.line), "{list:?}");

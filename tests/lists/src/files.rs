@@ -9,6 +9,7 @@ use crate::state::{AssetId, TaskId, Team};
 /// folders without files.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Folder {
+    /// Assets of different batches share a file while they have the same file name, object and size.
     pub files: BTreeMap<AssetId, File>,
     /// The files that were replaced.
     pub previous: Vec<File>,
@@ -52,13 +53,20 @@ impl Folder {
     /// Saves each asset's current object. An asset without an object keeps its file, under the asset's name.
     pub fn save(&mut self, team: &Team, assets: &[AssetId]) -> Vec<FileChange> {
         let names = self.names(team, assets);
-        names.into_iter().filter_map(|(id, name)| self.write(team, id, name)).collect()
+        let taken = Vec::from_iter(names.values().cloned());
+        let mut changes = Vec::new();
+        for (id, name) in names {
+            let name = self.share_or_leave(team, id, name, &taken);
+            changes.extend(name.and_then(|name| self.write(team, id, name)));
+        }
+        changes
     }
 
     /// The part of [`Self::save`] that needs no download. A killed run may have done this part.
     pub fn rename(&mut self, team: &Team, assets: &[AssetId]) {
         for (id, name) in self.names(team, assets) {
-            if let Some(file) = self.files.get_mut(&id) {
+            let is_shared = self.is_shared(id);
+            if let Some(file) = self.files.get_mut(&id).filter(|_| !is_shared) {
                 (file.name, file.stem) = (name, team.assets[id].file.clone());
             }
         }
@@ -71,6 +79,11 @@ impl Folder {
             .iter()
             .filter(|(id, file)| !assets.contains(id) || file.stem == team.assets[**id].file);
         let mut names = BTreeMap::from_iter(kept.map(|(id, file)| (*id, file.name.clone())));
+        for id in assets {
+            if let Some(file) = self.equal_file(team, *id) {
+                names.entry(*id).or_insert_with(|| file.name.clone());
+            }
+        }
         // Numbers come last, so that a second `rock` does not take the name of a later `rock-2`.
         for may_number in [false, true] {
             for id in assets {
@@ -82,6 +95,37 @@ impl Folder {
         }
         names.retain(|id, _| assets.contains(id));
         names
+    }
+
+    fn other_files(&self, id: AssetId) -> impl Iterator<Item = &File> {
+        self.files.iter().filter(move |(other, _)| **other != id).map(|(_, file)| file)
+    }
+
+    fn is_shared(&self, id: AssetId) -> bool {
+        self.files.get(&id).is_some_and(|own| self.other_files(id).any(|other| other == own))
+    }
+
+    /// The other asset's file that an asset without a file of its own can use.
+    fn equal_file(&self, team: &Team, id: AssetId) -> Option<&File> {
+        let asset = &team.assets[id];
+        let task = team.current(id).filter(|_| !self.files.contains_key(&id) || self.is_shared(id))?;
+        let size = value(&asset.values, Field::Size);
+        self.other_files(id).find(|file| file.task == task && file.size == size && file.stem == asset.file)
+    }
+
+    /// The name under which the asset writes a file, or `None` if the asset uses a shared file.
+    fn share_or_leave(&mut self, team: &Team, id: AssetId, name: String, taken: &[String]) -> Option<String> {
+        if let Some(file) = self.equal_file(team, id).cloned() {
+            self.files.insert(id, file);
+            return None;
+        }
+        if !self.is_shared(id) {
+            return Some(name);
+        }
+        team.current(id)?;
+        let shared = self.files.remove(&id)?;
+        let taken = Vec::from_iter(self.files.values().map(|file| &file.name).chain(taken).cloned());
+        Some(if name == shared.name { free_name(&team.assets[id].file, &taken) } else { name })
     }
 
     fn write(&mut self, team: &Team, id: AssetId, name: String) -> Option<FileChange> {
@@ -119,6 +163,15 @@ impl Folder {
 
     pub fn has_run(&self, list: &ListName) -> bool {
         self.last_runs.contains_key(list)
+    }
+
+    pub(crate) fn has_last_run_of(&self, batch: BatchId) -> bool {
+        self.last_runs.values().any(|last| last.batch == batch)
+    }
+
+    /// Each file once, even if several assets share it.
+    pub fn distinct_files(&self) -> impl Iterator<Item = &File> {
+        BTreeMap::from_iter(self.files.values().map(|file| (&file.name, file))).into_values()
     }
 
     pub(crate) fn last_run(&self, list: &ListName) -> Option<&LastRun> {

@@ -20,7 +20,7 @@ mod state;
 mod submit;
 
 pub use files::{File, FileChange, Folder};
-pub use list::{BatchId, Field, List, ListName, Row, Run, Target, Values, request};
+pub use list::{BatchId, Field, IMAGE_PREFIX, List, ListName, Row, Run, Target, Values, is_image, request};
 pub use patch::Change;
 pub use plan::{Object, Plan, RowPlan};
 pub use state::{Asset, AssetId, Batch, State, Task, TaskId, Team, Version};

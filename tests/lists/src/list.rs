@@ -25,12 +25,19 @@ impl Field {
 /// An absent column has no entry, and an empty cell is an empty string.
 pub type Values = BTreeMap<Field, String>;
 
-/// Every row has content. An unnamed row has no name cell.
+/// Every row of a list has content. An unnamed row has no name cell.
 pub type Row = Values;
 
 /// The name that is shown, and from which the file name is made.
 pub(crate) fn title(values: &Values) -> &str {
     values.get(&Field::Name).map_or_else(|| value(values, Field::Content), String::as_str)
+}
+
+/// Content such as `photo3` stands for an image.
+pub const IMAGE_PREFIX: &str = "photo";
+
+pub fn is_image(content: &str) -> bool {
+    content.starts_with(IMAGE_PREFIX)
 }
 
 /// What a row or an asset asks for. Its own values take precedence over the flags.
@@ -63,6 +70,8 @@ pub struct List {
     /// The other sheets of the workbook.
     pub other_sheets: Vec<String>,
     pub rows: Vec<Row>,
+    /// The list is a table without an image column.
+    pub keeps_images: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -4,17 +4,20 @@ use std::cmp::Reverse;
 
 use crate::files::Folder;
 use crate::list::{BatchId, Field, List, Row, Run, Target, fulfils, request, title, value};
-use crate::patch::{self, Change};
+use crate::patch;
 use crate::state::{AssetId, Team};
 
-/// `None` starts a batch.
-pub(crate) fn continued_batch(team: &Team, folder: &Folder, run: &Run) -> Option<BatchId> {
+/// The continued batch, which is `None` for a new batch, and the batch of which the list may or may not be a correction.
+pub(crate) fn find_batch(team: &Team, folder: &Folder, run: &Run) -> (Option<BatchId>, Option<BatchId>) {
     match run.target {
-        Target::Batch(batch) => Some(batch),
-        Target::NewBatch => None,
+        Target::Batch(batch) => (Some(batch), None),
+        Target::NewBatch => (None, None),
         Target::Find => {
             let ranks = (0..team.batches.len()).filter_map(|batch| rank(team, folder, run, batch));
-            ranks.max().map(|rank| rank.oldest.0)
+            let Some(Rank { kinship, is_doubtful, oldest: Reverse(batch), .. }) = ranks.max() else {
+                return (None, None);
+            };
+            ((kinship > Kinship::Similar).then_some(batch), is_doubtful.then_some(batch))
         }
     }
 }
@@ -22,48 +25,103 @@ pub(crate) fn continued_batch(team: &Team, folder: &Folder, run: &Run) -> Option
 /// The fields are in order of importance.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Rank {
-    is_previous: bool,
+    kinship: Kinship,
     is_in_folder: bool,
     has_equal_flags: bool,
     related_rows: usize,
     same_rows: usize,
+    newest_if_renamed: Option<BatchId>,
     oldest: Reverse<BatchId>,
+    is_doubtful: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Kinship {
+    /// The list would change the objects of another list in its folder.
+    Similar,
+    /// As `Similar`, but most rows are identical.
+    Renamed,
+    Own,
+    Previous,
+}
+
+/// How a list's rows relate to a batch.
+#[derive(Default)]
+struct Overlap {
+    same_rows: usize,
+    related_rows: usize,
+    edits_name_or_request: bool,
+    /// Includes a prompt that is not used, because the asset keeps its image.
+    has_other_content: bool,
+    has_other_flags: bool,
 }
 
 fn rank(team: &Team, folder: &Folder, run: &Run, batch: BatchId) -> Option<Rank> {
     let list = &run.list;
     let assets = Vec::from_iter(team.assets_of(batch));
-    let (mut same_rows, mut edited_rows) = (0, 0);
-    for row in &list.rows {
-        let is_same = assets.iter().any(|asset| team.has_content(*asset, value(row, Field::Content)));
-        let has_name = assets.iter().any(|asset| team.assets[*asset].name() == title(row));
-        same_rows += usize::from(is_same);
-        edited_rows += usize::from(has_name && !is_same);
-    }
-    let (related_rows, smaller) = (same_rows + edited_rows, list.rows.len().min(assets.len()));
+    let Overlap { same_rows, related_rows, edits_name_or_request, has_other_content, has_other_flags } =
+        overlap(team, folder, run, batch);
+    let smaller = list.rows.len().min(assets.len());
     let is_previous = folder.last_run(&list.name).is_some_and(|last| last.batch == batch);
-    let is_in_folder = assets.iter().any(|asset| folder.files.contains_key(asset));
+    let is_in_folder = assets.iter().any(|asset| folder.files.contains_key(asset))
+        || (folder.has_last_run_of(batch) && !is_previous);
     let has_equal_flags = assets.iter().any(|asset| team.assets[*asset].flags == run.flags);
 
-    let changes = changes_by_asset(team, folder, list, batch);
-    // The other rows either take this run's flags or keep a colleague's request.
-    let mut repeated =
-        changes.iter().filter(|(_, changes)| !changes.iter().any(|it| it.field.is_part_of_request()));
-    let mut edits = changes.iter().flat_map(|(_, changes)| changes).filter(|change| !change.is_conflict);
-
-    let as_previous = is_previous && related_rows * 2 >= smaller;
     let as_namesake = team.batches[batch].is_namesake(list)
         && same_rows > 0
         && related_rows * 2 > smaller
-        && (is_in_folder || repeated.all(|(asset, _)| was_ordered_with(team, *asset, run)));
-    // Two lists can share a folder, so the folder alone is no reason to change an asset.
-    let as_neighbour = is_in_folder
-        && !team.batches[batch].is_other_sheet(list)
-        && same_rows * 2 > list.rows.len().max(assets.len())
-        && !edits.any(|edit| edit.field == Field::Name || edit.field.is_part_of_request());
-    let rank =
-        Rank { is_previous, is_in_folder, has_equal_flags, related_rows, same_rows, oldest: Reverse(batch) };
-    (as_previous || as_namesake || as_neighbour).then_some(rank)
+        && (is_in_folder || !has_other_flags);
+    let is_neighbour = is_in_folder && !team.batches[batch].is_other_sheet(list);
+    let is_mostly_identical = same_rows * 2 > list.rows.len().max(assets.len());
+    let changes_objects = edits_name_or_request || has_other_content;
+    let (kinship, is_doubtful) = if related_rows * 2 < smaller {
+        return None;
+    } else if is_previous {
+        (Kinship::Previous, false)
+    } else if as_namesake || (is_neighbour && is_mostly_identical && !changes_objects) {
+        (Kinship::Own, has_other_content && !is_in_folder)
+    } else if is_neighbour && changes_objects {
+        // Two lists can share a folder, so only the user knows whether this list corrects the other one.
+        (if is_mostly_identical { Kinship::Renamed } else { Kinship::Similar }, true)
+    } else {
+        return None;
+    };
+    let (newest_if_renamed, oldest) = ((kinship < Kinship::Own).then_some(batch), Reverse(batch));
+    Some(Rank {
+        kinship,
+        is_in_folder,
+        has_equal_flags,
+        related_rows,
+        same_rows,
+        newest_if_renamed,
+        oldest,
+        is_doubtful,
+    })
+}
+
+fn overlap(team: &Team, folder: &Folder, run: &Run, batch: BatchId) -> Overlap {
+    let list = &run.list;
+    let mut overlap = Overlap::default();
+    for (row, id) in list.rows.iter().zip(pair(team, folder, list, batch)) {
+        let cells = patch::cells(list, row, id.map(|id| &team.assets[id]));
+        let keeps_image = !cells.contains_key(&Field::Content);
+        let is_same = keeps_image
+            || team.assets_of(batch).any(|asset| team.has_content(asset, value(row, Field::Content)));
+        let has_name = team.assets_of(batch).any(|asset| team.assets[asset].name() == title(row));
+        overlap.same_rows += usize::from(is_same);
+        overlap.related_rows += usize::from(is_same || has_name);
+        overlap.has_other_content |= keeps_image;
+        let Some(id) = id else { continue };
+        let changes = patch::changes(&team.assets[id], &cells, folder.last_row(&list.name, id), false);
+        for edit in changes.iter().filter(|change| !change.is_conflict) {
+            overlap.edits_name_or_request |= edit.field == Field::Name || edit.field.is_part_of_request();
+            overlap.has_other_content |= edit.field == Field::Content;
+        }
+        // The other rows either take this run's flags or keep a colleague's request.
+        let is_repeated = !changes.iter().any(|change| change.field.is_part_of_request());
+        overlap.has_other_flags |= is_repeated && !was_ordered_with(team, id, run);
+    }
+    overlap
 }
 
 /// A list that asks for other flags starts a batch, so that its objects replace no other folder's files.
@@ -73,19 +131,6 @@ fn was_ordered_with(team: &Team, id: AssetId, run: &Run) -> bool {
     let kept = team.usable_version(asset).map(|task| &team.tasks[task]);
     kept.is_some_and(|kept| kept.has_object() && kept.fulfils(&asked))
         || fulfils(&request(&asset.values, &asset.flags), &asked)
-}
-
-fn changes_by_asset(
-    team: &Team,
-    folder: &Folder,
-    list: &List,
-    batch: BatchId,
-) -> Vec<(AssetId, Vec<Change>)> {
-    let pairs =
-        list.rows.iter().zip(pair(team, folder, list, batch)).filter_map(|(row, id)| Some((row, id?)));
-    pairs
-        .map(|(row, id)| (id, patch::changes(&team.assets[id], row, folder.last_row(&list.name, id), false)))
-        .collect()
 }
 
 /// The ways in which a row finds its asset, from the most to the least certain.

@@ -1,6 +1,6 @@
 //! Rule 2: a three-way merge of a row, the row's last submission and the asset.
 
-use crate::list::{Field, Row, value};
+use crate::list::{Field, List, Row, is_image, value};
 use crate::state::Asset;
 
 /// A cell that differs from the asset.
@@ -11,6 +11,16 @@ pub struct Change {
     pub to: String,
     /// The asset keeps its newer value, `from`.
     pub is_conflict: bool,
+}
+
+/// The cells that count. Without an image column, a prompt does not replace the asset's image.
+pub(crate) fn cells(list: &List, row: &Row, asset: Option<&Asset>) -> Row {
+    let mut cells = row.clone();
+    let has_image = asset.is_some_and(|asset| is_image(value(&asset.values, Field::Content)));
+    if list.keeps_images && has_image && !is_image(value(row, Field::Content)) {
+        cells.remove(&Field::Content);
+    }
+    cells
 }
 
 /// `last_row` is the row as the same list last submitted it from the same folder.

@@ -14,6 +14,8 @@ const FIRST_ATTEMPTS_PER_RETRY: usize = 10;
 pub struct Plan {
     /// `None` starts a batch.
     pub batch: Option<BatchId>,
+    /// The batch of which the list may or may not be a correction. `make` asks the user, if it can.
+    pub may_correct: Option<BatchId>,
     pub(crate) cancellations: u32,
     pub rows: Vec<RowPlan>,
     /// The unfinished unnamed rows that the list has dropped, whose assets are removed. Correcting such a row drops it.
@@ -30,6 +32,7 @@ pub struct Plan {
 pub struct RowPlan {
     /// `None` adds an asset.
     pub asset: Option<AssetId>,
+    pub(crate) cells: Row,
     pub changes: Vec<Change>,
     /// The asset was removed from its batch, and returns.
     pub returns: bool,
@@ -50,7 +53,7 @@ pub enum Object {
 
 /// The plan without its files.
 pub(crate) fn plan_rows(team: &Team, folder: &Folder, run: &Run) -> Plan {
-    let batch = matching::continued_batch(team, folder, run);
+    let (batch, may_correct) = matching::find_batch(team, folder, run);
     let paired = match batch {
         Some(batch) => matching::pair(team, folder, &run.list, batch),
         None => vec![None; run.list.rows.len()],
@@ -62,6 +65,7 @@ pub(crate) fn plan_rows(team: &Team, folder: &Folder, run: &Run) -> Plan {
     let allowance = first_attempts.div_ceil(FIRST_ATTEMPTS_PER_RETRY);
     Plan {
         batch,
+        may_correct,
         cancellations: batch.map_or(0, |batch| team.batches[batch].cancellations),
         withdrawn: planner.dropped_rows(&rows),
         rows,
@@ -83,7 +87,8 @@ impl Planner<'_> {
     fn row(&self, row: &Row, id: Option<AssetId>) -> RowPlan {
         let mut asset = id.map_or_else(Asset::default, |id| self.team.assets[id].clone());
         let last_row = id.and_then(|id| self.folder.last_row(&self.run.list.name, id));
-        let changes = patch::changes(&asset, row, last_row, self.run.overrides_conflicts);
+        let cells = patch::cells(&self.run.list, row, Some(&asset));
+        let changes = patch::changes(&asset, &cells, last_row, self.run.overrides_conflicts);
         patch::apply(&mut asset, &changes);
         let flagged = request(&asset.values, &self.run.flags);
         let object = self.object(&asset, id, &changes, &flagged);
@@ -93,7 +98,7 @@ impl Planner<'_> {
             Object::InTrash | Object::New(_) => None,
         };
         let ignores_flags = kept.is_some_and(|task| !self.team.is_usable(task, &flagged));
-        RowPlan { asset: id, changes, returns: asset.is_removed, object, ignores_flags }
+        RowPlan { asset: id, cells, changes, returns: asset.is_removed, object, ignores_flags }
     }
 
     fn object(

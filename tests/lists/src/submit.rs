@@ -59,7 +59,7 @@ impl Team {
             let id = is_covered(planned, confirmed).then(|| self.commit_row(batch, position, planned, run));
             if let Some(id) = id {
                 let order = self.assets[id].tasks().find(|task| !earlier.contains(task));
-                folder.record_row(&run.list.name, id, &run.list.rows[position], order);
+                folder.record_row(&run.list.name, id, &planned.cells, order);
             }
             assets.push(id);
         }

@@ -49,7 +49,7 @@ impl App {
         let invalid = rejected.map(|(row, _)| row).collect();
         let list = List::new(&request, valid, invalid, caller.account, &self.policy.tasks);
 
-        let Target { batch, mut assets, is_stored } =
+        let Target { batch, mut assets, is_stored, may_correct } =
             Box::pin(find_target(self, caller, &list, name, &generators)).await?;
         refresh_awaited_versions(self, &mut assets).await?;
         Box::pin(upgrade_assets(self, &mut assets)).await?;
@@ -72,6 +72,7 @@ impl App {
         let ignoring = plans.iter().filter(|plan| plan.ignores_flags());
         Ok(PlanResponse {
             batch: is_stored.then(|| summarise(self, &batch)),
+            may_correct: may_correct.map(|batch| summarise(self, &batch)),
             kept_receipts: plan::kept_receipts(&comparison, &plans, &planned_rows),
             rows: planned_rows,
             unlisted: staying.map(|asset| asset.name.clone()).collect(),
@@ -203,6 +204,9 @@ fn describe(
     generators: &GeneratorList,
     estimator: &mut Estimator<'_>,
 ) -> PlannedRow {
+    if let Some(fault) = plan.fault() {
+        return invalid(plan.row.row.line, plan.row.title.clone(), fault.to_owned());
+    }
     if !plan.action().generates() {
         return plan.describe(0);
     }

@@ -1,5 +1,7 @@
 //! Applies the planned rows of a list, and creates the tasks that the rows need.
 
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
 use serde_json::Value;
 use sn17_core::library::Labels;
 use sn17_core::library::labels::TAG_CHARS_MAX;
@@ -19,13 +21,13 @@ use crate::clients::following::update_tasks;
 use crate::clients::requests::{AddTask, accept_request, discard};
 use crate::queue::review::review_new_task;
 use crate::transaction::{transact, transact_at};
-use crate::{App, Caller};
+use crate::{AgainSeed, App, Caller, LoadedPrompt};
 
 /// The outcome of a row without a new task.
 #[derive(Debug)]
 pub enum AppliedRow {
     Done(Box<AssetBody>),
-    /// Nothing has changed. The value is the body of `POST /v1/tasks` for the request, without an inline image.
+    /// Nothing has changed. The value is the body of `POST /v1/tasks` for the request, without the row's inline image.
     NeedsTask(Request, Value),
 }
 
@@ -83,7 +85,10 @@ impl App {
                 let mut labels = Labels { name: asset.values().name, tags: row.batch_tags.clone() };
                 add_tags(&mut labels.tags, &[&asset.common_tags[..], &asset.tags].concat());
                 let request = asset.request(&row.flags);
-                let task = row.row.task_request(&request, &row.defaults, &labels);
+                let mut task = row.row.task_request(&request, &row.defaults, &labels);
+                if !row.row.row.has_content() {
+                    Box::pin(add_kept_content(self, caller, &asset, &mut task)).await?;
+                }
                 Ok(AppliedRow::NeedsTask(request, task))
             }
             Applied::Rejected(rejection) => Err(rejection.into()),
@@ -119,6 +124,21 @@ impl App {
             Applied::Rejected(rejection) => Err(rejection.into()),
         }
     }
+}
+
+/// Copies the asset's prompt or image from an earlier task into the body of `POST /v1/tasks`.
+async fn add_kept_content(
+    app: &App,
+    caller: &Caller,
+    asset: &Asset,
+    task: &mut Value,
+) -> Result<(), BatchError> {
+    let source = asset.task_with_content().ok_or(RowRejection::PlanOutdated)?;
+    match app.request_like(caller, source, AgainSeed::New).await?.prompt {
+        LoadedPrompt::Text(prompt) => task["prompt"] = prompt.into(),
+        LoadedPrompt::Image(image) => task["image"] = BASE64_STANDARD.encode(image).into(),
+    }
+    Ok(())
 }
 
 /// Returns the asset after its tasks have followed the row.

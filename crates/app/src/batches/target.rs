@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use futures_util::future::try_join_all;
 use sn17_domain::model::id::BatchId;
 use sn17_teams::decisions::asset::orders;
+use sn17_teams::decisions::batch::matching::Rank;
 use sn17_teams::decisions::batch::pairing::{Comparison, List, is_same_list_name};
 use sn17_teams::decisions::batch::{matching, submission};
 use sn17_teams::model::asset::Asset;
@@ -31,6 +32,15 @@ pub(super) struct Target {
     pub(super) assets: Vec<Asset>,
     /// False in a dry run for a list that starts a batch.
     pub(super) is_stored: bool,
+    /// The batch of which the list may or may not be a correction.
+    pub(super) may_correct: Option<Batch>,
+}
+
+/// A batch that a list concerns.
+struct Candidate {
+    rank: Rank,
+    batch: Batch,
+    assets: Vec<Asset>,
 }
 
 pub(super) async fn find_target(
@@ -41,19 +51,21 @@ pub(super) async fn find_target(
     generators: &GeneratorList,
 ) -> Result<Target, BatchError> {
     let request = list.request;
+    let is_decided = request.batch.is_some() || request.new_batch;
+    let best = if is_decided { None } else { best_candidate(app, caller, list, generators).await? };
+    let may_correct = best.as_ref().filter(|best| best.rank.is_doubtful()).map(|best| best.batch.clone());
     let continued = match request.batch {
         Some(id) => Some((load_batch(app, caller, id).await?, assets_to_compare(app, id, generators).await?)),
-        None if request.new_batch => None,
-        None => find_continued(app, caller, list, generators).await?,
+        None => best.filter(|best| best.rank.continues()).map(|best| (best.batch, best.assets)),
     };
-    let creates = !request.dry_run && !list.rows.is_empty();
+    let creates = !request.dry_run && list.rows.iter().any(|valid| valid.row.has_content());
     let id = match continued {
         Some((batch, assets)) => {
             let is_namesake = Comparison::new(list, &batch, &[]).is_namesake();
             let has_new_sheet = request.sheet.as_ref().is_some_and(|own| !batch.sheets.contains(own));
             let records_sheet = creates && is_namesake && has_new_sheet;
             if !records_sheet {
-                return Ok(Target { batch, assets, is_stored: true });
+                return Ok(Target { batch, assets, is_stored: true, may_correct });
             }
             batch.id
         }
@@ -72,7 +84,7 @@ pub(super) async fn find_target(
     })
     .await?;
     let assets = if is_stored { assets_to_compare(app, batch.id, generators).await? } else { Vec::new() };
-    Ok(Target { batch, assets, is_stored })
+    Ok(Target { batch, assets, is_stored, may_correct })
 }
 
 /// Skips a batch that the same list once started, but that has changed so much that the list does not continue it.
@@ -87,29 +99,35 @@ async fn unused_id(
         let owner = caller.clone();
         let batch = transact(app, move |tx| submission::existing_or_new(tx, &owner, id, "")).await?;
         let assets = assets_to_compare(app, batch.id, generators).await?;
-        if assets.is_empty() || matching::rank(&Comparison::new(list, &batch, &assets)).is_some() {
+        if assets.is_empty()
+            || matching::rank(&Comparison::new(list, &batch, &assets)).is_some_and(Rank::continues)
+        {
             return Ok(batch.id);
         }
         id = batch.id.successor();
     }
 }
 
-async fn find_continued(
+async fn best_candidate(
     app: &App,
     caller: &Caller,
     list: &List<'_>,
     generators: &GeneratorList,
-) -> PortResult<Option<(Batch, Vec<Asset>)>> {
-    let mut best = None;
+) -> PortResult<Option<Candidate>> {
+    let mut best: Option<Candidate> = None;
+    let mut ranks = Vec::new();
     for id in candidates(app, caller, list).await? {
         let Some(batch) = find_batch(app, caller, id).await? else { continue };
         let assets = assets_to_compare(app, id, generators).await?;
         let Some(rank) = matching::rank(&Comparison::new(list, &batch, &assets)) else { continue };
-        if best.as_ref().is_none_or(|(best_rank, _)| rank > *best_rank) {
-            best = Some((rank, (batch, assets)));
+        ranks.push(rank);
+        if best.as_ref().is_none_or(|best| rank > best.rank) {
+            best = Some(Candidate { rank, batch, assets });
         }
     }
-    Ok(best.map(|(_, found)| found))
+    // Only prompts could tell apart two batches with the same names.
+    let is_tied = |best: &Candidate| ranks.iter().filter(|rank| rank.ties_with(best.rank)).count() > 1;
+    Ok(best.filter(|best| !(list.has_only_settings() && is_tied(best))))
 }
 
 async fn candidates(app: &App, caller: &Caller, list: &List<'_>) -> PortResult<BTreeSet<BatchId>> {

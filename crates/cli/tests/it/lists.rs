@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails there")]
 
 mod batches;
+mod corrections;
 mod rejected;
 
 use std::fs;

@@ -32,9 +32,13 @@ const STALLED_CANCELS_MAX: u32 = 5;
 const CANCELLATION_WAITS_MAX: usize = 300;
 
 impl Api {
-    /// Returns `None` if the network stores no batches. For a network of release 0.7.0, the request loses its newer fields.
+    /// Returns `None` if the network stores no batches. For an older network, the request loses its newer fields.
     pub(crate) async fn plan_batch(&self, request: &mut PlanRequest) -> anyhow::Result<Option<PlanResponse>> {
         let mut planned = self.call(self.request(Method::POST, "/v1/batches")?.json(request)).await;
+        // Release 0.8.0 knows every other field.
+        if planned.as_ref().is_err_and(is_unknown_field) && std::mem::take(&mut request.keeps_images) {
+            planned = self.call(self.request(Method::POST, "/v1/batches")?.json(request)).await;
+        }
         if request.binding && planned.as_ref().is_err_and(is_unknown_field) {
             remove_newer_fields(request);
             planned = self.call(self.request(Method::POST, "/v1/batches")?.json(request)).await;

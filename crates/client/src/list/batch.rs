@@ -6,6 +6,7 @@ mod following;
 mod oversized;
 mod planning;
 mod progress;
+mod question;
 mod submitting;
 
 use std::collections::BTreeMap;

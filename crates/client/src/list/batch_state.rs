@@ -12,6 +12,8 @@ use tokio::time::Instant;
 pub(super) struct Batch {
     /// `None` until the batch is created.
     pub(super) summary: Option<BatchSummary>,
+    /// The batch of which the list may or may not be a correction.
+    pub(super) may_correct: Option<BatchSummary>,
     pub(super) request: PlanRequest,
     /// The index of the item for each row of the request.
     pub(super) places: Vec<usize>,

@@ -9,10 +9,11 @@ use super::folder::Folder;
 use super::item::{Item, State};
 use super::previous::{companion_stem, retire};
 use super::run::ListRun;
+use super::shared_files::other_files;
 use crate::wording::some_of;
 
 /// Names with the same key would be one file on macOS, or would share an OBJ's materials.
-fn key_of(name: &str) -> String {
+pub(super) fn key_of(name: &str) -> String {
     folded(&if name.ends_with(".obj") { companion_stem(name) } else { name.to_owned() })
 }
 
@@ -37,8 +38,14 @@ impl ListRun<'_> {
             let kept = item.own_file(&self.folder).filter(|file| taken.insert(key_of(&file.name)));
             item.file = kept.map(|file| file.name.clone()).unwrap_or_default();
         }
-        let other_files = self.rowless.iter().flat_map(|job| &job.files);
-        taken.extend(other_files.filter(|file| self.folder.has(&file.name)).map(|file| key_of(&file.name)));
+        let others = other_files(&self.rowless, &self.folder);
+        for item in items.iter_mut().filter(|item| item.file.is_empty()) {
+            let shared =
+                item.file_to_share(&others, &self.folder).filter(|file| taken.insert(key_of(&file.name)));
+            item.file = shared.map(|file| file.name.clone()).unwrap_or_default();
+        }
+        let rowless_files = self.rowless.iter().flat_map(|job| &job.files);
+        taken.extend(rowless_files.filter(|file| self.folder.has(&file.name)).map(|file| key_of(&file.name)));
         // A second "rock" must not take the name of a later "rock-2".
         for candidates in [1, usize::MAX] {
             for item in items.iter_mut().filter(|item| item.file.is_empty()) {
@@ -57,8 +64,10 @@ impl ListRun<'_> {
     }
 
     fn note_untracked_files(&mut self) {
+        let others = self.files_of_other_lists();
         let is_in_the_way = |item: &&Item| {
-            !item.file.is_empty() && self.folder.has(&item.file) && !item.has_written(&item.file)
+            let is_tracked = item.has_written(&item.file) || others.contains_key(item.file.as_str());
+            !item.file.is_empty() && self.folder.has(&item.file) && !is_tracked
         };
         let names: Vec<&str> =
             self.items.iter().filter(is_in_the_way).map(|item| item.file.as_str()).collect();
@@ -70,7 +79,8 @@ impl ListRun<'_> {
         }
     }
 
-    /// A renamed row takes its file along, including any edits. An OBJ names its materials, so it is exported again instead.
+    /// A renamed row takes its file along, including any edits. An OBJ names its materials, and another
+    /// list keeps a shared file, so those are exported again instead.
     pub(super) fn rename_files(&mut self) -> anyhow::Result<()> {
         for place in 0..self.items.len() {
             if let Some(former) = former_name(&self.items[place], &self.folder) {
@@ -81,10 +91,11 @@ impl ListRun<'_> {
     }
 
     fn rename_file(&mut self, place: usize, former: String) -> anyhow::Result<()> {
+        let is_shared = self.is_shared(&former) || self.is_shared(&self.items[place].file);
         let item = &mut self.items[place];
         let name = item.file.clone();
         let replaced = item.job.files.iter().find(|file| file.name == name).cloned();
-        if item.format.ending() == "obj" || (replaced.is_none() && self.folder.has(&name)) {
+        if is_shared || item.format.ending() == "obj" || (replaced.is_none() && self.folder.has(&name)) {
             item.is_outdated = true;
             if item.state == State::Saved {
                 item.state = State::Open;

@@ -30,7 +30,7 @@ pub(super) struct Receipts {
     /// The assets that only other lists or sheets have submitted from this folder.
     foreign: BTreeSet<AssetId>,
     /// The batches that only other lists or sheets have last used from this folder.
-    foreign_batches: BTreeSet<BatchId>,
+    pub(super) foreign_batches: BTreeSet<BatchId>,
 }
 
 impl LastRun {

@@ -26,7 +26,7 @@ use crate::picture::{self, Source};
 pub(crate) type Locate<'a> = &'a (dyn Fn(&Path) -> anyhow::Result<PathBuf> + Sync);
 
 /// A row as the list has it. A missing value is empty.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Row {
     /// The row's line in the file, or else its position in the list.
     pub(super) line: usize,
@@ -137,7 +137,7 @@ impl Row {
             Some(Source::File(file)) => Some(Source::File(locate(&file)?)),
             other => other,
         };
-        let prompt = image.is_none().then(|| one_line(&self.prompt));
+        let prompt = Some(one_line(&self.prompt)).filter(|prompt| image.is_none() && !prompt.is_empty());
 
         // Without a name the library shows the prompt, which a picture's task does not have.
         let name = if self.name.is_empty() && image.is_none() { String::new() } else { self.title() };
@@ -166,13 +166,20 @@ impl Row {
 }
 
 impl Wish {
+    /// False for a row that only changes the settings of an existing asset.
+    pub(super) const fn has_content(&self) -> bool {
+        self.prompt.is_some() || self.image.is_some()
+    }
+
     /// Sets the fingerprint and the image's hash.
     fn identify(&mut self) -> anyhow::Result<()> {
         let content = match &self.image {
             Some(Source::File(file)) => read_within(file, PICTURE_BYTES_MAX)?,
             Some(Source::Web(address) | Source::Data(address)) => address.clone().into_bytes(),
+            // No prompt has a line break, so a row of settings is never taken for another row.
             None => {
-                self.prompt.clone().filter(|text| !text.is_empty()).context("it has no prompt")?.into_bytes()
+                let name = self.labels.name.as_ref().map(|name| format!("\n{name}"));
+                self.prompt.clone().or(name).context("it has no prompt")?.into_bytes()
             }
         };
         self.image_sha256 = match &self.image {

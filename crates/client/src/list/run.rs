@@ -8,7 +8,7 @@ use serde_json::Value;
 use sn17_core::library::labels::read_tags;
 use sn17_domain::model::id::BatchId;
 use sn17_program::terminal::printable;
-use sn17_teams::model::batch::api::ListRow;
+use sn17_teams::model::batch::api::{ListRow, PlanRequest};
 use sn17_teams::model::batch::estimate::Estimate;
 use sn17_wire::v1::{TaskReply, UsageReply, Warning};
 use tokio::sync::Mutex;
@@ -33,7 +33,7 @@ use crate::wording::{counted, estimate_lines};
 pub(super) const MISSING: &str = "its task has expired, was deleted, or is on another network or key: check the login, or generate it again with --remake-missing";
 
 /// The settings for all rows. A row's own seed, generators and options take precedence.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Settings {
     pub(crate) results: Option<u8>,
     pub(crate) seed: Option<i64>,
@@ -143,7 +143,9 @@ impl<'a> ListRun<'a> {
         run.notes = list.notes;
         run.keep_unscaled_files();
         run.note_changed_votes().await?;
-        if !Box::pin(run.plan_batch(list.sheet, list.other_sheets, omitted)).await? {
+        let List { sheet, other_sheets, keeps_images, .. } = list;
+        let layout = PlanRequest { sheet, other_sheets, omitted, keeps_images, ..PlanRequest::default() };
+        if !Box::pin(run.plan_batch(layout)).await? {
             Box::pin(run.plan_unbatched()).await?;
         }
         run.note_retried_rejections().await?;

@@ -24,8 +24,8 @@ use crate::{warnings, wording};
 
 /// The start of the note for a rejected result.
 const REFUSED: &str = "REFUSED: ";
-/// The code of the warning that a row's file in another format has an earlier version.
-const FILE_OUTDATED: &str = "file_outdated";
+/// The code of the warning that a row's file in another format, or a shared file, has an earlier version.
+pub(super) const FILE_OUTDATED: &str = "file_outdated";
 
 /// The result that is saved, accepted or refused.
 struct Pick<'a> {
@@ -113,6 +113,7 @@ impl ListRun<'_> {
     pub(super) async fn save(&mut self, place: usize, task: &TaskReply) -> anyhow::Result<State> {
         let mut pick = Pick::of(task).with_context(|| format!("task {} has no file", task.id))?;
         pick.original = pick.original.filter(|_| self.format.is_mesh());
+        self.choose_file(place, &task.id);
         let item = &mut self.items[place];
         // A batch's download has no list, and so has not noted the asset yet.
         if let Some(link) = item.link.as_ref().filter(|link| link.action.is_none()) {

@@ -12,7 +12,7 @@ use super::row::Row;
 use crate::picture;
 use crate::wording::counted;
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct List {
     /// The name of a new batch, and a tag of the tasks.
     pub(crate) name: String,
@@ -24,6 +24,8 @@ pub(crate) struct List {
     pub(super) rows: Vec<Row>,
     /// The rows that are hidden, or that the list reader has rejected.
     pub(super) omitted: Vec<ListRow>,
+    /// Whether the list is a table without an image column.
+    pub(super) keeps_images: bool,
     /// What was left out, for the user.
     pub(super) notes: Vec<String>,
 }
@@ -113,6 +115,7 @@ impl List {
         self.rows.extend(parsed.problems.into_iter().map(Row::from));
         self.rows.sort_by_key(|row| row.line);
         self.omitted = parsed.omitted;
+        self.keeps_images = parsed.keeps_images;
         self.notes = parsed.notes;
         self.other_sheets = parsed.sheets;
         self.other_sheets.retain(|other| Some(other) != parsed.sheet.as_ref());

@@ -17,6 +17,7 @@ use crate::wording::counted;
 
 /// Maximum number of open tasks in a competition. Only one of them waits for a miner.
 const WINDOW: usize = 4;
+const NO_PROMPT: &str = "it has no prompt, which a row needs unless a batch has its asset";
 const NO_OPTIONS: &str = "generator options in a list need a network with batches: leave out the options";
 
 /// Why a row is not retried although its task has failed.
@@ -31,6 +32,11 @@ impl ListRun<'_> {
         anyhow::ensure!(self.settings.batch.is_none() && !self.settings.new_batch, NO_BATCHES);
         anyhow::ensure!(self.settings.options.is_empty(), NO_OPTIONS);
         for place in 0..self.items.len() {
+            let item = &mut self.items[place];
+            if item.state == State::ToMake && !item.wish.has_content() {
+                item.state = State::Failed(NO_PROMPT.to_owned());
+                continue;
+            }
             self.review_job(place).await?;
         }
         self.note_rowless_tasks().await?;

@@ -1,5 +1,6 @@
 //! `sn17 make` with a list.
 
+use std::io::{IsTerminal as _, stderr, stdin};
 use std::path::{Path, PathBuf};
 
 use sn17_program::output::Output;
@@ -7,12 +8,14 @@ use sn17_program::runtime;
 use sn17_program::terminal::{print, print_json, printable};
 
 use super::arguments::MakeArgs;
+use crate::api::Api;
 use crate::list::command::{confirm, default_folder};
 use crate::list::folder::has_journal;
 use crate::list::naming::{is_object_file, is_sentence, list_named_by, looks_like_file};
 use crate::list::run::{ListRun, Settings};
 use crate::list::source::List;
 use crate::picture;
+use crate::saved::Saved;
 
 /// The list that the command names, if it names one.
 pub(super) fn named(args: &MakeArgs) -> anyhow::Result<Option<List>> {
@@ -96,26 +99,11 @@ pub(super) fn run(args: &MakeArgs, list: List) -> anyhow::Result<()> {
     }
     let out = folder_for(args, &list)?;
     let format = args.format_of_named()?;
-    let settings = Settings {
-        results: args.results,
-        seed: args.seed,
-        generators: args.generators.clone(),
-        tags: args.tags.clone(),
-        options: args.generator_options()?,
-        batch: args.batch.clone(),
-        new_batch: args.new_batch,
-        overwrites: args.overwrite,
-        queue_secs: args.wait_for,
-        waits: args.terms().waits,
-        takes_refused: args.refused,
-        remakes_missing: args.remake_missing,
-        miner_start: args.miner_start.clone(),
-        ..Settings::default()
-    };
+    let settings = settings_of(args)?;
     runtime()?.block_on(async {
         let api = args.access.api()?;
-        let anywhere = |file: &Path| anyhow::Ok(file.to_owned());
-        let mut run = Box::pin(ListRun::plan(&api, list, &anywhere, &out, format, settings)).await?;
+        let can_ask = !args.yes && !args.dry_run && stdin().is_terminal() && stderr().is_terminal();
+        let mut run = Box::pin(plan(&api, &list, &out, format, settings, can_ask)).await?;
         for line in run.announcement() {
             eprintln!("{}", printable(&line));
         }
@@ -133,6 +121,48 @@ pub(super) fn run(args: &MakeArgs, list: List) -> anyhow::Result<()> {
         anyhow::ensure!(run.is_complete(), "some rows have failed; {advice}");
         Ok(())
     })
+}
+
+fn settings_of(args: &MakeArgs) -> anyhow::Result<Settings> {
+    Ok(Settings {
+        results: args.results,
+        seed: args.seed,
+        generators: args.generators.clone(),
+        tags: args.tags.clone(),
+        options: args.generator_options()?,
+        batch: args.batch.clone(),
+        new_batch: args.new_batch,
+        overwrites: args.overwrite,
+        queue_secs: args.wait_for,
+        waits: args.terms().waits,
+        takes_refused: args.refused,
+        remakes_missing: args.remake_missing,
+        miner_start: args.miner_start.clone(),
+        ..Settings::default()
+    })
+}
+
+/// With `can_ask`, the user decides whether a doubtful list is a correction or a new list.
+async fn plan<'a>(
+    api: &'a Api,
+    list: &List,
+    out: &Path,
+    format: Saved,
+    settings: Settings,
+    can_ask: bool,
+) -> anyhow::Result<ListRun<'a>> {
+    let anywhere = |file: &Path| anyhow::Ok(file.to_owned());
+    let plan_with = |settings| Box::pin(ListRun::plan(api, list.clone(), &anywhere, out, format, settings));
+    let mut run = plan_with(settings.clone()).await?;
+    let Some(batch) = run.may_correct().filter(|_| can_ask) else { return Ok(run) };
+    // Each run locks the folder.
+    drop(run);
+    run = plan_with(Settings { batch: Some(batch.to_string()), ..settings.clone() }).await?;
+    if run.ask_whether_correction()? {
+        return Ok(run);
+    }
+    drop(run);
+    plan_with(Settings { new_batch: true, ..settings }).await
 }
 
 fn folder_for(args: &MakeArgs, list: &List) -> anyhow::Result<PathBuf> {

@@ -92,6 +92,21 @@ fn a_doubtful_row_is_named() {
 }
 
 #[test]
+fn a_table_may_consist_of_names_and_settings() {
+    let list = list_of("a.csv", "name,promt,height\nOar,an oar,900\n,,\nNet,a net,");
+    assert!(list.rows.len() == 2 && list.rows.iter().all(|row| row.name.is_some() && !row.has_content()));
+    assert_note(&list, "changes only the settings of existing assets");
+    assert_note(&list, "columns that are ignored: promt");
+    assert!(error_of("a.csv", "tags,height\nboat,900").contains("is called `prompt` or `image`"));
+}
+
+#[test]
+fn only_a_table_without_an_image_column_keeps_images() {
+    assert!(list_of("a.csv", "name,prompt\nOar,an oar").keeps_images);
+    assert!(!list_of("a.csv", "name,prompt,image\nOar,an oar,").keeps_images);
+}
+
+#[test]
 fn an_image_names_its_row() {
     let text = "prompt,image\n,photos\\my oar.jpg\n'net.PNG',\nhttps://me:secret@a.example/sail.png?token=a.b,\nred buoy,b.png";
     let list = list_of("a.csv", text);

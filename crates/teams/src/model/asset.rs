@@ -208,6 +208,11 @@ impl Version {
         if is_given_up { Status::Cancelled } else { self.status }
     }
 
+    /// Whether the task is deleted. False for a version in the trash, which still has its prompt or its result.
+    pub(crate) fn is_forgotten(&self) -> bool {
+        self.status == Status::Deleted && self.prompt.is_none() && self.result.is_none()
+    }
+
     /// Whether the version has no object, and a new task would not pay for the same job twice.
     fn can_be_retried(&self) -> bool {
         matches!(self.own_status(), Status::Failed | Status::Cancelled) && !self.is_awaited

@@ -1,6 +1,6 @@
 //! Rule 1: which batch a list continues.
 
-use sn17_list_model::Folder;
+use sn17_list_model::{Folder, Run, Target};
 
 use crate::steps::{download, files, list, make, start, submit};
 
@@ -26,13 +26,38 @@ fn sheets_share_a_folder_but_no_batch() {
 }
 
 #[test]
-fn similar_lists_in_one_folder_keep_their_objects() {
+fn a_renamed_list_corrects_the_folder_s_batch_by_default() {
+    let (mut team, mut props, _) = start();
+    make(&mut team, &mut props, &list("kit-1", "name,prompt;rock,rock;fence,fence;tree,oak"));
+    let plan = make(&mut team, &mut props, &list("kit-2", "name,prompt;rock,rock;fence,fence;tree,fir"));
+    assert_eq!((plan.batch, plan.may_correct), (Some(0), Some(0)));
+    assert_eq!(files(&team, &props), ["fence: fence", "rock: rock", "tree: fir"]);
+}
+
+#[test]
+fn a_new_list_in_one_folder_shares_equal_files_until_its_rows_change() {
     let (mut team, mut props, _) = start();
     let summer = list("summer", "name,prompt;rock,rock;fence,fence;tree,oak");
     make(&mut team, &mut props, &summer);
-    make(&mut team, &mut props, &list("winter", "name,prompt;rock,rock;fence,fence;tree,fir"));
-    make(&mut team, &mut props, &summer);
-    assert!(files(&team, &props).contains(&"tree: oak".to_owned()), "{:?}", files(&team, &props));
+    let winter = list("winter", "name,prompt;rock,rock;fence,fence;tree,fir");
+    make(&mut team, &mut props, &Run { target: Target::NewBatch, ..winter });
+    assert_eq!(files(&team, &props), ["fence: fence", "rock: rock", "tree-2: fir", "tree: oak"]);
+
+    let plan = make(&mut team, &mut props, &list("winter", "name,prompt;rock,ice;wall,fence;tree,fir"));
+    assert_eq!((plan.may_correct, make(&mut team, &mut props, &summer).files), (None, Vec::new()));
+    assert_eq!(
+        files(&team, &props),
+        ["fence: fence", "rock-2: ice", "rock: rock", "tree-2: fir", "tree: oak", "wall: fence"]
+    );
+}
+
+#[test]
+fn a_namesake_that_first_joins_a_batch_with_other_prompts_is_doubtful() {
+    let (mut team, mut forest, mut desert) = start();
+    let props = |tree| list("props", &format!("name,prompt;crate,crate;tree,{tree}"));
+    make(&mut team, &mut forest, &props("oak"));
+    assert_eq!(make(&mut team, &mut desert, &props("palm")).may_correct, Some(0));
+    assert_eq!(make(&mut team, &mut desert, &props("cactus")).may_correct, None);
 }
 
 #[test]
@@ -61,10 +86,7 @@ fn the_second_sheet_of_a_released_batch_starts_a_batch_for_free() {
     make(&mut team, &mut folder, &list("kit/castle", castle));
     make(&mut team, &mut folder, &list("kit/space", space));
     assert_eq!((team.batches.len(), team.bill()), (2, 3));
-    assert_eq!(
-        files(&team, &folder),
-        ["crate-2: crate", "crate: crate", "pod-2: pod", "pod: pod", "wall: stone"]
-    );
+    assert_eq!(files(&team, &folder), ["crate: crate", "pod: pod", "wall: stone"]);
 }
 
 #[test]

@@ -127,3 +127,13 @@ fn a_row_that_the_list_had_dropped_reverts_nothing() {
     }
     assert_eq!(files(&team, &folder), ["gem: blue", "pot: pot"]);
 }
+
+#[test]
+fn an_absent_image_column_keeps_the_image() {
+    let (mut team, mut folder, _) = start();
+    make(&mut team, &mut folder, &list("kit", "name,prompt;mug,photo1"));
+    let mut with_prompt = list("kit", "name,prompt,size;mug,mug,90");
+    with_prompt.list.keeps_images = true;
+    make(&mut team, &mut folder, &with_prompt);
+    assert_eq!((files(&team, &folder), team.bill()), (vec!["mug: photo1 90".to_owned()], 1));
+}

@@ -10,7 +10,8 @@ pub(crate) fn list(name: &str, csv: &str) -> Run {
     let (file, sheet) = name.split_once('/').map_or((name, None), |(file, sheet)| (file, Some(sheet)));
     let others = ["castle", "space"].into_iter().filter(|other| sheet.is_some_and(|sheet| sheet != *other));
     let name = ListName { file: file.to_owned(), sheet: sheet.map(str::to_owned) };
-    Run { list: List { name, other_sheets: others.map(str::to_owned).collect(), rows }, ..Run::default() }
+    let other_sheets = others.map(str::to_owned).collect();
+    Run { list: List { name, other_sheets, rows, keeps_images: false }, ..Run::default() }
 }
 
 fn field(header: &str) -> Field {
@@ -59,7 +60,7 @@ pub(crate) fn make(team: &mut Team, folder: &mut Folder, run: &Run) -> Plan {
 /// Each file as `NAME: REQUEST SIZE`, in the order of the names.
 pub(crate) fn files(team: &Team, folder: &Folder) -> Vec<String> {
     let mut described = Vec::new();
-    for file in folder.files.values() {
+    for file in folder.distinct_files() {
         let request = Vec::from_iter(team.tasks[file.task].request.values().cloned()).join(" ");
         described.push(format!("{}: {request} {}", file.name, file.size).trim().to_owned());
     }

@@ -1,7 +1,7 @@
 //! Chooses each step from the seed and the model's state, so that a seed gives the same history for every program.
 
 use fastrand::Rng;
-use sn17_list_model::{AssetId, Field, Folder, Plan, Run, State, Target, Task, TaskId, Team, Values};
+use sn17_list_model::{AssetId, Field, Folder, List, Plan, Run, State, Target, Task, TaskId, Team, Values};
 
 use crate::documents::{Document, NAMES, PROMPTS, SEEDS, pick};
 use crate::history::{Command, Cut, CutPoint, FOLDERS, GENERATORS, Make, Outcome, Step};
@@ -92,7 +92,7 @@ impl Author {
                     self.documents[0].edit_simply(&mut self.rng);
                 }
                 let run = Run {
-                    list: self.documents[0].latest(),
+                    list: List { keeps_images: false, ..self.documents[0].latest() },
                     flags: self.usual_flags.clone(),
                     ..Run::default()
                 };

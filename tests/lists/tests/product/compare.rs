@@ -26,7 +26,8 @@ impl World<'_> {
     pub(crate) fn file_differences(&self, folder: usize) -> Vec<String> {
         let (model, current) = (&self.folders[folder], FOLDERS[folder]);
         let previous = format!("{current}/previous");
-        let mut expected = Vec::from_iter(model.files.values().map(|file| self.describe_file(current, file)));
+        let mut expected =
+            Vec::from_iter(model.distinct_files().map(|file| self.describe_file(current, file)));
         expected.extend(model.previous.iter().map(|file| self.describe_file(&previous, file)));
         differences(expected, [self.read_folder(current), self.read_folder(&previous)].concat())
     }

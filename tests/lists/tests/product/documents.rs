@@ -1,7 +1,7 @@
 //! The lists of a history, and how people edit them. Few names and prompts make lists collide often.
 
 use fastrand::Rng;
-use sn17_list_model::{Field, List, ListName, Row};
+use sn17_list_model::{Field, List, ListName, Row, is_image};
 
 use crate::history::GENERATORS;
 
@@ -101,10 +101,14 @@ impl Document {
             self.name.split_once('/').map_or((self.name, None), |(file, sheet)| (file, Some(sheet)));
         // `fort` is a new name of `castle`.
         let other_sheet = sheet.map(|sheet| if sheet == "space" { "castle" } else { "space" });
+        let rows = self.revisions[revision].clone();
+        // Some revisions have an empty image column, which replaces an earlier image with the prompt.
+        let has_image_column = revision % 3 == 2 || rows.iter().any(|row| is_image(&row[&Field::Content]));
         List {
             name: ListName { file: file.to_owned(), sheet: sheet.map(str::to_owned) },
             other_sheets: Vec::from_iter(other_sheet.map(str::to_owned)),
-            rows: self.revisions[revision].clone(),
+            rows,
+            keeps_images: self.name != UNNAMED && !has_image_column,
         }
     }
 }

@@ -112,7 +112,7 @@ impl Make {
 
     fn describe(&self) -> String {
         let list = &self.run.list;
-        let rows = Vec::from_iter(list_file::table(&list.rows).iter().map(|line| line.join(","))).join("; ");
+        let rows = Vec::from_iter(list_file::table(list).iter().map(|line| line.join(","))).join("; ");
         let batch = if let Target::Batch(batch) = self.run.target {
             format!(" --batch {batch}")
         } else {

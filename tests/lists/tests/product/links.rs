@@ -6,11 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
-use sn17_list_model::{AssetId, BatchId, Field, Task, TaskId, Team};
+use sn17_list_model::{AssetId, BatchId, Field, Task, TaskId, Team, is_image};
 use sn17_test_support::harness::Client;
 
 use crate::history::{describe_asset, describe_task};
-use crate::list_file::is_image;
 use crate::wait::eventually;
 
 pub(crate) struct Links {

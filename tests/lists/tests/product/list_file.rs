@@ -4,13 +4,12 @@ use std::fmt::Write as _;
 use std::io::{Cursor, Write as _};
 
 use image::{ImageFormat, Rgb, RgbImage};
-use sn17_list_model::{Field, List, Row};
+use sn17_list_model::{Field, IMAGE_PREFIX, List, Row, is_image};
 use sn17_test_support::harness::User;
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
-/// Content such as `photo3` stands for an image, whose red channel encodes the number.
-const IMAGE_PREFIX: &str = "photo";
+/// The red channel of an image such as `photo3` encodes its number.
 const RED_PER_NUMBER: u8 = 16;
 const RELATIONSHIPS: &str = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
 
@@ -24,7 +23,7 @@ pub(crate) fn file_name(list: &List) -> String {
 }
 
 pub(crate) fn write(user: &User, list: &List) {
-    let mut table = table(&list.rows);
+    let mut table = table(list);
     // A text list has a blank line for its header, so that a row's line is the same in every format.
     if list.name.sheet.is_none() && !list.rows[0].contains_key(&Field::Name) {
         table[0].clear();
@@ -43,15 +42,12 @@ pub(crate) fn write(user: &User, list: &List) {
 }
 
 /// The header, and the cells of each row.
-pub(crate) fn table(rows: &[Row]) -> Vec<Vec<String>> {
-    let has_images = rows.iter().any(|row| is_image(&row[&Field::Content]));
+pub(crate) fn table(list: &List) -> Vec<Vec<String>> {
+    let rows = &list.rows;
+    let has_images = !list.keeps_images && rows[0].contains_key(&Field::Name);
     let mut header = Vec::from_iter(rows[0].keys().map(|field| column(*field).to_owned()));
     header.extend(has_images.then(|| "image".to_owned()));
     [header].into_iter().chain(rows.iter().map(|row| cells(row, has_images))).collect()
-}
-
-pub(crate) fn is_image(content: &str) -> bool {
-    content.starts_with(IMAGE_PREFIX)
 }
 
 /// The content for which an image stands. The network may have encoded the image again.

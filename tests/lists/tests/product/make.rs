@@ -26,6 +26,7 @@ impl World<'_> {
         let poll =
             poll.with_context(|| format!("`make` has ended without following a batch:\n{}", process.log()))?;
         self.output = process.log();
+        self.check_other_option(make)?;
         if make.accepts_rejected {
             self.links.accepting = accept_rejected(&mut self.team, &self.folders[make.folder], &make.run);
         }
@@ -44,6 +45,17 @@ impl World<'_> {
         run_to_end(&mut process)?;
         self.output = process.log();
         self.links.accepting.clear();
+        Ok(())
+    }
+
+    /// The plan of a list that may be a correction names the other option. After an interrupted attempt, the list has decided.
+    fn check_other_option(&self, make: &Make) -> Result<()> {
+        let is_doubtful = self.team.plan(&self.folders[make.folder], &make.run).may_correct.is_some();
+        let names_option = self.output.contains("a correction of");
+        ensure!(
+            make.cut.is_some() || names_option == is_doubtful,
+            "the model's list is doubtful: {is_doubtful}"
+        );
         Ok(())
     }
 

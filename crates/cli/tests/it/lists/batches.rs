@@ -75,10 +75,10 @@ fn two_colleagues_pay_once_for_each_version_and_lose_no_file() {
     // Another list with one of the same names takes no file of the first list.
     ann.write("tavern.csv", "name,prompt\nCup,a tankard\n");
     ann.is_told("make tavern.csv --to network -o props-3d --yes", 0, &["] Cup-2.spz"]);
-    // Nor does a list that shares a row with the first list.
-    for prompt in ["a blue chair", "a pink chair"] {
+    // A list that shares a row with the first list shares the file, but does not replace it.
+    for (prompt, file) in [("a blue chair", "] SM_Chair_A.spz"), ("a pink chair", "] SM_Chair_A-2.spz")] {
         ann.write("dungeon.csv", format!("name,prompt\nSM_Chair_A,{prompt}\n"));
-        ann.is_told("make dungeon.csv --to network -o props-3d --yes", 0, &["] SM_Chair_A-2.spz"]);
+        ann.is_told("make dungeon.csv --to network -o props-3d --yes", 0, &[file]);
     }
     assert_eq!(ann.read(CHAIR), blue);
     bob.is_told("batches delete dungeon", 0, &[]);

@@ -3,11 +3,15 @@
 use sn17_teams::model::batch::patch::Change;
 use sn17_teams::model::batch::responses::{BatchSummary, RowAction};
 
+use super::question::{describe_batch, open_rows_line};
 use crate::list::batch_state::Batch;
 use crate::list::item::{Item, State};
 use crate::list::run::ListRun;
 use crate::wording::{counted, some_of};
 
+const NEW_BATCH: &str = "this list starts a new batch; to continue an existing batch instead, use --batch";
+const NEW_BATCH_ADVICE: &str = "this list counts as a correction of that batch, for everybody who uses the batch; if it is \
+                                another list, use --new-batch";
 const OVERWRITE_ADVICE: &str = "some rows have values that have since been replaced, so the newer values stay; \
                                 update the list, or use --overwrite to restore the list's values";
 
@@ -34,15 +38,22 @@ impl ListRun<'_> {
                 row.name
             ));
         }
-        let replaced: Vec<&str> = self.items.iter().filter_map(|item| self.replaced_file(item)).collect();
-        if !replaced.is_empty() {
-            let files = counted(replaced.len(), "file");
-            lines.push(format!(
+        lines.extend(self.shared_files_line());
+        lines.extend(self.replaced_files_line());
+        lines
+    }
+
+    pub(super) fn replaced_files_line(&self) -> Option<String> {
+        let shared = self.files_of_other_lists();
+        let mut replaced: Vec<&str> = self.items.iter().filter_map(|item| self.replaced_file(item)).collect();
+        replaced.retain(|name| !shared.contains_key(name));
+        let files = counted(replaced.len(), "file");
+        (!replaced.is_empty()).then(|| {
+            format!(
                 "this replaces {files}; the subfolder `previous` keeps the old files: {}",
                 replaced.join(", ")
-            ));
-        }
-        lines
+            )
+        })
     }
 
     /// The row's file, if this run replaces it once the row's asset has its object.
@@ -75,7 +86,7 @@ impl ListRun<'_> {
     }
 }
 
-fn row_line(item: &Item) -> Option<String> {
+pub(super) fn row_line(item: &Item) -> Option<String> {
     let link = item.link.as_ref()?;
     let message = link.message.clone().filter(|_| !matches!(item.state, State::Failed(_)));
     let parts: Vec<String> = link.changes.iter().map(Change::describe).chain(message).collect();
@@ -83,14 +94,22 @@ fn row_line(item: &Item) -> Option<String> {
 }
 
 fn heading(batch: &Batch) -> Vec<String> {
-    let Some(BatchSummary { name, id, created_by, created_at, cancelled_by, .. }) = &batch.summary else {
-        return vec![
-            "this list starts a new batch; to continue an existing batch instead, use --batch".to_owned(),
-        ];
+    let Some(summary) = &batch.summary else {
+        return batch.may_correct.as_ref().map_or_else(|| vec![NEW_BATCH.to_owned()], heading_beside);
     };
-    let day = created_at.split('T').next().unwrap_or_default();
-    let mut lines =
-        vec![format!("this list continues the batch {name} ({id}), which {created_by} started on {day}")];
-    lines.extend(cancelled_by.iter().map(|person| format!("{person} has cancelled this batch")));
+    let mut lines = vec![format!("this list continues {}", describe_batch(summary))];
+    lines.extend(batch.may_correct.as_ref().map(|_| NEW_BATCH_ADVICE.to_owned()));
+    lines.extend(summary.cancelled_by.iter().map(|person| format!("{person} has cancelled this batch")));
+    lines
+}
+
+/// The heading of a list that starts a batch, although the list may be a correction of `similar`.
+fn heading_beside(similar: &BatchSummary) -> Vec<String> {
+    let mut lines = vec![format!(
+        "this list starts a new batch; if it is a correction of {}, use --batch {}",
+        describe_batch(similar),
+        similar.id
+    )];
+    lines.extend(open_rows_line(similar));
     lines
 }

@@ -27,28 +27,27 @@ type Assets = BTreeMap<AssetId, AssetBody>;
 
 /// The code of the warning that rows keep objects which were generated with other flags.
 const FLAGS_IGNORED: &str = "flags_ignored";
+const NO_ASSETS: &str = "the list has no prompt and no image, so it can only change the assets of a batch: select the \
+                         batch with --batch, or name a column `prompt` or `image`";
 const OLDER_NETWORK: &str = "this network is an older release: the estimate is not a limit, an absent column clears a \
                              setting, and only `sn17 assets use` returns to an earlier version";
 
 impl ListRun<'_> {
     /// Plans the list in a dry run. Returns false if the list runs without a batch.
-    pub(in crate::list) async fn plan_batch(
-        &mut self,
-        sheet: Option<String>,
-        other_sheets: Vec<String>,
-        mut omitted: Vec<ListRow>,
-    ) -> anyhow::Result<bool> {
+    ///
+    /// `layout` has the request's fields that only the list's reader knows.
+    pub(in crate::list) async fn plan_batch(&mut self, mut layout: PlanRequest) -> anyhow::Result<bool> {
         if !self.has_library() {
             return Ok(false);
         }
         for place in self.review_marked_lines().await? {
-            omitted.push(list_row(&self.items[place], &self.settings, &self.folder));
+            layout.omitted.push(list_row(&self.items[place], &self.settings, &self.folder));
         }
         let mut places = self.places(&State::ToMake);
         if places.is_empty() {
             return Ok(false);
         }
-        let mut request = PlanRequest { sheet, other_sheets, omitted, ..self.plan_request(&places).await? };
+        let mut request = self.plan_request(&places, layout).await?;
         if !self.fit_into_batch(&mut request)? {
             self.allow_without_batch(request).await?;
             return Ok(false);
@@ -60,6 +59,7 @@ impl ListRun<'_> {
             request.binding || !self.settings.overwrites,
             "--overwrite needs a newer network: upgrade the network, or select a version with `sn17 assets use`"
         );
+        anyhow::ensure!(plan.batch.is_some() || request.rows.iter().any(ListRow::has_content), NO_ASSETS);
         let mut assets = self.assets_of(&plan).await?;
         if self.spare_rows(&mut places, &mut request, &plan, &assets).await? {
             if places.is_empty() {
@@ -129,7 +129,7 @@ impl ListRun<'_> {
         self.warnings.push(Warning::new(FLAGS_IGNORED, message));
     }
 
-    async fn plan_request(&self, places: &[usize]) -> anyhow::Result<PlanRequest> {
+    async fn plan_request(&self, places: &[usize], layout: PlanRequest) -> anyhow::Result<PlanRequest> {
         let settings = &self.settings;
         let last_run = self.receipts.last_run.as_ref();
         let previous_batch = last_run.map(|last| last.batch).or_else(|| self.batch_of_jobs());
@@ -158,7 +158,7 @@ impl ListRun<'_> {
             overwrite: settings.overwrites,
             partial,
             dry_run: true,
-            ..PlanRequest::default()
+            ..layout
         })
     }
 
@@ -171,9 +171,10 @@ impl ListRun<'_> {
             && !self.items.iter().any(repeats_earlier_row)
     }
 
-    /// The batches with the most files in the folder.
+    /// The batches with the most files in the folder, and those whose lists still wait for their first files.
     fn folder_batches(&self) -> Vec<BatchId> {
-        let mut counts: BTreeMap<BatchId, usize> = BTreeMap::new();
+        let mut counts: BTreeMap<BatchId, usize> =
+            self.receipts.foreign_batches.iter().map(|batch| (*batch, 0)).collect();
         for job in self.items.iter().map(|item| &item.job).chain(&self.rowless) {
             if let Some(batch) = batch_of(job).filter(|_| !job.files.is_empty()) {
                 *counts.entry(batch).or_default() += 1;
@@ -280,6 +281,7 @@ impl ListRun<'_> {
         (batch.run, batch.revision) =
             plan.batch.as_ref().map_or((0, 0), |summary| (summary.run, summary.revision));
         batch.summary = plan.batch;
+        batch.may_correct = plan.may_correct;
         batch.unlisted = plan.unlisted;
         batch.dropped = plan.dropped;
         batch.kept_receipts = plan.kept_receipts;
@@ -360,7 +362,7 @@ fn list_row(item: &Item, settings: &Settings, folder: &Folder) -> ListRow {
         options: wish.options.clone(),
         mesh: wish.mesh,
         clear: wish.clear.clone(),
-        task: item.job.task.clone().filter(|_| names_task),
+        task: item.job.task.clone().filter(|_| names_task && wish.has_content()),
         file: adopted.and_then(|file| Some(file.name.rsplit_once('.')?.0.to_owned())),
         // A saved file of a failed task is a rejected result that the user has accepted.
         keep_failure: settings.leaves_failures || (saved.is_some() && !item.is_outdated),
@@ -380,6 +382,10 @@ fn link(item: &mut Item, planned: PlannedRow, assets: &mut Assets, format: Saved
         None if planned.receipt.is_some() => item.format = format.with_mesh(planned.mesh.unwrap_or_default()),
         // A network of release 0.7.0 gives the asset the row's settings.
         None => {}
+    }
+    if !item.wish.has_content() {
+        let version = body.as_ref().and_then(|asset| asset.current_version().or(asset.versions.last()));
+        item.subject = version.and_then(|version| version.prompt.clone()).unwrap_or_default();
     }
     // The server's text must not become a path.
     item.stem = stem_of_name(&file);

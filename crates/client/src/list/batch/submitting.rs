@@ -288,15 +288,20 @@ fn note_asset(Item { link, job, wish, .. }: &mut Item) -> bool {
     };
     let is_same_asset = job.asset == Some(link.id);
     let is_same_task = job.task.as_ref() == Some(&version.task);
-    if is_same_asset && is_same_task && job.fingerprint == wish.fingerprint && job.labels == wish.labels {
+    // The list with the prompts must still recognise its job after a list of settings.
+    let keeps_row = !wish.has_content() && !job.fingerprint.is_empty() && is_same_asset;
+    let is_same_row = job.fingerprint == wish.fingerprint && job.labels == wish.labels;
+    if is_same_asset && is_same_task && (is_same_row || keeps_row) {
         return false;
     }
     job.asset = Some(link.id);
     job.has_failed &= is_same_task;
     job.task = Some(version.task.clone());
     job.unanswered = None;
-    job.fingerprint.clone_from(&wish.fingerprint);
-    job.labels.clone_from(&wish.labels);
+    if !keeps_row {
+        job.fingerprint.clone_from(&wish.fingerprint);
+        job.labels.clone_from(&wish.labels);
+    }
     for file in &mut job.files {
         file.version = link.version_with(&file.task).map(|version| version.number).or(file.version);
     }

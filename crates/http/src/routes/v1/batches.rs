@@ -84,6 +84,10 @@ pub(super) async fn submit(
             format!("must have 1 to {SUBMITTED_ROWS_MAX} rows"),
         )));
     }
+    if request.rows.iter().any(|planned| planned.may_generate && !planned.row.has_content()) {
+        // One stored image at a time is copied into the request for a new task.
+        memory.grow(server.app.policy().tasks.image_bytes_max).map_err(BodyError::NoMemory)?;
+    }
     let batch_tags = server.app.begin_submission(&caller, id, &request).await?;
     let submitter =
         Submitter { server: &server, caller: &caller, parts: &parts, request: &request, batch_tags };
@@ -250,7 +254,7 @@ impl Submitter<'_> {
             AppliedRow::Done(asset) => return Ok(*asset),
             AppliedRow::NeedsTask(request, task) => (request, task),
         };
-        if row.row.is_image() {
+        if row.row.row.has_content() && row.row.is_image() {
             let missing =
                 WrongField::new("image", "the row needs a task: add the image that `image_sha256` names");
             task["image"] = submitted.row.image.clone().ok_or_else(|| Refusal::field(missing))?.into();

@@ -237,7 +237,7 @@ pub(crate) fn copy_task(tx: &Transaction<'_>, asset: &mut Asset, task: TaskId) -
 pub fn forget(tx: &mut Transaction<'_>, asset: AssetId, task: TaskId) -> Decision<()> {
     let Some(mut asset) = store::load(tx, asset)? else { return Ok(()) };
     forget_task(&mut asset, task);
-    let is_empty = asset.versions.iter().all(is_forgotten);
+    let is_empty = asset.versions.iter().all(Version::is_forgotten);
     if is_empty && asset.id.batch.is_none() {
         return tx.delete(&keys::asset(asset.id));
     }
@@ -267,12 +267,7 @@ fn forget_task(asset: &mut Asset, task: TaskId) {
 
 /// Whether an asset was named after a prompt that no task has any more.
 pub(crate) fn has_forgotten_name(asset: &Asset) -> bool {
-    !asset.is_named && asset.versions.iter().all(is_forgotten)
-}
-
-/// False for a version in the trash, which still has its prompt or its result.
-fn is_forgotten(version: &Version) -> bool {
-    version.status == Status::Deleted && version.prompt.is_none() && version.result.is_none()
+    !asset.is_named && asset.versions.iter().all(Version::is_forgotten)
 }
 
 pub(super) fn asset_of(

@@ -15,48 +15,77 @@ use crate::model::asset::field::Field;
 use crate::model::asset::request::GeneratorSettings;
 use crate::model::asset::{Asset, Status};
 use crate::model::batch::patch;
-use crate::model::batch::row::ValidRow;
+use crate::model::batch::row::{KeptContent, ValidRow};
 use crate::model::file_name::folded;
 
-/// The list continues the batch with the highest rank. The fields are in order of importance.
+/// The list concerns the batch with the highest rank. The fields are in order of importance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Rank {
-    is_previous: bool,
+    kinship: Kinship,
     is_in_folder: bool,
     has_equal_flags: bool,
     related_rows: usize,
     same_rows: usize,
+    /// A renamed list follows its latest export.
+    newest_if_renamed: Option<UnixMs>,
     /// All colleagues agree on the oldest batch.
     oldest: Reverse<UnixMs>,
+    is_doubtful: bool,
+}
+
+/// Why a list concerns a batch, from the weakest reason to the strongest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Kinship {
+    /// The list has another name than the folder's batch, and would change the batch's objects.
+    Similar,
+    /// As `Similar`, but most rows are identical.
+    Renamed,
+    /// The list has the batch's name, or changes no object of the folder's batch.
+    Own,
+    Previous,
 }
 
 /// What a list would do to a batch's assets.
 #[derive(Default)]
 struct Effects {
     edits_name_or_request: bool,
+    /// Includes a prompt that is not used, because the asset keeps its image.
+    has_other_content: bool,
     /// Whether a repeated row was ordered with flags that do not fulfil the list's flags.
     has_other_flags: bool,
 }
 
-/// `None` if the list does not continue the batch.
+impl Rank {
+    /// Whether the list continues the batch, unless the user decides otherwise.
+    pub fn continues(self) -> bool {
+        self.kinship > Kinship::Similar
+    }
+
+    /// Whether the list may be either a correction of the batch or another list.
+    pub const fn is_doubtful(self) -> bool {
+        self.is_doubtful
+    }
+
+    /// Whether only their ages tell two batches apart.
+    pub fn ties_with(self, other: Self) -> bool {
+        Self { oldest: other.oldest, ..self } == other
+    }
+}
+
+/// `None` if the list does not concern the batch.
 pub fn rank(comparison: &Comparison<'_>) -> Option<Rank> {
     let Comparison { list, batch, assets, .. } = *comparison;
+    if list.has_only_settings() {
+        return rank_for_settings(comparison);
+    }
     let request = list.request;
-    let names: BTreeSet<String> = assets.iter().map(|asset| folded(&asset.name)).collect();
-    let versions = assets.iter().flat_map(|asset| &asset.versions);
-    let contents: BTreeSet<&String> = versions.map(|version| &version.fingerprint.content).collect();
-    let is_same = |row: &&&ValidRow| contents.contains(&row.values.content);
-    let same_rows = list.rows.iter().filter(is_same).count();
-    let is_related = |row: &&&ValidRow| is_same(row) || names.contains(&folded(&row.title));
-    // A filter that shows only a new row must not start a batch.
-    let omitted_rows = comparison.omitted.len();
-    let related_rows = list.rows.iter().filter(is_related).count() + omitted_rows;
-    let smaller = (list.rows.len() + omitted_rows).min(assets.len());
+    let (same_rows, related_rows) = count_shared_rows(comparison);
+    let smaller = (list.rows.len() + comparison.omitted.len()).min(assets.len());
     if related_rows * 2 < smaller {
         return None;
     }
 
-    let Effects { edits_name_or_request, has_other_flags } = effects(comparison);
+    let Effects { edits_name_or_request, has_other_content, has_other_flags } = effects(comparison);
     let is_in_folder = request.folder_batches.contains(&batch.id);
     let is_of_other_sheet = is_other_sheet(batch, request);
     let may_be_of_other_sheet = !request.other_sheets.is_empty() && same_rows == 0;
@@ -69,30 +98,83 @@ pub fn rank(comparison: &Comparison<'_>) -> Option<Rank> {
         && (is_in_folder || !has_other_flags);
     // Clients of release 0.7.0 name no folder, and would save a renamed list's files a second time.
     let may_be_in_folder = !request.binding && !has_other_flags;
-    // Two lists can share a folder, so the folder alone is no reason to change an asset.
-    let as_neighbour = (is_in_folder || may_be_in_folder)
-        && !is_of_other_sheet
-        && same_rows * 2 > list.rows.len().max(assets.len())
-        && !edits_name_or_request;
-    (is_previous || as_namesake || as_neighbour).then(|| Rank {
-        is_previous,
+    let is_mostly_identical = same_rows * 2 > list.rows.len().max(assets.len());
+    let changes_objects = edits_name_or_request || has_other_content;
+    let as_neighbour =
+        (is_in_folder || may_be_in_folder) && !is_of_other_sheet && is_mostly_identical && !changes_objects;
+    // Two lists can share a folder, so only the user knows whether this list corrects the other one.
+    let may_be_renamed = is_in_folder && !is_of_other_sheet && changes_objects;
+    let (kinship, is_doubtful) = if is_previous {
+        (Kinship::Previous, false)
+    } else if as_namesake || as_neighbour {
+        (Kinship::Own, has_other_content && !is_in_folder)
+    } else if may_be_renamed {
+        (if is_mostly_identical { Kinship::Renamed } else { Kinship::Similar }, true)
+    } else {
+        return None;
+    };
+    Some(Rank {
+        kinship,
         is_in_folder,
         has_equal_flags: assets.iter().any(|asset| has_flags(asset, &list.flags)),
         related_rows,
         same_rows,
+        newest_if_renamed: (kinship < Kinship::Own).then_some(batch.created),
         oldest: Reverse(batch.created),
+        is_doubtful,
     })
+}
+
+/// A list of names and settings cannot be a new list, so the names are enough.
+fn rank_for_settings(comparison: &Comparison<'_>) -> Option<Rank> {
+    let Comparison { list, batch, .. } = *comparison;
+    let is_in_folder = list.request.folder_batches.contains(&batch.id);
+    let kinship = if list.request.previous_batch == Some(batch.id) {
+        Kinship::Previous
+    } else if comparison.is_namesake() {
+        Kinship::Own
+    } else if is_in_folder {
+        Kinship::Renamed
+    } else {
+        return None;
+    };
+    let related_rows = comparison.paired.iter().flatten().count();
+    (related_rows > 0 && related_rows * 2 >= list.rows.len()).then_some(Rank {
+        kinship,
+        is_in_folder,
+        has_equal_flags: true,
+        related_rows,
+        same_rows: related_rows,
+        newest_if_renamed: None,
+        oldest: Reverse(batch.created),
+        is_doubtful: false,
+    })
+}
+
+/// The number of rows whose prompt or image the batch has had, and the number of rows with such content or with an asset's name.
+fn count_shared_rows(comparison: &Comparison<'_>) -> (usize, usize) {
+    let names: BTreeSet<String> = comparison.assets.iter().map(|asset| folded(&asset.name)).collect();
+    let versions = comparison.assets.iter().flat_map(|asset| &asset.versions);
+    let contents: BTreeSet<&String> = versions.map(|version| &version.fingerprint.content).collect();
+    let is_same = |row: &ValidRow| contents.contains(&row.values.content);
+    let rows = comparison.rows.iter();
+    let same_rows = rows.clone().filter(|row| is_same(row)).count();
+    let related_rows = rows.filter(|row| is_same(row) || names.contains(&folded(&row.title))).count();
+    // A filter that shows only a new row must not start a batch.
+    (same_rows, related_rows + comparison.omitted.len())
 }
 
 fn effects(comparison: &Comparison<'_>) -> Effects {
     let mut effects = Effects::default();
-    for (row, asset) in comparison.list.rows.iter().zip(&comparison.paired) {
+    for (row, asset) in comparison.rows.iter().zip(&comparison.paired) {
         let Some(mut asset) = asset.cloned() else { continue };
         let reverts = comparison.reverts(&asset);
         let changes = patch::apply(&mut asset, row, reverts);
         let of_request = patch::of_request(&changes);
         effects.edits_name_or_request |=
             patch::edits(&changes, Field::Name) || of_request.is_some_and(|change| !change.conflict);
+        effects.has_other_content |=
+            patch::edits(&changes, Field::Prompt) || row.kept == Some(KeptContent::ImageOverPrompt);
         // The other rows either take this run's flags or keep a colleague's request.
         effects.has_other_flags |= of_request.is_none() && !was_ordered_with(&asset, &comparison.list.flags);
     }

@@ -1,5 +1,6 @@
 //! Finds the asset that each row of a list means, and gives each row its file name.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use sn17_core::policy::TaskRules;
@@ -27,6 +28,7 @@ pub struct List<'a> {
     omitted: Vec<ValidRow>,
     /// The folded titles of the rows that are invalid, and so can claim an asset only by its name.
     invalid: Vec<String>,
+    has_only_settings: bool,
 }
 
 impl<'a> List<'a> {
@@ -41,12 +43,26 @@ impl<'a> List<'a> {
         let mut omitted = Vec::new();
         for row in &request.omitted {
             match validate(row, &request.defaults, rules) {
-                Ok(valid) => omitted.push(valid),
-                Err(_) => invalid.push(row),
+                Ok(valid) if row.has_content() => omitted.push(valid),
+                Ok(_) | Err(_) => invalid.push(row),
             }
         }
         let invalid = invalid.into_iter().map(|row| folded(&title_of(row))).collect();
-        Self { request, rows, flags: flags_of(&request.defaults), account, omitted, invalid }
+        let has_only_settings = !request.rows.iter().any(ListRow::has_content);
+        Self {
+            request,
+            rows,
+            flags: flags_of(&request.defaults),
+            account,
+            omitted,
+            invalid,
+            has_only_settings,
+        }
+    }
+
+    /// Whether no row has a prompt or an image, so that the list can only change existing assets.
+    pub const fn has_only_settings(&self) -> bool {
+        self.has_only_settings
     }
 }
 
@@ -61,6 +77,8 @@ pub struct Comparison<'a> {
     is_namesake: bool,
     /// Each row's asset. `None` for a row that gets a new asset.
     pub paired: Vec<Option<&'a Asset>>,
+    /// The list's rows, with the prompts and images that they keep of their assets.
+    pub rows: Vec<Cow<'a, ValidRow>>,
     /// The assets of the omitted and the invalid rows.
     pub omitted: BTreeSet<AssetId>,
     /// The folded names of those assets.
@@ -116,10 +134,13 @@ impl<'a> Comparison<'a> {
             receipts,
             is_namesake,
             paired: Vec::new(),
+            rows: Vec::new(),
             omitted: BTreeSet::new(),
             omitted_names: BTreeSet::new(),
         };
         comparison.pair();
+        let pairs = list.rows.iter().zip(&comparison.paired);
+        comparison.rows = pairs.map(|(row, asset)| completed(row, *asset, request.keeps_images)).collect();
         let omitted = assets.iter().filter(|asset| comparison.omitted.contains(&asset.id));
         comparison.omitted_names = omitted.map(|asset| folded(&asset.name)).collect();
         comparison
@@ -150,7 +171,7 @@ impl<'a> Comparison<'a> {
 
     /// Whether an asset's row may be in the list although the plan lacks the row.
     pub(super) fn omits(&self, asset: &Asset) -> bool {
-        self.list.request.partial || self.omitted.contains(&asset.id)
+        self.list.request.partial || self.list.has_only_settings || self.omitted.contains(&asset.id)
     }
 
     /// Whether an omitted or invalid row has claimed an asset with this name.
@@ -236,6 +257,15 @@ impl<'a> Index<'a> {
             Pass::Renamed => self.by_content.get_mut(row.values.content.as_str()),
         }
     }
+}
+
+fn completed<'a>(row: &'a ValidRow, asset: Option<&Asset>, keeps_images: bool) -> Cow<'a, ValidRow> {
+    let Some(mut completed) = asset.and_then(|asset| row.with_content_of(asset, keeps_images)) else {
+        return Cow::Borrowed(row);
+    };
+    // A new height or tag is no reason to pay for a failed row.
+    completed.row.keep_failure |= !row.fields().any(Field::is_part_of_request);
+    Cow::Owned(completed)
 }
 
 /// The first candidate that fits, and that no other row has claimed.

@@ -20,8 +20,15 @@ use crate::model::batch::api::RowSubmission;
 use crate::model::batch::patch::{self, Change, Reverts};
 use crate::model::batch::receipt::Receipt;
 use crate::model::batch::responses::{DroppedRow, PlannedRow, RowAction};
-use crate::model::batch::row::ValidRow;
+use crate::model::batch::row::{KeptContent, ValidRow};
 use crate::model::file_name::folded;
+
+const NO_ASSET: &str = "the row has neither a prompt nor an image, and names no existing asset: add a prompt, correct the \
+                        name, or select the asset's batch";
+const CONTENT_DELETED: &str =
+    "the asset's prompt or image was deleted with its task: add the prompt or the image to the row";
+const PROMPT_UNUSED: &str = "the asset keeps its image, so the prompt is not used; to generate from the prompt, add an empty \
+                             `image` column";
 
 /// The plan for one valid row.
 #[derive(Clone, Debug)]
@@ -51,7 +58,7 @@ pub struct Loan {
 /// Returns one plan for each row, in the same order. Only the tasks of the same batch are reused so far.
 pub fn plan<'a>(comparison: &'a Comparison<'a>) -> Vec<RowPlan<'a>> {
     let rows = &comparison.list.rows;
-    let paired = rows.iter().zip(comparison.paired.iter().copied());
+    let paired = comparison.rows.iter().zip(comparison.paired.iter().copied());
     let mut plans: Vec<RowPlan<'_>> =
         paired.map(|(row, asset)| RowPlan::new(comparison, row, asset)).collect();
     let files = assign_files(rows, plans.iter().map(RowPlan::kept_file).collect(), comparison.assets);
@@ -162,6 +169,17 @@ impl<'a> RowPlan<'a> {
 
     pub fn needs_task(&self) -> bool {
         self.need() == Need::Task && self.loan.is_none()
+    }
+
+    /// Why a row without a prompt or an image of its own cannot be used.
+    pub fn fault(&self) -> Option<&'static str> {
+        if self.row.row.has_content() {
+            return None;
+        }
+        if self.before.is_none() {
+            return Some(NO_ASSET);
+        }
+        (self.action().generates() && self.asset.task_with_content().is_none()).then_some(CONTENT_DELETED)
     }
 
     /// Gives the row an existing task instead of a new task, unless the row's asset already has that task.
@@ -358,9 +376,15 @@ impl<'a> RowPlan<'a> {
             | RowAction::Retry
             | RowAction::Reused
             | RowAction::Unchanged
-            | RowAction::Invalid => return self.describe_conflicts(),
+            | RowAction::Invalid => {
+                return self.describe_conflicts().or_else(|| self.describe_unused_prompt());
+            }
         };
         Some(message.to_owned())
+    }
+
+    fn describe_unused_prompt(&self) -> Option<String> {
+        (self.row.kept == Some(KeptContent::ImageOverPrompt)).then(|| PROMPT_UNUSED.to_owned())
     }
 
     /// For a client without binding plans. The other clients show the changes instead.

@@ -125,6 +125,12 @@ pub fn apply(
         Some(batch) => batch,
     };
     let stored = tx.get(&keys::asset(id))?;
+    if stored.is_none() && !row.row.has_content() {
+        return Ok(Applied::Rejected(RowRejection::PlanOutdated));
+    }
+    // The plan has already removed a prompt that must not replace an image.
+    let completed = stored.as_ref().and_then(|asset| row.with_content_of(asset, false));
+    let row = completed.as_ref().unwrap_or(row);
     let mut asset = stored.unwrap_or_else(|| Asset { is_addition: planned.addition, ..new_asset(id, row) });
     if let Some(task) = asset.task_with_unknown_settings().map(|task| tx.task(task)).transpose()?.flatten() {
         asset.upgrade_from_task(&GeneratorSettings::of_task(&task));
@@ -141,6 +147,10 @@ pub fn apply(
         Need::Nothing => {}
         Need::Deleted => asset.withdraw_wishes(),
         Need::Version(number) => choose_version(tx, &mut asset, number, batch.run)?,
+        // The asset may no longer have the prompt or image for which the plan was made.
+        Need::Task if row.kept.is_some() && asset.last_number() != planned.last_version => {
+            return Ok(Applied::Rejected(RowRejection::PlanOutdated));
+        }
         Need::Task => {
             if versions::has_forgotten_name(&asset) {
                 (asset.name, asset.file) = (row.title.clone(), row.stem.clone());

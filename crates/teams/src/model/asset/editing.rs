@@ -90,6 +90,22 @@ impl Asset {
         }
     }
 
+    /// The hash of the prompt or image that the asset asks for, even before an [upgrade](Self::upgrade).
+    pub(crate) fn content(&self) -> &str {
+        let latest = self.latest().filter(|_| self.settings.is_none());
+        &latest.map_or(&self.listed, |latest| &latest.fingerprint).content
+    }
+
+    pub(crate) fn asks_for_image(&self) -> bool {
+        self.versions.iter().any(|own| own.fingerprint.content == self.content() && own.order.is_image)
+    }
+
+    /// The task that still has the asset's prompt or image. A version has only the start of a prompt.
+    pub fn task_with_content(&self) -> Option<TaskId> {
+        let mut stored = self.versions.iter().filter(|version| !version.is_forgotten());
+        Some(stored.rfind(|version| version.fingerprint.content == self.content())?.task)
+    }
+
     pub fn values(&self) -> Values {
         Values {
             name: self.is_named.then(|| self.name.clone()),

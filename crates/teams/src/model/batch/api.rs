@@ -47,7 +47,7 @@ pub struct PlanRequest {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(value_type = Option<String>, pattern = "^[0-9a-f]{16}$"))]
     pub previous_batch: Option<BatchId>,
-    /// The batches that have files in the client's output folder.
+    /// The batches that have files in the client's output folder, or that other lists have last used from that folder.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>, max_items = 8))]
     pub folder_batches: Vec<BatchId>,
@@ -64,6 +64,9 @@ pub struct PlanRequest {
     /// The rows are only a part of the list, so an absent row has been neither renamed nor dropped.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub partial: bool,
+    /// The list has no column for images. A row's prompt then does not replace the image of the row's asset.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub keeps_images: bool,
     /// The list's hidden or unusable rows, each with at least its name or prompt. These rows only keep their assets from being
     /// renamed, edited or dropped.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -95,8 +98,8 @@ pub struct RowDefaults {
     pub queue_secs: Option<u64>,
 }
 
-/// One row of a list. A row needs a `prompt`, an `image` or an `image_sha256`. A field that is absent or empty
-/// leaves the asset's value unchanged.
+/// One row of a list. A row for a new asset needs a `prompt`, an `image` or an `image_sha256`, and any other row at least a
+/// `name`. A field that is absent or empty leaves the asset's value unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
@@ -223,6 +226,13 @@ pub struct RetryRequest {
     /// The `limit` of a binding dry run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub limit: Option<Limit>,
+}
+
+impl ListRow {
+    /// Whether the row says what to generate.
+    pub const fn has_content(&self) -> bool {
+        self.prompt.is_some() || self.image.is_some() || self.image_sha256.is_some()
+    }
 }
 
 impl RowSubmission {

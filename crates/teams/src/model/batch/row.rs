@@ -14,7 +14,7 @@ use sn17_wire::v1::{CreateTask, ImageSource};
 use crate::model::asset::editing::Values;
 use crate::model::asset::field::Field;
 use crate::model::asset::request::{GeneratorSettings, Request};
-use crate::model::asset::{MeshSettings, Order};
+use crate::model::asset::{Asset, MeshSettings, Order};
 use crate::model::batch::api::{ListRow, RowDefaults};
 use crate::model::file_name::{stem_of_name, stem_of_prompt};
 use crate::model::mesh_export::{SIZES_MM, TRIANGLES};
@@ -31,6 +31,17 @@ pub struct ValidRow {
     pub fingerprint: Fingerprint,
     pub values: Values,
     pub adopted_task: Option<TaskId>,
+    /// Set once the row has taken its content from its asset. Until then, a row without content has an empty hash.
+    pub kept: Option<KeptContent>,
+}
+
+/// What a row keeps of its asset, because the list has no column that could replace it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum KeptContent {
+    Prompt,
+    Image,
+    /// The row has a prompt, over which the image takes precedence.
+    ImageOverPrompt,
 }
 
 /// The name by which a message refers to a row, even if the row is invalid.
@@ -51,7 +62,8 @@ pub fn validate(row: &ListRow, defaults: &RowDefaults, rules: &TaskRules) -> Res
     check_mesh(row.mesh)?;
     // Equal options must have equal fingerprints, however a client writes them.
     row.options = read_options(&json!(row.options)).map_err(|fault| format!("`options`: {fault}"))?;
-    let content = normalise_content(&mut row, rules)?;
+    let has_only_settings = row.name.is_some() && !row.has_content();
+    let content = if has_only_settings { String::new() } else { normalise_content(&mut row, rules)? };
     row.seed.map(|seed| chosen_seed_of(&seed.into())).transpose().map_err(|error| error.detail())?;
     if let Some(field) = row.clear.iter().find(|field| matches!(field, Field::Name | Field::Prompt)) {
         return Err(format!("`clear` cannot have the {}", field.name()));
@@ -70,7 +82,7 @@ pub fn validate(row: &ListRow, defaults: &RowDefaults, rules: &TaskRules) -> Res
         (Some(name), _) | (None, Some(name)) => stem_of_name(name),
         (None, None) => stem_of_prompt(&title),
     };
-    Ok(ValidRow { row, title, stem, fingerprint, values, adopted_task })
+    Ok(ValidRow { row, title, stem, fingerprint, values, adopted_task, kept: None })
 }
 
 /// The generator settings for all rows. Invalid options stay as they are, and fail the rows that need a task.
@@ -136,7 +148,27 @@ fn sha256_of(inline: String) -> Result<String, String> {
 impl ValidRow {
     /// The fields for which the row has a cell.
     pub fn fields(&self) -> impl Iterator<Item = Field> {
-        Field::all().filter(|field| self.row.clear.contains(field) || !self.values.text(*field).is_empty())
+        let own = Field::all().filter(|field| *field != Field::Prompt || self.row.has_content());
+        own.filter(|field| self.row.clear.contains(field) || !self.values.text(*field).is_empty())
+    }
+
+    /// The row with its asset's prompt or image, or `None` if the row's own content counts. `keeps_images` is the list's.
+    pub(crate) fn with_content_of(&self, asset: &Asset, keeps_images: bool) -> Option<Self> {
+        let kept = match (self.row.has_content(), asset.asks_for_image()) {
+            (false, false) => KeptContent::Prompt,
+            (false, true) => KeptContent::Image,
+            (true, true) if keeps_images && !self.is_image() => KeptContent::ImageOverPrompt,
+            (true, _) => return None,
+        };
+        let mut completed = Self { kept: Some(kept), ..self.clone() };
+        completed.row.prompt = None;
+        asset.content().clone_into(&mut completed.values.content);
+        asset.content().clone_into(&mut completed.fingerprint.content);
+        if kept == KeptContent::ImageOverPrompt {
+            // That task was made from the prompt.
+            (completed.row.task, completed.adopted_task) = (None, None);
+        }
+        Some(completed)
     }
 
     /// Whether the title is only the start of a prompt, which other rows may share.
@@ -146,7 +178,7 @@ impl ValidRow {
     }
 
     pub const fn is_image(&self) -> bool {
-        self.row.prompt.is_none()
+        self.row.prompt.is_none() && !matches!(self.kept, Some(KeptContent::Prompt))
     }
 
     /// A row with generators of its own gets one result from each of them.
@@ -156,7 +188,7 @@ impl ValidRow {
         Order { is_image: self.is_image(), results, generators: request.settings().generators }
     }
 
-    /// The body of `POST /v1/tasks` for this row, without an inline image.
+    /// The body of `POST /v1/tasks` for this row, without an inline image and without kept content.
     pub fn task_request(&self, request: &Request, defaults: &RowDefaults, labels: &Labels) -> Value {
         let GeneratorSettings { seed, generators, options } = request.settings();
         let mut task = json!({

@@ -1,3 +1,5 @@
+mod corrections;
+
 use serde_json::json;
 use sn17_core::UnixMs;
 use sn17_core::policy::TaskRules;
@@ -6,7 +8,7 @@ use sn17_core::state::KeyHash;
 use super::*;
 use crate::decisions::asset::orders::ORDERS_MAX;
 use crate::decisions::batch::loans::{self, Offers};
-use crate::decisions::batch::matching::rank;
+use crate::decisions::batch::matching::{Rank, rank};
 use crate::decisions::batch::pairing::{List, is_same_list_name};
 use crate::model::asset::tests::version;
 use crate::model::batch::Batch;
@@ -166,15 +168,16 @@ fn only_a_failure_without_an_object_or_a_paid_job_is_retried() {
 fn a_list_continues_a_batch_by_its_rows_together_with_its_name_or_its_folder() {
     let same: Rows<'_> = &[("chair", "a chair"), ("mug", "a mug"), ("pot", "a pot"), ("pan", "a pan")];
     let assets = after(same);
-    let continues =
-        |request: PlanRequest| compare(&request, &assets, |comparison| rank(comparison).is_some());
+    let continues = |request: PlanRequest| {
+        compare(&request, &assets, |comparison| rank(comparison).is_some_and(Rank::continues))
+    };
     let corrected = &[&[("chair", "a red chair")], &same[1..]].concat();
     let other: Rows<'_> = &[("chair", "a pilot's chair"), ("mug", "a steel mug"), ("door", "an airlock")];
     assert!(continues(request_of(corrected)) && !continues(request_of(other)));
 
     let renamed = |rows| PlanRequest { name: "winter".into(), ..request_of(rows) };
     let in_folder = |rows| PlanRequest { folder_batches: vec![batch().id], ..renamed(rows) };
-    assert!(!continues(renamed(same)) && continues(in_folder(same)) && !continues(in_folder(corrected)));
+    assert!(!continues(renamed(same)) && continues(in_folder(same)) && continues(in_folder(corrected)));
 
     let previous = |rows| PlanRequest { previous_batch: Some(batch().id), ..renamed(rows) };
     assert!(continues(previous(&[("chair", "a red chair")])));
