@@ -178,7 +178,8 @@ fn an_open_job_survives_a_removal_and_a_move_without_a_second_payment() {
 #[ignore = "needs the emulator; `cargo xtask ci aws-operations` runs it"]
 fn a_paid_request_survives_a_hard_pause_and_its_deleted_job_fails_the_task() {
     let service = start_meshy();
-    let mut operator = Operator::of("jobs-gone", REGION);
+    // The other tests use up the concurrency quota of their region.
+    let mut operator = Operator::of("jobs-gone", "ca-central-1");
     operator.set_variable("MESHY_API_KEY", Some(VALID_KEY));
     let deploy = format!("sn17-aws deploy Worker=none --generator meshy@{}", service.url());
     let said = operator.succeeds(&deploy, "meshy is ready");
