@@ -237,7 +237,7 @@ impl External {
         let started = self.jobs().find_map(|job| job.as_started(task));
         let task = started.as_ref().unwrap_or(task);
         if let Some(request) = &order.request {
-            Box::pin(self.take_over_paid_job(task, request)).await;
+            Box::pin(self.take_over_paid_job(task, request)).await?;
         }
         let mut made = self.make_once(task, order).await;
         let retries_end = parks_at.min(tokio::time::Instant::now() + PAID_RETRIES_WITHIN);
@@ -255,16 +255,17 @@ impl External {
     }
 
     /// The object's job comes first, because a task that has such a job needs no image.
-    async fn take_over_paid_job(&self, task: &ProtocolTask, request: &str) {
+    async fn take_over_paid_job(&self, task: &ProtocolTask, request: &str) -> anyhow::Result<()> {
         let jobs: Vec<&Job> = self.jobs().collect();
         for job in jobs {
             if !job.has_live_job(task) {
-                job.take_over(task, request).await;
+                job.take_over(task, request).await?;
             }
             if job.has_live_job(task) {
-                return;
+                break;
             }
         }
+        Ok(())
     }
 
     async fn make_once(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Option<Made>> {

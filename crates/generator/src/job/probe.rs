@@ -46,12 +46,12 @@ impl Job {
         job.step > 0 && remaining.is_some_and(|steps| steps.iter().all(|step| !step.paid && has_values(step)))
     }
 
-    fn next_step(&self, job: &Progress) -> Option<&Step> {
+    pub(super) fn next_step(&self, job: &Progress) -> Option<&Step> {
         self.steps_of(job)?.get(job.step)
     }
 
     /// `None` for a ComfyUI workflow, and for a job of a release that did not record its pipeline.
-    pub(super) fn steps_of(&self, job: &Progress) -> Option<&[Step]> {
+    fn steps_of(&self, job: &Progress) -> Option<&[Step]> {
         match job.pipeline.as_str() {
             "text" => Some(&self.steps.text),
             "views" if !self.steps.views.is_empty() => Some(&self.steps.views),

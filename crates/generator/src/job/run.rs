@@ -386,7 +386,7 @@ pub(super) fn is_running(step: &Step, reply: &Reply) -> bool {
     step.repeat_while.as_ref().is_some_and(|running| running.unmet(&reply.json).is_none())
 }
 
-fn is_job_error(step: &Step, reply: &Reply) -> bool {
+pub(super) fn is_job_error(step: &Step, reply: &Reply) -> bool {
     step.job_error.as_ref().is_some_and(|error| {
         let has_field = reply.json.pointer(&error.field).is_some_and(|value| !value.is_null());
         has_field && error.statuses.contains(&reply.status.as_u16())

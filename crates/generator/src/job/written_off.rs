@@ -1,18 +1,21 @@
 //! Paid jobs that the miner has given up without the service's clear word. A retry asks for such a job before it pays (OD-10).
 
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use sn17_core::on_demand::paid_job::JobState;
+use sn17_teams::decisions::failure::SHORT_OUTAGE;
 use sn17_teams::decisions::warnings::SEED_IGNORED;
+use sn17_teams::model::category::Category;
 use sn17_wire::synapse::ProtocolTask;
 use sn17_wire::v1::Warning;
 
 use super::Job;
 use super::journal::Journal;
 use super::progress::Progress;
-use super::run::{check_reply, is_running};
+use super::run::{check_reply, is_job_error, is_running};
 use crate::download;
+use crate::failure::{is_permanent, not_started};
 use crate::prompt::short_hash;
 use crate::service::POLL_TIMEOUT;
 
@@ -26,18 +29,31 @@ const JOBS_MAX: usize = 128;
 enum Found {
     Job,
     File(Vec<u8>),
+    Nothing,
+    /// The service or the file's host has an outage.
+    NoAnswer(anyhow::Error),
 }
 
 impl Journal {
     pub(super) fn write_off(&self, request: &str, job: &Progress) {
         let file =
             self.folder.path.join(format!("{request}-{}", short_hash(&job.task))).with_extension(WRITTEN_OFF);
-        let written = serde_json::to_vec(job)
-            .map_err(Into::into)
-            .and_then(|json| self.folder.storage.write(&file, &json));
-        if let Err(error) = written {
+        if let Err(error) = self.write_job(&file, job) {
             tracing::warn!("a retry will not look for a job that is already paid for: {error:#}");
         }
+    }
+
+    /// Notes that the service has not answered for the job in `file`. Returns whether a retry should wait longer.
+    fn awaits_answer(&self, file: &Path, mut job: Progress) -> bool {
+        let since = job.unanswered_since.unwrap_or_else(SystemTime::now);
+        let waits = since.elapsed().is_ok_and(|lasted| lasted < SHORT_OUTAGE);
+        // A later retry waits anew. Without the record, the wait would never end.
+        job.unanswered_since = waits.then_some(since);
+        self.write_job(file, &job).is_ok() && waits
+    }
+
+    fn write_job(&self, file: &Path, job: &Progress) -> anyhow::Result<()> {
+        self.folder.storage.write(file, &serde_json::to_vec(job)?)
     }
 
     /// A job that has delivered after all must not be delivered again.
@@ -68,17 +84,34 @@ impl Job {
         self.stored(task).is_some_and(|(_, job)| job.state != JobState::Reserved && !job.awaits_retry())
     }
 
-    /// Gives the task a job that was written off for an equal request, if the service has that job after all.
-    pub(crate) async fn take_over(&self, task: &ProtocolTask, request: &str) {
-        let Some(journal) = &self.journal else { return };
+    /// Gives the task a job that was written off for an equal request, if the service has that job after all. Fails during a
+    /// short outage, so that the task is not paid for yet.
+    pub(crate) async fn take_over(&self, task: &ProtocolTask, request: &str) -> anyhow::Result<()> {
+        let Some(journal) = &self.journal else { return Ok(()) };
         for file in journal.written_off(request) {
             let Ok(Some(earlier)) = journal.read::<Progress>(&file) else { continue };
-            let Some(found) = self.look_for(&earlier).await else { continue };
+            let result = match self.look_for(&earlier).await {
+                Found::Job => None,
+                Found::File(result) => Some(result),
+                Found::Nothing => continue,
+                Found::NoAnswer(error) if journal.awaits_answer(&file, earlier.clone()) => {
+                    let message = format!(
+                        "an earlier paid job may still have the result, but cannot be fetched now: {error:#}"
+                    );
+                    return Err(not_started(Category::Unreachable, message));
+                }
+                Found::NoAnswer(error) => {
+                    tracing::warn!(
+                        "buying another job, because an earlier paid job cannot be fetched: {error:#}"
+                    );
+                    continue;
+                }
+            };
             let mut own = self.stored(task).map_or_else(|| Progress::new(task), |(_, own)| own);
             journal.unreserve(&mut own);
             let job = continuation(own, earlier);
             journal.keep(&job);
-            if let Found::File(result) = found {
+            if let Some(result) = result {
                 journal.keep_result(&job, &result);
             }
             journal.folder.storage.remove(&file);
@@ -86,30 +119,44 @@ impl Job {
                 "{} has a job that is already paid for, so no other job is bought",
                 self.service.name
             );
-            return;
+            break;
+        }
+        Ok(())
+    }
+
+    async fn look_for(&self, job: &Progress) -> Found {
+        if let Some(url) = &job.file_url {
+            return self.look_for_file(url).await;
+        }
+        let Some(step) = self.next_step(job).filter(|step| !step.paid) else { return Found::Nothing };
+        let Some(reply) = self.send_poll(step, job, POLL_TIMEOUT).await else {
+            return Found::NoAnswer(self.service.failure("does not respond"));
+        };
+        match self.service.check_status(&reply) {
+            // A crashed job responds with its error for ever.
+            Err(error) if reply.is_transient() && !is_job_error(step, &reply) => {
+                return Found::NoAnswer(error);
+            }
+            Ok(()) if self.service.absence(&reply).is_none() => {}
+            Ok(()) | Err(_) => return Found::Nothing,
+        }
+        let has_succeeded = check_reply(&self.service, step, &reply).is_ok();
+        if is_running(step, &reply) || has_succeeded && step.file.is_empty() {
+            return Found::Job;
+        }
+        match download::find(&self.service, &reply.json, &step.file) {
+            Ok(address) if has_succeeded => self.look_for_file(address).await,
+            Ok(_) | Err(_) => Found::Nothing,
         }
     }
 
-    /// Asks once. The file is downloaded now, because a job that lists a dead URL would fail every retry.
-    async fn look_for(&self, job: &Progress) -> Option<Found> {
-        if let Some(url) = &job.file_url {
-            return download::fetch(&self.service, url, &[]).await.ok().map(Found::File);
+    /// The file is downloaded at once, because a job that lists a dead URL would fail every retry.
+    async fn look_for_file(&self, address: &str) -> Found {
+        match download::fetch(&self.service, address, &[]).await {
+            Ok(file) => Found::File(file),
+            Err(error) if is_permanent(&error) => Found::Nothing,
+            Err(error) => Found::NoAnswer(error),
         }
-        let steps = self.steps_of(job)?;
-        let step = steps.get(job.step).filter(|step| !step.paid)?;
-        let reply = self.send_poll(step, job, POLL_TIMEOUT).await?;
-        if !reply.status.is_success() || self.service.absence(&reply).is_some() {
-            return None;
-        }
-        if is_running(step, &reply) {
-            return Some(Found::Job);
-        }
-        check_reply(&self.service, step, &reply).ok()?;
-        if step.file.is_empty() {
-            return Some(Found::Job);
-        }
-        let address = download::find(&self.service, &reply.json, &step.file).ok()?;
-        download::fetch(&self.service, address, &[]).await.ok().map(Found::File)
     }
 }
 

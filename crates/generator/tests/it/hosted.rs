@@ -43,7 +43,7 @@ impl Hosted {
         let folders = std::fs::read_dir(self.jobs.path()).unwrap().map(|entry| entry.unwrap().path());
         let entries = folders.filter_map(|folder| std::fs::read_dir(folder).ok()).flatten();
         for file in entries.map(|entry| entry.unwrap().path()) {
-            if file.extension().is_some_and(|extension| extension == "job") {
+            if file.extension().is_some_and(|extension| extension == "job" || extension == "written-off") {
                 let mut job: Value = serde_json::from_slice(&std::fs::read(&file).unwrap()).unwrap();
                 if let Some(time) = job.pointer_mut(pointer) {
                     *time = json!(SystemTime::now() - Duration::from_secs(secs));

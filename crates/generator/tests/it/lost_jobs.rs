@@ -105,6 +105,28 @@ async fn a_written_off_job_goes_to_one_task_with_an_equal_request() {
 }
 
 #[tokio::test]
+async fn a_retry_waits_for_a_written_off_job_only_during_a_short_outage() {
+    for (outage_secs, paid_calls) in [(30, 1), (90, 2)] {
+        let meshy = Hosted::start("meshy", meshy::API);
+        let fail_polls = |status| {
+            meshy.server.set_faults(move |route, jobs| {
+                (route.role == Role::Poll && jobs.len() == 1).then_some(Fault::Status(status))
+            });
+        };
+        fail_polls(404);
+        assert_eq!(after_lasting_trouble(&meshy, 90).await, Some(Failure::JobGone));
+        meshy.generator().release("a", None).await;
+        fail_polls(503);
+        assert_eq!(attempt(&meshy, &retry("b"), None).await, Some(Failure::NotStarted));
+        meshy.backdate("/unanswered_since", outage_secs);
+        attempt(&meshy, &retry("b"), None).await;
+        meshy.server.set_faults(|_, _| None);
+        assert_eq!(attempt(&meshy, &retry("b"), None).await, None);
+        assert_eq!(meshy.server.paid_requests().len(), paid_calls);
+    }
+}
+
+#[tokio::test]
 async fn the_next_attempt_after_a_long_outage_first_asks_for_the_paid_job() {
     let fal = Hosted::start("fal", fal::API);
     fal.server.set_faults(|route, _| (route.role == Role::Result).then_some(Fault::Status(422)));

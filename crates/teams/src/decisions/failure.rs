@@ -20,7 +20,7 @@ const ERROR_TEXT_BYTES_MAX: usize = 1024;
 const RESULT_ERRORS_MAX: u32 = 4;
 /// An outage can look like a failed or missing job, so such responses must persist for this long as well. `make` waits two
 /// minutes for a parked job, and so still sees what follows.
-const SHORT_OUTAGE: Duration = Duration::from_secs(90);
+pub const SHORT_OUTAGE: Duration = Duration::from_secs(90);
 /// A 5xx status must persist for this long if nothing shows that the service works for other jobs.
 pub const LONG_OUTAGE: Duration = Duration::from_secs(300);
 /// The services that the presets describe keep a result for at least this long.
