@@ -4,34 +4,28 @@ mod for_make;
 mod generator_options;
 mod identities;
 mod make_target;
+mod miners;
 mod names;
-mod open_jobs;
 mod operator_key;
 mod other_commands;
+mod payment_notes;
 mod restarts;
 mod text_warning;
 
 use std::path::Path;
-use std::sync::Arc;
 
-use anyhow::Context as _;
 use clap::Args;
 use sn17_client::login::{self, LocalGenerator, LocalNetwork, OwnLogin};
 use sn17_console::price::Price;
-use sn17_generator::{Generator, GeneratorArgs, wait_for_paid_responses};
-use sn17_miner::link::Link;
-use sn17_miner::stack::handover::Handover;
-use sn17_miner::{events, work};
+use sn17_generator::{Generator, GeneratorArgs};
 use sn17_serve::data::DataFolder;
 use sn17_serve::{ServeArgs, Server};
 use sn17_wire::members::read_name;
 use sn17_wire::ss58;
-use sn17_wire::synapse::Axon;
-use tokio::sync::watch;
-use tracing::Instrument as _;
 
 pub(crate) use for_make::{MakeCommand, run as make};
-use identities::{OwnMiner, Wanted};
+use identities::Wanted;
+use miners::Miners;
 
 #[derive(Args, Debug)]
 pub(crate) struct NetworkArgs {
@@ -62,9 +56,11 @@ pub(crate) fn run(args: NetworkArgs) -> anyhow::Result<()> {
     let generators = args.generators()?;
     let config =
         if wanted.is_empty() { args.serve.into_config()? } else { args.serve.into_config_on_demand()? };
+    let mut miners = Miners::default();
     let serving = sn17_serve::run(&config, async |server| {
         let folder = DataFolder::at(&config.data);
-        let (names, mut lines) = start_miners(server, &folder, &wanted, &args.price, generators).await?;
+        let (names, mut lines) =
+            start_miners(server, &folder, &wanted, &args.price, generators, &mut miners).await?;
         // A network that `sn17 make` has run stays available to `make`, so its login must follow this start.
         let network = ss58::encode(&server.app.validator());
         let is_local =
@@ -77,11 +73,10 @@ pub(crate) fn run(args: NetworkArgs) -> anyhow::Result<()> {
         }
         Ok(lines)
     });
-    sn17_program::runtime()?.block_on(async {
-        let served = Box::pin(serving).await;
-        wait_for_paid_responses().await;
-        served
-    })
+    let runtime = sn17_program::runtime()?;
+    let served = runtime.block_on(Box::pin(serving));
+    runtime.block_on(miners.finish());
+    served
 }
 
 impl NetworkArgs {
@@ -121,6 +116,7 @@ async fn start_miners(
     wanted: &[Wanted],
     prices: &[Price],
     generators: Vec<Generator>,
+    miners: &mut Miners,
 ) -> anyhow::Result<(Vec<String>, String)> {
     let own = identities::settle(&server.app, folder, wanted).await?;
     let names = names::register(&server.app, wanted, &own).await?;
@@ -134,7 +130,7 @@ async fn start_miners(
         server.app.note_miner_stopped(*hotkey).await?;
     }
     for ((miner, generator), name) in own.started.into_iter().zip(generators).zip(&names) {
-        start_miner(server, name, miner, Arc::new(generator), None).await?;
+        miners.start(server, name, miner, generator).await?;
     }
 
     let mut lines = String::new();
@@ -156,50 +152,6 @@ async fn start_miners(
         );
     }
     Ok((names, lines))
-}
-
-/// The miner runs until the runtime ends. With `start`, the miner takes no task before that signal. Returns a link with the
-/// miner's identity.
-async fn start_miner(
-    server: &Server,
-    name: &str,
-    miner: OwnMiner,
-    generator: Arc<Generator>,
-    start: Option<watch::Receiver<bool>>,
-) -> anyhow::Result<Link> {
-    let address = server.local_address();
-    let ip = if address.is_ipv6() { format!("[{}]", address.ip()) } else { address.ip().to_string() };
-    let axon = Axon { ip, port: address.port(), hotkey: server.app.validator() };
-    let (identity, keypair) = (miner.identity, Arc::new(miner.keypair));
-    let new_link =
-        move || Link::new(axon.clone(), Arc::clone(&keypair)).map(|link| link.with_identity(identity));
-    // What keeps a miner from ever starting is an error of `serve`.
-    let link = new_link()?;
-    if let Some(handover) = Handover::new(&server.app, name, &link, &generator) {
-        handover.import().await.with_context(|| format!("cannot take over the open paid jobs of {name}"))?;
-        tokio::spawn(handover.keep_exporting());
-    }
-
-    let mine = move || {
-        let link = new_link();
-        let generator = Arc::clone(&generator);
-        let start = until_started(start.clone());
-        async move {
-            let options = work::Options { submissions_max: None, report: events::log_without_prompts() };
-            work::mine_after(start, link?, generator, options).await;
-            Ok(())
-        }
-    };
-    tokio::spawn(restarts::keep_running(mine).instrument(tracing::warn_span!("miner", name)));
-    Ok(link)
-}
-
-async fn until_started(start: Option<watch::Receiver<bool>>) {
-    let Some(mut start) = start else { return };
-    // A command that has ended without the signal has not agreed to anything.
-    if start.wait_for(|has_started| *has_started).await.is_err() {
-        std::future::pending().await
-    }
 }
 
 /// Gives this user an API key, and returns the lines that say how to use it.

@@ -13,6 +13,7 @@ mod run;
 mod written_off;
 
 use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
@@ -205,6 +206,10 @@ impl Job {
     /// `None` if the service has no limit.
     pub(crate) fn calls_per_day(&self) -> Option<u32> {
         self.journal.as_ref().map(|journal| journal.calls_per_day)
+    }
+
+    pub(crate) fn calls_made(&self) -> u32 {
+        self.journal.as_ref().map_or(0, |journal| journal.calls_made.load(Ordering::Relaxed))
     }
 
     pub(crate) fn failures_in_a_row(&self) -> u32 {

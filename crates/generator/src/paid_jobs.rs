@@ -39,6 +39,11 @@ impl Generator {
         SentCalls::of(&self.jobs(), task_id)
     }
 
+    /// The paid calls for all tasks since the generator was built.
+    pub fn calls_made(&self) -> u32 {
+        self.jobs().into_iter().map(Job::calls_made).sum()
+    }
+
     pub fn is_paid(&self) -> bool {
         self.paid_calls(PromptKind::Text) + self.paid_calls(PromptKind::Image) > 0
     }

@@ -43,12 +43,11 @@ use sn17_core::Hotkey;
 use sn17_core::alerts::Alert;
 use sn17_core::policy::Policy;
 use sn17_core::state::ModelSet;
-use sn17_generator::{
-    Generator, GeneratorArgs, list_presets, preset_text, stop_after_paid_responses, wait_for_paid_responses,
-};
+use sn17_generator::{Generator, GeneratorArgs, list_presets, preset_text};
 use sn17_jobs::{DeviceArgs, ScoringProcess};
 use sn17_models::Choice;
 use sn17_models::open::Edition;
+use sn17_program::exit_gate::{stop_after_paid_responses, wait_for_paid_responses};
 use sn17_program::runtime;
 use sn17_program::terminal::{print, print_json};
 use sn17_wire::members::JoinLink;

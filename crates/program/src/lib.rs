@@ -3,6 +3,7 @@
 
 pub mod apart;
 pub mod asked_pause;
+pub mod exit_gate;
 pub mod failure;
 pub mod host;
 pub mod log;

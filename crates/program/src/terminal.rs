@@ -9,10 +9,18 @@ use anyhow::Context as _;
 use serde::Serialize;
 use sn17_core::typed::is_control;
 
+use crate::exit_gate;
+
 /// Prints a text. Ends the program quietly when nobody reads its output any more, as in `sn17 spz info … | head`.
+/// While a paid request is in flight, the text is dropped instead.
 pub fn print(text: &str) -> anyhow::Result<()> {
     match io::stdout().lock().write_all(text.as_bytes()) {
-        Err(error) if error.kind() == ErrorKind::BrokenPipe => std::process::exit(0),
+        Err(error) if error.kind() == ErrorKind::BrokenPipe => {
+            if exit_gate::close_if_empty() {
+                std::process::exit(0);
+            }
+            Ok(())
+        }
         written => written.context("cannot write to standard output"),
     }
 }

@@ -10,10 +10,10 @@ use clap::{Args, FromArgMatches as _};
 use sn17_app::{App, Caller, PolicyKind};
 use sn17_client::api::Api;
 use sn17_client::login::{self, LocalGenerator, LocalNetwork, OwnLogin};
-use sn17_client::make::local::{self, COUNTED_TASKS_MAX, Connection, MinerStart};
+use sn17_client::make::local::{self, Connection, MinerStart};
 use sn17_client::make::{GivenUp, MakeArgs};
 use sn17_console::price::Price;
-use sn17_generator::{Generator, plain_spelling, wait_for_paid_responses};
+use sn17_generator::{Generator, plain_spelling};
 use sn17_program::runtime;
 use sn17_program::settings_folder::settings_folder;
 use sn17_program::trust::Trust;
@@ -25,9 +25,9 @@ use tokio::time::{Instant, sleep};
 
 use super::generator_options::GeneratorOptions;
 use super::make_target::{self, is_generator_definition};
-use super::open_jobs::Miners;
+use super::miners::Miners;
 use super::other_commands::{Locks, open_lock};
-use super::{NetworkArgs, identities, names, operator_key, start_miner};
+use super::{NetworkArgs, identities, names, operator_key, payment_notes};
 
 /// How long the network of another process may take to start listening, and a miner to report to its network.
 const STARTUP_MAX: Duration = Duration::from_secs(120);
@@ -39,6 +39,14 @@ pub(crate) struct MakeCommand {
     args: MakeArgs,
     #[command(flatten)]
     options: GeneratorOptions,
+}
+
+/// The network that this command runs.
+struct Started {
+    server: Server,
+    connection: Connection,
+    /// The number of tasks that earlier commands have left.
+    unfinished: usize,
 }
 
 pub(crate) fn run(MakeCommand { mut args, options }: MakeCommand) -> anyhow::Result<()> {
@@ -62,7 +70,10 @@ pub(crate) fn run(MakeCommand { mut args, options }: MakeCommand) -> anyhow::Res
 
     let (sender, receiver) = watch::channel(false);
     let miner_start = MinerStart::new(move || sender.send_modify(|has_started| *has_started = true));
-    let (server, miners, connection) = runtime.block_on(start(&data, &args, options, receiver))?;
+    // Otherwise the miners would buy the outdated rows of a list that is being corrected.
+    let mut miners = Miners::waiting_for(receiver);
+    let Started { server, connection, unfinished } =
+        runtime.block_on(start(&data, &args, options, &mut miners))?;
     let locks = Locks::open(&connection.markers)?;
     drop(start_lock);
     let key = connection.key.clone();
@@ -72,9 +83,14 @@ pub(crate) fn run(MakeCommand { mut args, options }: MakeCommand) -> anyhow::Res
         let has_waited = locks.wait_for_other_commands(&miner_start).await;
         let app = Arc::clone(&server.app);
         server.stop().await;
-        wait_for_paid_responses().await;
+        miners.finish().await;
+        if has_waited || unfinished > 0 {
+            payment_notes::tell_total(&miners);
+        }
         let caller = app.authenticate(&key).await.ok().flatten();
-        miners.warn_of_open_jobs(&app, caller.as_ref()).await;
+        if let Some(caller) = &caller {
+            payment_notes::warn_of_open_jobs(&miners, &app, caller).await;
+        }
         // While the network ran on for another command, the task may have been generated.
         if !has_waited
             && let Some(given_up) = outcome.as_mut().err().and_then(anyhow::Error::downcast_mut)
@@ -154,7 +170,8 @@ async fn join(data: &Path, values: &[String]) -> anyhow::Result<(Connection, Loc
     let miner_start =
         Some(locks.join()?).filter(|_| login.local.as_ref().is_some_and(|local| !local.is_served));
     let remark = if miner_start.is_some() {
-        "; another `sn17 make` runs that network, and nothing is generated before its question is answered"
+        "; another `sn17 make` runs it, whose generators wait while that command asks a question, and otherwise work on all \
+         unfinished tasks"
     } else {
         ""
     };
@@ -169,13 +186,12 @@ fn miner_name(local: &LocalNetwork, value: &str) -> Option<String> {
     local.generators.iter().find(is_meant).map(|known| known.name.clone())
 }
 
-/// The miners take no task before `miner_start`. Otherwise they would buy the outdated rows of a list that is being corrected.
 async fn start(
     data: &Path,
     args: &MakeArgs,
     options: GeneratorOptions,
-    miner_start: watch::Receiver<bool>,
-) -> anyhow::Result<(Server, Miners, Connection)> {
+    miners: &mut Miners,
+) -> anyhow::Result<Started> {
     let values = make_target::generators(data, args)?;
     let network_args = network_args(data, &values, options)?;
     let prices = network_args.price.clone();
@@ -222,21 +238,18 @@ async fn start(
     let unfinished = local::count_unfinished_tasks(&api).await?;
     announce(&server, data, &names);
 
-    let mut miners = Miners::default();
     if !generators.is_empty() {
-        if !args.is_dry_run() {
-            announce_unfinished(unfinished);
-        }
-        let generators = generators.into_iter().map(Arc::new);
         for ((miner, generator), name) in own.started.into_iter().zip(generators).zip(&names) {
-            let link =
-                start_miner(&server, name, miner, Arc::clone(&generator), Some(miner_start.clone())).await?;
-            miners.add(name, link, generator);
+            miners.start(&server, name, miner, generator).await?;
+        }
+        if !args.is_dry_run() {
+            payment_notes::announce_unfinished(unfinished, miners);
         }
         wait_for_miners(&api, &names).await?;
     }
     let markers = state_folder()?.join(network);
-    Ok((server, miners, Connection { url, key, markers, generators: names, miner_start: None }))
+    let connection = Connection { url, key, markers, generators: names, miner_start: None };
+    Ok(Started { server, connection, unfinished })
 }
 
 /// Parses the options as `sn17 serve` does, so that the same environment variables apply.
@@ -292,16 +305,6 @@ fn announce(server: &Server, data: &Path, names: &[String]) {
         eprintln!(
             "downloading the scoring models ({} MB, only once) while the object is generated",
             bytes.div_ceil(1_000_000)
-        );
-    }
-}
-
-fn announce_unfinished(count: usize) {
-    let bound = if count < COUNTED_TASKS_MAX { "" } else { "at least " };
-    if count > 0 {
-        eprintln!(
-            "unfinished tasks of earlier commands: {bound}{count}; those that are still wanted continue while this command waits \
-             for a task, and a hosted generator charges for them too; `sn17 batches cancel` in another terminal withdraws a list"
         );
     }
 }

@@ -3,9 +3,10 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails there")]
 
 use std::fmt::Write as _;
+use std::fs::File;
 
 use serde_json::json;
-use sn17_test_support::harness::{User, until};
+use sn17_test_support::harness::{Process, User, until};
 use sn17_test_support::services::{KEY, MockService, Status, meshy};
 
 use crate::user::{new_user, write_mesh};
@@ -74,8 +75,15 @@ fn a_corrected_list_buys_no_outdated_row_before_or_after_the_answer() {
 fn an_unchanged_list_continues_without_a_question() {
     let (user, meshy) = user_of_meshy();
     let (line, _) = stop_a_list(&user, &meshy);
-    user.is_told(&line, 0, &["a hosted generator charges for them too"]);
+    let said = [
+        "with 2 paid jobs that can expire",
+        "charges for them too",
+        "has made 3 paid calls during this command",
+    ];
+    user.is_told(&line, 0, &said);
     assert_eq!(meshy.jobs().len(), ROWS);
+    let said = String::from_utf8(user.run(&format!("{line} --dry-run")).stderr).unwrap();
+    assert!(!said.contains("paid job"), "a finished job has come back: {said}");
 }
 
 #[test]
@@ -108,4 +116,24 @@ fn a_second_signal_ends_the_wait_for_a_paid_response() {
     make.wait_for("waiting for the response to a paid request");
     make.signal("INT");
     assert!(!make.wait().success());
+}
+
+/// Ctrl-C also ends the `tee` of `sn17 make 2>&1 | tee log`.
+#[test]
+fn a_closed_pipe_does_not_end_the_wait_for_a_paid_response() {
+    let (user, meshy) = user_of_meshy();
+    write_list(&user, "a clay jug");
+    meshy.hold_paid_responses(true);
+    let line = format!("make props.csv --generator meshy@{} --data team --yes", meshy.url());
+    let (reader, writer) = std::io::pipe().unwrap();
+    drop(reader);
+    let log = File::create(user.path("log")).unwrap();
+    let mut make = Process::start_uncaptured(user.command(&line).stdout(writer).stderr(log));
+    until(|| !meshy.jobs().is_empty());
+    make.signal("INT");
+    until(|| user.read_text("log").contains("waiting for the response") || make.exit_status().is_some());
+    meshy.hold_paid_responses(false);
+    assert!(!make.wait().success());
+    user.is_told(&line, 0, &[]);
+    assert_eq!(meshy.jobs().len(), ROWS);
 }

@@ -21,12 +21,13 @@ use futures_util::future::select_ok;
 use sn17_app::Judge;
 use sn17_core::policy::Policy;
 use sn17_core::regime::Regime;
-use sn17_generator::{ConsentArgs, Generator, GeneratorArgs, stop_after_paid_responses};
+use sn17_generator::{ConsentArgs, Generator, GeneratorArgs};
 use sn17_input_file::policy_file;
 use sn17_jobs::{BuiltInJudge, DeviceArgs, ScoringProcess};
 use sn17_llm::JudgeArgs;
 use sn17_models::Choice;
 use sn17_outbound::address;
+use sn17_program::exit_gate::stop_after_paid_responses;
 use sn17_program::runtime;
 use sn17_program::terminal::{print, print_json};
 

@@ -1,9 +1,11 @@
 //! One attempt at a job: the changes of its state in the journal, whatever protocol the service speaks.
 
+use std::sync::atomic::Ordering;
 use std::time::{Duration, SystemTime};
 
 use reqwest::RequestBuilder;
 use sn17_core::on_demand::paid_job::{self, Action, Demand, JobState, Remaining};
+use sn17_program::exit_gate::{self, Permit};
 use sn17_teams::decisions::failure::Failure;
 use sn17_teams::decisions::retry::{FAILED_JOBS_MAX, failed_job_delay};
 use sn17_teams::model::category::Category;
@@ -13,7 +15,6 @@ use tokio::time::Instant;
 use super::journal::Journal;
 use super::progress::Progress;
 use crate::download::RETRY_SECS;
-use crate::exit_gate::{self, Permit};
 use crate::failure::{
     Diagnosis, StillRunning, Unreachable, earlier_lost_response, invalid_task, lost_response, not_started,
     withdrawn,
@@ -184,6 +185,7 @@ impl Attempt<'_, '_> {
             Err(error) => error.is::<Unreachable>(),
         };
         if !is_refused {
+            journal.calls_made.fetch_add(1, Ordering::Relaxed);
             let reply = sent.map_err(lost_response)?;
             self.service.check_status(&reply).map_err(lost_response)?;
             return Ok(reply);

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::AtomicU32;
 use std::time::{Duration, SystemTime};
 
 use anyhow::Context as _;
@@ -35,6 +36,8 @@ pub(crate) struct Journal {
     /// Where the day's calls are counted. Two journals of one account share this folder, and so the limit.
     pub(super) calls_folder: PathBuf,
     pub(super) calls_per_day: u32,
+    /// The paid calls that this process has sent, and the service has not refused.
+    pub(super) calls_made: AtomicU32,
     /// The jobs that could not be written, by their files. A full disk must not lose what is paid for.
     unsaved: Mutex<BTreeMap<PathBuf, Progress>>,
 }
@@ -47,8 +50,13 @@ pub(super) struct Entry {
 
 impl Journal {
     pub(super) fn open(folder: StateFolder, calls_per_day: u32) -> anyhow::Result<Self> {
-        let journal =
-            Self { calls_folder: folder.path.clone(), folder, calls_per_day, unsaved: Mutex::default() };
+        let journal = Self {
+            calls_folder: folder.path.clone(),
+            folder,
+            calls_per_day,
+            calls_made: AtomicU32::new(0),
+            unsaved: Mutex::default(),
+        };
         journal.lock().with_context(|| {
             format!(
                 "cannot keep track of paid jobs in {}; name another folder with --paid-jobs",

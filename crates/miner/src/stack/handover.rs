@@ -57,9 +57,12 @@ impl Handover {
         .await
     }
 
-    /// Keeps the record's copy of the miner's open jobs current. Never returns.
-    pub async fn keep_exporting(self) {
+    /// Keeps the record's copy of the miner's open jobs current, and exports once more after `stop`. An outdated copy would
+    /// bring ended jobs back at the next start.
+    pub async fn keep_exporting(self, stop: impl Future) {
+        let mut stop = std::pin::pin!(stop);
         let mut exported = None;
+        let mut has_stopped = false;
         loop {
             let current = Some(self.open_jobs());
             if current != exported {
@@ -75,7 +78,10 @@ impl Handover {
                     Err(error) => tracing::warn!("a backup would lack the open paid jobs: {error:#}"),
                 }
             }
-            tokio::time::sleep(EXPORT_EVERY).await;
+            if has_stopped {
+                return;
+            }
+            has_stopped = tokio::time::timeout(EXPORT_EVERY, &mut stop).await.is_ok();
         }
     }
 

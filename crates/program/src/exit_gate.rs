@@ -2,8 +2,9 @@
 
 use std::sync::LazyLock;
 
-use sn17_program::stop_signal;
 use tokio::sync::watch;
+
+use crate::{eprintln, stop_signal};
 
 /// An exit ends every generator of the process, so they all share one gate.
 static GATE: LazyLock<Gate> = LazyLock::new(Gate::default);
@@ -19,10 +20,10 @@ struct State {
 
 /// Lasts from before a paid request is sent until its response is in the journal.
 #[derive(Debug)]
-pub(crate) struct Permit<'a>(&'a Gate);
+pub struct Permit<'a>(&'a Gate);
 
 /// Never returns once the process is exiting.
-pub(crate) async fn permit() -> Permit<'static> {
+pub async fn permit() -> Permit<'static> {
     GATE.enter().await
 }
 
@@ -49,6 +50,11 @@ pub async fn stop_after_paid_responses() -> anyhow::Result<()> {
     told
 }
 
+/// For an exit that cannot wait. Returns false, and changes nothing, while a paid request is in flight.
+pub(crate) fn close_if_empty() -> bool {
+    GATE.close_if_empty()
+}
+
 impl Gate {
     async fn enter(&self) -> Permit<'_> {
         let has_entered = self.0.send_if_modified(|state| {
@@ -62,6 +68,13 @@ impl Gate {
     fn close(&self) -> bool {
         self.0.send_modify(|state| state.is_closed = true);
         self.0.borrow().permits > 0
+    }
+
+    fn close_if_empty(&self) -> bool {
+        self.0.send_if_modified(|state| {
+            state.is_closed |= state.permits == 0;
+            state.permits == 0
+        })
     }
 
     async fn emptied(&self) {
@@ -86,6 +99,8 @@ mod tests {
     async fn a_closed_gate_admits_no_request_and_waits_for_every_earlier_request() {
         let gate = Gate::default();
         let (first, second) = (gate.enter().await, gate.enter().await);
+        assert!(!gate.close_if_empty());
+        drop(gate.enter().now_or_never().unwrap());
         assert!(gate.close());
         assert!(gate.enter().now_or_never().is_none());
         drop(first);
