@@ -49,6 +49,8 @@ enum Kinship {
 #[derive(Default)]
 struct Overlap {
     same_rows: usize,
+    /// The rows that count as identical only because their assets keep their images.
+    unused_prompts: usize,
     related_rows: usize,
     edits_name_or_request: bool,
     /// Includes a prompt that is not used, because the asset keeps its image.
@@ -59,8 +61,14 @@ struct Overlap {
 fn rank(team: &Team, folder: &Folder, run: &Run, batch: BatchId) -> Option<Rank> {
     let list = &run.list;
     let assets = Vec::from_iter(team.assets_of(batch));
-    let Overlap { same_rows, related_rows, edits_name_or_request, has_other_content, has_other_flags } =
-        overlap(team, folder, run, batch);
+    let Overlap {
+        same_rows,
+        unused_prompts,
+        related_rows,
+        edits_name_or_request,
+        has_other_content,
+        has_other_flags,
+    } = overlap(team, folder, run, batch);
     let smaller = list.rows.len().min(assets.len());
     let is_previous = folder.last_run(&list.name).is_some_and(|last| last.batch == batch);
     let is_in_folder = assets.iter().any(|asset| folder.files.contains_key(asset))
@@ -72,7 +80,7 @@ fn rank(team: &Team, folder: &Folder, run: &Run, batch: BatchId) -> Option<Rank>
         && related_rows * 2 > smaller
         && (is_in_folder || !has_other_flags);
     let is_neighbour = is_in_folder && !team.batches[batch].is_other_sheet(list);
-    let is_mostly_identical = same_rows * 2 > list.rows.len().max(assets.len());
+    let is_mostly_identical = (same_rows - unused_prompts) * 2 > list.rows.len().max(assets.len());
     let changes_objects = edits_name_or_request || has_other_content;
     let (kinship, is_doubtful) = if related_rows * 2 < smaller {
         return None;
@@ -111,6 +119,7 @@ fn overlap(team: &Team, folder: &Folder, run: &Run, batch: BatchId) -> Overlap {
         overlap.same_rows += usize::from(is_same);
         overlap.related_rows += usize::from(is_same || has_name);
         overlap.has_other_content |= keeps_image;
+        overlap.unused_prompts += usize::from(keeps_image);
         let Some(id) = id else { continue };
         let changes = patch::changes(&team.assets[id], &cells, folder.last_row(&list.name, id), false);
         for edit in changes.iter().filter(|change| !change.is_conflict) {

@@ -45,6 +45,10 @@ impl Columns {
         roles.into_iter().filter_map(|(place, role)| Some((place?, role)))
     }
 
+    pub(super) fn has_meaning(&self, place: usize) -> bool {
+        self.role_at(place).is_some()
+    }
+
     fn role_at(&self, wanted: usize) -> Option<Role> {
         self.roles().find(|(place, _)| *place == wanted).map(|(_, role)| role)
     }

@@ -82,11 +82,15 @@ fn is_header(record: &Record, header: &TableHeader, starts_block: bool) -> bool 
     if is_one_line && is_repetition {
         return true;
     }
-    let Some(place) = header.columns.content() else { return false };
-    let content = record.cells.get(place).map_or("", String::as_str);
     if !(is_one_line && filled(record).all(may_be_name)) {
         return false;
     }
+    let own_columns = Columns::of(&record.cells);
+    let may_start_table = starts_block || own_columns.name.is_some();
+    let Some(place) = header.columns.content() else {
+        return ends_settings(record, header, may_start_table);
+    };
+    let content = record.cells.get(place).map_or("", String::as_str);
     let has_prompt_column = filled(record).any(is_prompt);
     // The commas in a single column are a part of its prompts, and a lone word may be an object.
     if names.len() == 1 || filled(record).count() == 1 {
@@ -98,15 +102,37 @@ fn is_header(record: &Record, header: &TableHeader, starts_block: bool) -> bool 
     }
     let shares_column = (0..names.len()).any(repeats);
     let is_other_heading = OTHER_HEADINGS.contains(&plain.as_str());
-    let is_heading = is_other_heading || Columns::of(&[content.to_owned()]).count() > 0;
-    if is_heading && (has_prompt_column || shares_column) {
+    if is_column_name(content) && (shares_column || has_prompt_column && may_start_table) {
         return true;
     }
-    let is_one_word = content.split_whitespace().count() == 1 && !is_unfinished(content);
+    // `Title,Generator` is a header, but `Item,seed` asks for a seed.
+    let is_capitalised = |cell: &str| cell.starts_with(char::is_uppercase);
+    let has_one_style = filled(record).all(|cell| is_capitalised(cell) == is_capitalised(content));
+    if own_columns.has_only_settings() && starts_block && has_one_style {
+        return true;
+    }
+    // A row may repeat its name as its prompt, but no table has two columns of one name.
+    let is_unique = filled(record).filter(|cell| plain_name(cell) == plain).count() == 1;
+    let is_one_word = is_unique && content.split_whitespace().count() == 1 && !is_unfinished(content);
     let has_other_sign = shares_column || filled(record).any(mentions_prompt);
     // `Meshy prompt` is a column, but `command prompt` is an object.
     let names_prompt = mentions_prompt(content) && content.starts_with(char::is_uppercase);
     starts_block && (is_other_heading || names_prompt || (is_one_word && has_other_sign))
+}
+
+/// Whether a record below a table of settings is a header. Its rows would otherwise become heights or seeds.
+fn ends_settings(record: &Record, header: &TableHeader, may_start_table: bool) -> bool {
+    let Columns { name, tags, .. } = header.columns;
+    let mut values = record.cells.iter().enumerate().filter(|(place, _)| Some(*place) != name);
+    values.any(|(place, cell)| {
+        // A tag or an ignored column may hold any word.
+        let is_free_text = Some(place) == tags || !header.columns.has_meaning(place);
+        is_column_name(cell) && (may_start_table || !is_free_text)
+    })
+}
+
+fn is_column_name(cell: &str) -> bool {
+    OTHER_HEADINGS.contains(&plain_name(cell).as_str()) || Columns::of(&[cell.to_owned()]).count() > 0
 }
 
 fn is_title(record: &Record) -> bool {

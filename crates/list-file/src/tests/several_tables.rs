@@ -180,3 +180,33 @@ fn a_repeated_header_in_unknown_words_is_no_prompt() {
     let list = list_of("", &format!("Esine\tKuvaus\n{rows}\nEsine\tKuvaus\n{rows}"));
     assert_eq!((list.rows.len(), problem_lines(&list)), (8, vec![1]));
 }
+
+#[test]
+fn a_table_of_settings_ends_at_the_next_header() {
+    for second in ["\nname,triangles", "name,triangles", "\nCreature,polycount", "Creature,Value"] {
+        for list in stacked(&format!("name,height\nmug,90\n{second}\npot,5000\npan,3000\n")) {
+            assert_eq!((list.rows.len(), problem_lines(&list)), (1, vec![]), "{second}");
+            assert_note(&list, "tables that are not read");
+        }
+    }
+    let list = list_of("a.csv", "name,tags,notes\nmug,kitchen,\nframe,picture,status\npot,garden,\n");
+    assert_eq!(list.rows.len(), 3);
+}
+
+#[test]
+fn the_header_of_a_table_of_settings_is_no_prompt() {
+    for header in ["Asset,Height (cm)", "Asset,Tags", "Title,Generator"] {
+        for list in stacked(&format!("name,prompt\nOar,an oar\n\n{header}\nOar,nine\n")) {
+            assert_rows(&list, &["Oar=an oar"]);
+            assert_note(&list, "(lines 4 to 5)");
+        }
+    }
+}
+
+#[test]
+fn a_row_with_the_word_prompt_in_another_column_is_no_header() {
+    for row in ["frame,picture,prompt", "\nbarrel,barrel,prompt"] {
+        let list = list_of("a.csv", &format!("name,prompt,source\nOar,an oar,x\n{row}\nNet,a net,x\n"));
+        assert_eq!(list.rows.len(), 3, "{row}");
+    }
+}

@@ -28,7 +28,7 @@ type Assets = BTreeMap<AssetId, AssetBody>;
 /// The code of the warning that rows keep objects which were generated with other flags.
 const FLAGS_IGNORED: &str = "flags_ignored";
 const NO_ASSETS: &str = "the list has no prompt and no image, so it can only change the assets of a batch: select the \
-                         batch with --batch, or name a column `prompt` or `image`";
+                         batch with --batch, or name a column `prompt` or `image`; a network before 0.9.0 needs such a column";
 const OLDER_NETWORK: &str = "this network is an older release: the estimate is not a limit, an absent column clears a \
                              setting, and only `sn17 assets use` returns to an earlier version";
 

@@ -98,7 +98,11 @@ pub fn rank(comparison: &Comparison<'_>) -> Option<Rank> {
         && (is_in_folder || !has_other_flags);
     // Clients of release 0.7.0 name no folder, and would save a renamed list's files a second time.
     let may_be_in_folder = !request.binding && !has_other_flags;
-    let is_mostly_identical = same_rows * 2 > list.rows.len().max(assets.len());
+    // A prompt may be the caption of an asset's image, or ask for another object. Only a namesake is trusted with that.
+    let unused_prompts =
+        comparison.rows.iter().filter(|row| row.kept == Some(KeptContent::ImageOverPrompt)).count();
+    let is_mostly_identical =
+        same_rows.saturating_sub(unused_prompts) * 2 > list.rows.len().max(assets.len());
     let changes_objects = edits_name_or_request || has_other_content;
     let as_neighbour =
         (is_in_folder || may_be_in_folder) && !is_of_other_sheet && is_mostly_identical && !changes_objects;

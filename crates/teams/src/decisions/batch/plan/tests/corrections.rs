@@ -85,3 +85,11 @@ fn a_list_of_settings_continues_the_folders_batch_that_has_its_names() {
     assert_eq!(verdict(&renamed_in_folder(settings_of("vase", None))), None);
     assert_eq!(verdict(&PlanRequest { name: "heights".into(), ..settings_of("jug", None) }), None);
 }
+
+#[test]
+fn another_list_with_prompts_for_a_batch_of_images_is_not_identical() {
+    let request =
+        renamed_in_folder(PlanRequest { keeps_images: true, ..request_of(&[("mug", "a snowy mug")]) });
+    let rank = compare(&request, &mug_from_image(), rank).unwrap();
+    assert!(!rank.continues() && rank.is_doubtful());
+}
