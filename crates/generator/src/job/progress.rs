@@ -54,9 +54,6 @@ pub(super) struct Progress {
     /// The latest signs in a row that the service no longer has the job.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) missing: Option<Missing>,
-    /// For a job that is written off: since when a retry has been asking for the job without an answer.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) unanswered_since: Option<SystemTime>,
     /// The error of a download that has ended after its attempt, for the next attempt.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) failed_download: Option<FailedDownload>,

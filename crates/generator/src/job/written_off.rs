@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
+use serde::Serialize;
 use sn17_core::on_demand::paid_job::JobState;
 use sn17_teams::decisions::failure::SHORT_OUTAGE;
 use sn17_teams::decisions::warnings::SEED_IGNORED;
@@ -21,6 +22,10 @@ use crate::service::POLL_TIMEOUT;
 
 /// A stack keeps files with this extension out of the generator's record, which is written often.
 const WRITTEN_OFF: &str = "written-off";
+/// The file with the start of the last wait for a job that did not answer.
+const WAITING_SINCE: &str = "waiting-since.json";
+/// Jobs that never answer pause the generator at most this often.
+const WAIT_EVERY: Duration = Duration::from_secs(900);
 const KEPT_FOR: Duration = Duration::from_secs(7 * 24 * 3600);
 /// An outage buys fewer jobs than this, because the miner pauses after a few failures.
 const JOBS_MAX: usize = 128;
@@ -38,22 +43,25 @@ impl Journal {
     pub(super) fn write_off(&self, request: &str, job: &Progress) {
         let file =
             self.folder.path.join(format!("{request}-{}", short_hash(&job.task))).with_extension(WRITTEN_OFF);
-        if let Err(error) = self.write_job(&file, job) {
+        if let Err(error) = self.write_json(&file, job) {
             tracing::warn!("a retry will not look for a job that is already paid for: {error:#}");
         }
     }
 
-    /// Notes that the service has not answered for the job in `file`. Returns whether a retry should wait longer.
-    fn awaits_answer(&self, file: &Path, mut job: Progress) -> bool {
-        let since = job.unanswered_since.unwrap_or_else(SystemTime::now);
-        let waits = since.elapsed().is_ok_and(|lasted| lasted < SHORT_OUTAGE);
-        // A later retry waits anew. Without the record, the wait would never end.
-        job.unanswered_since = waits.then_some(since);
-        self.write_job(file, &job).is_ok() && waits
+    /// Notes that a job has not answered. Returns whether its retry should wait. The wait pauses the generator, so all jobs
+    /// share one timer.
+    fn awaits_answer(&self) -> bool {
+        let file = self.folder.path.join(WAITING_SINCE);
+        let since = self.read::<SystemTime>(&file).ok().flatten();
+        match since.and_then(|since| since.elapsed().ok()).filter(|waited| *waited < WAIT_EVERY) {
+            Some(waited) => waited < SHORT_OUTAGE,
+            // Without the record, the wait would never end.
+            None => self.write_json(&file, &SystemTime::now()).is_ok(),
+        }
     }
 
-    fn write_job(&self, file: &Path, job: &Progress) -> anyhow::Result<()> {
-        self.folder.storage.write(file, &serde_json::to_vec(job)?)
+    fn write_json(&self, file: &Path, value: &impl Serialize) -> anyhow::Result<()> {
+        self.folder.storage.write(file, &serde_json::to_vec(value)?)
     }
 
     /// A job that has delivered after all must not be delivered again.
@@ -94,7 +102,7 @@ impl Job {
                 Found::Job => None,
                 Found::File(result) => Some(result),
                 Found::Nothing => continue,
-                Found::NoAnswer(error) if journal.awaits_answer(&file, earlier.clone()) => {
+                Found::NoAnswer(error) if journal.awaits_answer() => {
                     let message = format!(
                         "an earlier paid job may still have the result, but cannot be fetched now: {error:#}"
                     );

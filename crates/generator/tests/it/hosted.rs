@@ -1,5 +1,6 @@
 //! A built-in preset with the mock of its service.
 
+use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
 use base64::Engine as _;
@@ -40,10 +41,8 @@ impl Hosted {
 
     /// Sets a time in each job of the journal that has this time.
     pub(crate) fn backdate(&self, pointer: &str, secs: u64) {
-        let folders = std::fs::read_dir(self.jobs.path()).unwrap().map(|entry| entry.unwrap().path());
-        let entries = folders.filter_map(|folder| std::fs::read_dir(folder).ok()).flatten();
-        for file in entries.map(|entry| entry.unwrap().path()) {
-            if file.extension().is_some_and(|extension| extension == "job" || extension == "written-off") {
+        for file in self.journal_files() {
+            if file.extension().is_some_and(|extension| extension == "job") {
                 let mut job: Value = serde_json::from_slice(&std::fs::read(&file).unwrap()).unwrap();
                 if let Some(time) = job.pointer_mut(pointer) {
                     *time = json!(SystemTime::now() - Duration::from_secs(secs));
@@ -51,6 +50,18 @@ impl Hosted {
                 std::fs::write(file, job.to_string()).unwrap();
             }
         }
+    }
+
+    /// Edits the journal as if a retry had begun to wait for a written-off job so many seconds ago.
+    pub(crate) fn backdate_wait(&self, secs: u64) {
+        let file = self.journal_files().find(|file| file.ends_with("waiting-since.json")).unwrap();
+        std::fs::write(file, json!(SystemTime::now() - Duration::from_secs(secs)).to_string()).unwrap();
+    }
+
+    fn journal_files(&self) -> impl Iterator<Item = PathBuf> {
+        let folders = std::fs::read_dir(self.jobs.path()).unwrap().map(|entry| entry.unwrap().path());
+        let entries = folders.filter_map(|folder| std::fs::read_dir(folder).ok()).flatten();
+        entries.map(|entry| entry.unwrap().path())
     }
 
     /// As after a restart.

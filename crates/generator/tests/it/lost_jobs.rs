@@ -118,12 +118,32 @@ async fn a_retry_waits_for_a_written_off_job_only_during_a_short_outage() {
         meshy.generator().release("a", None).await;
         fail_polls(503);
         assert_eq!(attempt(&meshy, &retry("b"), None).await, Some(Failure::NotStarted));
-        meshy.backdate("/unanswered_since", outage_secs);
+        meshy.backdate_wait(outage_secs);
         attempt(&meshy, &retry("b"), None).await;
         meshy.server.set_faults(|_, _| None);
         assert_eq!(attempt(&meshy, &retry("b"), None).await, None);
         assert_eq!(meshy.server.paid_requests().len(), paid_calls);
     }
+}
+
+#[tokio::test]
+async fn jobs_that_never_answer_share_one_wait() {
+    let meshy = Hosted::start("meshy", meshy::API);
+    meshy.server.set_faults(|route, _| (route.role == Role::Poll).then_some(Fault::Status(404)));
+    for _ in 0..4 {
+        meshy.backdate("/missing/since", 90);
+        for id in ["a", "b"] {
+            attempt(&meshy, &retry(id), None).await;
+        }
+    }
+    meshy.generator().release("", None).await;
+    meshy.server.set_faults(|route, _| (route.role == Role::Poll).then_some(Fault::Status(503)));
+    assert_eq!(attempt(&meshy, &retry("c"), None).await, Some(Failure::NotStarted));
+    meshy.backdate_wait(90);
+    for id in ["c", "d"] {
+        attempt(&meshy, &retry(id), None).await;
+    }
+    assert_eq!(meshy.server.paid_requests().len(), 4);
 }
 
 #[tokio::test]
