@@ -16,6 +16,8 @@ struct Gate(watch::Sender<State>);
 struct State {
     is_closed: bool,
     permits: usize,
+    /// Whether the command has work to do before it exits, even without a request in flight.
+    needs_orderly_exit: bool,
 }
 
 /// Lasts from before a paid request is sent until its response is in the journal.
@@ -50,9 +52,16 @@ pub async fn stop_after_paid_responses() -> anyhow::Result<()> {
     told
 }
 
-/// For an exit that cannot wait. Returns false, and changes nothing, while a paid request is in flight.
-pub(crate) fn close_if_empty() -> bool {
-    GATE.close_if_empty()
+/// Keeps a closed pipe from ending the process. For a command that has to stop its miners in order.
+pub fn require_orderly_exit() {
+    GATE.0.send_modify(|state| state.needs_orderly_exit = true);
+}
+
+/// Ends the process quietly, because nobody reads its output any more. Returns if that could lose paid work.
+pub(crate) fn exit_unless_busy() {
+    if GATE.close_if_idle() {
+        std::process::exit(0);
+    }
 }
 
 impl Gate {
@@ -70,10 +79,11 @@ impl Gate {
         self.0.borrow().permits > 0
     }
 
-    fn close_if_empty(&self) -> bool {
+    fn close_if_idle(&self) -> bool {
         self.0.send_if_modified(|state| {
-            state.is_closed |= state.permits == 0;
-            state.permits == 0
+            let is_idle = state.permits == 0 && !state.needs_orderly_exit;
+            state.is_closed |= is_idle;
+            is_idle
         })
     }
 
@@ -99,7 +109,7 @@ mod tests {
     async fn a_closed_gate_admits_no_request_and_waits_for_every_earlier_request() {
         let gate = Gate::default();
         let (first, second) = (gate.enter().await, gate.enter().await);
-        assert!(!gate.close_if_empty());
+        assert!(!gate.close_if_idle());
         drop(gate.enter().now_or_never().unwrap());
         assert!(gate.close());
         assert!(gate.enter().now_or_never().is_none());

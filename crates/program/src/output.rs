@@ -58,11 +58,11 @@ impl Output {
         self.create()?.write_all(bytes).map_err(|error| self.failure(error.into()))
     }
 
-    /// The error of a write. The program ends quietly instead if nobody reads its output any more.
+    /// The error of a write. The program ends quietly instead if nobody reads its output any more, and no paid work is at risk.
     pub fn failure(&self, error: anyhow::Error) -> anyhow::Error {
         let mut causes = error.chain().filter_map(|cause| cause.downcast_ref::<io::Error>());
         if *self == Self::Standard && causes.any(|cause| cause.kind() == ErrorKind::BrokenPipe) {
-            std::process::exit(0);
+            crate::exit_gate::exit_unless_busy();
         }
         error.context(format!("cannot write {self}"))
     }

@@ -12,13 +12,11 @@ use sn17_core::typed::is_control;
 use crate::exit_gate;
 
 /// Prints a text. Ends the program quietly when nobody reads its output any more, as in `sn17 spz info … | head`.
-/// While a paid request is in flight, the text is dropped instead.
+/// If that could lose paid work, the text is dropped instead.
 pub fn print(text: &str) -> anyhow::Result<()> {
     match io::stdout().lock().write_all(text.as_bytes()) {
         Err(error) if error.kind() == ErrorKind::BrokenPipe => {
-            if exit_gate::close_if_empty() {
-                std::process::exit(0);
-            }
+            exit_gate::exit_unless_busy();
             Ok(())
         }
         written => written.context("cannot write to standard output"),

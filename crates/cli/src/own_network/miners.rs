@@ -8,7 +8,7 @@ use sn17_generator::Generator;
 use sn17_miner::link::Link;
 use sn17_miner::stack::handover::Handover;
 use sn17_miner::{events, work};
-use sn17_program::exit_gate::wait_for_paid_responses;
+use sn17_program::exit_gate::{require_orderly_exit, wait_for_paid_responses};
 use sn17_serve::Server;
 use sn17_wire::synapse::Axon;
 use tokio::sync::{oneshot, watch};
@@ -47,6 +47,7 @@ impl Miners {
         miner: OwnMiner,
         generator: Generator,
     ) -> anyhow::Result<()> {
+        require_orderly_exit();
         let address = server.local_address();
         let ip = if address.is_ipv6() { format!("[{}]", address.ip()) } else { address.ip().to_string() };
         let axon = Axon { ip, port: address.port(), hotkey: server.app.validator() };

@@ -137,3 +137,21 @@ fn a_closed_pipe_does_not_end_the_wait_for_a_paid_response() {
     user.is_told(&line, 0, &[]);
     assert_eq!(meshy.jobs().len(), ROWS);
 }
+
+#[test]
+fn a_closed_pipe_does_not_skip_the_end_of_a_local_network() {
+    let (user, meshy) = user_of_meshy();
+    let (line, _) = stop_a_list(&user, &meshy);
+    meshy.set_status(|job| if job.input == "a robot" { Status::Succeeded } else { Status::Running });
+    for (output, code) in [("-o robot.spz", 0), ("-o - --to network", 1)] {
+        let single = line
+            .replace("props.csv", &format!("'a robot' {output}"))
+            .replace("--concurrency 2", "--concurrency 9");
+        let (reader, writer) = std::io::pipe().unwrap();
+        drop(reader);
+        let log = File::create(user.path("log")).unwrap();
+        let status = Process::start_uncaptured(user.command(&single).stdout(writer).stderr(log)).wait();
+        let said = user.read_text("log");
+        assert!(status.code() == Some(code) && said.contains("paid jobs open: prop0"), "{said}");
+    }
+}
