@@ -7,8 +7,10 @@ mod doubts;
 mod downloads;
 mod handover;
 mod journal;
+mod paid_files;
 mod probe;
 mod progress;
+mod responses;
 mod run;
 mod written_off;
 
@@ -20,15 +22,13 @@ use anyhow::{Context as _, bail};
 use parking_lot::Mutex;
 use sn17_core::on_demand::paid_job::JobState;
 use sn17_core::spending::MicroUsd;
-use sn17_teams::decisions::failure::{downloads_max, is_error_page};
 use sn17_teams::model::category::Category;
 use sn17_teams::model::list_prices::CallPrice;
 use sn17_teams::model::pause::Pause;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use crate::args::GeneratorArgs;
-use crate::failure::{Diagnosis, Unreachable, unusable_file};
-use crate::kept;
+use crate::failure::{Diagnosis, Unreachable};
 use crate::key::Environment;
 use crate::order::Order;
 use crate::parameters::Parameters;
@@ -41,7 +41,8 @@ use attempt::paid_calls;
 use downloads::Downloads;
 use journal::{Entry, Journal};
 use progress::Progress;
-use run::{Run, check_reply};
+use responses::check_reply;
+use run::Run;
 
 pub(crate) use attempt::Attempt;
 pub use handover::JobOwner;
@@ -372,48 +373,6 @@ impl Job {
         self.drop_reservation(task);
     }
 
-    /// Keeps a paid file that cannot be parsed. On demand the file is downloaded again a few times before the task ends.
-    pub(crate) fn reject_file(
-        &self,
-        task: &ProtocolTask,
-        file: &[u8],
-        order: &Order<'_>,
-        error: anyhow::Error,
-    ) -> anyhow::Error {
-        let Some((journal, mut job)) = self.stored(task).filter(|_| self.is_paid()) else { return error };
-        job.bad_downloads = job.bad_downloads.saturating_add(1);
-        let last_steps = self.steps.lists().map(<[Step]>::last);
-        let can_download = job.file_url.is_some() || last_steps.into_iter().flatten().all(|step| !step.paid);
-        let retries = can_download && job.bad_downloads < downloads_max(file);
-        if order.is_on_demand() && retries && is_error_page(file) {
-            journal.discard_result(&job);
-            return error;
-        }
-        let stored = journal.keep_for_operator(&job, file);
-        let id = job.saved.0.get("id").map(|id| format!(" (job {})", self.service.quote(plain(id))));
-        let message = format!("{error:#}{}; {}", id.unwrap_or_default(), kept::location(&stored));
-        // The journal has the only copy of a file that could not be kept, so that job stays open.
-        if !order.is_on_demand() || stored.is_ok() && !retries {
-            return unusable_file(message);
-        }
-        if let Ok(path) = stored {
-            job.bad_files.insert(path);
-            journal.discard_result(&job);
-        }
-        Diagnosis::new(message).in_category(Category::UnusableOutput).into()
-    }
-
-    /// Records the delivery of a file that could be parsed, and removes the copies of earlier bad downloads.
-    pub(crate) fn accept_file(&self, task: &ProtocolTask) {
-        let Some((journal, job)) = self.stored(task) else { return };
-        journal.note_delivery(&job);
-        journal.forget_written_off(&job);
-        for path in job.bad_files {
-            // The operator may have removed the copy already.
-            journal.folder.storage.remove(&path);
-        }
-    }
-
     /// Reserves the calls of a job of this kind, for a task that must go to the picture server first.
     pub(crate) fn reserve(&self, task: &ProtocolTask, kind: PromptKind) -> anyhow::Result<()> {
         self.resumed_or_reserved(task, kind).map(drop)
@@ -429,17 +388,6 @@ impl Job {
                 journal.forget(&job);
             }
         }
-    }
-
-    pub(crate) fn keep_fetched_file(&self, task_id: &str) -> Vec<String> {
-        let Some(journal) = self.journal.as_ref().filter(|_| !self.is_intermediate) else {
-            return Vec::new();
-        };
-        let entries = journal.entries().into_iter().filter(|entry| entry.job.task == task_id);
-        entries
-            .filter_map(|entry| journal.rescue_result(&entry.job))
-            .map(|stored| kept::location(&stored))
-            .collect()
     }
 
     fn stored(&self, task: &ProtocolTask) -> Option<(&Journal, Progress)> {

@@ -4,7 +4,8 @@ use reqwest::Method;
 
 use super::attempt::paid_calls;
 use super::progress::Progress;
-use super::run::{filled, is_running};
+use super::responses::is_running;
+use super::run::filled;
 use crate::placeholders::Values;
 use crate::preset::{Request, Step, Steps};
 use crate::service::{POLL_TIMEOUT, Reply, Service};

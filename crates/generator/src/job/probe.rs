@@ -7,7 +7,8 @@ use sn17_core::on_demand::paid_job::JobState;
 
 use super::Job;
 use super::progress::Progress;
-use super::run::{filled, is_running};
+use super::responses::is_running;
+use super::run::filled;
 use crate::placeholders::{Values, names_in};
 use crate::preset::Step;
 use crate::service::Reply;

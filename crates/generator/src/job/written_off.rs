@@ -14,7 +14,7 @@ use sn17_wire::v1::Warning;
 use super::Job;
 use super::journal::Journal;
 use super::progress::Progress;
-use super::run::{check_reply, is_job_error, is_running};
+use super::responses::{check_reply, is_job_error, is_running};
 use crate::download;
 use crate::failure::{is_permanent, not_started};
 use crate::prompt::short_hash;
