@@ -1,6 +1,7 @@
 //! Compares the columns of two tables.
 
 use crate::header::{Columns, TableHeader};
+use crate::measures::Unit;
 
 /// What a column holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,10 +46,6 @@ impl Columns {
         roles.into_iter().filter_map(|(place, role)| Some((place?, role)))
     }
 
-    pub(super) fn has_meaning(&self, place: usize) -> bool {
-        self.role_at(place).is_some()
-    }
-
     fn role_at(&self, wanted: usize) -> Option<Role> {
         self.roles().find(|(place, _)| *place == wanted).map(|(_, role)| role)
     }
@@ -66,6 +63,13 @@ impl TableHeader {
             (own, other) => own == other,
         };
         let has_same_content = later.has_content() == self.columns.has_content();
-        has_same_content && (0..names.len()).all(|place| names[place].is_empty() || fits(place))
+        let lengths = [(self.columns.size, later.size), (self.columns.height, later.height)];
+        let has_other_unit = lengths.into_iter().any(|pair| match pair {
+            (Some((_, own)), Some((_, Some(unit)))) => own.unwrap_or(Unit::Millimetre) != unit,
+            _ => false,
+        });
+        has_same_content
+            && !has_other_unit
+            && (0..names.len()).all(|place| names[place].is_empty() || fits(place))
     }
 }

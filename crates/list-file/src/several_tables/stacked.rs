@@ -6,7 +6,7 @@ use sn17_input_file::columns::{Record, plain_name};
 
 use super::{Heading, Line, OtherTable, Selection};
 use crate::cell::{has_article, is_unfinished};
-use crate::header::{Columns, TableHeader, is_prompt, is_prompt_heading, mentions_prompt};
+use crate::header::{Columns, TableHeader, is_name_heading, is_prompt, is_prompt_heading, mentions_prompt};
 use crate::image;
 
 /// Maximum number of words in the name of a column, or in a table's title.
@@ -85,10 +85,11 @@ fn is_header(record: &Record, header: &TableHeader, starts_block: bool) -> bool 
     if !(is_one_line && filled(record).all(may_be_name)) {
         return false;
     }
-    let own_columns = Columns::of(&record.cells);
-    let may_start_table = starts_block || own_columns.name.is_some();
+    let name_place = header.columns.name.unwrap_or(0);
+    let has_name_heading = record.cells.get(name_place).is_some_and(|cell| is_name_heading(cell));
     let Some(place) = header.columns.content() else {
-        return ends_settings(record, header, may_start_table);
+        let starts_like_header = has_name_heading && (starts_block || repeats(name_place));
+        return ends_settings(record, &header.columns, starts_block, starts_like_header);
     };
     let content = record.cells.get(place).map_or("", String::as_str);
     let has_prompt_column = filled(record).any(is_prompt);
@@ -102,13 +103,18 @@ fn is_header(record: &Record, header: &TableHeader, starts_block: bool) -> bool 
     }
     let shares_column = (0..names.len()).any(repeats);
     let is_other_heading = OTHER_HEADINGS.contains(&plain.as_str());
-    if is_column_name(content) && (shares_column || has_prompt_column && may_start_table) {
+    let as_column = Columns::of(&[content.to_owned()]);
+    // Nobody asks for a `Height (cm)`, but `picture` and `generator` are also objects.
+    let is_length = as_column.size.or(as_column.height).is_some();
+    let is_doubtful_heading = as_column.count() > 0;
+    let starts_prompt_table = has_prompt_column && (is_other_heading || starts_block || has_name_heading);
+    if is_length || (is_other_heading || is_doubtful_heading) && (shares_column || starts_prompt_table) {
         return true;
     }
     // `Title,Generator` is a header, but `Item,seed` asks for a seed.
     let is_capitalised = |cell: &str| cell.starts_with(char::is_uppercase);
     let has_one_style = filled(record).all(|cell| is_capitalised(cell) == is_capitalised(content));
-    if own_columns.has_only_settings() && starts_block && has_one_style {
+    if is_doubtful_heading && has_name_heading && starts_block && has_one_style {
         return true;
     }
     // A row may repeat its name as its prompt, but no table has two columns of one name.
@@ -121,14 +127,16 @@ fn is_header(record: &Record, header: &TableHeader, starts_block: bool) -> bool 
 }
 
 /// Whether a record below a table of settings is a header. Its rows would otherwise become heights or seeds.
-fn ends_settings(record: &Record, header: &TableHeader, may_start_table: bool) -> bool {
-    let Columns { name, tags, .. } = header.columns;
-    let mut values = record.cells.iter().enumerate().filter(|(place, _)| Some(*place) != name);
-    values.any(|(place, cell)| {
-        // A tag or an ignored column may hold any word.
-        let is_free_text = Some(place) == tags || !header.columns.has_meaning(place);
-        is_column_name(cell) && (may_start_table || !is_free_text)
-    })
+fn ends_settings(record: &Record, columns: &Columns, starts_block: bool, starts_like_header: bool) -> bool {
+    let lengths = [columns.size, columns.height].map(|column| Some(column?.0));
+    let numeric_places = lengths.into_iter().chain([columns.seed, columns.triangles]).flatten();
+    let numbers = Vec::from_iter(numeric_places.filter_map(|place| record.cells.get(place)));
+    if numbers.iter().any(|cell| cell.starts_with(char::is_numeric)) {
+        return false;
+    }
+    let mut words =
+        numbers.into_iter().filter(|cell| cell.contains(char::is_alphabetic) && !is_unfinished(cell));
+    starts_like_header || words.any(|word| starts_block || is_column_name(word))
 }
 
 fn is_column_name(cell: &str) -> bool {

@@ -183,19 +183,36 @@ fn a_repeated_header_in_unknown_words_is_no_prompt() {
 
 #[test]
 fn a_table_of_settings_ends_at_the_next_header() {
-    for second in ["\nname,triangles", "name,triangles", "\nCreature,polycount", "Creature,Value"] {
+    for second in [
+        "\nname,triangles",
+        "name,triangles",
+        "\nCreature,polycount",
+        "Creature,Value",
+        "name,LOD0 tris",
+        "\nModel,Faces",
+        "\nname,height (m)",
+    ] {
         for list in stacked(&format!("name,height\nmug,90\n{second}\npot,5000\npan,3000\n")) {
             assert_eq!((list.rows.len(), problem_lines(&list)), (1, vec![]), "{second}");
             assert_note(&list, "tables that are not read");
         }
     }
-    let list = list_of("a.csv", "name,tags,notes\nmug,kitchen,\nframe,picture,status\npot,garden,\n");
-    assert_eq!(list.rows.len(), 3);
+}
+
+#[test]
+fn a_row_of_settings_with_the_name_of_a_column_is_no_header() {
+    for text in [
+        "name,tags,notes\nmug,kitchen,\nframe,picture,status\npot,prop,\n",
+        "name,height,category\nmug,9 cm,prop\n\npot,8 cm,prop\nitem,3 cm,item\n",
+        "name,generator,source\nmug,fal,x\n\npot,meshy,prompt\npan,fal,x\n",
+    ] {
+        assert_eq!(list_of("a.csv", text).rows.len(), 3, "{text}");
+    }
 }
 
 #[test]
 fn the_header_of_a_table_of_settings_is_no_prompt() {
-    for header in ["Asset,Height (cm)", "Asset,Tags", "Title,Generator"] {
+    for header in ["Asset,Height (cm)", "Model,height", "Asset,Tags", "Title,Generator"] {
         for list in stacked(&format!("name,prompt\nOar,an oar\n\n{header}\nOar,nine\n")) {
             assert_rows(&list, &["Oar=an oar"]);
             assert_note(&list, "(lines 4 to 5)");
@@ -204,9 +221,20 @@ fn the_header_of_a_table_of_settings_is_no_prompt() {
 }
 
 #[test]
-fn a_row_with_the_word_prompt_in_another_column_is_no_header() {
-    for row in ["frame,picture,prompt", "\nbarrel,barrel,prompt"] {
+fn a_row_with_the_names_of_other_columns_is_no_header() {
+    for row in [
+        "frame,picture,prompt",
+        "\nbarrel,barrel,prompt",
+        "\ngen01,generator,prop",
+        "\nseed,sunflower seed,item",
+    ] {
         let list = list_of("a.csv", &format!("name,prompt,source\nOar,an oar,x\n{row}\nNet,a net,x\n"));
         assert_eq!(list.rows.len(), 3, "{row}");
     }
+}
+
+#[test]
+fn a_header_with_its_prompt_in_another_column_needs_no_empty_line() {
+    let list = list_of("a.csv", "name,prompt,notes\nOar,an oar,x\nCreature,Type,Prompt\nOrc,enemy,an orc\n");
+    assert_rows(&list, &["Oar=an oar"]);
 }
