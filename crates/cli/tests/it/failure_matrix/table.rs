@@ -96,9 +96,13 @@ impl Row {
             rig.expect_bill(lost, paid_calls(&routes[..=step]))?;
             rig.expect_delivery(if lost == first { second } else { first })?;
         } else if role == Role::Paid && fault.loses_response() {
-            rig.expect_failure(first, "may have started a paid job")?;
-            rig.expect_delivery(second)?;
-            rig.expect_bill(first, paid_calls(&routes[..=step]))?;
+            // The second task can overtake the first in an earlier stage, such as the download of its image.
+            let has_failed = |rig: &Rig, subject| anyhow::Ok(rig.task(subject)?["status"] == "failed");
+            rig.wait_until("a task fails", |rig| Ok(has_failed(rig, first)? || has_failed(rig, second)?))?;
+            let (lost, other) = if has_failed(rig, first)? { (first, second) } else { (second, first) };
+            rig.expect_failure(lost, "may have started a paid job")?;
+            rig.expect_delivery(other)?;
+            rig.expect_bill(lost, paid_calls(&routes[..=step]))?;
         } else {
             rig.expect_delivery(first)?;
             rig.expect_delivery(second)?;
