@@ -113,7 +113,11 @@ impl Answer {
             let object = archive::unpack(&file, unpacked.path(), ANSWER_BYTES_MAX as u64).context(BadMesh)?;
             upright_splat(&read_within(&object, ANSWER_BYTES_MAX as u64)?, object.parent(), up)
         };
-        tokio::task::spawn_blocking(convert).await?
+        match tokio::task::spawn_blocking(convert).await {
+            // The process is exiting. An error would discard a paid file as unusable.
+            Err(error) if error.is_cancelled() => std::future::pending().await,
+            converted => converted?,
+        }
     }
 }
 

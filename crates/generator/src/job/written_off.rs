@@ -123,6 +123,8 @@ impl Job {
                 journal.keep_result(&job, &result);
             }
             journal.folder.storage.remove(&file);
+            // The next outage gets a whole wait.
+            journal.folder.storage.remove(&journal.folder.path.join(WAITING_SINCE));
             tracing::info!(
                 "{} has a job that is already paid for, so no other job is bought",
                 self.service.name

@@ -58,7 +58,7 @@ impl Hosted {
         std::fs::write(file, json!(SystemTime::now() - Duration::from_secs(secs)).to_string()).unwrap();
     }
 
-    fn journal_files(&self) -> impl Iterator<Item = PathBuf> {
+    pub(crate) fn journal_files(&self) -> impl Iterator<Item = PathBuf> {
         let folders = std::fs::read_dir(self.jobs.path()).unwrap().map(|entry| entry.unwrap().path());
         let entries = folders.filter_map(|folder| std::fs::read_dir(folder).ok()).flatten();
         entries.map(|entry| entry.unwrap().path())

@@ -123,6 +123,8 @@ async fn a_retry_waits_for_a_written_off_job_only_during_a_short_outage() {
         meshy.server.set_faults(|_, _| None);
         assert_eq!(attempt(&meshy, &retry("b"), None).await, None);
         assert_eq!(meshy.server.paid_requests().len(), paid_calls);
+        let has_timer = meshy.journal_files().any(|file| file.ends_with("waiting-since.json"));
+        assert_eq!(has_timer, paid_calls > 1, "a job that has answered must not shorten the next wait");
     }
 }
 
