@@ -17,6 +17,7 @@ mod pace;
 mod polling;
 mod previous;
 mod receipts;
+mod rejection_state;
 mod rejections;
 pub(crate) mod report;
 mod rounds;

@@ -3,19 +3,14 @@
 use std::collections::BTreeSet;
 
 use sn17_program::terminal::printable;
-use sn17_teams::model::file_name::{folded, numbered};
+use sn17_teams::model::file_name::numbered;
 
 use super::folder::Folder;
 use super::item::{Item, State};
-use super::previous::{companion_stem, retire};
+use super::previous::retire;
 use super::run::ListRun;
-use super::shared_files::other_files;
+use super::shared_files::{key_of, other_files};
 use crate::wording::some_of;
-
-/// Names with the same key would be one file on macOS, or would share an OBJ's materials.
-pub(super) fn key_of(name: &str) -> String {
-    folded(&if name.ends_with(".obj") { companion_stem(name) } else { name.to_owned() })
-}
 
 /// The name of the row's file, if that file must be renamed.
 fn former_name(item: &Item, folder: &Folder) -> Option<String> {

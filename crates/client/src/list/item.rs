@@ -13,7 +13,7 @@ use super::batch_state::AssetLink;
 use super::folder::Folder;
 use super::journal::{Job, Object, SavedFile};
 use super::receipts::Receipts;
-use super::rejections::Rejection;
+use super::rejection_state::Rejection;
 use super::row::{Locate, Row, Wish};
 use super::source::list_tag;
 use crate::api::{blocked, is_open};

@@ -18,6 +18,7 @@ use tokio::time::Instant;
 
 use super::folder::hash;
 use super::item::{Item, State};
+use super::rejection_state::{Progress, Rejection};
 use super::rounds::SOURCE_MESH_GRACE;
 use super::run::ListRun;
 use super::save::is_outage;
@@ -28,49 +29,10 @@ use crate::rejected::{self, SOURCE_MESH_WITHIN};
 use crate::warnings;
 use crate::wording::counted;
 
-const ADVICE: &str = "run the command again with --refused to save the rejected result";
-const ADVICE_AFTER_SAVING: &str = "--refused accepts it";
 /// The pause between two reads of a task whose source mesh is pending, while other rows keep the run going.
 const RETRY_EVERY: Duration = Duration::from_secs(30);
 /// The same pause once all rows have ended.
 const FINAL_RETRY_EVERY: Duration = Duration::from_secs(2);
-
-/// What this run knows about the rejected results of a row's failed task.
-#[derive(Debug)]
-pub(super) struct Rejection {
-    task: String,
-    progress: Progress,
-}
-
-#[derive(Debug)]
-enum Progress {
-    /// The task or its source mesh is yet to be read, at this time.
-    Pending(Instant),
-    /// The task has no rejected result.
-    Absent,
-    /// The result is no valid object.
-    Invalid,
-    /// The name of the file.
-    Saved(String),
-    /// The remark that says why.
-    Unsaved(String),
-}
-
-impl Rejection {
-    fn pending(task: &str) -> Self {
-        Self { task: task.to_owned(), progress: Progress::Pending(Instant::now()) }
-    }
-
-    /// What the row's note adds to the reason for the failure.
-    pub(super) fn remark(&self) -> Option<String> {
-        match &self.progress {
-            Progress::Pending(_) | Progress::Absent => None,
-            Progress::Invalid => Some(ADVICE.to_owned()),
-            Progress::Saved(file) => Some(format!("{}; {ADVICE_AFTER_SAVING}", rejected::saved_remark(file))),
-            Progress::Unsaved(remark) => Some(format!("{remark}; {ADVICE}")),
-        }
-    }
-}
 
 impl Item {
     /// The row's latest task, if that task may have failed with rejected results.

@@ -5,19 +5,24 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use sn17_teams::model::asset::Status;
-use sn17_teams::model::file_name::numbered;
+use sn17_teams::model::file_name::{folded, numbered};
 use sn17_wire::v1::Warning;
 
-use super::file_names::key_of;
 use super::folder::Folder;
 use super::item::Item;
 use super::journal::{Job, SavedFile};
+use super::previous::companion_stem;
 use super::run::ListRun;
 use super::save::FILE_OUTDATED;
 use crate::warnings;
 
 /// The existing files of the assets that have no row in a run, by their names.
 pub(super) type OtherFiles<'a> = BTreeMap<&'a str, &'a SavedFile>;
+
+/// Names with the same key would be one file on macOS, or would share an OBJ's materials.
+pub(super) fn key_of(name: &str) -> String {
+    folded(&if name.ends_with(".obj") { companion_stem(name) } else { name.to_owned() })
+}
 
 pub(super) fn other_files<'a>(rowless: &'a [Job], folder: &Folder) -> OtherFiles<'a> {
     let files = rowless.iter().filter(|job| job.asset.is_some()).flat_map(|job| &job.files);

@@ -8,16 +8,13 @@ use anyhow::Context as _;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use parking_lot::Mutex;
-use reqwest::StatusCode;
-use serde::{Deserialize, Serialize};
-use sn17_teams::model::category::Category;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::task::JoinHandle;
 
 use super::Job;
 use super::journal::Entry;
+use super::progress::FailedDownload;
 use crate::download;
-use crate::failure::Diagnosis;
 use crate::service::Service;
 
 /// The most files that are being downloaded or wait for their conversion. Each of them is in memory.
@@ -39,14 +36,6 @@ struct Download(JoinHandle<anyhow::Result<(Vec<u8>, OwnedSemaphorePermit)>>);
 pub(super) enum Downloaded {
     NotYet,
     Ended(anyhow::Result<Vec<u8>>),
-}
-
-/// A download's error, as the journal stores it.
-#[derive(Clone, Debug, Deserialize, Serialize)]
-pub(super) struct FailedDownload {
-    message: String,
-    category: String,
-    status: Option<u16>,
 }
 
 impl Default for Downloads {
@@ -106,23 +95,6 @@ impl Download {
 impl Drop for Download {
     fn drop(&mut self) {
         self.0.abort();
-    }
-}
-
-impl FailedDownload {
-    fn of(error: &anyhow::Error) -> Self {
-        let Diagnosis { category, status, .. } = Diagnosis::of(error);
-        Self {
-            message: format!("{error:#}"),
-            category: category.code().to_owned(),
-            status: status.map(|status| status.as_u16()),
-        }
-    }
-
-    pub(super) fn into_error(self) -> anyhow::Error {
-        let mut diagnosis = Diagnosis::new(self.message).in_category(Category::from_code(&self.category));
-        diagnosis.status = self.status.and_then(|status| StatusCode::from_u16(status).ok());
-        diagnosis.into()
     }
 }
 

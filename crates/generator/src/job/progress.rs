@@ -4,14 +4,16 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
+use reqwest::StatusCode;
 use serde::{Deserialize, Serialize};
 use sn17_core::on_demand::paid_job::JobState;
 use sn17_teams::decisions::failure::Absence;
+use sn17_teams::model::category::Category;
 use sn17_wire::synapse::ProtocolTask;
 use sn17_wire::v1::Warning;
 
 use super::calls::Calls;
-use super::downloads::FailedDownload;
+use crate::failure::Diagnosis;
 use crate::placeholders::Values;
 use crate::preset::Request;
 
@@ -82,6 +84,14 @@ pub(super) struct Missing {
     pub(super) count: u32,
 }
 
+/// A download's error, as the journal stores it.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub(super) struct FailedDownload {
+    message: String,
+    category: String,
+    status: Option<u16>,
+}
+
 const fn running() -> JobState {
     JobState::Running
 }
@@ -123,5 +133,22 @@ impl Progress {
     /// Whether the service has been asked for anything that its task still waits for.
     pub(super) const fn is_open(&self) -> bool {
         matches!(self.state, JobState::Starting | JobState::Running | JobState::Fetched)
+    }
+}
+
+impl FailedDownload {
+    pub(super) fn of(error: &anyhow::Error) -> Self {
+        let Diagnosis { category, status, .. } = Diagnosis::of(error);
+        Self {
+            message: format!("{error:#}"),
+            category: category.code().to_owned(),
+            status: status.map(|status| status.as_u16()),
+        }
+    }
+
+    pub(super) fn into_error(self) -> anyhow::Error {
+        let mut diagnosis = Diagnosis::new(self.message).in_category(Category::from_code(&self.category));
+        diagnosis.status = self.status.and_then(|status| StatusCode::from_u16(status).ok());
+        diagnosis.into()
     }
 }

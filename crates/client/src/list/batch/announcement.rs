@@ -3,7 +3,6 @@
 use sn17_teams::model::batch::patch::Change;
 use sn17_teams::model::batch::responses::{BatchSummary, RowAction};
 
-use super::question::{describe_batch, open_rows_line};
 use crate::list::batch_state::Batch;
 use crate::list::item::{Item, State};
 use crate::list::run::ListRun;
@@ -112,4 +111,20 @@ fn heading_beside(similar: &BatchSummary) -> Vec<String> {
     )];
     lines.extend(open_rows_line(similar));
     lines
+}
+
+pub(super) fn describe_batch(BatchSummary { name, id, created_by, created_at, .. }: &BatchSummary) -> String {
+    let day = created_at.split('T').next().unwrap_or_default();
+    format!("the batch {name} ({id}), which {created_by} started on {day}")
+}
+
+/// A new batch withdraws none of the rows that it was meant to correct.
+pub(super) fn open_rows_line(batch: &BatchSummary) -> Option<String> {
+    let open = counted(batch.counts.open, "open row");
+    (batch.counts.open > 0).then(|| {
+        format!(
+            "a new batch does not stop that batch's {open}; for that, run: sn17 batches cancel {}",
+            batch.id
+        )
+    })
 }

@@ -5,9 +5,8 @@ use std::io::stdin;
 use anyhow::Context as _;
 use sn17_domain::model::id::BatchId;
 use sn17_program::terminal::printable;
-use sn17_teams::model::batch::responses::BatchSummary;
 
-use super::announcement::row_line;
+use super::announcement::{describe_batch, open_rows_line, row_line};
 use crate::list::run::ListRun;
 use crate::wording::counted;
 
@@ -53,20 +52,4 @@ fn read_answer() -> anyhow::Result<bool> {
             _ => {}
         }
     }
-}
-
-pub(super) fn describe_batch(BatchSummary { name, id, created_by, created_at, .. }: &BatchSummary) -> String {
-    let day = created_at.split('T').next().unwrap_or_default();
-    format!("the batch {name} ({id}), which {created_by} started on {day}")
-}
-
-/// A new batch withdraws none of the rows that it was meant to correct.
-pub(super) fn open_rows_line(batch: &BatchSummary) -> Option<String> {
-    let open = counted(batch.counts.open, "open row");
-    (batch.counts.open > 0).then(|| {
-        format!(
-            "a new batch does not stop that batch's {open}; for that, run: sn17 batches cancel {}",
-            batch.id
-        )
-    })
 }

@@ -13,7 +13,6 @@ use sn17_domain::model::task::metadata::{TaskMetadata, VersionLink, assets_of};
 use sn17_domain::transaction::{Decision, Transaction};
 use sn17_wire::v1::Cost;
 
-use crate::decisions::asset::repeats::settings_of_repeat;
 use crate::decisions::asset::{links, orders, store, wishes};
 use crate::decisions::warnings;
 use crate::model::access::Caller;
@@ -268,6 +267,20 @@ fn forget_task(asset: &mut Asset, task: TaskId) {
 /// Whether an asset was named after a prompt that no task has any more.
 pub(crate) fn has_forgotten_name(asset: &Asset) -> bool {
     !asset.is_named && asset.versions.iter().all(Version::is_forgotten)
+}
+
+/// The repeated version's settings, unless the repeat has other generators, which its asset names.
+fn settings_of_repeat(
+    repeated: &Version,
+    first: &TaskModel,
+    request: &AcceptedRequest,
+) -> Option<GeneratorSettings> {
+    let mut settings = repeated.settings.clone()?;
+    let generators = request.metadata.requested_miners();
+    if generators != first.metadata.requested_miners() && !generators.is_empty() {
+        settings.generators = generators.iter().map(|miner| miner.name.clone()).collect();
+    }
+    Some(settings)
 }
 
 pub(super) fn asset_of(
