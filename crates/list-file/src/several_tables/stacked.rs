@@ -19,6 +19,8 @@ const OTHER_HEADINGS: [&str; 24] = [
 ];
 /// Names of the prompt's column that may also be objects.
 const AMBIGUOUS_HEADINGS: [&str; 2] = ["text", "caption"];
+/// What people write in place of a number.
+const DEFAULT_VALUES: [&str; 4] = ["auto", "default", "none", "random"];
 
 pub(super) fn select(text: &str, header: TableHeader) -> Selection {
     let mut others = tables_above(text, &header);
@@ -86,7 +88,9 @@ fn is_header(record: &Record, header: &TableHeader, starts_block: bool) -> bool 
         return false;
     }
     let name_place = header.columns.name.unwrap_or(0);
-    let has_name_heading = record.cells.get(name_place).is_some_and(|cell| is_name_heading(cell));
+    // `Prop` and `Item` are also categories.
+    let has_name_heading = header.columns.tags != Some(name_place)
+        && record.cells.get(name_place).is_some_and(|cell| is_name_heading(cell));
     let Some(place) = header.columns.content() else {
         let starts_like_header = has_name_heading && (starts_block || repeats(name_place));
         return ends_settings(record, &header.columns, starts_block, starts_like_header);
@@ -103,12 +107,12 @@ fn is_header(record: &Record, header: &TableHeader, starts_block: bool) -> bool 
     }
     let shares_column = (0..names.len()).any(repeats);
     let is_other_heading = OTHER_HEADINGS.contains(&plain.as_str());
-    let as_column = Columns::of(&[content.to_owned()]);
-    // Nobody asks for a `Height (cm)`, but `picture` and `generator` are also objects.
-    let is_length = as_column.size.or(as_column.height).is_some();
-    let is_doubtful_heading = as_column.count() > 0;
+    // `picture` and `generator` name columns, but are also objects.
+    let is_doubtful_heading = Columns::of(&[content.to_owned()]).count() > 0;
     let starts_prompt_table = has_prompt_column && (is_other_heading || starts_block || has_name_heading);
-    if is_length || (is_other_heading || is_doubtful_heading) && (shares_column || starts_prompt_table) {
+    if is_length_heading(content)
+        || (is_other_heading || is_doubtful_heading) && (shares_column || starts_prompt_table)
+    {
         return true;
     }
     // `Title,Generator` is a header, but `Item,seed` asks for a seed.
@@ -120,7 +124,7 @@ fn is_header(record: &Record, header: &TableHeader, starts_block: bool) -> bool 
     // A row may repeat its name as its prompt, but no table has two columns of one name.
     let is_unique = filled(record).filter(|cell| plain_name(cell) == plain).count() == 1;
     let is_one_word = is_unique && content.split_whitespace().count() == 1 && !is_unfinished(content);
-    let has_other_sign = shares_column || filled(record).any(mentions_prompt);
+    let has_other_sign = shares_column || has_prompt_column;
     // `Meshy prompt` is a column, but `command prompt` is an object.
     let names_prompt = mentions_prompt(content) && content.starts_with(char::is_uppercase);
     starts_block && (is_other_heading || names_prompt || (is_one_word && has_other_sign))
@@ -134,9 +138,24 @@ fn ends_settings(record: &Record, columns: &Columns, starts_block: bool, starts_
     if numbers.iter().any(|cell| cell.starts_with(char::is_numeric)) {
         return false;
     }
-    let mut words =
-        numbers.into_iter().filter(|cell| cell.contains(char::is_alphabetic) && !is_unfinished(cell));
-    starts_like_header || words.any(|word| starts_block || is_column_name(word))
+    let has_prompt_for_tags =
+        columns.tags.and_then(|place| record.cells.get(place)).is_some_and(|cell| is_prompt(cell));
+    let has_other_heading = has_prompt_for_tags
+        || filled(record).any(is_length_heading)
+        || numbers.iter().any(|cell| is_title_word(cell));
+    starts_like_header || numbers.iter().any(|cell| is_column_name(cell)) || starts_block && has_other_heading
+}
+
+/// Such as `Faces`, unlike a value that is written loosely, such as `About 8 cm` or `Random`.
+fn is_title_word(cell: &str) -> bool {
+    let is_value = cell.contains(char::is_numeric) || DEFAULT_VALUES.contains(&plain_name(cell).as_str());
+    cell.starts_with(char::is_uppercase) && !is_value && !is_unfinished(cell)
+}
+
+/// Such as `Height (cm)`, which nobody writes as a prompt.
+fn is_length_heading(cell: &str) -> bool {
+    let columns = Columns::of(&[cell.to_owned()]);
+    columns.size.or(columns.height).is_some()
 }
 
 fn is_column_name(cell: &str) -> bool {

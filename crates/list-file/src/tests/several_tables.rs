@@ -204,6 +204,7 @@ fn a_row_of_settings_with_the_name_of_a_column_is_no_header() {
     for text in [
         "name,tags,notes\nmug,kitchen,\nframe,picture,status\npot,prop,\n",
         "name,height,category\nmug,9 cm,prop\n\npot,8 cm,prop\nitem,3 cm,item\n",
+        "name,height\nmug,90\n\npot,.5 m\npan,30\n",
         "name,generator,source\nmug,fal,x\n\npot,meshy,prompt\npan,fal,x\n",
     ] {
         assert_eq!(list_of("a.csv", text).rows.len(), 3, "{text}");
@@ -225,6 +226,7 @@ fn a_row_with_the_names_of_other_columns_is_no_header() {
     for row in [
         "frame,picture,prompt",
         "\nbarrel,barrel,prompt",
+        "\nsword,longsword,check prompt",
         "\ngen01,generator,prop",
         "\nseed,sunflower seed,item",
     ] {
@@ -237,4 +239,17 @@ fn a_row_with_the_names_of_other_columns_is_no_header() {
 fn a_header_with_its_prompt_in_another_column_needs_no_empty_line() {
     let list = list_of("a.csv", "name,prompt,notes\nOar,an oar,x\nCreature,Type,Prompt\nOrc,enemy,an orc\n");
     assert_rows(&list, &["Oar=an oar"]);
+}
+
+#[test]
+fn a_table_of_tags_ends_at_a_header_with_an_unknown_name_column() {
+    for header in ["Model,Height (cm)", "Creature,Prompt"] {
+        let list = list_of("a.csv", &format!("name,tags\n{}\n{header}\npot,8\n", "mug,kitchen\n".repeat(12)));
+        assert_eq!(list.rows.len(), 12, "{header}");
+    }
+}
+
+#[test]
+fn a_category_that_also_names_a_column_starts_no_header() {
+    assert_eq!(list_of("a.csv", "category,prompt\nProp,Mug\n\nProp,Generator\nProp,Lamp\n").rows.len(), 3);
 }
