@@ -74,10 +74,7 @@ fn tables_below(text: &str, header: &TableHeader) -> Vec<OtherTable> {
 /// `starts_block` says that an empty line is above the record, or above its title.
 fn is_header(record: &Record, header: &TableHeader, starts_block: bool) -> bool {
     let names = &header.line.names;
-    let repeats = |place: usize| {
-        let pair = record.cells.get(place).zip(names.get(place));
-        pair.is_some_and(|(cell, name)| !cell.is_empty() && plain_name(cell) == plain_name(name))
-    };
+    let repeats = |place| repeats_heading(record, header, place);
     let is_one_line = record.cells.iter().all(|cell| !cell.contains('\n'));
     let is_repetition =
         names.len() > 1 && (0..names.len()).all(|place| names[place].is_empty() || repeats(place));
@@ -87,14 +84,29 @@ fn is_header(record: &Record, header: &TableHeader, starts_block: bool) -> bool 
     if !(is_one_line && filled(record).all(may_be_name)) {
         return false;
     }
-    let name_place = header.columns.name.unwrap_or(0);
+    match header.columns.content() {
+        Some(place) => ends_prompts(record, header, place, starts_block),
+        None => ends_settings(record, header, starts_block),
+    }
+}
+
+fn repeats_heading(record: &Record, header: &TableHeader, place: usize) -> bool {
+    let pair = record.cells.get(place).zip(header.line.names.get(place));
+    pair.is_some_and(|(cell, name)| !cell.is_empty() && plain_name(cell) == plain_name(name))
+}
+
+/// Whether the record has a word such as `Asset` where the table has its names.
+fn has_name_heading(record: &Record, header: &TableHeader) -> bool {
+    let place = header.columns.name.unwrap_or(0);
     // `Prop` and `Item` are also categories.
-    let has_name_heading = header.columns.tags != Some(name_place)
-        && record.cells.get(name_place).is_some_and(|cell| is_name_heading(cell));
-    let Some(place) = header.columns.content() else {
-        let starts_like_header = has_name_heading && (starts_block || repeats(name_place));
-        return ends_settings(record, &header.columns, starts_block, starts_like_header);
-    };
+    header.columns.tags != Some(place) && record.cells.get(place).is_some_and(|cell| is_name_heading(cell))
+}
+
+/// Whether a record of short words is a header, below a table that has its prompts or images at `place`.
+fn ends_prompts(record: &Record, header: &TableHeader, place: usize, starts_block: bool) -> bool {
+    let names = &header.line.names;
+    let repeats = |place| repeats_heading(record, header, place);
+    let has_name_heading = has_name_heading(record, header);
     let content = record.cells.get(place).map_or("", String::as_str);
     let has_prompt_column = filled(record).any(is_prompt);
     // The commas in a single column are a part of its prompts, and a lone word may be an object.
@@ -110,9 +122,9 @@ fn is_header(record: &Record, header: &TableHeader, starts_block: bool) -> bool 
     // `picture` and `generator` name columns, but are also objects.
     let is_doubtful_heading = Columns::of(&[content.to_owned()]).count() > 0;
     let starts_prompt_table = has_prompt_column && (is_other_heading || starts_block || has_name_heading);
-    if is_length_heading(content)
-        || (is_other_heading || is_doubtful_heading) && (shares_column || starts_prompt_table)
-    {
+    let is_confirmed_heading =
+        (is_other_heading || is_doubtful_heading) && (shares_column || starts_prompt_table);
+    if is_length_heading(content) || is_confirmed_heading {
         return true;
     }
     // `Title,Generator` is a header, but `Item,seed` asks for a seed.
@@ -131,7 +143,8 @@ fn is_header(record: &Record, header: &TableHeader, starts_block: bool) -> bool 
 }
 
 /// Whether a record below a table of settings is a header. Its rows would otherwise become heights or seeds.
-fn ends_settings(record: &Record, columns: &Columns, starts_block: bool, starts_like_header: bool) -> bool {
+fn ends_settings(record: &Record, header: &TableHeader, starts_block: bool) -> bool {
+    let columns = &header.columns;
     let lengths = [columns.size, columns.height].map(|column| Some(column?.0));
     let numeric_places = lengths.into_iter().chain([columns.seed, columns.triangles]).flatten();
     let numbers = Vec::from_iter(numeric_places.filter_map(|place| record.cells.get(place)));
@@ -143,7 +156,10 @@ fn ends_settings(record: &Record, columns: &Columns, starts_block: bool, starts_
     let has_other_heading = has_prompt_for_tags
         || filled(record).any(is_length_heading)
         || numbers.iter().any(|cell| is_title_word(cell));
-    starts_like_header || numbers.iter().any(|cell| is_column_name(cell)) || starts_block && has_other_heading
+    let has_name_heading = has_name_heading(record, header);
+    let repeats_name = columns.name.is_some_and(|place| repeats_heading(record, header, place));
+    let has_known_heading = repeats_name || numbers.iter().any(|cell| is_column_name(cell));
+    has_known_heading || starts_block && (has_name_heading || has_other_heading)
 }
 
 /// Such as `Faces`, unlike a value that is written loosely, such as `About 8 cm` or `Random`.
