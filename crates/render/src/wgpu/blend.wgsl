@@ -1,4 +1,5 @@
-// Front-to-back blending, as `composite.rs` and `surface.rs` do it: a thread a pixel, a workgroup a tile.
+// Front-to-back blending, as `composite.rs` and `surface_tile.rs` do it. A workgroup draws a tile, and a thread draws a
+// quad of 2 x 2 pixels, so that one load of a splat serves four pixels.
 // `projected.wgsl` is put in front of this text.
 
 const ALPHA_CAP: f32 = 0.999;
@@ -25,13 +26,42 @@ struct Picture {
 // Coverage, or depths.
 @group(0) @binding(5) var<storage, read_write> second: array<u32>;
 
+// Depths instead of colours and coverage.
+override DEPTHS: bool = false;
+
+const QUADS_ACROSS: u32 = 8u;
+const QUADS: u32 = QUADS_ACROSS * QUADS_ACROSS;
+// Splats that are staged together: one for each bit of a `vec4<u32>`.
+const STAGE: u32 = 128u;
+
+// Centre, and the inverse covariance xx, xy.
+var<workgroup> staged_a: array<vec4<f32>, STAGE>;
+// Inverse covariance yy, opacity, red or depth, green.
+var<workgroup> staged_b: array<vec4<f32>, STAGE>;
+var<workgroup> staged_blue: array<f32, STAGE>;
+// Which staged splats can reach each quad, a bit each: the first word of all quads, then the second, and so on.
+var<workgroup> reaching: array<atomic<u32>, 4u * QUADS>;
+var<workgroup> finished_quads: atomic<u32>;
+
+// The four pixels of a thread, row by row.
+struct Quad {
+    x: vec4<f32>,
+    y: vec4<f32>,
+    is_open: vec4<bool>,
+    light: vec4<f32>,
+    red: vec4<f32>,
+    green: vec4<f32>,
+    blue: vec4<f32>,
+    depth: vec4<u32>,
+}
+
 // The same polynomial as the reference's. Adding and subtracting a large number would round as well, and may be compiled
 // to nothing.
-fn falloff(argument: f32) -> f32 {
-    let x = max(argument, -80.0);
+fn falloff(argument: vec4<f32>) -> vec4<f32> {
+    let x = max(argument, vec4(-80.0));
     let whole = round(x * 1.4426950408889634);
     let rest = x - whole * 0.6933594 - whole * -2.1219444e-4;
-    var series = 1.0 / 5040.0;
+    var series = vec4<f32>(1.0 / 5040.0);
     series = series * rest + 1.0 / 720.0;
     series = series * rest + 1.0 / 120.0;
     series = series * rest + 1.0 / 24.0;
@@ -39,141 +69,139 @@ fn falloff(argument: f32) -> f32 {
     series = series * rest + 0.5;
     series = series * rest + 1.0;
     series = series * rest + 1.0;
-    return series * bitcast<f32>(u32(i32(whole) + 127) << 23u);
+    return series * bitcast<vec4<f32>>(vec4<u32>(vec4<i32>(whole) + 127) << vec4(23u));
 }
 
-fn sigma_at(splat: Projected, x: f32, y: f32) -> f32 {
-    let dx = splat.a.x - x;
-    let dy = splat.a.y - y;
-    return 0.5 * (splat.a.z * dx * dx + splat.b.x * dy * dy) + splat.a.w * dx * dy;
+// The first and the end of the rows or columns of quads that have a pixel within `half` of `middle`, which is measured
+// from the centre of the tile's first pixel.
+fn quads_within(middle: f32, half: f32) -> vec2<u32> {
+    let ends = vec2(ceil((middle - half - 1.0) * 0.5), floor((middle + half) * 0.5) + 1.0);
+    return vec2<u32>(clamp(ends, vec2(0.0), vec2(f32(QUADS_ACROSS))));
 }
 
-fn byte(light: f32) -> u32 {
-    return u32(clamp(light, 0.0, 1.0) * 255.0);
-}
-
-// Splats that are looked at together.
-const BATCH: u32 = 32u;
-// Half a row of a tile. All pixels of a strip go through the same splats.
-const STRIP_PX: f32 = 8.0;
-// After so many batches a workgroup looks whether any of its pixels is still open.
-const CHECK_EVERY: u32 = 4u;
-
-// Depths instead of colours and coverage.
-override DEPTHS: bool = false;
-
-// Which splats of a batch each strip can see, a bit each. Three batches take turns: while one is read, the next may be
-// written, and the one after it is cleared.
-var<workgroup> seen: array<atomic<u32>, 96>;
-var<workgroup> is_any_open: u32;
-
-// Marks a splat in the strips of two rows of a tile, whose first pixel is at (left, top) and first strip at `first_strip`.
-fn mark(splat: Projected, bit: u32, rows: u32, left: f32, top: f32, first_strip: u32) {
-    for (var row = rows; row < rows + 2u; row++) {
-        let dy = splat.a.y - (top + f32(row) + 0.5);
-        if abs(dy) > splat.reach.x {
-            continue;
-        }
-        let middle = splat.a.x - splat.reach.y * dy - left;
-        let half = sqrt(max(splat.reach.z - splat.reach.w * dy * dy, 0.0)) + SLACK_PX + 0.5;
-        if middle - half <= STRIP_PX && middle + half >= 0.0 {
-            atomicOr(&seen[first_strip + row * 2u], bit);
-        }
-        if middle - half <= 2.0 * STRIP_PX && middle + half >= STRIP_PX {
-            atomicOr(&seen[first_strip + row * 2u + 1u], bit);
+// Copies a splat to workgroup memory, and marks it in the quads that it can reach.
+fn stage(splat: Projected, place: u32, corner: vec2<u32>) {
+    staged_a[place] = splat.a;
+    staged_b[place] = vec4(splat.b.xy, select(splat.color.x, splat.b.z, DEPTHS), splat.color.y);
+    if !DEPTHS {
+        staged_blue[place] = splat.color.z;
+    }
+    let center = splat.a.xy - (vec2<f32>(corner) + 0.5);
+    let rows = quads_within(center.y, splat.reach.x);
+    for (var row = rows.x; row < rows.y; row++) {
+        // The ellipse's middle moves from row to row, and it is widest in the row nearest to its centre.
+        let dy = center.y - (f32(2u * row) + 0.5);
+        let nearest = max(abs(dy) - 0.5, 0.0);
+        let widest = sqrt(max(splat.reach.z - nearest * splat.reach.w * nearest, 0.0));
+        let columns = quads_within(center.x - splat.reach.y * dy, widest + abs(splat.reach.y) * 0.5 + SLACK_PX);
+        for (var column = columns.x; column < columns.y; column++) {
+            atomicOr(&reaching[place / 32u * QUADS + row * QUADS_ACROSS + column], 1u << (place % 32u));
         }
     }
 }
 
-// What a splat hides of a pixel, not capped; 0 where that is too little to be drawn.
-fn alpha_at(splat: Projected, x: f32, y: f32) -> f32 {
-    let sigma = sigma_at(splat, x, y);
-    if !(sigma >= 0.0 && sigma <= splat.b.w) {
-        return 0.0;
-    }
-    let alpha = splat.b.y * falloff(-sigma);
-    return select(0.0, alpha, alpha >= ALPHA_FLOOR);
+// Returns the marks of a quad, and clears them for the next splats.
+fn take_marks(quad: u32) -> vec4<u32> {
+    return vec4(
+        atomicExchange(&reaching[quad], 0u),
+        atomicExchange(&reaching[quad + QUADS], 0u),
+        atomicExchange(&reaching[quad + 2u * QUADS], 0u),
+        atomicExchange(&reaching[quad + 3u * QUADS], 0u),
+    );
 }
 
-@compute @workgroup_size(256)
+fn add_splat(quad: ptr<function, Quad>, place: u32) {
+    let a = staged_a[place];
+    let b = staged_b[place];
+    let dx = a.x - quad.x;
+    let dy = a.y - quad.y;
+    let sigma = 0.5 * (a.z * dx * dx + b.x * dy * dy) + a.w * dx * dy;
+    let alpha = b.y * falloff(-sigma);
+    let is_visible = quad.is_open & (sigma >= vec4(0.0)) & (alpha >= vec4(ALPHA_FLOOR));
+    if DEPTHS {
+        quad.light = select(quad.light, quad.light * (1.0 - alpha), is_visible);
+        let is_surface = is_visible & (quad.light < vec4(LIGHT_BEHIND));
+        quad.depth = select(quad.depth, vec4(bitcast<u32>(b.z)), is_surface);
+        quad.is_open &= !is_surface;
+    } else {
+        let capped = min(alpha, vec4(ALPHA_CAP));
+        let behind = quad.light * (1.0 - capped);
+        let is_drawn = is_visible & (behind > vec4(TRANSMITTANCE_STOP));
+        let weight = select(vec4(0.0), capped * quad.light, is_drawn);
+        quad.red += b.z * weight;
+        quad.green += b.w * weight;
+        quad.blue += staged_blue[place] * weight;
+        quad.light = select(quad.light, behind, is_drawn);
+        quad.is_open &= is_drawn | !is_visible;
+    }
+}
+
+// Adds the marked splats, nearest first. One loop covers all four words, because threads that run in lockstep would wait
+// for each other at the end of each word.
+fn add_marked(quad: ptr<function, Quad>, marks: vec4<u32>) {
+    var remaining = marks;
+    while any(remaining != vec4(0u)) && any(quad.is_open) {
+        let places = select(firstTrailingBit(remaining) + vec4(0u, 32u, 64u, 96u), vec4(STAGE), remaining == vec4(0u));
+        let place = min(min(places.x, places.y), min(places.z, places.w));
+        remaining = select(remaining, remaining & (remaining - 1u), places == vec4(place));
+        add_splat(quad, place);
+    }
+}
+
+fn bytes(light: vec4<f32>) -> vec4<u32> {
+    return vec4<u32>(saturate(light) * 255.0);
+}
+
+@compute @workgroup_size(QUADS)
 fn blend(@builtin(workgroup_id) group: vec3<u32>, @builtin(local_invocation_index) thread: u32) {
-    let left = group.x % picture.across * 16u;
-    let top = group.x / picture.across * 16u;
-    let column = left + thread % 16u;
-    let row = top + thread / 16u;
-    let x = f32(column) + 0.5;
-    let y = f32(row) + 0.5;
-    let is_in_picture = column < picture.size && row < picture.size;
+    let corner = vec2(group.x % picture.across, group.x / picture.across) * 16u;
     let span = spans[group.y * picture.across * picture.across + group.x];
+    // Eight threads in a row take 4 x 2 quads. A compact patch meets fewer splats than a row of quads does.
+    let at = vec2(thread % 4u + thread / 8u % 2u * 4u, thread / 4u % 2u + thread / 16u * 2u);
+    let own = at.y * QUADS_ACROSS + at.x;
+    let columns = corner.x + 2u * at.x + vec4(0u, 1u, 0u, 1u);
+    let rows = corner.y + 2u * at.y + vec4(0u, 0u, 1u, 1u);
+    var quad: Quad;
+    quad.x = vec4<f32>(columns) + 0.5;
+    quad.y = vec4<f32>(rows) + 0.5;
+    quad.is_open = max(columns, rows) < vec4(picture.size);
+    quad.light = vec4(1.0);
+    quad.depth = vec4(picture.infinity);
 
-    var is_open = is_in_picture;
-    var light = 1.0;
-    var color = vec3<f32>(0.0);
-    var depth = picture.infinity;
-    if thread < 96u {
-        atomicStore(&seen[thread], 0u);
+    // Workgroup memory starts with any content.
+    take_marks(own);
+    if thread == 0u {
+        atomicStore(&finished_quads, 0u);
     }
-    workgroupBarrier();
-    var turn = 0u;
-    for (var first = span.x; first < span.y; first += BATCH) {
-        let own = first + thread % BATCH;
-        if own < span.y {
-            mark(
-                projected[pair_values[own]], 1u << (thread % BATCH), thread / BATCH * 2u,
-                f32(left), f32(top), turn % 3u * 32u,
-            );
+    var is_counted = false;
+    for (var first = span.x; first < span.y; first += STAGE) {
+        // This load is also the barrier between reading the staged splats and replacing them.
+        if workgroupUniformLoad(&finished_quads) == QUADS {
+            break;
+        }
+        for (var place = thread; place < min(STAGE, span.y - first); place += QUADS) {
+            stage(projected[pair_values[first + place]], place, corner);
         }
         workgroupBarrier();
-        if thread < 32u {
-            atomicStore(&seen[(turn + 2u) % 3u * 32u + thread], 0u);
+        add_marked(&quad, take_marks(own));
+        if !is_counted && !any(quad.is_open) {
+            atomicAdd(&finished_quads, 1u);
+            is_counted = true;
         }
-        var remaining = select(0u, atomicLoad(&seen[turn % 3u * 32u + thread / 8u]), is_open);
-        while remaining != 0u {
-            let splat = projected[pair_values[first + firstTrailingBit(remaining)]];
-            remaining &= remaining - 1u;
-            let alpha = alpha_at(splat, x, y);
-            if DEPTHS {
-                light *= 1.0 - alpha;
-                if light < LIGHT_BEHIND {
-                    depth = bitcast<u32>(splat.b.z);
-                    is_open = false;
-                    remaining = 0u;
-                }
-            } else if alpha > 0.0 {
-                let capped = min(alpha, ALPHA_CAP);
-                let behind = light * (1.0 - capped);
-                if behind <= TRANSMITTANCE_STOP {
-                    is_open = false;
-                    remaining = 0u;
-                } else {
-                    color += splat.color.xyz * (capped * light);
-                    light = behind;
-                }
-            }
-        }
-        turn++;
-        if turn % CHECK_EVERY == 0u {
-            if thread == 0u {
-                is_any_open = 0u;
-            }
-            workgroupBarrier();
-            if is_open {
-                is_any_open = 1u;
-            }
-            if workgroupUniformLoad(&is_any_open) == 0u {
-                break;
+    }
+
+    let red = bytes(quad.red + quad.light * picture.background.x);
+    let green = bytes(quad.green + quad.light * picture.background.y);
+    let blue = bytes(quad.blue + quad.light * picture.background.z);
+    let colors = red | (green << vec4(8u)) | (blue << vec4(16u));
+    let numbers = select(bitcast<vec4<u32>>(1.0 - quad.light), quad.depth, DEPTHS);
+    for (var pixel = 0u; pixel < 4u; pixel++) {
+        if max(columns[pixel], rows[pixel]) < picture.size {
+            let to = ((picture.first_view + group.y) * picture.size + rows[pixel]) * picture.size + columns[pixel];
+            second[to] = numbers[pixel];
+            if !DEPTHS {
+                pixels[to] = colors[pixel];
             }
         }
     }
-    if !is_in_picture {
-        return;
-    }
-    let to = ((picture.first_view + group.y) * picture.size + row) * picture.size + column;
-    if DEPTHS {
-        second[to] = depth;
-        return;
-    }
-    let shown = color + light * picture.background.xyz;
-    pixels[to] = byte(shown.x) | (byte(shown.y) << 8u) | (byte(shown.z) << 16u);
-    second[to] = bitcast<u32>(1.0 - light);
 }

@@ -215,7 +215,8 @@ impl Kernels {
                 entry_point: Some(entry_point),
                 compilation_options: wgpu::PipelineCompilationOptions {
                     constants,
-                    ..wgpu::PipelineCompilationOptions::default()
+                    // Every kernel writes its workgroup memory before it reads it.
+                    zero_initialize_workgroup_memory: false,
                 },
                 cache: None,
             })

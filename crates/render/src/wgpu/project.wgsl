@@ -138,9 +138,8 @@ fn project(@builtin(global_invocation_id) id: vec3<u32>) {
     let tile_count = ceil(size / TILE_PX);
     projected[at] = Projected(
         vec4<f32>(center, conic.xy),
-        // A little more than where the opacity falls below the floor, for the rounding of sigma.
-        vec4<f32>(conic.z, opacity, z, log_opacity + 0.01),
-        vec4<f32>(color, 0.0),
+        vec3<f32>(conic.z, opacity, z),
+        color,
         reach_of(conic, log_opacity, center),
     );
     let columns = range(center.x, radius.x, tile_count);

@@ -3,9 +3,9 @@
 struct Projected {
     // Centre, and the inverse covariance xx, xy.
     a: vec4<f32>,
-    // Inverse covariance yy, opacity, depth, greatest sigma that can be seen.
-    b: vec4<f32>,
-    color: vec4<f32>,
+    // Inverse covariance yy, opacity, depth.
+    b: vec3<f32>,
+    color: vec3<f32>,
     // Where it can be seen: greatest distance of a row from the centre, slant, squared half width of the row of the
     // centre, and how that shrinks with the squared distance of a row.
     reach: vec4<f32>,
