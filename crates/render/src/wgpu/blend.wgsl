@@ -7,24 +7,28 @@ const TRANSMITTANCE_STOP: f32 = 1e-4;
 const LIGHT_BEHIND: f32 = 0.5;
 
 struct Picture {
-    background: vec4<f32>,
+    background: vec3<f32>,
     size: u32,
-    // Tiles across a view.
-    across: u32,
-    // First view of this batch.
-    first_view: u32,
+    // The tiles of this batch.
+    first_tile: u32,
+    end_tile: u32,
     // What a pixel without a surface gets: infinity, which the language cannot write.
     infinity: u32,
+}
+
+struct Tile {
+    // Its first pixel.
+    corner: vec2<u32>,
+    // Where its list begins and ends in `pair_values`.
+    span: vec2<u32>,
 }
 
 @group(0) @binding(0) var<uniform> picture: Picture;
 @group(0) @binding(1) var<storage, read> projected: array<Projected>;
 @group(0) @binding(2) var<storage, read> pair_values: array<u32>;
-@group(0) @binding(3) var<storage, read> spans: array<vec2<u32>>;
-// Red, green, blue in the low bytes.
-@group(0) @binding(4) var<storage, read_write> pixels: array<u32>;
-// Coverage, or depths.
-@group(0) @binding(5) var<storage, read_write> second: array<u32>;
+@group(0) @binding(3) var<storage, read> tiles: array<Tile>;
+// Tile by tile and row by row, a word a pixel: red, green, blue and coverage from the lowest byte on, or a depth.
+@group(0) @binding(4) var<storage, read_write> pixels: array<vec2<u32>>;
 
 // Depths instead of colours and coverage.
 override DEPTHS: bool = false;
@@ -152,10 +156,27 @@ fn bytes(light: vec4<f32>) -> vec4<u32> {
     return vec4<u32>(saturate(light) * 255.0);
 }
 
+fn packed_colors(quad: Quad) -> vec4<u32> {
+    let red = bytes(quad.red + quad.light * picture.background.x);
+    let green = bytes(quad.green + quad.light * picture.background.y);
+    let blue = bytes(quad.blue + quad.light * picture.background.z);
+    // Colours are truncated as in the original, but coverage is rounded.
+    let coverage = vec4<u32>(round(saturate(1.0 - quad.light) * 255.0));
+    return red | (green << vec4(8u)) | (blue << vec4(16u)) | (coverage << vec4(24u));
+}
+
 @compute @workgroup_size(QUADS)
-fn blend(@builtin(workgroup_id) group: vec3<u32>, @builtin(local_invocation_index) thread: u32) {
-    let corner = vec2(group.x % picture.across, group.x / picture.across) * 16u;
-    let span = spans[group.y * picture.across * picture.across + group.x];
+fn blend(
+    @builtin(workgroup_id) group: vec3<u32>,
+    @builtin(num_workgroups) groups: vec3<u32>,
+    @builtin(local_invocation_index) thread: u32,
+) {
+    let tile = picture.first_tile + group.y * groups.x + group.x;
+    if tile >= picture.end_tile {
+        return;
+    }
+    let corner = tiles[tile].corner;
+    let span = tiles[tile].span;
     // Eight threads in a row take 4 x 2 quads. A compact patch meets fewer splats than a row of quads does.
     let at = vec2(thread % 4u + thread / 8u % 2u * 4u, thread / 4u % 2u + thread / 16u * 2u);
     let own = at.y * QUADS_ACROSS + at.x;
@@ -190,18 +211,8 @@ fn blend(@builtin(workgroup_id) group: vec3<u32>, @builtin(local_invocation_inde
         }
     }
 
-    let red = bytes(quad.red + quad.light * picture.background.x);
-    let green = bytes(quad.green + quad.light * picture.background.y);
-    let blue = bytes(quad.blue + quad.light * picture.background.z);
-    let colors = red | (green << vec4(8u)) | (blue << vec4(16u));
-    let numbers = select(bitcast<vec4<u32>>(1.0 - quad.light), quad.depth, DEPTHS);
-    for (var pixel = 0u; pixel < 4u; pixel++) {
-        if max(columns[pixel], rows[pixel]) < picture.size {
-            let to = ((picture.first_view + group.y) * picture.size + rows[pixel]) * picture.size + columns[pixel];
-            second[to] = numbers[pixel];
-            if !DEPTHS {
-                pixels[to] = colors[pixel];
-            }
-        }
-    }
+    let words = select(packed_colors(quad), quad.depth, DEPTHS);
+    let to = 2u * (tile * QUADS + at.y * QUADS_ACROSS) + at.x;
+    pixels[to] = words.xy;
+    pixels[to + QUADS_ACROSS] = words.zw;
 }

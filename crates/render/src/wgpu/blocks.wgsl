@@ -6,11 +6,13 @@
 const THREADS: u32 = 128u;
 const EACH: u32 = 32u;
 const BLOCK: u32 = 4096u;
-// Sums are cut here, so that none wraps around.
-const SUM_MAX: u32 = 0x7fffffffu;
 
 var<workgroup> partial: array<u32, THREADS>;
 
-fn capped_sum(a: u32, b: u32) -> u32 {
-    return min(a + b, SUM_MAX);
+fn partials_before(thread: u32) -> u32 {
+    var sum = 0u;
+    for (var other = 0u; other < thread; other++) {
+        sum += partial[other];
+    }
+    return sum;
 }

@@ -1,12 +1,12 @@
-//! A device and its compiled kernels.
+//! Opens a device, and moves data between it and the host.
 
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
-use wgpu::util::DeviceExt as _;
 
-use super::Deadline;
+use super::buffers::{Buffers, Role};
+use super::kernels::Kernels;
 use crate::render::RenderError;
 
 /// Which devices may be used.
@@ -36,29 +36,25 @@ pub enum NoDevice {
     },
 }
 
-/// Source code of the kernels that project and blend, after the part that both begin with.
-const PROJECTED: &str = include_str!("projected.wgsl");
-const PROJECT: &str = include_str!("project.wgsl");
-const BLEND: &str = include_str!("blend.wgsl");
-/// Source code of the kernels that sort and list, after the part that both begin with.
-const BLOCKS: &str = include_str!("blocks.wgsl");
-const SORT: &str = include_str!("sort.wgsl");
-const TILES: &str = include_str!("tiles.wgsl");
-/// The computations that must be exact, for devices with f64 and for those without.
-const EXACT_F64: &str = include_str!("exact_f64.wgsl");
-const EXACT_F32: &str = include_str!("exact_f32.wgsl");
+/// When a call must be finished.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Deadline {
+    begun: Instant,
+    maximum: Duration,
+}
 
-#[derive(Debug)]
-pub(super) struct Kernels {
-    pub(super) project: wgpu::ComputePipeline,
-    pub(super) count_digits: wgpu::ComputePipeline,
-    pub(super) scan: wgpu::ComputePipeline,
-    pub(super) scatter: wgpu::ComputePipeline,
-    pub(super) sum_blocks: wgpu::ComputePipeline,
-    pub(super) emit: wgpu::ComputePipeline,
-    pub(super) find_spans: wgpu::ComputePipeline,
-    pub(super) blend: wgpu::ComputePipeline,
-    pub(super) find_depths: wgpu::ComputePipeline,
+impl Deadline {
+    pub(super) fn after(maximum: Duration) -> Self {
+        Self { begun: Instant::now(), maximum }
+    }
+}
+
+/// What the host has done for a device since it was opened.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Traffic {
+    pub(super) bytes_written: u64,
+    pub(super) bytes_read: u64,
+    pub(super) waits: u64,
 }
 
 #[derive(Debug)]
@@ -67,8 +63,8 @@ pub(super) struct Gpu {
     pub(super) device: wgpu::Device,
     pub(super) queue: wgpu::Queue,
     pub(super) kernels: Kernels,
-    /// Maximum size in bytes of a buffer that a kernel can access.
-    pub(super) binding_bytes_max: u64,
+    pub(super) buffers: Buffers,
+    pub(super) traffic: Traffic,
     /// The first error that no call could return, such as out of memory or a lost device.
     fault: Arc<Mutex<Option<String>>>,
 }
@@ -101,13 +97,10 @@ impl Gpu {
     async fn of(adapter: &wgpu::Adapter, features: wgpu::Features) -> Result<Self, NoDevice> {
         let info = adapter.get_info();
         let name = format!("{} ({})", info.name, info.backend);
-        let required_features = adapter.features() & features;
-        let limits = adapter.limits();
-        let binding_bytes_max = limits.max_storage_buffer_binding_size.min(limits.max_buffer_size);
         let descriptor = wgpu::DeviceDescriptor {
             label: Some("sn17"),
-            required_features,
-            required_limits: limits,
+            required_features: adapter.features() & features,
+            required_limits: adapter.limits(),
             ..wgpu::DeviceDescriptor::default()
         };
         let opened = adapter.request_device(&descriptor).await;
@@ -123,117 +116,55 @@ impl Gpu {
         let (uncaptured, lost) = (note(&fault), note(&fault));
         device.on_uncaptured_error(Arc::new(move |error: wgpu::Error| uncaptured(error.to_string())));
         device.set_device_lost_callback(move |reason, message| lost(format!("{reason:?} {message}")));
-        let has_f64 = required_features.contains(wgpu::Features::SHADER_F64);
-        let kernels = Kernels::compile(&device, if has_f64 { EXACT_F64 } else { EXACT_F32 });
-        Ok(Self { name, device, queue, kernels, binding_bytes_max, fault })
+        let (kernels, buffers) = (Kernels::compile(&device), Buffers::new(device.clone()));
+        Ok(Self { name, device, queue, kernels, buffers, traffic: Traffic::default(), fault })
     }
 
-    /// A buffer that kernels read, with its content.
-    pub(super) fn upload(&self, label: &str, bytes: &[u8]) -> wgpu::Buffer {
-        self.device.create_buffer_init(&wgpu::util::BufferInitDescriptor {
-            label: Some(label),
-            contents: bytes,
-            usage: wgpu::BufferUsages::STORAGE | wgpu::BufferUsages::UNIFORM,
-        })
+    /// Fills the start of a role's buffer. Commands that are already submitted still see the old content.
+    pub(super) fn write(&mut self, role: Role, bytes: &[u8]) -> wgpu::Buffer {
+        let buffer = self.buffers.get(role, bytes.len() as u64);
+        self.queue.write_buffer(&buffer, 0, bytes);
+        self.traffic.bytes_written += bytes.len() as u64;
+        buffer
     }
 
-    /// A buffer of zeros that kernels write and that can be copied from.
-    pub(super) fn buffer(&self, label: &str, bytes: u64) -> wgpu::Buffer {
-        self.device.create_buffer(&wgpu::BufferDescriptor {
-            label: Some(label),
-            size: bytes.max(16),
-            usage: wgpu::BufferUsages::STORAGE | wgpu::BufferUsages::COPY_SRC,
-            mapped_at_creation: false,
-        })
-    }
-
-    /// A buffer that the processor reads.
-    pub(super) fn readback(&self, bytes: u64) -> wgpu::Buffer {
-        self.device.create_buffer(&wgpu::BufferDescriptor {
-            label: Some("readback"),
-            size: bytes,
-            usage: wgpu::BufferUsages::COPY_DST | wgpu::BufferUsages::MAP_READ,
-            mapped_at_creation: false,
-        })
-    }
-
-    /// Submits commands and waits for their end.
-    pub(super) fn finish(
-        &self,
-        encoder: wgpu::CommandEncoder,
-        deadline: &Deadline<'_>,
-    ) -> Result<(), RenderError> {
-        self.queue.submit([encoder.finish()]);
-        self.wait(deadline)
-    }
-
-    fn wait(&self, deadline: &Deadline<'_>) -> Result<(), RenderError> {
-        let timeout = Some(deadline.at.saturating_duration_since(Instant::now()));
+    /// Waits for the end of all submitted commands.
+    pub(super) fn wait(&mut self, deadline: Deadline) -> Result<(), RenderError> {
+        self.traffic.waits += 1;
+        let timeout = Some(deadline.maximum.saturating_sub(deadline.begun.elapsed()));
         let polled = self.device.poll(wgpu::PollType::Wait { submission_index: None, timeout });
         if let Some(fault) = self.fault.lock().take() {
             return Err(RenderError::Device(fault));
         }
         match polled {
             Ok(_) => Ok(()),
-            Err(wgpu::PollError::Timeout) => Err(deadline.missed()),
+            Err(wgpu::PollError::Timeout) => Err(RenderError::TooLong { maximum: deadline.maximum }),
             Err(error) => Err(RenderError::Device(error.to_string())),
         }
     }
 
-    /// Passes the words of a buffer made by [`Gpu::readback`] to `take`, in little-endian order.
+    /// Waits once for all submitted commands, and passes the first `bytes` of a buffer to `take`, as little-endian words.
     pub(super) fn read<T>(
-        &self,
+        &mut self,
         buffer: &wgpu::Buffer,
-        deadline: &Deadline<'_>,
+        bytes: u64,
+        deadline: Deadline,
         take: impl FnOnce(&[[u8; 4]]) -> T,
     ) -> Result<T, RenderError> {
+        let readback = self.buffers.get(Role::Readback, bytes);
+        let mut encoder = self.device.create_command_encoder(&wgpu::CommandEncoderDescriptor::default());
+        encoder.copy_buffer_to_buffer(buffer, 0, &readback, 0, bytes);
+        self.queue.submit([encoder.finish()]);
         // The callback can ignore errors: the wait reports them, and the range below is then unavailable.
-        buffer.map_async(wgpu::MapMode::Read, .., |_mapped| {});
+        readback.map_async(wgpu::MapMode::Read, ..bytes, |_mapped| {});
         self.wait(deadline)?;
-        let range = buffer.get_mapped_range(..).map_err(|error| RenderError::Device(error.to_string()))?;
-        Ok(take(range.as_chunks().0))
-    }
-}
-
-impl Kernels {
-    fn compile(device: &wgpu::Device, exact: &str) -> Self {
-        let module = |label: &str, texts: &[&str]| {
-            device.create_shader_module(wgpu::ShaderModuleDescriptor {
-                label: Some(label),
-                source: wgpu::ShaderSource::Wgsl(texts.concat().into()),
-            })
-        };
-        let project = module("project", &[PROJECTED, exact, PROJECT]);
-        let sort = module("sort", &[BLOCKS, SORT]);
-        let tiles = module("tiles", &[BLOCKS, TILES]);
-        let blend = module("blend", &[PROJECTED, BLEND]);
-        let pipeline_with = |module: &wgpu::ShaderModule, entry_point: &str, constants: &[(&str, f64)]| {
-            device.create_compute_pipeline(&wgpu::ComputePipelineDescriptor {
-                label: Some(entry_point),
-                layout: None,
-                module,
-                entry_point: Some(entry_point),
-                compilation_options: wgpu::PipelineCompilationOptions {
-                    constants,
-                    // Every kernel writes its workgroup memory before it reads it.
-                    zero_initialize_workgroup_memory: false,
-                },
-                cache: None,
-            })
-        };
-        let pipeline =
-            |module: &wgpu::ShaderModule, entry_point: &str| pipeline_with(module, entry_point, &[]);
-        Self {
-            project: pipeline(&project, "project"),
-            count_digits: pipeline(&sort, "count_digits"),
-            scan: pipeline(&sort, "scan"),
-            scatter: pipeline(&sort, "scatter"),
-            sum_blocks: pipeline(&tiles, "sum_blocks"),
-            emit: pipeline(&tiles, "emit"),
-            find_spans: pipeline(&tiles, "find_spans"),
-            blend: pipeline(&blend, "blend"),
-            find_depths: pipeline_with(&blend, "blend", &[("DEPTHS", 1.0)]),
-        }
+        let range =
+            readback.get_mapped_range(..bytes).map_err(|error| RenderError::Device(error.to_string()))?;
+        let taken = take(range.as_chunks().0);
+        drop(range);
+        readback.unmap();
+        self.traffic.bytes_read += bytes;
+        Ok(taken)
     }
 }
 

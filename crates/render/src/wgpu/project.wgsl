@@ -11,22 +11,32 @@ struct Camera {
     forward: vec4<f32>,
     // Focal length, principal point, size, near plane.
     lens: vec4<f32>,
-    // Far plane and, as bits, the key of hidden splats.
+    // Far plane.
     rest: vec4<f32>,
 }
 
-// Splats, and workgroups of a view.
-@group(0) @binding(0) var<uniform> count: vec4<u32>;
-@group(0) @binding(1) var<storage, read> cameras: array<Camera>;
+struct Work {
+    splats: u32,
+    // The camera of the dispatch's first view.
+    first_view: u32,
+    // Words in the survey of a view; 0 if the splats are stored instead of counted.
+    survey_words: u32,
+}
+
+const THREADS: u32 = 256u;
+const VIEWS_MAX: u32 = 64u;
+
+@group(0) @binding(0) var<uniform> work: Work;
+@group(0) @binding(1) var<uniform> cameras: array<Camera, VIEWS_MAX>;
 // 14 numbers a Gaussian: mean, covariance, opacity, colour, ln(255 opacity).
 @group(0) @binding(2) var<storage, read> gaussians: array<f32>;
 @group(0) @binding(3) var<storage, read_write> projected: array<Projected>;
 // Columns and rows of tiles, each first | end << 16.
-@group(0) @binding(4) var<storage, read_write> tiles: array<vec2<u32>>;
+@group(0) @binding(4) var<storage, read_write> rects: array<vec2<u32>>;
 @group(0) @binding(5) var<storage, read_write> keys: array<u32>;
 @group(0) @binding(6) var<storage, read_write> order: array<u32>;
-// For each workgroup of each view, the pixels that its splats are blended into.
-@group(0) @binding(7) var<storage, read_write> footprints: array<atomic<u32>>;
+// For each view: a number for each corner of a tile, then for each workgroup the pixels that its splats are blended into.
+@group(0) @binding(7) var<storage, read_write> survey: array<atomic<u32>>;
 
 // Comparisons may be compiled as if there were no NaN, bits may not.
 fn finite(x: f32) -> bool {
@@ -53,18 +63,32 @@ fn footprint(reach: vec4<f32>, columns: u32, rows: u32) -> u32 {
     return u32(min(ellipse, min(in_tiles, 16777215.0)));
 }
 
-@compute @workgroup_size(256)
-fn project(@builtin(global_invocation_id) id: vec3<u32>) {
-    let splats = count.x;
-    let number = id.x;
-    if number >= splats {
+// Adds a rectangle of tiles to a view's survey, at the same cost whatever its size. The sum of the numbers above and left of
+// a tile is then the number of rectangles that contain it.
+fn count_rect(first_word: u32, corners_across: u32, columns: u32, rows: u32) {
+    let top = first_word + (rows & 0xffffu) * corners_across;
+    let bottom = first_word + (rows >> 16u) * corners_across;
+    atomicAdd(&survey[top + (columns & 0xffffu)], 1u);
+    atomicSub(&survey[top + (columns >> 16u)], 1u);
+    atomicSub(&survey[bottom + (columns & 0xffffu)], 1u);
+    atomicAdd(&survey[bottom + (columns >> 16u)], 1u);
+}
+
+// One kernel both counts and stores. Two kernels might be compiled to round differently, and disagree about a splat's tiles.
+@compute @workgroup_size(THREADS)
+fn project(@builtin(workgroup_id) group: vec3<u32>, @builtin(local_invocation_index) thread: u32) {
+    let camera = cameras[work.first_view + group.y];
+    let is_survey = work.survey_words != 0u;
+    let number = group.x * THREADS + thread;
+    if number >= work.splats {
         return;
     }
-    let at = id.y * splats + number;
-    let camera = cameras[id.y];
-    order[at] = number;
-    keys[at] = bitcast<u32>(camera.rest.y);
-    tiles[at] = vec2<u32>(0u, 0u);
+    let at = group.y * work.splats + number;
+    if !is_survey {
+        // A hidden splat touches no tile, so its key does not matter.
+        order[at] = at;
+        rects[at] = vec2<u32>(0u, 0u);
+    }
 
     let from_ = number * 14u;
     let mean = vec3<f32>(gaussians[from_], gaussians[from_ + 1u], gaussians[from_ + 2u]);
@@ -136,15 +160,17 @@ fn project(@builtin(global_invocation_id) id: vec3<u32>) {
         return;
     }
     let tile_count = ceil(size / TILE_PX);
-    projected[at] = Projected(
-        vec4<f32>(center, conic.xy),
-        vec3<f32>(conic.z, opacity, z),
-        color,
-        reach_of(conic, log_opacity, center),
-    );
+    let reach = reach_of(conic, log_opacity, center);
     let columns = range(center.x, radius.x, tile_count);
     let rows = range(center.y, radius.y, tile_count);
-    tiles[at] = vec2<u32>(columns, rows);
-    atomicAdd(&footprints[id.y * count.y + number / 256u], footprint(projected[at].reach, columns, rows));
-    keys[at] = bitcast<u32>(z) - bitcast<u32>(camera.lens.w);
+    if is_survey {
+        let first_word = group.y * work.survey_words;
+        let corners_across = u32(tile_count) + 1u;
+        count_rect(first_word, corners_across, columns, rows);
+        atomicAdd(&survey[first_word + corners_across * corners_across + group.x], footprint(reach, columns, rows));
+    } else {
+        projected[at] = Projected(vec4<f32>(center, conic.xy), vec3<f32>(conic.z, opacity, z), color, reach);
+        rects[at] = vec2<u32>(columns, rows);
+        keys[at] = bitcast<u32>(z) - bitcast<u32>(camera.lens.w);
+    }
 }

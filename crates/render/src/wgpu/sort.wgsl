@@ -11,17 +11,14 @@ struct Pass {
     blocks: u32,
     // Lowest bit of the digit.
     shift: u32,
-    // Numbers to scan in a segment.
-    scanned: u32,
 }
 
 @group(0) @binding(0) var<uniform> pass_: Pass;
-@group(0) @binding(1) var<storage, read> keys: array<u32>;
-@group(0) @binding(2) var<storage, read_write> sums: array<u32>;
+@group(0) @binding(1) var<storage, read_write> sums: array<u32>;
+@group(0) @binding(2) var<storage, read> keys: array<u32>;
 @group(0) @binding(3) var<storage, read> values: array<u32>;
 @group(0) @binding(4) var<storage, read_write> sorted_keys: array<u32>;
 @group(0) @binding(5) var<storage, read_write> sorted_values: array<u32>;
-@group(0) @binding(6) var<storage, read_write> totals: array<u32>;
 
 var<workgroup> histogram: array<atomic<u32>, DIGITS>;
 // Column t holds the counts of thread t; one row a digit.
@@ -50,26 +47,20 @@ fn count_digits(@builtin(workgroup_id) group: vec3<u32>, @builtin(local_invocati
 // Turns the numbers of a segment into the sums of those before them.
 @compute @workgroup_size(THREADS)
 fn scan(@builtin(workgroup_id) group: vec3<u32>, @builtin(local_invocation_index) thread: u32) {
-    let each = (pass_.scanned + THREADS - 1u) / THREADS;
-    let first = group.y * pass_.scanned + min(thread * each, pass_.scanned);
-    let end = group.y * pass_.scanned + min((thread + 1u) * each, pass_.scanned);
+    let each = (pass_.count + THREADS - 1u) / THREADS;
+    let first = group.y * pass_.count + min(thread * each, pass_.count);
+    let end = group.y * pass_.count + min((thread + 1u) * each, pass_.count);
     var sum = 0u;
     for (var at = first; at < end; at++) {
-        sum = capped_sum(sum, sums[at]);
+        sum += sums[at];
     }
     partial[thread] = sum;
     workgroupBarrier();
-    var before = 0u;
-    for (var other = 0u; other < thread; other++) {
-        before = capped_sum(before, partial[other]);
-    }
+    var before = partials_before(thread);
     for (var at = first; at < end; at++) {
         let number = sums[at];
         sums[at] = before;
-        before = capped_sum(before, number);
-    }
-    if thread == THREADS - 1u {
-        totals[group.y] = before;
+        before += number;
     }
 }
 

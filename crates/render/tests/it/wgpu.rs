@@ -207,6 +207,44 @@ fn the_budget_is_that_of_the_reference_and_the_next_scene_is_sound() {
     assert!(psnr_db(&views, &CpuRenderer.views(scene, &cameras, WHITE, &default).unwrap()) >= 70.0);
 }
 
+fn assert_like_the_reference(scene: &Scene, cameras: &[Camera], background: [f32; 3]) {
+    let budget = RenderBudget::default();
+    let on_cpu = CpuRenderer.views(scene, cameras, background, &budget).unwrap();
+    let db = psnr_db(&on_cpu, &renderer().views(scene, cameras, background, &budget).unwrap());
+    assert!(db >= 70.0, "{} views of {} px: {db:.1} dB", cameras.len(), on_cpu.size_px);
+}
+
+fn one_splat(mean: [f32; 3], scale: f32) -> Scene {
+    Scene { gaussians: vec![Gaussian::new(mean, [scale; 3], [1.0, 0.0, 0.0, 0.0], 0.9, [0.9, 0.2, 0.4])] }
+}
+
+#[test]
+#[ignore = "needs a Vulkan device; `cargo xtask ci long` runs it"]
+fn tiles_and_views_without_splats_show_the_background() {
+    // The second splat is behind the first camera, and the third is out of every camera's sight.
+    for mean in [[0.0; 3], [0.0, 0.0, 3.0], [0.0, 50.0, 0.0]] {
+        assert_like_the_reference(&one_splat(mean, 0.1), &cameras(97), [0.2, 0.5, 0.8]);
+    }
+}
+
+#[test]
+#[ignore = "needs a Vulkan device; `cargo xtask ci long` runs it"]
+fn any_number_of_cameras_is_drawn() {
+    for count in [64_u8, 65, 130] {
+        let cameras: Vec<_> = (0..count).map(|turn| Camera::orbit(turn.into(), -15.0, 2.5, 16)).collect();
+        assert_like_the_reference(&one_splat([0.5, 0.0, 0.0], 0.2), &cameras, WHITE);
+    }
+}
+
+/// The largest view has 65,536 tiles, one more than a dispatch may have along an axis.
+#[test]
+#[ignore = "needs a Vulkan device; `cargo xtask ci long` runs it"]
+fn the_smallest_and_the_largest_view_are_drawn() {
+    for size_px in [1, RenderBudget::default().size_px_max] {
+        assert_like_the_reference(&one_splat([0.0; 3], 2.0), &cameras(size_px)[..1], WHITE);
+    }
+}
+
 /// Two views of two objects here, every view of all with `SN17_FULL=1`.
 #[test]
 #[ignore = "needs a Vulkan device; `cargo xtask ci long` runs it"]
