@@ -24,6 +24,23 @@ var<workgroup> histogram: array<atomic<u32>, DIGITS>;
 // Column t holds the counts of thread t; one row a digit.
 var<workgroup> counts: array<u32, 2048>;
 
+// How often a thread has met each digit, a byte each. Unlike an array, it stays in registers.
+alias Tally = vec4<u32>;
+const_assert EACH <= 255u;
+
+fn digit_of(key: u32) -> u32 {
+    return (key >> pass_.shift) & (DIGITS - 1u);
+}
+
+fn tally_of(digit: u32) -> Tally {
+    return select(Tally(), Tally(1u << (digit % 4u * 8u)), vec4(0u, 1u, 2u, 3u) == vec4(digit / 4u));
+}
+
+fn count_in(tally: Tally, digit: u32) -> u32 {
+    let half = select(tally.xy, tally.zw, digit >= 8u);
+    return (select(half.x, half.y, (digit & 4u) != 0u) >> (digit % 4u * 8u)) & 0xffu;
+}
+
 // Counts the digits of a block.
 @compute @workgroup_size(THREADS)
 fn count_digits(@builtin(workgroup_id) group: vec3<u32>, @builtin(local_invocation_index) thread: u32) {
@@ -35,7 +52,7 @@ fn count_digits(@builtin(workgroup_id) group: vec3<u32>, @builtin(local_invocati
     for (var step = 0u; step < EACH; step++) {
         let at = group.x * BLOCK + step * THREADS + thread;
         if at < pass_.count {
-            atomicAdd(&histogram[(keys[segment + at] >> pass_.shift) & (DIGITS - 1u)], 1u);
+            atomicAdd(&histogram[digit_of(keys[segment + at])], 1u);
         }
     }
     workgroupBarrier();
@@ -69,12 +86,12 @@ fn scan(@builtin(workgroup_id) group: vec3<u32>, @builtin(local_invocation_index
 fn scatter(@builtin(workgroup_id) group: vec3<u32>, @builtin(local_invocation_index) thread: u32) {
     let segment = group.y * pass_.count;
     let first = group.x * BLOCK + thread * EACH;
-    for (var digit = 0u; digit < DIGITS; digit++) {
-        counts[digit * THREADS + thread] = 0u;
-    }
+    var tally = Tally();
     for (var at = first; at < min(first + EACH, pass_.count); at++) {
-        let digit = (keys[segment + at] >> pass_.shift) & (DIGITS - 1u);
-        counts[digit * THREADS + thread] += 1u;
+        tally += tally_of(digit_of(keys[segment + at]));
+    }
+    for (var digit = 0u; digit < DIGITS; digit++) {
+        counts[digit * THREADS + thread] = count_in(tally, digit);
     }
     workgroupBarrier();
     // Eight threads a digit, each for sixteen columns.
@@ -96,11 +113,12 @@ fn scatter(@builtin(workgroup_id) group: vec3<u32>, @builtin(local_invocation_in
         place += number;
     }
     workgroupBarrier();
+    tally = Tally();
     for (var at = first; at < min(first + EACH, pass_.count); at++) {
         let key = keys[segment + at];
-        let column = ((key >> pass_.shift) & (DIGITS - 1u)) * THREADS + thread;
-        let to = segment + counts[column];
-        counts[column] += 1u;
+        let digit = digit_of(key);
+        let to = segment + counts[digit * THREADS + thread] + count_in(tally, digit);
+        tally += tally_of(digit);
         sorted_keys[to] = key;
         sorted_values[to] = values[segment + at];
     }
