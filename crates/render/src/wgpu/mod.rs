@@ -2,7 +2,8 @@
 //!
 //! A call waits for the device twice. First a [`Survey`] counts the splats over every tile of every view, and stores
 //! nothing else. From it the host checks the budget, and makes a [`Plan`] of the tiles that splats touch. Then the views
-//! are drawn in batches that share their buffers, and only those tiles are read back.
+//! are drawn in batches that share their buffers, and only those tiles are read back. Very heavy scenes and very many or
+//! large views need more waits: see [`QUEUED_PAIRS_MAX`], [`VIEWS_MAX`] and [`BUFFER_BYTES_MAX`].
 //!
 //! No kernel needs subgroups, or adds floats in an order that may vary.
 

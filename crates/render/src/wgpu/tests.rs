@@ -8,7 +8,7 @@ use sn17_splat::{Limits, Splats, decode};
 use super::device::Traffic;
 use super::*;
 use crate::{
-    camera::scoring_views,
+    camera::{FRONT_VIEW, scoring_views},
     framing::Framed,
     render::WHITE,
     scene::{Gaussian, normalise},
@@ -18,6 +18,8 @@ use crate::{
 /// What the host may do for the views and depths of one result.
 const RESULT_BYTES_READ_MAX: u64 = 10_000_000;
 const RESULT_WAITS_MAX: u64 = 4;
+/// With previews, an object that touches more than about 40 % of the tiles exceeds [`RESULT_BYTES_READ_MAX`].
+const BULKY_RESULT_BYTES_READ_MAX: u64 = 23_000_000;
 
 /// A renderer on a device with those of `features` that it supports. Ends the test where there is no device.
 fn renderer(features: wgpu::Features) -> WgpuRenderer {
@@ -67,32 +69,44 @@ fn views(renderer: &mut WgpuRenderer, scene: &Scene, cameras: &[Camera]) -> View
     renderer.views(scene, cameras, WHITE, &RenderBudget::default()).unwrap()
 }
 
-/// Draws what scoring draws for a result with previews: 20 views, and six depth maps.
-fn draw_result(renderer: &mut WgpuRenderer, framed: &Framed) -> Traffic {
-    views(renderer, &framed.scene, &[&scoring_views()[..], &framed.own_views()].concat());
-    Surface::of(&framed.scene, renderer, &RenderBudget::default()).unwrap();
-    take_traffic(renderer)
+fn cameras_without_previews(framed: &Framed) -> Vec<Camera> {
+    [&framed.own_views()[..], &scoring_views()[FRONT_VIEW..=FRONT_VIEW]].concat()
 }
 
-fn assert_result_is_within_limits(splats: &Splats) {
-    let (mut renderer, mut framed) = (usual_renderer(), Framed::new(splats).unwrap());
-    draw_result(&mut renderer, &framed);
-    let created = gpu(&mut renderer).buffers.created;
+fn cameras_with_previews(framed: &Framed) -> Vec<Camera> {
+    [&framed.own_views()[..], &scoring_views()].concat()
+}
 
-    framed.scene.gaussians.pop();
-    let traffic = draw_result(&mut renderer, &framed);
+/// Makes the two calls that scoring makes for a result: its views, and six depth maps.
+fn draw_result(renderer: &mut WgpuRenderer, scene: &Scene, cameras: &[Camera]) -> Traffic {
+    views(renderer, scene, cameras);
+    Surface::of(scene, renderer, &RenderBudget::default()).unwrap();
+    let traffic = take_traffic(renderer);
+    let (splats, kept_mib) = (scene.gaussians.len(), gpu(renderer).buffers.bytes() >> 20);
+    eprintln!("{splats} splats, {} views: {traffic:?}, {kept_mib} MiB kept", cameras.len());
+    traffic
+}
 
-    let buffers = &gpu(&mut renderer).buffers;
-    eprintln!("{} splats: {traffic:?}, {} MiB kept", splats.len(), buffers.bytes() >> 20);
+fn assert_within_limits(traffic: Traffic) {
     assert!(traffic.bytes_read <= RESULT_BYTES_READ_MAX, "{traffic:?}");
     assert!(traffic.waits <= RESULT_WAITS_MAX, "{traffic:?}");
-    assert_eq!(buffers.created, created, "buffers are reused");
+}
+
+fn assert_results_are_within_limits(splats: &Splats) {
+    let (mut renderer, framed) = (usual_renderer(), Framed::new(splats).unwrap());
+    for cameras in [cameras_without_previews(&framed), cameras_with_previews(&framed)] {
+        assert_within_limits(draw_result(&mut renderer, &framed.scene, &cameras));
+    }
+}
+
+fn framed_object(prompt: &str) -> Framed {
+    Framed::new(&object(prompt, Quality::Intact, 1)).unwrap()
 }
 
 #[test]
 #[ignore = "needs a Vulkan device; `cargo xtask ci long` runs it"]
 fn a_result_stays_within_the_hosts_limits() {
-    assert_result_is_within_limits(&object("a red robot", Quality::Intact, 1));
+    assert_results_are_within_limits(&object("a red robot", Quality::Intact, 1));
 }
 
 /// Its 268,000 splats need several batches.
@@ -102,7 +116,32 @@ fn a_large_result_stays_within_the_hosts_limits() {
     let folder = std::env::var_os("SN17_FIXTURES");
     let Some(folder) = folder else { panic!("cannot run here: SN17_FIXTURES is not set") };
     let bytes = std::fs::read(Path::new(&folder).join("robocop with hammer in one hand.spz")).unwrap();
-    assert_result_is_within_limits(&decode(&bytes, &Limits::default()).unwrap());
+    assert_results_are_within_limits(&decode(&bytes, &Limits::default()).unwrap());
+}
+
+/// This is the worst case, because no tile is blank.
+#[test]
+#[ignore = "needs a Vulkan device; `cargo xtask ci long` runs it"]
+fn an_object_that_fills_every_view_stays_within_the_limits_without_previews() {
+    let (mut renderer, scene, framed) = (usual_renderer(), pile(1, 2.0), framed_object("a red robot"));
+    assert_within_limits(draw_result(&mut renderer, &scene, &cameras_without_previews(&framed)));
+
+    let traffic = draw_result(&mut renderer, &scene, &cameras_with_previews(&framed));
+    assert!(traffic.bytes_read <= BULKY_RESULT_BYTES_READ_MAX, "{traffic:?}");
+    assert!(traffic.waits <= RESULT_WAITS_MAX, "{traffic:?}");
+}
+
+#[test]
+#[ignore = "needs a Vulkan device; `cargo xtask ci long` runs it"]
+fn later_results_create_no_buffers() {
+    let (mut renderer, objects) = (usual_renderer(), ["a red robot", "a hamburger"].map(framed_object));
+    let mut created_after_both = || {
+        for framed in &objects {
+            draw_result(&mut renderer, &framed.scene, &cameras_without_previews(framed));
+        }
+        gpu(&mut renderer).buffers.created
+    };
+    assert_eq!(created_after_both(), created_after_both());
 }
 
 /// Draws on a device whose bindings hold at most `splats` projected splats.
