@@ -28,12 +28,23 @@ pub(crate) fn load() -> String {
 
 /// Seconds of CPU time that a process has taken so far, with all its threads (proc(5): `utime` + `stime`).
 pub(crate) fn cpu_secs(pid: u32) -> anyhow::Result<f64> {
+    stat_secs(pid, [14, 15])
+}
+
+/// Seconds of CPU time of the children that this process has waited for (proc(5): `cutime` + `cstime`).
+pub(crate) fn ended_children_cpu_secs() -> anyhow::Result<f64> {
+    stat_secs(std::process::id(), [16, 17])
+}
+
+/// The sum of two fields of a process's `stat`, which are counted from 1.
+fn stat_secs(pid: u32, [user, system]: [usize; 2]) -> anyhow::Result<f64> {
     let file = format!("/proc/{pid}/stat");
     let text = fs::read_to_string(&file).with_context(|| format!("cannot read {file}"))?;
-    // The second field is a name in parentheses and may hold anything; utime and stime are the 14th and 15th.
+    // The second field is a name in parentheses and may hold anything.
     let fields: Vec<&str> = text.rsplit(')').next().unwrap_or_default().split_whitespace().collect();
     let ticks = |position: usize| fields.get(position - 3).and_then(|field| field.parse::<f64>().ok());
-    let (user, system) = ticks(14).zip(ticks(15)).with_context(|| format!("{file} has another shape"))?;
+    let (user, system) =
+        ticks(user).zip(ticks(system)).with_context(|| format!("{file} has another shape"))?;
     Ok((user + system) * TICK_SECS)
 }
 

@@ -17,6 +17,7 @@ mod on_demand;
 mod pull;
 mod render_cpu;
 mod render_gsplat;
+mod render_splat_transform;
 mod render_wgpu;
 pub(crate) mod score;
 mod score_networks;
@@ -26,7 +27,7 @@ mod submit;
 use crate::contest::Benchmark;
 
 /// Every measurement, in the order in which they are made.
-pub(crate) const BENCHMARKS: [Benchmark; 34] = [
+pub(crate) const BENCHMARKS: [Benchmark; 35] = [
     // First, since they measure the memory of this process.
     mesh_import::GLB,
     mesh_import::PLY,
@@ -39,6 +40,7 @@ pub(crate) const BENCHMARKS: [Benchmark; 34] = [
     render_cpu::AGAINST_LIMIT,
     render_wgpu::BENCHMARK,
     render_gsplat::BENCHMARK,
+    render_splat_transform::BENCHMARK,
     score::BENCHMARK,
     score_networks::BENCHMARK,
     mesh_to_score::IMAGE,

@@ -146,7 +146,7 @@ fn floats(scene: &Scene) -> Vec<u8> {
 
 /// How alike two pictures are.
 #[expect(clippy::cast_precision_loss, reason = "counts of pixels are far below 2^52")]
-fn psnr_db(a: &[u8], b: &[u8]) -> f64 {
+pub(super) fn psnr_db(a: &[u8], b: &[u8]) -> f64 {
     let squares: u64 = a.iter().zip(b).map(|(a, b)| u64::from(a.abs_diff(*b)).pow(2)).sum();
     10.0 * (255.0 * 255.0 * a.len() as f64 / squares as f64).log10()
 }
