@@ -10,6 +10,8 @@ pub const JUDGE_SIZE_PX: u32 = SCORING_SIZE_PX;
 /// Index, among [`scoring_views`], of the view shown to people (azimuth 24°).
 pub const FRONT_VIEW: usize = 1;
 
+/// The angle between neighbouring scored views.
+pub(crate) const STEP_DEG: f32 = 360.0 / 15.0;
 const ELEVATION_DEG: f32 = -15.0;
 const RADIUS: f32 = 2.5;
 const FOV_VERTICAL_DEG: f64 = 49.1;
@@ -64,7 +66,6 @@ impl Camera {
 ///
 /// The first and the last view are therefore identical, as in the original.
 pub fn scoring_views() -> [Camera; 16] {
-    const STEP_DEG: f32 = 360.0 / 15.0;
     let mut azimuth_deg = -STEP_DEG;
     [(); 16].map(|()| {
         azimuth_deg += STEP_DEG;

@@ -48,6 +48,25 @@ impl Frame {
         Ok(bytes)
     }
 
+    /// Scales the picture to half its size by averaging blocks of 2 × 2 pixels, and returns opaque RGBA.
+    #[doc(hidden)]
+    pub fn half_size_rgba(&self) -> Vec<u8> {
+        let mut rgba = Vec::with_capacity(self.pixels.len() / 3);
+        let row_bytes = 3 * self.width.max(1) as usize;
+        for rows in self.pixels.chunks_exact(2 * row_bytes) {
+            let (upper, lower) = rows.split_at(row_bytes);
+            for (upper, lower) in upper.as_chunks::<6>().0.iter().zip(lower.as_chunks::<6>().0) {
+                for channel in 0..3 {
+                    let block = [upper[channel], upper[channel + 3], lower[channel], lower[channel + 3]];
+                    let sum: u16 = block.map(u16::from).iter().sum();
+                    rgba.push(u8::try_from((sum + 2) / 4).unwrap_or(u8::MAX));
+                }
+                rgba.push(u8::MAX);
+            }
+        }
+        rgba
+    }
+
     /// Copies `part` to (`left`, `top`); what does not fit is cut off.
     pub(crate) fn paste(&mut self, part: &Self, left: u32, top: u32) {
         let width = part.width.min(self.width.saturating_sub(left)) as usize * 3;

@@ -4,7 +4,7 @@ use std::f64::consts::PI;
 
 use sn17_splat::Splats;
 
-use crate::camera::{Camera, SCORING_SIZE_PX, around};
+use crate::camera::{Camera, SCORING_SIZE_PX, STEP_DEG, around};
 use crate::scene::{BBOX_DEFAULT, NormaliseError, Scene, check_splats, placed, sigmoid};
 
 /// Number of [`Framed::own_views`].
@@ -59,6 +59,12 @@ impl Framed {
     /// the broad sides.
     pub fn own_views(&self) -> [Camera; OWN_VIEWS] {
         [0.0, 90.0, 180.0, 270.0].map(|turn| around(self.azimuth_deg + OBLIQUE_DEG + turn, SCORING_SIZE_PX))
+    }
+
+    /// The camera beside the first own view, as far from it as neighbouring scored views are from each other.
+    #[doc(hidden)]
+    pub fn neighbouring_view(&self) -> Camera {
+        around(self.azimuth_deg + OBLIQUE_DEG + STEP_DEG, SCORING_SIZE_PX)
     }
 }
 

@@ -42,6 +42,7 @@ mod scene;
 mod shape;
 mod sheet;
 mod sides;
+mod statistics;
 mod surface;
 mod surface_tile;
 mod thickness;
@@ -63,6 +64,8 @@ pub use scene::{BBOX_DEFAULT, Gaussian, NormaliseError, Scene, normalise};
 pub use shape::Shape;
 pub use sheet::{DUEL_VIEWS, contact_sheet, duel_grid, duel_grid_views};
 pub use sides::depth_of_sides;
+#[doc(hidden)]
+pub use statistics::surface_statistics;
 pub use surface::Surface;
 #[doc(hidden)]
 pub use thickness::Thickness;

@@ -15,8 +15,8 @@ use crate::{
 
 /// Draws a scene from several cameras at once.
 ///
-/// All implementations use the same formulas and constants. Two of them may differ in the last bits of f32 sums; each
-/// gives the same bits on every run.
+/// All implementations use the same formulas and constants. Two of them may differ in the last bits of f32 sums, and a GPU
+/// rounds the coverage to 8 bits; each gives the same bits on every run.
 ///
 /// All cameras of a call must have the same `size_px`. If they differ, or there are none, the call may panic.
 pub trait Renderer: fmt::Debug + Send {

@@ -17,10 +17,13 @@ const SIZE_PX: u16 = 256;
 
 /// Distance of the cameras in scene units. It is so large that opposite sides show the same outline at the same size,
 /// but still within the far plane.
-const RADIUS: f32 = 50.0;
+pub(crate) const RADIUS: f32 = 50.0;
 
 /// Width of a picture in scene units, at the distance of the origin, as in the scored views.
 const WIDTH: f32 = 2.3;
+
+/// Width of a pixel in scene units.
+pub(crate) const PIXEL: f32 = WIDTH / SIZE_PX as f32;
 
 /// The surface of an object, as seen from six sides.
 ///

@@ -66,6 +66,12 @@ pub fn turned(splats: &Splats, degrees: f32) -> Splats {
     turned
 }
 
+/// Turns an object about a random axis, and scales it to [`SIZE`]. The number of splats stays.
+pub fn tilted(splats: &Splats, seed: u64) -> Splats {
+    let turn = Quat::from_scaled_axis(Random::new(seed, "tilted").offset(2.0));
+    Cloud::of(splats).turned(turn).fitted(SIZE).splats()
+}
+
 fn quaternion([w, x, y, z]: [f32; 4]) -> Quat {
     Quat::from_vec4(glam::Vec4::new(x, y, z, w).normalize_or(glam::Vec4::W))
 }
