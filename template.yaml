@@ -149,10 +149,10 @@ Parameters:
   Models:
     Type: String
     Default: open
-    AllowedValues: [open, open-1, open-2, open-3, open-4, open-5]
+    AllowedValues: [open, open-1, open-2, open-3, open-4, open-5, open-6]
     Description: >-
       The version of the open models that scores. With open, a network that has scored by one keeps it, and any other gets
-      open-5. open-1 accepts cards, boxes with pictures, painted words and other tricks.
+      open-6. open-1 accepts cards, boxes with pictures, painted words and other tricks.
   ScorerConcurrency:
     Type: Number
     Default: 2
@@ -2532,7 +2532,7 @@ Outputs:
     Value: !Ref Bucket
   ModelsUri:
     Description: Where the scoring function expects the files that `sn17 models get VERSION --to DIR` writes; VERSION is its last part.
-    Value: !If [NamesModels, !Sub "s3://${Bucket}/models/${Models}/", !Sub "s3://${Bucket}/models/open-5/"]
+    Value: !If [NamesModels, !Sub "s3://${Bucket}/models/${Models}/", !Sub "s3://${Bucket}/models/open-6/"]
   Scoring:
     Description: What scores - Lambda, CPU, GPU or none.
     Value: !If [HasScorer, Lambda, !If [IsGpu, GPU, !If [HasWorker, CPU, none]]]

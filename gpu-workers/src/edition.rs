@@ -43,7 +43,7 @@ pub async fn choose(app: &App, named: Option<Edition>) -> anyhow::Result<Edition
     };
     if edition == Edition::One {
         tracing::warn!(
-            "{FIRST_ACCEPTS}; the stack's parameter Models=open-5, or SN17_OPEN_VERSION=open-5, changes to that"
+            "{FIRST_ACCEPTS}; the stack's parameter Models=open-6, or SN17_OPEN_VERSION=open-6, changes to that"
         );
     }
     Ok(edition)

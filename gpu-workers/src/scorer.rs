@@ -51,8 +51,8 @@ enum Command {
     },
     /// Check the GPU, and time each stage of scoring on this machine. The command needs no AWS settings.
     Devices {
-        /// The scoring models to time. Accepts a folder, `open-1` to `open-5` (versions of the openly licensed models),
-        /// `original` (404-GEN's models) or `synthetic` (test stubs). `open` selects `open-5` [default: open].
+        /// The scoring models to time. Accepts a folder, `open-1` to `open-6` (versions of the openly licensed models),
+        /// `original` (404-GEN's models) or `synthetic` (test stubs). `open` selects `open-6` [default: open].
         #[arg(long, env = "SN17_MODELS", value_name = "SET|DIR")]
         models: Option<Choice>,
         /// Fail unless a GPU both renders and runs the models, as a worker with this option does.
@@ -126,13 +126,13 @@ fn models_folder(named: Option<&Choice>) -> anyhow::Result<PathBuf> {
 pub struct ScorerArgs {
     #[command(flatten)]
     pool: PoolArgs,
-    /// The scoring models to use. Accepts a folder, `open-1` to `open-5` (versions of the openly licensed models),
+    /// The scoring models to use. Accepts a folder, `open-1` to `open-6` (versions of the openly licensed models),
     /// `original` (404-GEN's models) or `synthetic` (test stubs). `open` selects the version set by --open-version. The
     /// scorer downloads the openly licensed models if its container image lacks them [default: open].
     #[arg(long, env = "SN17_MODELS", value_name = "SET|DIR")]
     models: Option<Choice>,
     /// The version of the scoring models to use with `--models open`, such as `open-3`. By default (`open`), an
-    /// existing network keeps its version, and a new network uses `open-5`.
+    /// existing network keeps its version, and a new network uses `open-6`.
     #[arg(long, env = "SN17_OPEN_VERSION", value_name = "SET", value_parser = version_parser(), default_value = "open")]
     open_version: Version,
     /// Exit at startup unless a GPU both renders and runs the models. Overrides --renderer with `gpu`, and --provider

@@ -22,7 +22,7 @@ Parameters:
   Models:
     Type: String
     Default: open
-    AllowedValues: [open, open-1, open-2, open-3, open-4, open-5]
+    AllowedValues: [open, open-1, open-2, open-3, open-4, open-5, open-6]
     Description: The version of the open models that scores; with open the one that the network has paid by, or else the newest.
   WorkerMax:
     Type: Number

@@ -37,7 +37,7 @@ async fn the_scorer_scores_and_judges_with_software_vulkan_and_the_float_graphs(
     println!("{report}");
     let report: Value = serde_json::from_str(&report).unwrap();
     assert!(report["graphics"]["renderer"].as_str().unwrap().contains(SOFTWARE_DRIVER), "{report}");
-    assert_eq!([&report["timing"]["model_version"], &report["timing"]["graphs"]], ["open-5", "float"]);
+    assert_eq!([&report["timing"]["model_version"], &report["timing"]["graphs"]], ["open-6", "float"]);
 
     let host = Host::deployed(DeployedHost::Lambda).await;
     let variables = host.deployment().unwrap().outputs.worker.scorer();

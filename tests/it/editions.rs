@@ -23,7 +23,7 @@ const PUBLISHED: [(&str, u64); 3] = [
 fn cache() -> TempDir {
     let cache = tempfile::tempdir().unwrap();
     let own = cache.path().join("sn17");
-    for edition in ["open-1", "open-2", "open-3", "open-4", "open-5"] {
+    for edition in ["open-1", "open-2", "open-3", "open-4", "open-5", "open-6"] {
         let folder = own.join("models").join(edition);
         stdout(&["models", "synthetic", text(&folder)]);
         let file = folder.join("models.json");
@@ -53,7 +53,7 @@ async fn scores_by(cache: &TempDir, data: &Path, arguments: &[&str], expected: &
     let rules = crate::server::client().get(format!("{}/v1/rules", started.url)).send().await.unwrap();
     assert_eq!(rules.headers()["x-sn17-models-version"], expected, "{arguments:?}");
     let log = started.log();
-    let is_warned = log.contains("accepts cards") && log.contains("`--models open-5`");
+    let is_warned = log.contains("accepts cards") && log.contains("`--models open-6`");
     assert_eq!(is_warned, expected == "open-1", "{arguments:?}: {log}");
 }
 
@@ -62,7 +62,7 @@ async fn a_network_keeps_its_edition_through_a_backup_and_changes_it_by_one_opti
     binary::need_onnx_runtime();
     let (cache, server) = (cache(), real().await);
     let data = server.data();
-    scores_by(&cache, &cache.path().join("new"), &[], "open-5").await;
+    scores_by(&cache, &cache.path().join("new"), &[], "open-6").await;
     let restored = async |name: &str, arguments: &[&str], expected: &str| {
         let (backup, restored) = (cache.path().join(format!("{name}-backup")), cache.path().join(name));
         stdout(&["backup", text(&backup), "--data", text(&data)]);
@@ -83,6 +83,8 @@ async fn a_network_keeps_its_edition_through_a_backup_and_changes_it_by_one_opti
     scores_by(&cache, &data, &["--models", "open-4"], "open-4").await;
     scores_by(&cache, &data, &[], "open-4").await;
     scores_by(&cache, &data, &["--models", "open-5"], "open-5").await;
+    scores_by(&cache, &data, &[], "open-5").await;
+    scores_by(&cache, &data, &["--models", "open-6"], "open-6").await;
 }
 
 #[tokio::test]
@@ -91,7 +93,7 @@ async fn an_on_demand_network_keeps_its_edition_from_its_first_task_on() {
     let cache = cache();
     let data = cache.path().join("on-demand");
     scores_by(&cache, &data, &["--policy", "on-demand", "--models", "open-4"], "open-4").await;
-    scores_by(&cache, &data, &[], "open-5").await;
+    scores_by(&cache, &data, &[], "open-6").await;
 
     scores_by(&cache, &data, &["--models", "open-4"], "open-4").await;
     let started = Started::over(&data, &["--no-worker"]).unwrap();

@@ -45,8 +45,8 @@ pub struct ScoreArgs {
     /// The image that the object was generated from (PNG, JPEG, WebP).
     #[arg(long, value_name = "FILE")]
     image: Option<PathBuf>,
-    /// The scoring models to use. Accepts a folder, `open-1` to `open-5` (versions of the openly licensed models),
-    /// `original` (404-GEN's models) or `synthetic` (test stubs). `open` selects `open-5` [default: open].
+    /// The scoring models to use. Accepts a folder, `open-1` to `open-6` (versions of the openly licensed models),
+    /// `original` (404-GEN's models) or `synthetic` (test stubs). `open` selects `open-6` [default: open].
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     /// Score as an on-demand network does: skip the anti-cheating checks, and also print the figures that rank the
@@ -128,7 +128,7 @@ pub fn run(args: &ScoreArgs) -> anyhow::Result<()> {
         println!("{result}");
         return Ok(());
     }
-    if Edition::of(scorer.manifest()).is_some_and(|edition| edition != Edition::Five) {
+    if Edition::of(scorer.manifest()).is_some_and(|edition| !edition.has_lpips()) {
         // Not on standard output, where scripts expect a metric's line to end with its number.
         eprintln!("with {}, lpips is computed by SSIM of small images", scorer.version());
     }
@@ -157,6 +157,9 @@ fn print_ranking(ranking: &Ranking, rules: &MetricRules) {
         "merit      {:.4}  ranks results for this prompt (agreement {agreement:.2}, strict quality {quality:.2})",
         ranking.merit(rules)
     );
+    if let Some(damage) = ranking.damage.filter(|damage| *damage > 0.0) {
+        println!("damage     {damage:.4}  it looks noisy, blurred, torn or faint, which lowers its quality");
+    }
     for doubt in doubts {
         println!("warning    {}", doubt.message());
     }
@@ -168,6 +171,7 @@ fn ranking_as_json(ranking: &Ranking, rules: &MetricRules) -> serde_json::Value 
         "merit": ranking.merit(rules),
         "agreement": ranking.agreement,
         "quality": ranking.quality,
+        "damage": ranking.damage,
         "warnings": ranking.doubts.iter().map(as_json).collect::<Vec<_>>(),
     })
 }

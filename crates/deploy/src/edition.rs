@@ -17,7 +17,7 @@ const RECORDS: &str = "Z#scored-by";
 /// The blob in which releases up to 0.4 noted it.
 const NOTE: &str = "models/scored-by";
 const FIRST: &str = "open-1";
-const NEWEST: &str = "open-5";
+const NEWEST: &str = "open-6";
 /// The versions in which `SigLIP` has only integer graphs. CUDA has no kernel for their products.
 const WITHOUT_FLOAT_GRAPHS: [&str; 3] = ["open-2", "open-3", "open-4"];
 
@@ -106,7 +106,9 @@ mod tests {
     #[test]
     fn a_new_stack_gets_the_newest_version_and_any_other_keeps_its_own() {
         for (present, named, noted, expected) in [
-            ("", "", None, "open-5"),
+            ("", "", None, "open-6"),
+            ("Models=open-5", "", None, "open-5"),
+            ("Models=open", "", Some("open-5"), "open-5"),
             ("Models=open-4", "", None, "open-4"),
             ("Models=open", "", Some("open-4"), "open-4"),
             ("Models=open", "", Some("open-2"), "open-2"),
@@ -143,12 +145,11 @@ mod tests {
     #[test]
     fn the_template_has_these_names() {
         let template = include_str!("../../../template.yaml");
-        assert!(
-            template
-                .contains(&format!("AllowedValues: [{UNNAMED}, {FIRST}, open-2, open-3, open-4, {NEWEST}]"))
-        );
+        assert!(template.contains(&format!(
+            "AllowedValues: [{UNNAMED}, {FIRST}, open-2, open-3, open-4, open-5, {NEWEST}]"
+        )));
         assert!(template.contains(&format!("\"{RECORDS}\"")));
-        assert_eq!(of_uri("s3://bucket/models/open-5/"), NEWEST);
-        assert_eq!(with_version("s3://bucket/models/open-5/", "open-4"), "s3://bucket/models/open-4/");
+        assert_eq!(of_uri("s3://bucket/models/open-6/"), NEWEST);
+        assert_eq!(with_version("s3://bucket/models/open-6/", "open-4"), "s3://bucket/models/open-4/");
     }
 }

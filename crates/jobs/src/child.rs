@@ -26,6 +26,7 @@ use sn17_score::{Provider, ScoreError, Scorer};
 use sn17_splat::{Container, Format};
 
 use crate::devices::{DeviceArgs, RendererChoice, graph_kind};
+use crate::drawing::Needs;
 use crate::error::{JobError, in_one_line};
 use crate::graphics::{NoGpu, adapters};
 use crate::measure::{Drawn, Measured, Unpacked};
@@ -95,7 +96,7 @@ pub fn run(args: &ChildArgs) -> Result<(), JobError> {
     answers.write(|output| write_line(output, &ready))?;
 
     let utilisation = Utilisation::default();
-    let has_trick_rules = scorer.manifest().tricks.is_some();
+    let needs = Needs::of(scorer.manifest());
     thread::scope(|scope| {
         // Capacity 0: a stage hands a job over only when the next stage is ready for it, so that jobs do not pile up in
         // memory.
@@ -110,7 +111,7 @@ pub fn run(args: &ChildArgs) -> Result<(), JobError> {
                     to_unpack,
                     draw,
                     args.devices.render_budget(args.splats_max),
-                    has_trick_rules,
+                    needs,
                     &utilisation,
                     &answers,
                 )
@@ -198,14 +199,14 @@ fn unpack_all(
     jobs: Receiver<Job>,
     next: SyncSender<Step<Unpacked>>,
     budget: RenderBudget,
-    has_trick_rules: bool,
+    needs: Needs,
     utilisation: &Utilisation,
     answers: &Answers,
 ) -> Result<(), JobError> {
     let _guard = EndsTheProcess;
     for Job { id, splat, prompt, rules, wanted } in jobs {
         let unpacked = utilisation.during(Stage::Unpack, || {
-            check_container(&splat).and_then(|()| Unpacked::new(&splat, budget, wanted, has_trick_rules))
+            check_container(&splat).and_then(|()| Unpacked::new(&splat, budget, wanted, needs))
         });
         match unpacked {
             Ok(made) => {

@@ -6,6 +6,7 @@ use sn17_core::settle::Finding;
 use sn17_render::{RenderBudget, Renderer};
 use sn17_score::Scorer;
 
+use crate::drawing::Needs;
 use crate::error::JobError;
 use crate::measure::{Drawn, Unpacked};
 use crate::wanted::Wanted;
@@ -38,7 +39,7 @@ pub fn measure_by_each(
     renderer: &mut dyn Renderer,
     scorers: &mut [Scorer],
 ) -> Result<Vec<Vec<Scored>>, JobError> {
-    let wanted = Wanted { trick_rules: true, ..Wanted::default() };
+    let wanted = Wanted { trick_rules: true, for_judge: true, ..Wanted::default() };
     measure_all(splat, prompts, rules, budget, wanted, renderer, scorers)
 }
 
@@ -69,7 +70,7 @@ fn measure_all(
 ) -> Result<Vec<Vec<Scored>>, JobError> {
     let mut by_each = Vec::new();
     for alike in scorers.chunk_by_mut(|one, other| one.manifest().files() == other.manifest().files()) {
-        let mut drawn = match Unpacked::new(splat, budget, wanted, alike[0].manifest().tricks.is_some()) {
+        let mut drawn = match Unpacked::new(splat, budget, wanted, Needs::of(alike[0].manifest())) {
             Ok(unpacked) => unpacked.draw(renderer)?,
             Err(reason) => Err(reason),
         };

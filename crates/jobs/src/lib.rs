@@ -15,6 +15,7 @@ mod cuda;
 mod device_check;
 mod device_report;
 mod devices;
+mod drawing;
 mod environment;
 mod error;
 mod evaluation;

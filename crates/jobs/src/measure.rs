@@ -1,6 +1,5 @@
 //! Measures a submission in steps: unpack, render, run the models, make pictures.
 
-use std::sync::Arc;
 use std::sync::mpsc::{Receiver, sync_channel};
 
 use bytes::Bytes;
@@ -13,14 +12,15 @@ use sn17_core::settle::{Finding, Remarks};
 use sn17_core::state::ModelSet;
 use sn17_picture::Picture;
 use sn17_render::{
-    BBOX_DEFAULT, FRONT_VIEW, Frame, Framed, RenderBudget, RenderError, Renderer, SCORING_SIZE_PX, Scene,
-    Surface, View, Views, WHITE, scoring_views,
+    BBOX_DEFAULT, Frame, Framed, RenderBudget, RenderError, Renderer, SCORING_SIZE_PX, Scene, Surface, View,
+    WHITE, scoring_views,
 };
 use sn17_score::language::Reading;
-use sn17_score::tricks::{Answers, Examined, Sight};
+use sn17_score::tricks::{Answers, Examined};
 use sn17_score::{PromptRef, ScoreError, Scorer};
 use sn17_splat::Limits;
 
+use crate::drawing::{Drawing, Needs, Seen};
 use crate::error::JobError;
 use crate::exhibit::{Exhibit, Material, Traits};
 use crate::ranking::{measurement, ranking};
@@ -52,8 +52,7 @@ pub fn measure_by_stage(
     scorer: &mut Scorer,
     stage_done: &mut dyn FnMut(),
 ) -> Result<Scored, JobError> {
-    let has_trick_rules = scorer.manifest().tricks.is_some();
-    let unpacked = match Unpacked::new(&job.splat, budget, Wanted::by(job), has_trick_rules) {
+    let unpacked = match Unpacked::new(&job.splat, budget, Wanted::by(job), Needs::of(scorer.manifest())) {
         Ok(unpacked) => unpacked,
         Err(reason) => return Ok(Finding::Invalid { reason }.into()),
     };
@@ -76,6 +75,7 @@ pub(crate) struct Unpacked {
     object: Object,
     budget: RenderBudget,
     wanted: Wanted,
+    needs: Needs,
     /// `None` if no likeness is wanted.
     traits: Option<Traits>,
 }
@@ -91,11 +91,11 @@ enum Object {
 /// Views for the models.
 #[derive(Debug)]
 pub(crate) enum Drawn {
-    /// The 16 of a submission. Its exhibit is being made in the background, on idle cores.
+    /// Those of a submission. Its exhibit is being made in the background, on idle cores.
     Submission {
-        views: Arc<Views>,
-        /// Only for a set with rules against tricks; the profile only where they hold.
-        sight: Option<Box<(Sight, Option<Profile>, Answers)>>,
+        drawing: Drawing,
+        /// Only for a set with rules against tricks.
+        seen: Option<Box<(Seen, Answers)>>,
         for_judge: bool,
         exhibit: Option<Receiver<Result<Exhibit, JobError>>>,
     },
@@ -111,7 +111,7 @@ pub(crate) struct Measured {
     for_judge: Option<Measurement>,
     /// The rule against tricks that the object breaks: at most 200 bytes of ASCII, which never quote the prompt.
     refusal: Option<String>,
-    /// [`sn17_render::profile`] of the surface and the 16 views, for every kind of task. Only with rules against tricks:
+    /// [`sn17_render::profile`] of the surface and the views, for every kind of task. Only with rules against tricks:
     /// without a profile no repeat is looked for.
     profile: Option<Profile>,
     meaning: Option<Meaning>,
@@ -131,12 +131,12 @@ impl Unpacked {
         splat: &[u8],
         budget: RenderBudget,
         wanted: Wanted,
-        has_trick_rules: bool,
+        needs: Needs,
     ) -> Result<Self, String> {
         let limits = Limits::default().with_splats_max(u32::try_from(budget.splats_max).unwrap_or(u32::MAX));
         let splats = sn17_splat::decode(splat, &limits).map_err(|error| error.to_string())?;
         check_validity(&splats, wanted.trick_rules).map_err(|error| error.to_string())?;
-        let object = if has_trick_rules {
+        let object = if needs.own_views {
             Framed::new(&splats).map(Object::Framed)
         } else {
             sn17_render::normalise(&splats, BBOX_DEFAULT).map(Object::Normalised)
@@ -145,7 +145,7 @@ impl Unpacked {
         let traits = wanted
             .sketch_salt
             .map(|salt| Traits { geometry: sn17_render::geometry_fingerprint(&splats), salt });
-        Ok(Self { object, budget, wanted, traits })
+        Ok(Self { object, budget, wanted, needs, traits })
     }
 
     /// Renders the views and starts making the exhibit. The inner error says that the splat is too costly to render, in
@@ -165,35 +165,32 @@ impl Unpacked {
     }
 
     fn drawn(self, renderer: &mut dyn Renderer) -> Result<(Drawn, Option<Material>), RenderError> {
-        let (Object::Normalised(scene) | Object::Framed(Framed { scene, .. })) = &self.object;
-        let views = Arc::new(renderer.views(scene, &scoring_views(), WHITE, &self.budget)?);
-        let surface = self.surface(renderer)?;
-        let sight = match &self.object {
-            Object::Framed(framed) => {
-                let own_views = renderer.views(scene, &framed.own_views(), WHITE, &self.budget)?;
-                let for_rules = surface.as_ref().filter(|_| self.wanted.trick_rules);
-                let sight = match for_rules {
-                    Some(surface) => Sight::new(own_views, surface),
-                    None => Sight::without_rules(own_views),
-                };
-                let profile = for_rules.map(|surface| sn17_render::profile(surface, &views));
-                Some(Box::new((sight, profile, Answers::default())))
+        let Self { budget, wanted, needs, .. } = &self;
+        let (drawing, own) = match &self.object {
+            Object::Normalised(scene) => {
+                (Drawing::of_ring(renderer.views(scene, &scoring_views(), WHITE, budget)?), None)
             }
-            Object::Normalised(_) => None,
+            Object::Framed(framed) => {
+                let (drawing, own) = Drawing::of_framed(framed, *needs, wanted.pictures, renderer, budget)?;
+                (drawing, Some(own))
+            }
         };
-        let material = self.wanted.pictures.then(|| Material {
-            views: Arc::clone(&views),
+        let surface = self.surface(renderer)?;
+        let seen = own.map(|own| Seen::new(own, &drawing, surface.as_ref(), *needs, wanted.trick_rules));
+        let seen = seen.map(|seen| Box::new((seen, Answers::default())));
+        let material = drawing.ring.clone().filter(|_| wanted.pictures).map(|views| Material {
+            views,
             for_likeness: surface.zip(self.traits),
-            wants_neutral: self.wanted.trick_rules,
+            wants_neutral: wanted.neutral,
         });
-        Ok((Drawn::Submission { views, sight, for_judge: self.wanted.for_judge, exhibit: None }, material))
+        Ok((Drawn::Submission { drawing, seen, for_judge: wanted.for_judge, exhibit: None }, material))
     }
 
-    /// None unless the rules or the likeness need it: it takes six more views.
+    /// None unless the rules, the statistics or the likeness need it: it takes six more views.
     fn surface(&self, renderer: &mut dyn Renderer) -> Result<Option<Surface>, RenderError> {
         let wants_likeness = self.traits.is_some();
         match &self.object {
-            Object::Framed(framed) if wants_likeness || self.wanted.trick_rules => {
+            Object::Framed(framed) if wants_likeness || self.wanted.trick_rules || self.needs.statistics => {
                 Surface::of_framed(framed, renderer, &self.budget).map(Some)
             }
             Object::Normalised(scene) if wants_likeness => {
@@ -271,8 +268,8 @@ impl Drawn {
             .and_then(|(found, rules)| ranking(found, &metrics, is_read, rules));
         let for_judge = if refusal.is_none() { self.for_judge(decoded, &metrics, scorer)? } else { None };
         let (front, profile, exhibit) = match self {
-            Self::Submission { views, sight, exhibit, .. } => {
-                (Some(views.view(FRONT_VIEW)), sight.as_ref().and_then(|sight| sight.1), exhibit.take())
+            Self::Submission { drawing, seen, exhibit, .. } => {
+                (Some(drawing.front.clone()), seen.as_ref().and_then(|seen| seen.0.profile), exhibit.take())
             }
             Self::Grid(_) => (None, None, None),
         };
@@ -287,10 +284,12 @@ impl Drawn {
 
     fn examine(&mut self, prompt: PromptRef<'_>, scorer: &mut Scorer) -> Result<Examined, ScoreError> {
         match self {
-            Self::Submission { views, sight: Some(sight), .. } => {
-                scorer.examine(&views.pixels, &sight.0, &mut sight.2, prompt)
+            Self::Submission { drawing, seen: Some(seen), .. } => {
+                scorer.examine(drawing.compared(), &seen.0.sight, &mut seen.1, prompt)
             }
-            Self::Submission { views, .. } => scorer.metrics(&views.pixels, prompt).map(Examined::from),
+            Self::Submission { drawing, .. } => {
+                scorer.metrics(drawing.compared(), prompt).map(Examined::from)
+            }
             Self::Grid(views) => scorer.metrics_for_judge(views, prompt),
         }
     }
@@ -302,8 +301,8 @@ impl Drawn {
         metrics: &Metrics,
         scorer: &mut Scorer,
     ) -> Result<Option<Measurement>, ScoreError> {
-        let Self::Submission { sight: Some(sight), for_judge: true, .. } = self else { return Ok(None) };
-        let found = scorer.rank(&sight.0, &mut sight.2, prompt)?;
+        let Self::Submission { seen: Some(seen), for_judge: true, .. } = self else { return Ok(None) };
+        let found = scorer.rank(&seen.0.sight, &mut seen.1, prompt)?;
         Ok(measurement(&found, metrics, scorer.version()))
     }
 }
@@ -350,7 +349,7 @@ fn aggregate(
 #[cfg(test)]
 mod tests {
     use sn17_core::scoring::score;
-    use sn17_render::CpuRenderer;
+    use sn17_render::{CpuRenderer, Views};
     use sn17_splat::SpzDialect;
     use sn17_splat::procedural::{Quality, object};
 
@@ -359,7 +358,7 @@ mod tests {
     fn unpacked() -> Unpacked {
         let splats = object("a red robot", Quality::Intact, 1);
         let spz = sn17_splat::encode_spz(&splats, SpzDialect::Network, 1).unwrap();
-        Unpacked::new(&spz, RenderBudget::default(), Wanted::default(), false).unwrap()
+        Unpacked::new(&spz, RenderBudget::default(), Wanted::default(), Needs::default()).unwrap()
     }
 
     #[test]
@@ -389,7 +388,13 @@ mod tests {
         let splats = object("a red robot", Quality::Intact, 1);
         let spz = sn17_splat::encode_spz(&splats, SpzDialect::Network, 1).unwrap();
         let wanted = Wanted { pictures: true, ..Wanted::default() };
-        let unpacked = Unpacked::new(&spz, RenderBudget::default(), wanted, true).unwrap();
+        let unpacked = Unpacked::new(
+            &spz,
+            RenderBudget::default(),
+            wanted,
+            Needs { own_views: true, ..Needs::default() },
+        )
+        .unwrap();
         assert!(unpacked.surface(&mut CpuRenderer).unwrap().is_none());
 
         let (_, material) = unpacked.drawn(&mut CpuRenderer).unwrap();

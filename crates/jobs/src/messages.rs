@@ -136,7 +136,13 @@ mod tests {
             let profile = Profile::new(&[[0.1; _]; _], &[[0.2; _]; _], 0.3, &[[0.4; _]; _], &[0.5; _]);
             let remarks =
                 Remarks::default().with_refusal(Some("flat".to_owned())).with_profile(Some(profile));
-            let ranking = Some(Ranking { alignment: 1.0, agreement: 1.25, quality: 0.5, doubts: Vec::new() });
+            let ranking = Some(Ranking {
+                alignment: 1.0,
+                agreement: 1.25,
+                quality: 0.5,
+                damage: None,
+                doubts: Vec::new(),
+            });
             let for_judge =
                 ranking.clone().map(|ranking| Measurement { model_version: "open-5".to_owned(), ranking });
             let scored = Scored {

@@ -32,7 +32,8 @@ fn without_doubts(found: &ForRanking, alignment: f64) -> Option<Ranking> {
     let agreement = alignment + found.details;
     #[expect(clippy::cast_precision_loss, reason = "an object has a few views")]
     let quality = f64::from(found.qualities.iter().sum::<f32>()) / found.qualities.len() as f64;
-    let ranking = Ranking { alignment, agreement, quality, doubts: Vec::new() };
+    let ranking =
+        Ranking { alignment, agreement, quality, damage: found.damage.map(f64::from), doubts: Vec::new() };
     (agreement.is_finite() && quality.is_finite()).then_some(ranking)
 }
 
@@ -50,7 +51,7 @@ mod tests {
     const RULES: &Details = &Details { weight: 1.0, doubtful_below: 0.5, settings: String::new() };
 
     fn ranked(alignment: f64, details: f64, is_read: bool) -> Option<Ranking> {
-        let found = ForRanking { details, qualities: vec![0.25, 0.75], wrong_colour: None };
+        let found = ForRanking { details, qualities: vec![0.25, 0.75], damage: None, wrong_colour: None };
         ranking(found, &Metrics { alignment, ..Metrics::default() }, is_read, RULES)
     }
 
@@ -58,7 +59,7 @@ mod tests {
     fn a_match_is_doubtful_below_the_limit_if_the_prompt_was_read() {
         assert_eq!(
             ranked(0.5, 1.0, true),
-            Some(Ranking { alignment: 0.5, agreement: 1.5, quality: 0.5, doubts: Vec::new() })
+            Some(Ranking { alignment: 0.5, agreement: 1.5, quality: 0.5, damage: None, doubts: Vec::new() })
         );
         assert_eq!(ranked(0.499, 1.0, true).unwrap().doubts, [Doubt::WeakMatch]);
         assert_eq!(ranked(0.499, 0.0, false).unwrap().doubts, []);
@@ -66,7 +67,7 @@ mod tests {
 
     #[test]
     fn an_alignment_above_1_gains_nothing_with_the_judge() {
-        let found = ForRanking { details: 0.0, qualities: vec![0.5], wrong_colour: None };
+        let found = ForRanking { details: 0.0, qualities: vec![0.5], damage: None, wrong_colour: None };
         let [high, full] = [1.4, 1.0].map(|alignment| Metrics { alignment, ..Metrics::default() });
         assert_eq!(
             measurement(&found, &high, "open-2").unwrap(),

@@ -115,6 +115,7 @@ fn test_job(splats: &Splats) -> Result<ScoringJob, JobError> {
         rules: MetricRules::default(),
         wants_pictures: true,
         wants_likeness: false,
+        wants_neutral: false,
         looks_for_tricks: false,
     })
 }
@@ -167,8 +168,15 @@ fn time_models(views: &Views, scorer: &mut Scorer) -> Result<(Vec<Stage>, Vec<f3
     }
 
     let stopwatch = Stopwatch::start();
-    let pairs = ssim::of_scoring_views(&views.pixels, scorer.manifest().ssim_step).len();
-    stages.push(stopwatch.stage("ssim", format!("SSIM, {pairs} pairs of views")));
+    let label = if scorer.manifest().own_views_only {
+        format!("SSIM, {} pair of views", ssim::of_pair(&views.pixels).len())
+    } else {
+        format!(
+            "SSIM, {} pairs of views",
+            ssim::of_scoring_views(&views.pixels, scorer.manifest().ssim_step).len()
+        )
+    };
+    stages.push(stopwatch.stage("ssim", label));
     Ok((stages, first_view))
 }
 

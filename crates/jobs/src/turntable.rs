@@ -1,6 +1,6 @@
 //! Encodes the scored views as an animated WebP in which the object rotates.
 
-use sn17_render::{Frame, Views};
+use sn17_render::Views;
 use webp_animation::{Encoder, EncoderOptions, EncodingConfig, EncodingType, LossyEncodingConfig};
 
 use crate::error::JobError;
@@ -28,32 +28,12 @@ pub(crate) fn turntable(views: &Views) -> Result<Vec<u8>, JobError> {
         let mut encoder = Encoder::new_with_options((half, half), options)?;
         let mut at_ms = 0;
         for number in 0..views.len().saturating_sub(1).max(1) {
-            encoder.add_frame(&half_size(&views.frame(number)), at_ms)?;
+            encoder.add_frame(&views.frame(number).half_size_rgba(), at_ms)?;
             at_ms += VIEW_MS;
         }
         Ok(encoder.finalize(at_ms)?.to_vec())
     };
     encode().map_err(|error| JobError::Turntable(format!("{error:?}")))
-}
-
-/// Scales a frame to half its size by averaging blocks of 2 × 2 pixels; returns opaque RGBA.
-fn half_size(frame: &Frame) -> Vec<u8> {
-    let (width, half) = (frame.width as usize, frame.width as usize / 2);
-    let at = |x: usize, y: usize, channel: usize| u16::from(frame.pixels[(y * width + x) * 3 + channel]);
-    let mut rgba = Vec::with_capacity(half * half * 4);
-    for y in (0..half).map(|y| 2 * y) {
-        for x in (0..half).map(|x| 2 * x) {
-            for channel in 0..3 {
-                let sum = at(x, y, channel)
-                    + at(x + 1, y, channel)
-                    + at(x, y + 1, channel)
-                    + at(x + 1, y + 1, channel);
-                rgba.push(u8::try_from((sum + 2) / 4).expect("a mean of bytes is a byte"));
-            }
-            rgba.push(u8::MAX);
-        }
-    }
-    rgba
 }
 
 #[cfg(test)]
@@ -75,7 +55,7 @@ mod tests {
         assert_eq!(frames.len(), 3);
         for (number, frame) in frames.iter().enumerate() {
             assert_eq!(frame.dimensions(), (32, 32));
-            let drawn = half_size(&views.frame(number));
+            let drawn = views.frame(number).half_size_rgba();
             let off = |(a, b): (&u8, &u8)| u64::from(a.abs_diff(*b));
             let mean_off = frame.data().iter().zip(&drawn).map(off).sum::<u64>() / drawn.len() as u64;
             assert!(mean_off < 12, "view {number} is off by {mean_off} on average");

@@ -9,11 +9,14 @@ pub(crate) struct Wanted {
     pub(crate) pictures: bool,
     /// Present if the likeness is wanted with the pictures. Only sketches with the same salt can be compared.
     pub(crate) sketch_salt: Option<u64>,
-    /// The rules against tricks, and what the network needs for its own: a profile, a meaning and the neutral picture.
+    /// The rules against tricks, and what the network needs for its own: a profile and a meaning.
     pub(crate) trick_rules: bool,
     /// The measurement that a competition's built-in judge compares.
     #[serde(default)]
     pub(crate) for_judge: bool,
+    /// The neutral picture among the pictures.
+    #[serde(default)]
+    pub(crate) neutral: bool,
 }
 
 impl Wanted {
@@ -26,6 +29,7 @@ impl Wanted {
             sketch_salt: (job.wants_pictures && job.wants_likeness).then_some(salt),
             trick_rules: job.looks_for_tricks,
             for_judge: job.wants_pictures && job.looks_for_tricks,
+            neutral: job.wants_neutral,
         }
     }
 }

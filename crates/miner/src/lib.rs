@@ -254,8 +254,8 @@ struct RunArgs {
     /// for a paid generator.
     #[arg(long, value_name = "N")]
     attempts: Option<NonZeroUsize>,
-    /// The models for scoring objects locally before submission. Accepts a folder, `open-1` to `open-5` (versions of
-    /// the openly licensed models), or `original` (404-GEN's models). `open` selects `open-5`, unless a validator
+    /// The models for scoring objects locally before submission. Accepts a folder, `open-1` to `open-6` (versions of
+    /// the openly licensed models), or `original` (404-GEN's models). `open` selects `open-6`, unless a validator
     /// reports that it uses an earlier version. Without this option, the miner uses `open` if those models are already
     /// downloaded.
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
@@ -379,9 +379,8 @@ async fn scorer(args: &RunArgs) -> anyhow::Result<Option<Arc<dyn Scorer>>> {
 
 /// The newest open models that need no download.
 fn installed_models() -> Option<Choice> {
-    [Choice::Set(ModelSet::Open), Choice::Open(Edition::Four), Choice::Open(Edition::Two)]
-        .into_iter()
-        .find(Choice::is_here)
+    let earlier = [Edition::Five, Edition::Four, Edition::Two].map(Choice::Open);
+    [Choice::Set(ModelSet::Open)].into_iter().chain(earlier).find(Choice::is_here)
 }
 
 /// The scoring processes for validators that keep an earlier edition, if that is on this machine. Each starts with its first object.

@@ -90,6 +90,7 @@ pub fn job(spz: &[u8], prompt: LoadedPrompt, rules: MetricRules, wants_pictures:
         rules,
         wants_pictures,
         wants_likeness: wants_pictures,
+        wants_neutral: false,
         looks_for_tricks: true,
     }
 }

@@ -257,6 +257,8 @@ fn manifest_of(report: &Report, out: &Path, options: &ExportOptions) -> Result<M
         subjects: None,
         judged_flaws: Vec::new(),
         ssim_step: None,
+        own_views_only: false,
+        damage: None,
         calibration: Calibrations::default(),
         models,
     })

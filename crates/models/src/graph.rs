@@ -49,6 +49,10 @@ impl GraphBuilder {
         self.constant(&[], ElementKind::Uint8, vec![value])
     }
 
+    pub(crate) fn bytes(&mut self, dims: &[i64], values: Vec<u8>) -> Value {
+        self.constant(dims, ElementKind::Uint8, values)
+    }
+
     /// The value of this name, which is made when it is first asked for.
     pub(crate) fn shared(&mut self, name: &'static str, make: impl FnOnce(&mut Self) -> Value) -> Value {
         if let Some((_, value)) = self.shared.iter().find(|(known, _)| *known == name) {

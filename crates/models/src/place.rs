@@ -82,7 +82,9 @@ fn other_content(set: ModelSet, edition: Option<Edition>, folder: &Path) -> Opti
     // The first edition may begin with any of the published files.
     let is_other = match edition {
         Some(Edition::One) => has(CONVERSION_LOCK),
-        Some(Edition::Two | Edition::Three | Edition::Four | Edition::Five) => found == Some(Edition::One),
+        Some(Edition::Two | Edition::Three | Edition::Four | Edition::Five | Edition::Six) => {
+            found == Some(Edition::One)
+        }
         None => false,
     };
     if let Some(found) = found.filter(|_| is_other) {

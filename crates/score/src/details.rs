@@ -15,6 +15,8 @@ pub struct ForRanking {
     pub details: f64,
     /// The views' qualities after the penalties for the [judged flaws](crate::Flaw).
     pub qualities: Vec<f32>,
+    /// If the set detects [damage](crate::damage), and the object's surface was seen.
+    pub damage: Option<f32>,
     pub wrong_colour: Option<WrongColour>,
 }
 

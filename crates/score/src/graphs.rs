@@ -50,7 +50,7 @@ impl Manifest {
 
 fn missing_floats(version: &str, choice: GraphChoice, provider: Provider) -> Option<String> {
     (choice.wants_floats(provider) && INTEGER_ONLY.contains(&version)).then(|| {
-        format!("{version} has no float graphs, so SigLIP stays on the CPU; use open-5 to run it on a GPU")
+        format!("{version} has no float graphs, so SigLIP stays on the CPU; use open-6 to run it on a GPU")
     })
 }
 
@@ -71,7 +71,7 @@ mod tests {
     #[test]
     fn only_a_set_with_nothing_but_integer_graphs_gets_a_warning() {
         let warning = missing_floats("open-4", GraphChoice::Auto, Provider::Cuda).unwrap();
-        assert!(warning.contains("SigLIP stays on the CPU") && warning.contains("open-5"), "{warning}");
+        assert!(warning.contains("SigLIP stays on the CPU") && warning.contains("open-6"), "{warning}");
         assert_eq!(missing_floats("open-4", GraphChoice::Auto, Provider::Cpu), None);
         for version in ["open-1", "open-5", "synthetic-2"] {
             assert_eq!(missing_floats(version, GraphChoice::Auto, Provider::Cuda), None, "{version}");

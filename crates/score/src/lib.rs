@@ -13,6 +13,7 @@
 
 pub mod advice;
 mod cache;
+pub mod damage;
 pub mod details;
 mod error;
 mod flaw;

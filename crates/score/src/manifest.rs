@@ -19,6 +19,7 @@ use serde::{Deserialize, Serialize};
 use sn17_core::scoring::{Calibration, PromptKind};
 use sn17_core::state::ModelSet;
 
+use crate::damage::DamageRules;
 use crate::flaw::Flaw;
 pub use crate::language::Languages;
 use crate::subject::rules::Subjects;
@@ -63,6 +64,13 @@ pub struct Manifest {
     /// SSIM compares only every n-th pair of neighbouring views. If omitted, it compares all sixteen pairs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ssim_step: Option<NonZero<usize>>,
+    /// Whether SSIM and LPIPS compare the first own view with its neighbour, so that a score needs five views in place of nineteen.
+    /// Only used together with `tricks`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub own_views_only: bool,
+    /// How visible damage is detected, and what it costs. Only used together with `subjects`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub damage: Option<DamageRules>,
     /// The models, one per role.
     pub models: Models,
 }

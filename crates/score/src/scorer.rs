@@ -318,7 +318,8 @@ impl Scorer {
         views: &[u8],
         roles: [Role; N],
     ) -> Result<[Vec<f32>; N], ScoreError> {
-        let all = Frames::new(views, views.len() / VIEW_BYTES, [VIEW_SIZE_PX; 2], self.provider)?;
+        // Frames are uploaded to a GPU when they are made, so all views are made only for a model that looks at all.
+        let mut all = None;
         let mut answers = roles.map(|_| None);
         for (index, role) in roles.into_iter().enumerate() {
             if answers[index].is_some() {
@@ -333,7 +334,11 @@ impl Scorer {
             let chosen: Vec<u8>;
             let some;
             let frames = if model.views.is_empty() || views.len() < VIEWS_BYTES {
-                &all
+                if all.is_none() {
+                    all =
+                        Some(Frames::new(views, views.len() / VIEW_BYTES, [VIEW_SIZE_PX; 2], self.provider)?);
+                }
+                all.as_ref().expect("they were made just now")
             } else {
                 chosen = model.views.iter().flat_map(|&view| view_of(views, view)).copied().collect();
                 some = Frames::new(&chosen, model.views.len(), [VIEW_SIZE_PX; 2], self.provider)?;

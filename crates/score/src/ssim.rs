@@ -47,6 +47,11 @@ pub fn of_scoring_views(views: &[u8], step: Option<NonZero<usize>>) -> Vec<f32> 
         .collect()
 }
 
+/// Returns the similarity of two views, as a list.
+pub fn of_pair(views: &[u8]) -> Vec<f32> {
+    first_pairs(&[view_of(views, 0), view_of(views, 1)], [VIEW_SIZE_PX; 2], 1)
+}
+
 /// Returns the similarity of each frame with the next one, and of the last with the first; 1 for equal frames.
 ///
 /// `frames` holds RGB frames of `width` × `height` pixels, one after the other, each row by row.

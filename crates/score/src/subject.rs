@@ -4,7 +4,7 @@
 //! once for each prompt.
 
 pub(crate) mod found;
-mod generality;
+pub(crate) mod generality;
 mod grid;
 pub(crate) mod patches;
 mod phrases;

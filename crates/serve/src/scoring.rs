@@ -72,15 +72,19 @@ pub(crate) async fn check_devices(config: &Config) -> anyhow::Result<()> {
 
 /// What the newest edition would add for a network that keeps an earlier one. `open-1` gets a warning instead.
 fn upgrade_notice(edition: Edition) -> Option<String> {
-    const ADDS: &str = "open-5 ranks results by the whole prompt, warns of wrong colours, and has graphs that run on a GPU; \
-                        `--models open-5` switches to it";
+    const ADDS: &str = "open-6 ranks results by the whole prompt, warns of wrong colours, and has graphs that run on a GPU; \
+                        `--models open-6` switches to it";
     let name = edition.name();
     match edition {
         Edition::Two | Edition::Three => {
             Some(format!("{name} rejects more honest results than later sets. {ADDS}"))
         }
         Edition::Four => Some(format!("this network scores with {name}. {ADDS}")),
-        Edition::One | Edition::Five => None,
+        Edition::Five => Some(format!(
+            "this network scores with {name}, in which noise can win a duel. open-6 detects visible damage, and takes less CPU \
+             time; `--models open-6` switches to it"
+        )),
+        Edition::One | Edition::Six => None,
     }
 }
 
@@ -169,7 +173,7 @@ impl Start {
         let models = choose(named, noted.clone(), has_standings || has_library);
         match (&models, &config.models) {
             (Some(models), None) if !matches!(models, Choice::Open(_)) => tracing::warn!(
-                "this network's miners were rated by the models `{models}`, and it keeps them; `--models open-5` changes that"
+                "this network's miners were rated by the models `{models}`, and it keeps them; `--models open-6` changes that"
             ),
             (Some(models), Some(_))
                 if has_standings && noted.as_ref().is_some_and(|noted| noted != models) =>
@@ -217,7 +221,7 @@ impl Start {
         let (pool, ready) = ScoringPool::start(&process, self.pool).await.context(CANNOT_START)?;
         self.folder.note_models(&models)?;
         if ready.model_version == Edition::One.name() {
-            tracing::warn!("{FIRST_ACCEPTS}; `--models open-5` changes to that");
+            tracing::warn!("{FIRST_ACCEPTS}; `--models open-6` changes to that");
         } else if let Some(notice) = Edition::named(&ready.model_version).and_then(upgrade_notice) {
             tracing::info!("{notice}");
         }

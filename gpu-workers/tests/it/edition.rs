@@ -29,9 +29,9 @@ async fn pay(world: &World) {
 #[tokio::test]
 async fn a_new_network_gets_the_newest_and_keeps_it_when_it_has_paid() {
     let world = World::new();
-    assert_eq!(choose(&world.app, None).await.unwrap(), Edition::Five);
+    assert_eq!(choose(&world.app, None).await.unwrap(), Edition::Six);
     pay(&world).await;
-    assert_eq!(choose(&world.app, None).await.unwrap(), Edition::Five);
+    assert_eq!(choose(&world.app, None).await.unwrap(), Edition::Six);
 }
 
 #[tokio::test]

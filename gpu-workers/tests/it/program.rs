@@ -108,6 +108,7 @@ pub(crate) fn job(splat: Vec<u8>, wants_pictures: bool) -> ScoringJob {
         rules: MetricRules::default(),
         wants_pictures,
         wants_likeness: wants_pictures,
+        wants_neutral: wants_pictures,
         looks_for_tricks: true,
     }
 }

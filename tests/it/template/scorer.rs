@@ -52,7 +52,7 @@ fn the_function_fits_a_new_account_and_finds_its_models() {
     assert!(scorer.get("VpcConfig").is_none() && scorer.get("ReservedConcurrentExecutions").is_none());
     let prefix = scorer["Environment"]["Variables"]["SN17_MODELS_PREFIX"]["Fn::Sub"].as_str().unwrap();
     let uri = |folder: &str| json!({ "Fn::Sub": format!("s3://${{Bucket}}/{folder}/") });
-    let uris = json!({ "Fn::If": ["NamesModels", uri(prefix), uri("models/open-5")] });
+    let uris = json!({ "Fn::If": ["NamesModels", uri(prefix), uri("models/open-6")] });
     assert_eq!(template.section("Outputs")["ModelsUri"]["Value"], uris);
     for source in scorer["Events"].as_object().unwrap().values() {
         assert_eq!(source["Properties"]["BatchSize"], 1);

@@ -95,7 +95,8 @@ pub(crate) fn measure(size: Size) -> anyhow::Result<()> {
 }
 
 fn start(program: &Path, prompts: &Path, load: Load) -> anyhow::Result<Network> {
-    let arguments = vec!["--models".into(), "open-5".into(), "--prompts".into(), prompts.into()];
+    // Each program scores with its own newest set.
+    let arguments = vec!["--models".into(), "open".into(), "--prompts".into(), prompts.into()];
     let stakes = (0..=load.last_miner).map(|number| (network::miner(number), 0.0));
     Network::launch(Launch { program: program.to_owned(), arguments }, stakes, &load.policy())
         .with_context(|| format!("cannot start {}", program.display()))

@@ -350,8 +350,11 @@ async fn ask_about(rounds: Rounds<'_>, prompt: &LoadedPrompt, first: &Exhibit, s
     let rules = &app.policy.judge;
     let is_checked = rules.neutral && judge.kind() != JudgeKind::BuiltIn;
     let neutral = first.neutral.as_ref().zip(second.neutral.as_ref()).filter(|_| is_checked);
+    let shown = neutral.filter(|(first, second)| {
+        !measurements::is_placeholder(first) && !measurements::is_placeholder(second)
+    });
     // A win does not count without its confirmation, so both rounds must fit.
-    rounds.reserve_time(if neutral.is_some() { 2 } else { 1 }).await?;
+    rounds.reserve_time(if shown.is_some() { 2 } else { 1 }).await?;
     if judge.kind() != JudgeKind::BuiltIn {
         app.canaries.check(prompt, &first.grid, app.random(), judge, rules, &app.judging).await?;
     }
@@ -361,10 +364,16 @@ async fn ask_about(rounds: Rounds<'_>, prompt: &LoadedPrompt, first: &Exhibit, s
     if unless_card(decided, left.sides, right.sides, rules.sides_ratio_min) != decided {
         return Ok(Weighing::flat());
     }
-    let Some((first, second)) = neutral.filter(|_| decided != Outcome::Draw) else { return Ok(plain) };
-    rounds.reserve_time(1).await?;
-    let neutral = ask_both_ways(rounds, prompt, [first, second]).await?;
-    let stands = confirmed(decided, neutral.outcome, left.score, right.score, rules.score_lead_min);
+    if neutral.is_none() || decided == Outcome::Draw {
+        return Ok(plain);
+    }
+    // Placeholders confirm nothing, so only a clear lead in the score lets the win stand.
+    let mut on_neutral = Outcome::Draw;
+    if let Some((first, second)) = shown {
+        rounds.reserve_time(1).await?;
+        on_neutral = ask_both_ways(rounds, prompt, [first, second]).await?.outcome;
+    }
+    let stands = confirmed(decided, on_neutral, left.score, right.score, rules.score_lead_min);
     if stands == decided {
         Ok(plain)
     } else {

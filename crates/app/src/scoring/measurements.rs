@@ -17,10 +17,23 @@ const PNG_HEADER_BYTES: usize = 33;
 /// The letters' cases mark the chunk as ancillary and private, so PNG decoders skip the chunk.
 const CHUNK_TYPE: &[u8; 4] = b"raNk";
 
-/// Adds the measurement to the previews. Previews without a neutral picture stay unchanged, and the judge measures their grid instead.
-pub(super) fn embed(previews: &Previews, measurement: &Measurement) -> Previews {
-    let neutral = with_chunk(&previews.neutral, measurement).unwrap_or_else(|| previews.neutral.clone());
+/// A PNG file of one grey pixel, which carries the chunk if the scorer has made no neutral picture.
+const PLACEHOLDER: &[u8] = b"\x89PNG\r\n\x1a\n\
+    \0\0\0\x0dIHDR\0\0\0\x01\0\0\0\x01\x08\0\0\0\0\x3a\x7e\x9b\x55\
+    \0\0\0\x0aIDAT\x78\x9c\x63\x68\0\0\0\x82\0\x81\x77\xcd\x72\xb6\
+    \0\0\0\0IEND\xae\x42\x60\x82";
+
+/// Adds the measurement to a competition's previews, and a placeholder for a neutral picture that was not made.
+pub(super) fn embed(previews: &Previews, measurement: Option<&Measurement>) -> Previews {
+    let picture =
+        if previews.neutral.is_empty() { Bytes::from_static(PLACEHOLDER) } else { previews.neutral.clone() };
+    let neutral = measurement.and_then(|measurement| with_chunk(&picture, measurement)).unwrap_or(picture);
     Previews { neutral, ..previews.clone() }
+}
+
+/// Whether a stored neutral picture shows nothing, because the result was scored before the network had a vision judge.
+pub(super) fn is_placeholder(neutral: &[u8]) -> bool {
+    neutral.starts_with(&PLACEHOLDER[..PNG_HEADER_BYTES])
 }
 
 /// The stored rankings of two results. Returns `None` unless both exist and can be compared.
@@ -71,7 +84,8 @@ mod tests {
     }
 
     fn measurement() -> Measurement {
-        let ranking = Ranking { alignment: 0.9, agreement: 1.1, quality: 0.6, doubts: Vec::new() };
+        let ranking =
+            Ranking { alignment: 0.9, agreement: 1.1, quality: 0.6, damage: None, doubts: Vec::new() };
         Measurement { model_version: "open-5".to_owned(), ranking }
     }
 
@@ -88,6 +102,18 @@ mod tests {
 
         assert_eq!(pixels, PIXELS);
         assert_eq!(read_chunk(&stored), Some(measurement()));
+    }
+
+    #[test]
+    fn without_a_neutral_picture_a_valid_placeholder_carries_the_measurement() {
+        let [front, grid, neutral, turntable] = [const { Bytes::new() }; 4];
+        let stored = embed(&Previews { front, grid, neutral, turntable }, Some(&measurement())).neutral;
+        let mut pixels = [0];
+
+        png::Decoder::new(Cursor::new(&stored)).read_info().unwrap().next_frame(&mut pixels).unwrap();
+
+        assert_eq!((pixels, read_chunk(&stored)), ([128], Some(measurement())));
+        assert!(is_placeholder(&stored) && !is_placeholder(&picture()));
     }
 
     #[test]

@@ -27,6 +27,8 @@ pub struct ScoringJob {
     pub wants_pictures: bool,
     /// Whether its depth, and the fingerprints by which a copy is known, come with the pictures.
     pub wants_likeness: bool,
+    /// Whether the pictures include the neutral one, which only a vision judge looks at.
+    pub wants_neutral: bool,
     /// As [`sn17_core::regime::Regime::looks_for_tricks`] says.
     pub looks_for_tricks: bool,
 }

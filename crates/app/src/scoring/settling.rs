@@ -88,8 +88,8 @@ impl App {
     pub async fn conclude(&self, conclusion: &Conclusion) -> PortResult<Disposition> {
         let Conclusion { task, hotkey, began, received, scored, disposition } = conclusion;
         let Scored { finding, remarks, ranking, for_judge, previews, thumbnail } = scored;
-        let with_measurement = previews.as_ref().zip(for_judge.as_ref());
-        let with_measurement = with_measurement.map(|(previews, found)| measurements::embed(previews, found));
+        let for_judges = previews.as_ref().filter(|_| self.regime.looks_for_tricks());
+        let with_measurement = for_judges.map(|previews| measurements::embed(previews, for_judge.as_ref()));
         // The verdict is committed even if its pictures cannot be stored.
         if let Some(previews) = with_measurement.as_ref().or(previews.as_ref())
             && let Err(error) = keep_previews(self, *task, *hotkey, previews).await
@@ -196,6 +196,7 @@ async fn scoring_job(
                 rules,
                 wants_pictures,
                 wants_likeness: looks_for_tricks,
+                wants_neutral: looks_for_tricks && app.has_vision_judge && app.policy.judge.neutral,
                 looks_for_tricks,
             };
             Ok(Some((job, Received::of(submission))))

@@ -83,7 +83,7 @@ fn check_scores_and_judges(workers: &Nested<'_>, most: &str) {
     assert_eq!(workers.container()["Image"], IMAGE);
     assert_eq!(
         [workers.variable("SN17_JUDGE"), workers.variable("SN17_OPEN_VERSION")],
-        ["built-in", "open-5"]
+        ["built-in", "open-6"]
     );
     let policy = workers.properties("BacklogScaling")["TargetTrackingScalingPolicyConfiguration"].take();
     let alarm = workers.properties("NoWorker");
@@ -136,7 +136,7 @@ fn a_stack_moves_from_lambda_to_gpus_and_back() {
     operator.fails(&format!("{gpu} WorkerInstanceTypes=m5.xlarge"), "cannot contain `m5.xlarge`");
     operator.fails(&format!("{gpu} WorkerInstanceTypes=g6.xlarge"), "us-west-1 does not offer g6.xlarge");
     assert!(Stack::find(&operator.account, "gpu").unwrap().is_none());
-    operator.succeeds("sn17-aws deploy --no-smoke", "/models/open-5/");
+    operator.succeeds("sn17-aws deploy --no-smoke", "/models/open-6/");
 
     operator.succeeds(&format!("{gpu} WorkerMin=0 WorkerMax=3"), "skipped: the emulator runs no containers");
     check_outputs(&operator, "GPU", "built-in");
@@ -160,7 +160,7 @@ fn a_stack_moves_from_lambda_to_gpus_and_back() {
     );
 
     // The emulator, like AWS, cannot delete a group whose instances are still protected.
-    operator.succeeds("sn17-aws deploy Worker=Lambda --no-smoke", "/models/open-5/");
+    operator.succeeds("sn17-aws deploy Worker=Lambda --no-smoke", "/models/open-6/");
     check_outputs(&operator, "Lambda", "built-in");
     assert_eq!(groups(&operator), json!([]));
 }
@@ -183,7 +183,7 @@ fn a_stack_on_fargate_gets_duelists_and_gpus_and_is_deleted() {
         types.join(",")
     );
     operator.fails(&update, "deploy with Worker=Lambda first");
-    operator.succeeds("sn17-aws deploy Worker=Lambda --no-smoke", "/models/open-5/");
+    operator.succeeds("sn17-aws deploy Worker=Lambda --no-smoke", "/models/open-6/");
     operator.succeeds(&update, "most of SigLIP runs on the CPU");
     check_outputs(&operator, "GPU", "model");
     let workers = Nested::of(&operator, "WorkerStack");

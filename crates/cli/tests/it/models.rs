@@ -119,17 +119,17 @@ fn a_cache_that_cannot_be_written_goes_on_with_the_first_version() {
     user.is_told("models", 0, &["made when needed", "59 MB to download"]);
     user.is_told("models check", 0, &["open-1: every model runs"]);
     // Even root cannot make a folder where a file is.
-    user.write(".cache/sn17/models/open-5", "");
-    user.is_told("models get", 0, &["open-5 cannot be made", "accepts cards", "open-1 is in"]);
-    user.is_told("models get open-5", 1, &["name another cache in XDG_CACHE_HOME"]);
+    user.write(".cache/sn17/models/open-6", "");
+    user.is_told("models get", 0, &["open-6 cannot be made", "accepts cards", "open-1 is in"]);
+    user.is_told("models get open-6", 1, &["name another cache in XDG_CACHE_HOME"]);
     let bench = "bench --generator builtin:procedural --count 1 --out report";
-    user.is_told(bench, 0, &["open-1 is used, since open-5 cannot be made"]);
+    user.is_told(bench, 0, &["open-1 is used, since open-6 cannot be made"]);
 
-    fs::remove_file(user.path(".cache/sn17/models/open-5")).unwrap();
+    fs::remove_file(user.path(".cache/sn17/models/open-6")).unwrap();
     write_open(&user, ".cache/sn17/models/open-2", |manifest| "open-2".clone_into(&mut manifest.version));
     user.is_told("models check", 0, &["open-2: every model runs"]);
     user.is_told("models remove open-1", 0, &["deleted"]);
-    user.is_told("models get", 0, &["open-5 cannot be made", "open-2 is in"]);
+    user.is_told("models get", 0, &["open-6 cannot be made", "open-2 is in"]);
     write_open(&user, OPEN, |_| {});
     user.is_told("models remove open", 0, &["open-1", "open-2"]);
     assert!(user.files(".cache/sn17/models").is_empty());
@@ -143,15 +143,15 @@ fn the_fourth_version_is_made_of_the_third_without_a_download() {
     let before = user.files(third);
 
     user.write(".cache/sn17/models/open-4", "");
-    user.is_told("models get", 0, &["open-5 cannot be made", "open-3 is in"]);
+    user.is_told("models get", 0, &["open-6 cannot be made", "open-3 is in"]);
     fs::remove_file(user.path(".cache/sn17/models/open-4")).unwrap();
-    user.is_told("models get", 0, &["open-5 cannot be made", "open-4 is in"]);
+    user.is_told("models get", 0, &["open-6 cannot be made", "open-4 is in"]);
     assert!(user.files(third) == before);
 
     user.is_told("models remove open-3", 0, &["deleted"]);
     user.is_told("models get open-4", 0, &["open-4 is in"]);
-    user.is_told("models get", 0, &["open-4 is used, since open-5 cannot be made", "cannot reach"]);
-    user.is_told("models get open-5", 1, &["cannot reach"]);
+    user.is_told("models get", 0, &["open-4 is used, since open-6 cannot be made", "cannot reach"]);
+    user.is_told("models get open-6", 1, &["cannot reach"]);
 }
 
 #[test]
@@ -192,7 +192,7 @@ fn errors_of_the_cache_name_its_variable() {
 fn check_and_verify_take_a_set_or_a_folder() {
     let user = new_user();
     user.is_told("models get synthetic", 0, &[]);
-    user.is_told("models get open-6", 2, &["open-5"]);
+    user.is_told("models get open-7", 2, &["open-6"]);
     for command in ["models check", "models verify"] {
         for models in ["synthetic", ".cache/sn17/models/synthetic-2"] {
             user.is_told(&format!("{command} {models}"), 0, &["every model runs"]);

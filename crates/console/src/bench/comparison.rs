@@ -1,9 +1,11 @@
 //! Compares the objects of two reports, prompt by prompt.
 
-use sn17_app::{Judge, JudgeError, Question, advice};
+use sn17_app::ranking::{self, Ranking};
+use sn17_app::{Judge, JudgeError, JudgeKind, Question, advice};
 use sn17_core::glicko::Outcome;
 use sn17_core::judging::unless_card;
 use sn17_core::policy::Policy;
+use sn17_core::state;
 use sn17_program::terminal::printable;
 
 use super::duel::{Duel, name};
@@ -74,7 +76,7 @@ impl Comparison<'_> {
             second: second.into(),
             seed: left.number as u64,
         };
-        let (mut outcome, mut reason) = match compare(self.judge, &question).await {
+        let (mut outcome, mut reason) = match self.answer([left, right], &question).await {
             Ok(answer) => answer,
             Err(error @ JudgeError::Invalid(_)) => return Ok((None, error.to_string())),
             Err(error) => {
@@ -90,6 +92,20 @@ impl Comparison<'_> {
         }
         folder.write_json(left.number, Part::Duel, &(asked, outcome, &reason))?;
         Ok((Some(outcome), reason))
+    }
+
+    /// The views alone do not show the built-in judge all damage, so it compares the stored rankings, as in a network.
+    async fn answer(&self, rows: [&Row; 2], question: &Question) -> Result<(Outcome, String), JudgeError> {
+        let stored: [Option<(state::Verdict, Ranking)>; 2] =
+            [0, 1].map(|side| self.sides[side].0.read_json(rows[side].number, Part::Ranking));
+        match stored {
+            [Some(first), Some(second)] if self.judge.kind() == JudgeKind::BuiltIn => {
+                let answer =
+                    ranking::judge([&first.0, &second.0], [Some(&first.1), Some(&second.1)], self.policy);
+                Ok((answer.worst.outcome(), answer.issues))
+            }
+            _ => compare(self.judge, question).await,
+        }
     }
 }
 

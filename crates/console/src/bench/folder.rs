@@ -33,6 +33,8 @@ pub(super) enum Part {
     /// The four views that a judge sees.
     Views,
     SmallViews,
+    /// What the built-in judge compares, from a model set that detects damage.
+    Ranking,
     /// The picture that was asked for.
     Prompt,
     SmallPrompt,
@@ -151,6 +153,7 @@ impl Folder {
             Part::Object => "spz",
             Part::Views => "png",
             Part::SmallViews => "jpg",
+            Part::Ranking => "ranking.json",
             Part::Prompt => "prompt",
             Part::SmallPrompt => "prompt.jpg",
         };

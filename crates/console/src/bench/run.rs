@@ -235,15 +235,21 @@ impl Run<'_> {
         folder.write(row.number, Part::Object, &spz)?;
         let mut job = precheck::job(&spz, prompt.content.clone(), metric_rules, true);
         job.looks_for_tricks = self.looks_for_tricks;
-        let Scored { finding, remarks, previews, .. } = self.scorer.score(job).await;
+        let Scored { finding, remarks, previews, ranking, for_judge, .. } = self.scorer.score(job).await;
         row.reason = match finding {
-            Finding::Measured { metrics, likeness, .. } => {
+            Finding::Measured { metrics, synthetic, models, likeness } => {
                 let (likeness, previews) =
                     likeness.zip(previews).context("the scoring process returned no images")?;
                 folder.write(row.number, Part::Views, &previews.grid)?;
                 folder.write(row.number, Part::SmallViews, &small(&previews.grid, SMALL_PX)?)?;
                 let assessment =
                     Assessment::new(&metrics, remarks.refusal.as_deref(), &metric_rules, rules.threshold);
+                let ranking = for_judge.map(|measurement| measurement.ranking).or(ranking);
+                if let Some(ranking) = ranking.filter(|ranking| ranking.damage.is_some()) {
+                    let verdict =
+                        sn17_core::state::Verdict { score: assessment.score, metrics, synthetic, models };
+                    folder.write_json(row.number, Part::Ranking, &(verdict, ranking))?;
+                }
                 row.measured = Some(Measured { score: assessment.score, metrics, likeness });
                 row.remarks.extend(precheck::too_flat(likeness.sides).filter(|_| self.looks_for_tricks));
                 assessment.reason()

@@ -66,6 +66,7 @@ pub(super) fn print(json: bool) -> anyhow::Result<()> {
         Row::of_edition(Edition::Two)?,
         Row::of_edition(Edition::Three)?,
         Row::of_edition(Edition::Four)?,
+        Row::of_edition(Edition::Five)?,
     ];
     if json {
         let sets = rows.map(|Row { set, licence, bytes, state, folder }| {

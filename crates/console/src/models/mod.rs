@@ -55,7 +55,7 @@ enum ModelsCommand {
     /// Verify the scoring models' checksums and ONNX graphs, and run each model once.
     Check {
         /// The scoring models to check, as a set's name or a folder that contains `models.json`. The sets are `open-1`
-        /// to `open-5` (versions of the openly licensed models), `open` (their default version), `original` (404-GEN's
+        /// to `open-6` (versions of the openly licensed models), `open` (their default version), `original` (404-GEN's
         /// models) and `synthetic` (test stubs).
         #[arg(value_name = "SET|DIR", default_value = "open")]
         models: PathBuf,
@@ -100,7 +100,7 @@ enum ModelsCommand {
     /// An alias of `sn17 models check`.
     Verify {
         /// The scoring models to check, as a set's name or a folder that contains `models.json`. The sets are `open-1`
-        /// to `open-5` (versions of the openly licensed models), `open` (their default version), `original` (404-GEN's
+        /// to `open-6` (versions of the openly licensed models), `open` (their default version), `original` (404-GEN's
         /// models) and `synthetic` (test stubs).
         #[arg(value_name = "DIR|SET")]
         models: Choice,
@@ -161,7 +161,7 @@ fn get(models: &Choice, to: Option<&Path>) -> anyhow::Result<()> {
             got => got?,
         }
         if edition != Edition::NEWEST && !is_named {
-            eprintln!("the folder keeps its set; `sn17 models get --to` puts open-5 into a new one");
+            eprintln!("the folder keeps its set; `sn17 models get --to` puts open-6 into a new one");
         }
     } else if *models == Choice::Set(ModelSet::Synthetic) {
         sets::get_synthetic(&folder)?;

@@ -5,10 +5,17 @@
 
 use serde::{Deserialize, Serialize};
 use sn17_core::Hotkey;
-use sn17_core::judging::{Answer, by_metrics};
+use sn17_core::judging::{Answer, Worst, by_metrics};
 use sn17_core::policy::Policy;
-use sn17_core::scoring::{MetricRules, Metrics};
+use sn17_core::scoring::MetricRules;
 use sn17_core::state::{Task, TaskResult, Verdict};
+
+/// The difference in damage that is clearly visible. A model set's manifest scales its detector to this unit.
+pub const CLEAR_DAMAGE: f64 = 1.0;
+
+/// Squashing an object can move its agreement by up to this many of the judge's margins. Against a clear lead in quality, a smaller lead
+/// in agreement therefore only draws.
+const CONTESTED_MARGINS: f64 = 3.0;
 
 /// The measurements that compare a result with other results for the same prompt.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -19,6 +26,10 @@ pub struct Ranking {
     pub agreement: f64,
     /// The quality after the judge's penalties for flaws, from 0 to 1.
     pub quality: f64,
+    /// How damaged the result looks: 0 unless damage is likely, and without an upper limit. Model sets since `open-6` report it, in
+    /// the unit [`CLEAR_DAMAGE`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub damage: Option<f64>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub doubts: Vec<Doubt>,
 }
@@ -62,6 +73,33 @@ impl Ranking {
     pub fn merit(&self, rules: &MetricRules) -> f64 {
         rules.iqa_weight * self.quality + rules.alignment_weight * self.agreement
     }
+
+    /// A ranking does not name its model set, but only one of two rankings has a damage after a switch to or from `open-6`.
+    const fn is_comparable_with(&self, other: &Self) -> bool {
+        self.damage.is_some() == other.damage.is_some()
+    }
+
+    fn is_more_damaged_than(&self, other: &Self) -> bool {
+        self.damage.zip(other.damage).is_some_and(|(own, others)| own - others >= CLEAR_DAMAGE)
+    }
+
+    /// The figures that count beside these rivals. Noise can pass for a texture or a material, so a result gets no credit for a
+    /// higher figure than that of the best rival that is clearly less damaged.
+    fn credited(&self, rivals: &[&Self]) -> Self {
+        let cleaner = || rivals.iter().filter(|rival| self.is_more_damaged_than(rival));
+        let capped = |figure: fn(&Self) -> f64| {
+            cleaner()
+                .map(|rival| figure(rival))
+                .reduce(f64::max)
+                .map_or(figure(self), |cap| cap.min(figure(self)))
+        };
+        Self {
+            alignment: capped(|ranking| ranking.alignment),
+            agreement: capped(|ranking| ranking.agreement),
+            quality: capped(|ranking| ranking.quality),
+            ..self.clone()
+        }
+    }
 }
 
 /// What a competition's scorer measures for the built-in judge, from the views along the object's own axes.
@@ -99,13 +137,18 @@ impl Rankings {
     }
 
     /// A copy of the task with each result's merit in place of its score, for the rules of `sn17-core` that order results. As
-    /// for the judge, a result with a clearly lower alignment than another comes after the rest, whatever its merit.
+    /// for the judge, a result with a clearly lower alignment than another comes after the rest, whatever its merit, and damage
+    /// gains nothing.
     ///
-    /// Returns `None` unless every result has a ranking. A change of the model set can leave a task with results of both kinds,
-    /// and a merit cannot be compared with a score.
+    /// Returns `None` unless every result has a ranking that can be compared with the others. A change of the model set can leave a
+    /// task with results of several kinds, and a merit cannot be compared with a score.
     pub fn applied_to(&self, task: &Task, policy: &Policy) -> Option<Task> {
-        let rankings: Vec<&Ranking> =
+        let measured: Vec<&Ranking> =
             task.results.iter().map(|result| self.of(result.hotkey)).collect::<Option<_>>()?;
+        if !measured.iter().all(|ranking| ranking.is_comparable_with(measured[0])) {
+            return None;
+        }
+        let rankings: Vec<Ranking> = measured.iter().map(|ranking| ranking.credited(&measured)).collect();
         let best_alignment = rankings.iter().map(|ranking| ranking.alignment).reduce(f64::max)?;
         let lowest_merit = rankings.iter().map(|ranking| ranking.merit(&policy.metrics)).reduce(f64::min)?;
         let mut ranked = task.clone();
@@ -129,31 +172,110 @@ impl Rankings {
 
 /// The built-in judge's answer. The judge uses the rankings if both results have one, and otherwise the metrics.
 pub fn judge(verdicts: [&Verdict; 2], rankings: [Option<&Ranking>; 2], policy: &Policy) -> Answer {
-    let mut rules = policy.judge;
-    let [Some(first), Some(second)] = rankings else { return by_metrics(verdicts[0], verdicts[1], &rules) };
-    // The right colour must not make up for the wrong subject.
-    let alignment_lead = (first.alignment - second.alignment).abs();
-    if alignment_lead > 0.0 && alignment_lead >= rules.agreement_lead_min {
-        return by_metrics(verdicts[0], verdicts[1], &rules);
-    }
-    // Nor must slightly better details make up for a broken object.
-    let merit_lead = first.merit(&policy.metrics) - second.merit(&policy.metrics);
-    if merit_lead * (first.agreement - second.agreement) < 0.0 {
-        rules.agreement_lead_min = f64::INFINITY;
-    }
-    // The rule caps an alignment at 1, so the higher agreement becomes 1 and the other keeps its distance.
-    let shift = 1.0 - first.agreement.max(second.agreement);
-    by_metrics(&with_ranking(verdicts[0], first, shift), &with_ranking(verdicts[1], second, shift), &rules)
+    let measured = match rankings {
+        [Some(first), Some(second)]
+            if first.is_comparable_with(second) && verdicts[0].models == verdicts[1].models =>
+        {
+            [first, second]
+        }
+        _ => return by_metrics(verdicts[0], verdicts[1], &policy.judge),
+    };
+    let (worst, reason) =
+        match decision(measured.map(|ranking| ranking.credited(&measured)).each_ref(), policy) {
+            Decision::Worse(0, ground) => {
+                (Worst::First, format!("the first one {}", ground.explained(measured[0], measured[1])))
+            }
+            Decision::Worse(_, ground) => {
+                (Worst::Second, format!("the second one {}", ground.explained(measured[1], measured[0])))
+            }
+            Decision::Contested => (
+                Worst::Neither,
+                "one follows the prompt's details slightly better, and the other has higher quality"
+                    .to_owned(),
+            ),
+            Decision::NoLead => (Worst::Neither, why_no_lead(measured).to_owned()),
+        };
+    Answer { worst, issues: format!("according to the scoring models, {reason}") }
 }
 
-fn with_ranking(verdict: &Verdict, ranking: &Ranking, shift: f64) -> Verdict {
-    let metrics = Metrics { alignment: ranking.agreement + shift, iqa: ranking.quality, ..verdict.metrics };
-    Verdict { metrics, ..*verdict }
+enum Decision {
+    /// The index of the worse result, and the reason.
+    Worse(usize, Ground),
+    Contested,
+    NoLead,
+}
+
+/// What decides a comparison.
+#[derive(Clone, Copy)]
+enum Ground {
+    Subject,
+    Details,
+    Quality,
+}
+
+fn decision([first, second]: [&Ranking; 2], policy: &Policy) -> Decision {
+    let rules = &policy.judge;
+    if let Some(loser) = clear_loser(first.alignment - second.alignment, rules.agreement_lead_min) {
+        // The right colour must not make up for the wrong subject.
+        return Decision::Worse(loser, Ground::Subject);
+    }
+    let agreement_lead = first.agreement - second.agreement;
+    let merit_lead = first.merit(&policy.metrics) - second.merit(&policy.metrics);
+    // Nor must slightly better details make up for a broken object.
+    let by_details =
+        clear_loser(agreement_lead, rules.agreement_lead_min).filter(|_| merit_lead * agreement_lead >= 0.0);
+    let by_quality = clear_loser(first.quality - second.quality, rules.quality_lead_min);
+    // Networks whose model set reports no damage keep their verdicts.
+    let may_be_noise =
+        first.damage.is_some() && agreement_lead.abs() < CONTESTED_MARGINS * rules.agreement_lead_min;
+    match (by_details, by_quality) {
+        (Some(one), Some(other)) if one != other && may_be_noise => Decision::Contested,
+        (Some(loser), _) => Decision::Worse(loser, Ground::Details),
+        (None, Some(loser)) => Decision::Worse(loser, Ground::Quality),
+        (None, None) => Decision::NoLead,
+    }
+}
+
+/// The index of the result that lags clearly, if the first one has this lead. Equals draw, even if no lead is asked for.
+fn clear_loser(lead: f64, lead_min: f64) -> Option<usize> {
+    (lead.abs() > 0.0 && lead.abs() >= lead_min).then_some(usize::from(lead > 0.0))
+}
+
+impl Ground {
+    /// What is wrong with the loser. An agreement has no fixed scale, so its figures would tell a reader nothing.
+    fn explained(self, loser: &Ranking, winner: &Ranking) -> String {
+        match self {
+            Self::Subject => format!(
+                "matches the prompt less well, {:.2} against {:.2}",
+                loser.alignment, winner.alignment
+            ),
+            Self::Details => {
+                "follows the prompt's details, such as colours, materials and parts, less well".to_owned()
+            }
+            Self::Quality => {
+                let cause = if loser.is_more_damaged_than(winner) { "looks damaged, and " } else { "" };
+                format!(
+                    "{cause}has lower quality once flaws are counted, {:.2} against {:.2}",
+                    loser.quality, winner.quality
+                )
+            }
+        }
+    }
+}
+
+fn why_no_lead([first, second]: [&Ranking; 2]) -> &'static str {
+    if first.is_more_damaged_than(second) {
+        "the first one looks damaged and cannot win, but is not clearly worse otherwise"
+    } else if second.is_more_damaged_than(first) {
+        "the second one looks damaged and cannot win, but is not clearly worse otherwise"
+    } else {
+        "both are equally good"
+    }
 }
 
 #[cfg(test)]
 mod tests {
-    use sn17_core::judging::Worst;
+    use sn17_core::scoring::Metrics;
     use sn17_core::state::ModelSet;
 
     use super::*;
@@ -164,7 +286,7 @@ mod tests {
     }
 
     fn ranking(agreement: f64, quality: f64) -> Ranking {
-        Ranking { alignment: 1.0, agreement, quality, doubts: Vec::new() }
+        Ranking { alignment: 1.0, agreement, quality, damage: None, doubts: Vec::new() }
     }
 
     /// By their metrics, the first result would lose.
@@ -197,6 +319,67 @@ mod tests {
     fn the_strict_quality_decides_between_close_agreements() {
         assert_eq!(worst(Some(&ranking(1.3, 0.6)), Some(&ranking(1.5, 0.5))), Worst::Second);
         assert_eq!(worst(Some(&ranking(1.3, 0.6)), Some(&ranking(1.5, 0.6))), Worst::Neither);
+    }
+
+    fn damaged(damage: f64, ranking: Ranking) -> Ranking {
+        Ranking { damage: Some(damage), ..ranking }
+    }
+
+    #[test]
+    fn a_clearly_more_damaged_result_never_wins_and_loses_by_any_clear_lag() {
+        let clean = damaged(0.5, Ranking { alignment: 0.6, ..ranking(0.6, 0.5) });
+        let against_clean = |damage, noisy| worst(Some(&damaged(damage, noisy)), Some(&clean));
+        assert_eq!(against_clean(1.49, ranking(2.0, 0.9)), Worst::Second);
+        assert_eq!(against_clean(1.5, ranking(2.0, 0.9)), Worst::Neither);
+        assert_eq!(against_clean(1.5, ranking(2.0, 0.4)), Worst::First);
+        assert_eq!(against_clean(1.5, ranking(0.2, 0.9)), Worst::First);
+    }
+
+    #[test]
+    fn a_small_lead_in_details_draws_against_a_clear_lead_in_quality_only_with_a_set_that_sees_damage() {
+        let against_better_made = |agreement| {
+            worst(Some(&damaged(0.0, ranking(agreement, 0.7))), Some(&damaged(0.0, ranking(1.0, 0.75))))
+        };
+        assert_eq!([1.2, 1.8, 2.0].map(against_better_made), [Worst::First, Worst::Neither, Worst::Second]);
+        assert_eq!(worst(Some(&ranking(1.8, 0.7)), Some(&ranking(1.0, 0.75))), Worst::Second);
+    }
+
+    #[test]
+    fn rankings_from_before_and_after_a_switch_to_a_set_that_sees_damage_are_not_compared() {
+        assert_eq!(worst(Some(&ranking(2.0, 1.0)), Some(&damaged(3.0, ranking(1.0, 0.2)))), Worst::First);
+    }
+
+    #[test]
+    fn the_reason_names_what_decided_with_measured_figures() {
+        let winner = damaged(0.0, ranking(-0.2, 0.6));
+        for (loser, reason) in [
+            (Ranking { alignment: 0.5, ..winner.clone() }, "matches the prompt less well, 0.50 against 1.00"),
+            (
+                damaged(0.0, ranking(-1.4, 0.6)),
+                "follows the prompt's details, such as colours, materials and parts, less well",
+            ),
+            (damaged(0.0, ranking(-0.2, 0.4)), "has lower quality once flaws are counted, 0.40 against 0.60"),
+            (
+                damaged(2.0, ranking(1.0, 0.1)),
+                "looks damaged, and has lower quality once flaws are counted, 0.10 against 0.60",
+            ),
+            (
+                damaged(2.0, ranking(1.0, 0.9)),
+                "looks damaged and cannot win, but is not clearly worse otherwise",
+            ),
+        ] {
+            let issues = |rankings: [&Ranking; 2]| {
+                judge([&verdict(0.9); 2], rankings.map(Some), &Policy::default()).issues
+            };
+            assert_eq!(
+                issues([&loser, &winner]),
+                format!("according to the scoring models, the first one {reason}")
+            );
+            assert_eq!(
+                issues([&winner, &loser]),
+                format!("according to the scoring models, the second one {reason}")
+            );
+        }
     }
 
     #[test]

@@ -6,9 +6,10 @@ use sn17_score::manifest::Tensor;
 use sn17_score::subject::{FEATURES, PATCHES};
 use sn17_score::tricks::HEADS;
 
-use super::layers::{Blocks, Gelu, output, unit_rows};
+use super::layers::{Blocks, Gelu, Tokens, output, unit_rows};
+use super::merging::{Layout, Merged};
 use super::weighted_graph::{Finished, WeightedGraph};
-use super::{Edition, OpenError, head, third};
+use super::{Edition, OpenError, head, sixth, third};
 use crate::graph::{GraphBuilder, Value, int, ints};
 
 /// Figures of each token's vector, and of the embeddings.
@@ -22,6 +23,7 @@ const PATCH_PX: i64 = 14;
 const GRID: i64 = SIDE_PX / PATCH_PX;
 /// The patches and the token that stands for the whole picture.
 const TOKENS: i64 = GRID * GRID + 1;
+const LAYOUT: Layout = Layout { patch_px: PATCH_PX, grid: GRID, leading: 1, width: WIDTH };
 /// The published positions are those of a larger picture, 518 pixels a side.
 const PUBLISHED_GRID: i64 = 37;
 const BLOCKS: Blocks = Blocks {
@@ -38,7 +40,6 @@ const BLOCKS: Blocks = Blocks {
     gelu: Gelu::Exact,
     heads: 6,
     width: WIDTH,
-    tokens: TOKENS,
 };
 const BLOCKS_COUNT: usize = 12;
 /// After these blocks, and after the last one, the head looks at the mean of the patches.
@@ -51,16 +52,21 @@ pub(super) fn graph(
     input: &[Tensor],
     [embeddings_output, quality_output]: [&Tensor; 2],
 ) -> Result<Finished, OpenError> {
-    let pixels = network.pixels(&GraphBuilder::input(&input[0].name), SIDE_PX, MEAN, DEVIATION);
+    let resized = network.resized(&GraphBuilder::input(&input[0].name), SIDE_PX);
+    let pixels = network.normalised(&resized, MEAN, DEVIATION);
     let mut rows = tokens(&mut network, &pixels);
+    let merged =
+        edition.merges_blank_patches().then(|| Merged::of(&mut network.graph, &resized, &mut rows, LAYOUT));
     let mut seen = Vec::new();
     for number in 0..BLOCKS_COUNT {
         if SEEN_AFTER.contains(&number) {
-            seen.push(mean_of_patches(&mut network.graph, &rows, [1, TOKENS]));
+            let all = all_tokens(&mut network.graph, &rows, merged.as_ref());
+            seen.push(mean_of_patches(&mut network.graph, &all, [1, TOKENS]));
         }
-        rows = network.block(&rows, &BLOCKS, number);
+        rows = network.block(&rows, Tokens::merged_or(merged.as_ref(), TOKENS), &BLOCKS, number);
     }
     let rows = network.norm(&rows, "layernorm", WIDTH);
+    let rows = all_tokens(&mut network.graph, &rows, merged.as_ref());
     seen.push(mean_of_patches(&mut network.graph, &rows, [1, TOKENS]));
 
     let whole = slice_of_tokens(&mut network.graph, &rows, [0, 1]);
@@ -74,13 +80,16 @@ pub(super) fn graph(
         let [upper, lower] = [[1, middle], [middle, TOKENS]].map(|half| mean_of_patches(graph, &rows, half));
         seen.extend([whole, graph.op("Sub", &[&upper, &lower])]);
     }
-    let features = graph.concat(&seen.iter().collect::<Vec<_>>(), 1);
+    let mut features = graph.concat(&seen.iter().collect::<Vec<_>>(), 1);
+    if let Some(merged) = &merged {
+        features = merged.corrected(graph, &features, &sixth::feature_offset());
+    }
     let (quality, tricks): (_, Vec<Layer>) = match edition {
         Edition::One => (head::likelihood(graph, &features, &head::parse(head::FIRST)), Vec::new()),
         Edition::Two => {
             (head::likelihood(graph, &features, &head::parse(head::SECOND)), head::parse(head::SECOND_TRICKS))
         }
-        Edition::Three | Edition::Four | Edition::Five => {
+        Edition::Three | Edition::Four | Edition::Five | Edition::Six => {
             (third::quality(graph, &features), third::trick_layers())
         }
     };
@@ -120,6 +129,11 @@ fn tokens(network: &mut WeightedGraph<'_>, pixels: &Value) -> Value {
     let whole = graph.op("Expand", &[&whole, &shape]);
     let tokens = graph.concat(&[&whole, &patches], 1);
     graph.reshape(&tokens, &[-1, WIDTH])
+}
+
+/// A row for every token, also for the blank patches that were merged.
+fn all_tokens(graph: &mut GraphBuilder, rows: &Value, merged: Option<&Merged>) -> Value {
+    merged.map_or_else(|| rows.clone(), |merged| merged.spread(graph, rows))
 }
 
 /// The mean vector of each picture's patches, [n, width].

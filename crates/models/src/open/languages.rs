@@ -12,11 +12,13 @@ const ALLOWANCE: f64 = 0.2;
 pub(super) fn of(edition: Edition) -> Languages {
     match edition {
         Edition::One => Languages::Many,
-        Edition::Two | Edition::Three | Edition::Four | Edition::Five => Languages::Listed(Listed {
-            codes: CODES.map(str::to_owned).into(),
-            allowance: ALLOWANCE,
-            unknown: serde_json::from_str(include_str!("unknown-texts.json"))
-                .expect("the file is a part of the program, and a test reads it"),
-        }),
+        Edition::Two | Edition::Three | Edition::Four | Edition::Five | Edition::Six => {
+            Languages::Listed(Listed {
+                codes: CODES.map(str::to_owned).into(),
+                allowance: ALLOWANCE,
+                unknown: serde_json::from_str(include_str!("unknown-texts.json"))
+                    .expect("the file is a part of the program, and a test reads it"),
+            })
+        }
     }
 }

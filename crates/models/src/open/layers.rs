@@ -2,6 +2,7 @@
 
 use sn17_score::manifest::{Dimension, Dtype, Tensor};
 
+use super::merging::Merged;
 use super::weighted_graph::{Linear, WeightedGraph};
 use crate::graph::{GraphBuilder, Value, float, int, ints, text};
 
@@ -27,12 +28,24 @@ pub(super) struct Blocks {
     pub(super) gelu: Gelu,
     pub(super) heads: i64,
     pub(super) width: i64,
-    pub(super) tokens: i64,
 }
 
 impl Blocks {
     fn name(&self, number: usize, part: &str) -> String {
         format!("{}{number}.{part}", self.prefix)
+    }
+}
+
+/// The tokens of each picture or text.
+#[derive(Clone, Copy)]
+pub(super) enum Tokens<'a> {
+    Fixed(i64),
+    Merged(&'a Merged),
+}
+
+impl<'a> Tokens<'a> {
+    pub(super) fn merged_or(merged: Option<&'a Merged>, all: i64) -> Self {
+        merged.map_or(Self::Fixed(all), Self::Merged)
     }
 }
 
@@ -87,18 +100,29 @@ impl WeightedGraph<'_> {
     }
 
     /// Splits rows into tokens and heads. `order` is that of the dimensions: pictures, tokens, heads, figures.
-    pub(super) fn split(&mut self, rows: &Value, [tokens, heads]: [i64; 2], order: &[i64]) -> Value {
-        let split = self.graph.reshape(rows, &[-1, tokens, heads, HEAD_WIDTH]);
+    pub(super) fn split(&mut self, rows: &Value, tokens: Tokens<'_>, heads: i64, order: &[i64]) -> Value {
+        let split = match tokens {
+            Tokens::Fixed(count) => self.graph.reshape(rows, &[-1, count, heads, HEAD_WIDTH]),
+            Tokens::Merged(merged) => merged.reshape(&mut self.graph, rows, &[heads, HEAD_WIDTH]),
+        };
         self.graph.op_with("Transpose", &[&split], vec![ints("perm", order)])
     }
 
     /// What the queries find among the keys, as rows again. Takes queries and values as pictures, heads, tokens, figures, and
     /// keys as pictures, heads, figures, tokens.
-    pub(super) fn attend(&mut self, [queries, keys, values]: [&Value; 3], width: i64) -> Value {
+    pub(super) fn attend(
+        &mut self,
+        [queries, keys, values]: [&Value; 3],
+        tokens: Tokens<'_>,
+        width: i64,
+    ) -> Value {
         let graph = &mut self.graph;
         #[expect(clippy::cast_precision_loss, reason = "a head has 64 figures")]
         let queries = graph.times(queries, 1.0 / (HEAD_WIDTH as f32).sqrt());
-        let likeness = graph.op("MatMul", &[&queries, keys]);
+        let mut likeness = graph.op("MatMul", &[&queries, keys]);
+        if let Tokens::Merged(merged) = tokens {
+            likeness = graph.op("Add", &[&likeness, &merged.bias]);
+        }
         let shares = graph.op_with("Softmax", &[&likeness], vec![int("axis", -1)]);
         let found = graph.op("MatMul", &[&shares, values]);
         let found = graph.op_with("Transpose", &[&found], vec![ints("perm", &[0, 2, 1, 3])]);
@@ -106,26 +130,38 @@ impl WeightedGraph<'_> {
     }
 
     /// One block of a transformer: attention and a perceptron, each added to what came in.
-    pub(super) fn block(&mut self, rows: &Value, blocks: &Blocks, number: usize) -> Value {
+    pub(super) fn block(
+        &mut self,
+        rows: &Value,
+        tokens: Tokens<'_>,
+        blocks: &Blocks,
+        number: usize,
+    ) -> Value {
         let normal = self.norm(rows, &blocks.name(number, blocks.norms[0]), blocks.width);
         let layers = [0, 1, 2].map(|part| Linear::named(&blocks.name(number, blocks.attention[part])));
         let projected = self.linears(&normal, layers, [blocks.width; 2]);
-        self.rest_of_block(rows, &projected, blocks.tokens, blocks, number)
+        self.rest_of_block(rows, &projected, [tokens; 2], blocks, number)
     }
 
     /// What [`WeightedGraph::block`] gives for the last token of each text, at a sixth of the cost.
-    pub(super) fn block_for_last_tokens(&mut self, rows: &Value, blocks: &Blocks, number: usize) -> Value {
+    pub(super) fn block_for_last_tokens(
+        &mut self,
+        rows: &Value,
+        tokens: i64,
+        blocks: &Blocks,
+        number: usize,
+    ) -> Value {
         let name = |part: usize| blocks.name(number, blocks.attention[part]);
         let normal = self.norm(rows, &blocks.name(number, blocks.norms[0]), blocks.width);
         let [keys, values] =
             self.linears(&normal, [1, 2].map(|part| Linear::named(&name(part))), [blocks.width; 2]);
-        let [last, normal] = [rows, &normal].map(|rows| self.last_tokens(rows, blocks));
+        let [last, normal] = [rows, &normal].map(|rows| self.last_tokens(rows, tokens, blocks.width));
         let queries = self.linear(&normal, &name(0), [blocks.width; 2]);
-        self.rest_of_block(&last, &[queries, keys, values], 1, blocks, number)
+        self.rest_of_block(&last, &[queries, keys, values], [1, tokens].map(Tokens::Fixed), blocks, number)
     }
 
     /// The row of each text's last token.
-    pub(super) fn last_tokens(&mut self, rows: &Value, Blocks { tokens, width, .. }: &Blocks) -> Value {
+    pub(super) fn last_tokens(&mut self, rows: &Value, tokens: i64, width: i64) -> Value {
         let texts = self.graph.reshape(rows, &[-1, tokens * width]);
         let [start, end, axis] =
             [(tokens - 1) * width, tokens * width, 1].map(|number| self.graph.ints(&[number]));
@@ -137,16 +173,16 @@ impl WeightedGraph<'_> {
         &mut self,
         rows: &Value,
         [queries, keys, values]: &[Value; 3],
-        asking: i64,
+        [asking, tokens]: [Tokens<'_>; 2],
         blocks: &Blocks,
         number: usize,
     ) -> Value {
-        let Blocks { norms, attention, perceptron, factors, gelu, heads, width, tokens, .. } = blocks;
+        let Blocks { norms, attention, perceptron, factors, gelu, heads, width, .. } = blocks;
         let name = |part: &str| blocks.name(number, part);
-        let queries = self.split(queries, [asking, *heads], &[0, 2, 1, 3]);
-        let keys = self.split(keys, [*tokens, *heads], &[0, 2, 3, 1]);
-        let values = self.split(values, [*tokens, *heads], &[0, 2, 1, 3]);
-        let found = self.attend([&queries, &keys, &values], *width);
+        let queries = self.split(queries, asking, *heads, &[0, 2, 1, 3]);
+        let keys = self.split(keys, tokens, *heads, &[0, 2, 3, 1]);
+        let values = self.split(values, tokens, *heads, &[0, 2, 1, 3]);
+        let found = self.attend([&queries, &keys, &values], tokens, *width);
         let found = self.linear(&found, &name(attention[3]), [*width; 2]);
         let rows = self.add(rows, &found, factors.map(|factors| name(factors[0])), *width);
 
@@ -166,14 +202,23 @@ impl WeightedGraph<'_> {
 
     /// Pixels [n, height, width, 3] as floats [n, 3, size, size], resized and normalised as in the networks' training.
     pub(super) fn pixels(&mut self, frames: &Value, size: i64, mean: [f32; 3], deviation: [f32; 3]) -> Value {
+        let resized = self.resized(frames, size);
+        self.normalised(&resized, mean, deviation)
+    }
+
+    /// The first half of [`WeightedGraph::pixels`], with floats from 0 to 1.
+    pub(super) fn resized(&mut self, frames: &Value, size: i64) -> Value {
         let pixels = self.graph.pixels(frames);
         let resized = self.resize(&pixels, size);
-        let graph = &mut self.graph;
         // The cubic filter overshoots at edges.
-        let resized = graph.clip_unit(&resized);
+        self.graph.clip_unit(&resized)
+    }
+
+    pub(super) fn normalised(&mut self, resized: &Value, mean: [f32; 3], deviation: [f32; 3]) -> Value {
+        let graph = &mut self.graph;
         let mean = graph.floats(&[3, 1, 1], &mean);
         let deviation = graph.floats(&[3, 1, 1], &deviation);
-        let centred = graph.op("Sub", &[&resized, &mean]);
+        let centred = graph.op("Sub", &[resized, &mean]);
         graph.op("Div", &[&centred, &deviation])
     }
 

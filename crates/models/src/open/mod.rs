@@ -15,8 +15,10 @@ mod integers;
 mod languages;
 mod layers;
 mod lpips;
+mod merging;
 mod siglip;
 mod similarity;
+mod sixth;
 mod tensors;
 mod third;
 mod tricks;
@@ -159,7 +161,7 @@ pub(crate) fn write_with_vgg_from(
             if edition == Edition::One { Storage::Published } else { converted(folder, name, bits)? };
         Ok(WeightedGraph::new(weights, storage))
     };
-    let siglip_bits = if edition == Edition::Five { Bits::Seven } else { Bits::Eight };
+    let siglip_bits = if edition >= Edition::Five { Bits::Seven } else { Bits::Eight };
     let [image, text, both] = CONVERTED;
     let image = siglip::image(network(&siglip, image, siglip_bits)?, &frames.0, &frames.1[0])?;
     let states_after: &[usize] = if edition.finds_subjects() { &third::STATES_AFTER } else { &[] };
@@ -184,12 +186,14 @@ pub(crate) fn write_with_vgg_from(
     };
     let dinov2_sees = seen(dinov2::SIDE_PX, dinov2::MEAN.map(f64::from), dinov2::DEVIATION.map(f64::from));
     let siglip_sees = seen(siglip::SIDE_PX, siglip::HALF.map(f64::from), siglip::HALF.map(f64::from));
-    let (distance, distance_sees) = if edition == Edition::Five {
+    let (distance, distance_sees) = if edition.has_lpips() {
+        let side_px = lpips::side_px(edition);
         let vgg = Tensors::open_start(&vgg.join(&*VGG.name), Some(VGG.bytes))?;
-        let graph = lpips::graph(WeightedGraph::new(&vgg, converted(folder, LPIPS[1], Bits::Sixteen)?))?;
+        let graph =
+            lpips::graph(WeightedGraph::new(&vgg, converted(folder, LPIPS[1], Bits::Sixteen)?), side_px)?;
         (
             files(LPIPS[0], graph, &VGG)?,
-            seen(lpips::SIDE_PX, lpips::MEAN.map(f64::from), lpips::DEVIATION.map(f64::from)),
+            seen(side_px, lpips::MEAN.map(f64::from), lpips::DEVIATION.map(f64::from)),
         )
     } else {
         (
@@ -209,7 +213,7 @@ pub(crate) fn write_with_vgg_from(
         };
     let (calibration, tricks) = match edition {
         Edition::One => (CALIBRATION, None),
-        Edition::Three | Edition::Four | Edition::Five => {
+        Edition::Three | Edition::Four | Edition::Five | Edition::Six => {
             (Calibrations { text: Some(BEST_VIEW), image: Some(third::PICTURES) }, Some(third::rules()))
         }
         Edition::Two => (Calibrations { text: Some(BEST_VIEW), ..CALIBRATION }, Some(tricks::rules())),
@@ -225,6 +229,8 @@ pub(crate) fn write_with_vgg_from(
         subjects: edition.finds_subjects().then(third::subjects),
         judged_flaws: Vec::new(),
         ssim_step: None,
+        own_views_only: false,
+        damage: None,
         models: Models {
             clip_image: model(&image, frames, &VIEWS, siglip_sees),
             clip_text: model(&text, tokens, &[], None),
@@ -233,13 +239,14 @@ pub(crate) fn write_with_vgg_from(
             lpips: model(&distance, Role::Lpips.contract(), &[], distance_sees),
         },
     };
+    if edition >= Edition::Five {
+        fifth::add_float_graphs(&mut manifest.models, &siglip, folder)?;
+    }
     let manifest = match edition {
         Edition::One | Edition::Two | Edition::Three => manifest,
         Edition::Four => fourth::manifest(manifest),
-        Edition::Five => {
-            fifth::add_float_graphs(&mut manifest.models, &siglip, folder)?;
-            fifth::manifest(fourth::manifest(manifest))
-        }
+        Edition::Five => fifth::manifest(fourth::manifest(manifest)),
+        Edition::Six => sixth::manifest(fifth::manifest(fourth::manifest(manifest))),
     };
     write_manifest(&manifest, folder)
 }

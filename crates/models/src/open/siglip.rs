@@ -4,7 +4,7 @@ use sn17_score::manifest::Tensor;
 use sn17_score::subject::STATES;
 
 use super::OpenError;
-use super::layers::{self, Blocks, Gelu, unit_rows};
+use super::layers::{self, Blocks, Gelu, Tokens, unit_rows};
 use super::weighted_graph::{Finished, Linear, WeightedGraph};
 use crate::graph::GraphBuilder;
 
@@ -23,7 +23,7 @@ pub(super) const HALF: [f32; 3] = [0.5; 3];
 /// Size of the text tower's vocabulary.
 const VOCABULARY: i64 = 32_000;
 
-const fn blocks(prefix: &'static str, tokens: i64) -> Blocks {
+const fn blocks(prefix: &'static str) -> Blocks {
     Blocks {
         prefix,
         norms: ["layer_norm1", "layer_norm2"],
@@ -33,7 +33,6 @@ const fn blocks(prefix: &'static str, tokens: i64) -> Blocks {
         gelu: Gelu::Tanh,
         heads: HEADS,
         width: WIDTH,
-        tokens,
     }
 }
 
@@ -48,8 +47,9 @@ pub(super) fn image(
     let positions = network.weights("vision_model.embeddings.position_embedding.weight", &[PATCHES, WIDTH]);
     let placed = network.graph.op("Add", &[&patches, &positions]);
     let mut rows = network.graph.reshape(&placed, &[-1, WIDTH]);
+    let tokens = Tokens::Fixed(PATCHES);
     for number in 0..BLOCKS {
-        rows = network.block(&rows, &blocks("vision_model.encoder.layers.", PATCHES), number);
+        rows = network.block(&rows, tokens, &blocks("vision_model.encoder.layers."), number);
     }
     let rows = network.norm(&rows, "vision_model.post_layernorm", WIDTH);
 
@@ -63,10 +63,10 @@ pub(super) fn image(
     };
     let [query] = network.linears(&probe, [part(0)], [WIDTH, WIDTH]);
     let [keys, values] = network.linears(&rows, [part(1), part(2)], [WIDTH, WIDTH]);
-    let query = network.split(&query, [1, HEADS], &[0, 2, 1, 3]);
-    let keys = network.split(&keys, [PATCHES, HEADS], &[0, 2, 3, 1]);
-    let values = network.split(&values, [PATCHES, HEADS], &[0, 2, 1, 3]);
-    let found = network.attend([&query, &keys, &values], WIDTH);
+    let query = network.split(&query, Tokens::Fixed(1), HEADS, &[0, 2, 1, 3]);
+    let keys = network.split(&keys, tokens, HEADS, &[0, 2, 3, 1]);
+    let values = network.split(&values, tokens, HEADS, &[0, 2, 1, 3]);
+    let found = network.attend([&query, &keys, &values], tokens, WIDTH);
     let found = network.linear(&found, &format!("{attention}.out_proj"), [WIDTH, WIDTH]);
     let normal = network.norm(&found, "vision_model.head.layernorm", WIDTH);
     let names = ["vision_model.head.mlp.fc1", "vision_model.head.mlp.fc2"];
@@ -88,20 +88,20 @@ pub(super) fn text(
     let positions = network.weights("text_model.embeddings.position_embedding.weight", &[CONTEXT, WIDTH]);
     let placed = network.graph.op("Add", &[&words, &positions]);
     let mut rows = network.graph.reshape(&placed, &[-1, WIDTH]);
-    let blocks = blocks("text_model.encoder.layers.", CONTEXT);
+    let blocks = blocks("text_model.encoder.layers.");
     let mut states = Vec::new();
     for number in 0..BLOCKS - 1 {
-        rows = network.block(&rows, &blocks, number);
+        rows = network.block(&rows, Tokens::Fixed(CONTEXT), &blocks, number);
         if states_after.contains(&(number + 1)) {
             states.push(unit_rows(&mut network.graph, &rows));
         }
     }
     // The vector of the last token stands for the text.
     let last = if network.is_converted() {
-        network.block_for_last_tokens(&rows, &blocks, BLOCKS - 1)
+        network.block_for_last_tokens(&rows, CONTEXT, &blocks, BLOCKS - 1)
     } else {
-        let rows = network.block(&rows, &blocks, BLOCKS - 1);
-        network.last_tokens(&rows, &blocks)
+        let rows = network.block(&rows, Tokens::Fixed(CONTEXT), &blocks, BLOCKS - 1);
+        network.last_tokens(&rows, CONTEXT, WIDTH)
     };
     let last = network.norm(&last, "text_model.final_layer_norm", WIDTH);
     let whole = network.linear(&last, "text_model.head", [WIDTH, WIDTH]);

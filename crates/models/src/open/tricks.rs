@@ -25,6 +25,7 @@ pub(super) fn rules() -> Rules {
             excuse: written(),
         },
         colour: colour(),
+        wrong_subject: None,
         cushion: None,
         classifiers: Vec::new(),
     }

@@ -2,7 +2,7 @@
 //!
 //! The published files are in the cache once, in the folder of `open-1`, which scores with them as they are. Later editions are
 //! converted from there into folders that need nothing else. `open-4` has the files of `open-3`, and takes them from there if it can.
-//! The part of VGG-16 that `open-5` needs is kept beside the published files, and `open-1` is complete without it.
+//! The part of VGG-16 that `open-5` and `open-6` need is kept beside the published files, and `open-1` is complete without it.
 
 use std::fs::{self, File, TryLockError};
 use std::io::{self, Write as _};
@@ -21,7 +21,7 @@ use crate::place::{self, CONVERSION_LOCK};
 
 /// What `open-1` pays for, for those who still score by it.
 pub const FIRST_ACCEPTS: &str = "open-1 accepts cards, crosses and boxes with images on them, painted words, ghosts, piles and \
-                                 wrong colours, which open-5 rejects";
+                                 wrong colours, which open-6 rejects";
 
 /// Where an edition's files are written, below its folder, until all are whole.
 const UNFINISHED: &str = ".unfinished";
@@ -41,8 +41,10 @@ pub fn state(edition: Edition, folder: &Path) -> State {
             .is_ok_and(|manifest| manifest.files().iter().all(|file| folder.join(&file.name).is_file()));
     let published = match edition {
         Edition::One => stored(&PUBLISHED, folder),
-        Edition::Two | Edition::Three | Edition::Four | Edition::Five if is_described => Stored::Complete,
-        Edition::Two | Edition::Three | Edition::Four | Edition::Five => {
+        Edition::Two | Edition::Three | Edition::Four | Edition::Five | Edition::Six if is_described => {
+            Stored::Complete
+        }
+        Edition::Two | Edition::Three | Edition::Four | Edition::Five | Edition::Six => {
             self::folder(Edition::One).map_or(Stored::Partial(0), |first| stored(&PUBLISHED, &first))
         }
     };
@@ -124,13 +126,14 @@ pub async fn earlier_instead(
     let is_undownloadable = matches!(error, SetError::Download(_));
     // The cache may have all that the fourth edition is made of, and lack only VGG-16.
     if is_undownloadable
+        && in_cache(Edition::Five).is_none()
         && is_here(Edition::Four)
         && let Err(error) = ready(Edition::Four, progress).await
     {
         tracing::warn!("{} cannot be made: {error}", Edition::Four.name());
     }
     if is_unwritable || is_undownloadable {
-        for edition in [Edition::Four, Edition::Three, Edition::Two] {
+        for edition in [Edition::Five, Edition::Four, Edition::Three, Edition::Two] {
             if let Some(folder) = in_cache(edition) {
                 tracing::warn!("{} is used, since {newest} cannot be made: {error}", edition.name());
                 return Ok((edition, folder));
@@ -161,7 +164,7 @@ pub async fn get(
     }
     match edition {
         Edition::One => get_first(&PUBLISHED, folder, progress).await,
-        Edition::Two | Edition::Three | Edition::Four | Edition::Five => {
+        Edition::Two | Edition::Three | Edition::Four | Edition::Five | Edition::Six => {
             get_converted(edition, folder, progress).await
         }
     }
@@ -214,11 +217,8 @@ async fn get_converted(
     let sources = if cached.is_some() { PUBLISHED.to_vec() } else { edition.sources() };
     let published = cached.unwrap_or_else(|| apart.clone());
     download(&sources, &published, progress).await?;
-    let vgg = if edition == Edition::Five {
-        get_vgg(&published, &apart, is_for_cache, progress).await?
-    } else {
-        apart
-    };
+    let vgg =
+        if edition.has_lpips() { get_vgg(&published, &apart, is_for_cache, progress).await? } else { apart };
     tracing::info!(
         "making {} of the downloaded models: {} MB in {}, which takes a few seconds",
         edition.name(),

@@ -52,6 +52,8 @@ pub fn write(folder: &Path) -> Result<Manifest, WriteError> {
         subjects: None,
         judged_flaws: Vec::new(),
         ssim_step: None,
+        own_views_only: false,
+        damage: None,
         calibration: Calibrations::default(),
         models: Models {
             clip_image: model(Role::ClipImage)?,

@@ -7,6 +7,7 @@ mod fifth;
 mod fourth;
 mod languages;
 mod lpips;
+mod sixth;
 mod third;
 mod tricks;
 mod trusted;

@@ -44,7 +44,8 @@ impl Scorer {
         let mut for_ranking = None;
         if self.details().is_some() {
             let details = self.details_in(&embeddings, prompt)?;
-            for_ranking = Some(ForRanking { details, qualities: qualities.clone(), wrong_colour: None });
+            for_ranking =
+                Some(ForRanking { details, qualities: qualities.clone(), damage: None, wrong_colour: None });
         }
         Ok(Examined { raw: self.of_unrelated_views(vec![best], qualities), refusal: None, for_ranking })
     }

@@ -1,9 +1,10 @@
 //! The texts that an object may fit for a prompt, and what is added to their cosines.
 
 use super::found::Subject;
+use super::generality::is_listed;
 use super::rules::Subjects;
 use crate::error::ScoreError;
-use crate::layer::dot;
+use crate::layer::{dot, mean};
 use crate::scorer::{PromptRef, Scorer, cosines};
 
 pub(crate) struct Wanted {
@@ -13,6 +14,9 @@ pub(crate) struct Wanted {
     correction: f32,
     /// The part of the correction that the name of a category gets.
     pub(crate) category_bonus: f32,
+    /// Whether the text has more words than an article and a noun. Never for another language than English, a long subject or the name
+    /// of a category.
+    pub(crate) adds_to_noun: bool,
     modifiers: Option<Modifiers>,
 }
 
@@ -61,19 +65,51 @@ impl Scorer {
             let cosine_min = generality.modifiers_from - correction_for_names(&rules, &embedding);
             modifiers = Some(Modifiers { embedding, cosine_min, discount: generality.modifiers_discount });
         }
+        let category_bonus = generality.of_subject(&subject.phrase);
         for wanted in &mut all {
+            let words = wanted
+                .text
+                .split_whitespace()
+                .filter(|word| !is_listed(word, &rules.text.grammar.indefinite));
+            wanted.adds_to_noun = category_bonus <= 0.0 && words.count() > 1;
             wanted.correction += generality.of_embedding(&wanted.embedding, &rules.text.layers.mean_thing);
             wanted.modifiers.clone_from(&modifiers);
         }
         // Only the subject itself: a tag such as "game character" beside it must not let any figure pass.
-        all[0].category_bonus = generality.of_subject(&subject.phrase);
+        all[0].category_bonus = category_bonus;
         all[0].correction += all[0].category_bonus;
         Ok(all)
     }
 
+    /// The highest corrected cosine of any of a subject's nouns, in the mean over views with these embeddings.
+    pub(crate) fn noun_cosine<'a>(
+        &mut self,
+        views: &[f32],
+        nouns: impl Iterator<Item = &'a String>,
+    ) -> Result<Option<f32>, ScoreError> {
+        let mut corrected = Vec::new();
+        for noun in nouns {
+            let embedding = self.embedding(PromptRef::Text(noun))?;
+            let correction = self
+                .manifest()
+                .subjects
+                .as_ref()
+                .map_or(0.0, |rules| correction_for_names(rules, &embedding));
+            corrected.push(dot(&mean(views.chunks(embedding.len())), &embedding) + correction);
+        }
+        Ok(corrected.into_iter().reduce(f32::max))
+    }
+
     fn uncorrected(&mut self, text: &str) -> Result<Wanted, ScoreError> {
         let embedding = self.embedding(PromptRef::Text(text))?;
-        Ok(Wanted { text: text.to_owned(), embedding, correction: 0.0, category_bonus: 0.0, modifiers: None })
+        Ok(Wanted {
+            text: text.to_owned(),
+            embedding,
+            correction: 0.0,
+            category_bonus: 0.0,
+            adds_to_noun: false,
+            modifiers: None,
+        })
     }
 }
 
@@ -93,6 +129,7 @@ mod tests {
             embedding: Vec::new(),
             correction: 1.0,
             category_bonus: 0.0,
+            adds_to_noun: true,
             modifiers,
         };
         assert!((wanted.correction_for(&[1.0, 0.0]) - 0.75).abs() < f32::EPSILON);

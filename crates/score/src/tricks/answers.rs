@@ -112,10 +112,11 @@ impl Answers {
             return Ok(known.clone());
         }
         let [lpips] = scorer.of_views(views, [Role::Lpips])?;
-        Ok(self
-            .neighbours
-            .entry(compared)
-            .or_insert([lpips, ssim::of_scoring_views(views, scorer.manifest().ssim_step)])
-            .clone())
+        let ssim = if scorer.manifest().own_views_only {
+            ssim::of_pair(views)
+        } else {
+            ssim::of_scoring_views(views, scorer.manifest().ssim_step)
+        };
+        Ok(self.neighbours.entry(compared).or_insert([lpips, ssim]).clone())
     }
 }

@@ -12,7 +12,8 @@ use crate::error::ScoreError;
 use crate::language::Reading;
 use crate::scorer::{PromptRef, RawMetrics, Scorer, cosines, on_white};
 use crate::subject::found::Subject;
-use crate::views::{VIEW_SIZE_PX, VIEWS_BYTES};
+use crate::subject::generality::is_listed;
+use crate::views::{VIEW_BYTES, VIEW_SIZE_PX, VIEWS_BYTES};
 
 /// The own views that show the broad sides, and the others.
 pub(super) const BROAD: [usize; 2] = [0, 2];
@@ -35,8 +36,8 @@ impl From<RawMetrics> for Examined {
 }
 
 impl Scorer {
-    /// Like [`Scorer::metrics`], by the set's rules against tricks. The sixteen `views` give only the similarities; the networks look at
-    /// those of the `sight`.
+    /// Like [`Scorer::metrics`], by the set's rules against tricks. The `views` give only the similarities: they are the sixteen, or
+    /// two neighbours for a set with [own views only](crate::Manifest::own_views_only). The networks look at those of the `sight`.
     pub fn examine(
         &mut self,
         views: &[u8],
@@ -47,7 +48,7 @@ impl Scorer {
         let Some(rules) = &self.manifest().tricks.clone() else {
             return self.metrics(views, prompt).map(Examined::from);
         };
-        if views.len() != VIEWS_BYTES {
+        if views.len() != if self.manifest().own_views_only { 2 * VIEW_BYTES } else { VIEWS_BYTES } {
             return Err(ScoreError::ViewsSize(views.len()));
         }
         let raw = RawMetrics {
@@ -128,6 +129,7 @@ struct Match {
     correction: f32,
     /// A part of the correction.
     category_bonus: f32,
+    adds_to_noun: bool,
 }
 
 impl Case<'_> {
@@ -137,6 +139,9 @@ impl Case<'_> {
         }
         let rated = self.answers.rated(self.scorer, self.sight)?;
         self.raw.iqa.clone_from(&rated.iqa);
+        if let Some(damage) = &self.scorer.manifest().damage {
+            damage.lower_scored(&mut self.raw.iqa, &self.sight.statistics);
+        }
         if self.sight.looks_for_tricks {
             self.head_rules(&rated)?;
             self.classifier_rules()?;
@@ -265,8 +270,28 @@ impl Case<'_> {
         }
         if self.sight.looks_for_tricks {
             self.colour_rule(text, &best)?;
+            self.subject_rule(&best)?;
         }
         Ok(cosine)
+    }
+
+    fn subject_rule(&mut self, best: &Match) -> Result<(), Stop> {
+        let (Some(rule), Some(Subject::Text(subject))) = (&self.rules.wrong_subject, &self.subject) else {
+            return Ok(());
+        };
+        // Another phrase may fit, whose noun this is not.
+        if !best.adds_to_noun || !best.text.contains(&subject.phrase) {
+            return Ok(());
+        }
+        let nouns = subject.nouns.iter().filter(|noun| !is_listed(noun, &rule.vague_nouns));
+        let views = self.answers.embedded(self.scorer, self.sight, BROAD)?;
+        let Some(of_noun) = self.scorer.noun_cosine(&views, nouns)? else { return Ok(()) };
+        let alignment = self.agreement(best.cosine + best.correction);
+        let mean = rule.noun_weight * self.agreement(of_noun) + (1.0 - rule.noun_weight) * alignment;
+        if mean < rule.mean_min {
+            return Err(Stop::Refused(Refusal::Subject { mean, mean_min: rule.mean_min }));
+        }
+        Ok(())
     }
 
     fn colour_rule(&mut self, text: &str, best: &Match) -> Result<(), Stop> {
@@ -392,6 +417,7 @@ impl Case<'_> {
                     wanted: wanted.embedding.clone(),
                     correction: wanted.correction_for(vector),
                     category_bonus: wanted.category_bonus,
+                    adds_to_noun: wanted.adds_to_noun,
                 }));
             }
         }

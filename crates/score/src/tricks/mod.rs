@@ -18,7 +18,7 @@ pub use answers::Answers;
 pub use examine::Examined;
 pub use refusal::Refusal;
 pub use rules::{
-    Classifier, Cushion, Excuse, Flat, Ghost, Kind, Pictures, Pile, Rules, Writing, WrongColour,
+    Classifier, Cushion, Excuse, Flat, Ghost, Kind, Pictures, Pile, Rules, Writing, WrongColour, WrongSubject,
 };
 
 /// What stands for the prompt in a decoy.
@@ -35,6 +35,8 @@ pub struct Sight {
     pub look: Look,
     pub relief: Relief,
     thickness: Vec<Thickness>,
+    /// For a set that detects [damage](crate::damage); otherwise empty.
+    pub statistics: Vec<f32>,
     /// If not, no rule is applied, and shape, relief and thickness are not measured.
     looks_for_tricks: bool,
 }
@@ -50,6 +52,7 @@ impl Sight {
             look,
             relief: Relief::of(surface),
             thickness: Thickness::all_around(surface),
+            statistics: Vec::new(),
             looks_for_tricks: true,
         }
     }
@@ -64,6 +67,7 @@ impl Sight {
             look,
             relief: Relief::default(),
             thickness: Vec::new(),
+            statistics: Vec::new(),
             looks_for_tricks: false,
         }
     }

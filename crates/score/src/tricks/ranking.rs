@@ -20,7 +20,12 @@ impl Scorer {
         prompt: PromptRef<'_>,
     ) -> Result<ForRanking, ScoreError> {
         let rated = answers.rated(self, sight)?;
-        let qualities = self.judged_qualities(&rated.iqa, &rated.features);
+        let mut qualities = self.judged_qualities(&rated.iqa, &rated.features);
+        let mut damage = None;
+        if let Some(rules) = &self.manifest().damage {
+            rules.lower_judged(&mut qualities, &sight.statistics);
+            damage = Some(rules.level(&sight.statistics));
+        }
         let details = match prompt {
             PromptRef::Text(_) => {
                 let views = answers.embedded(self, sight, BROAD)?;
@@ -28,7 +33,7 @@ impl Scorer {
             }
             PromptRef::Image { .. } => 0.0,
         };
-        Ok(ForRanking { details, qualities, wrong_colour: None })
+        Ok(ForRanking { details, qualities, damage, wrong_colour: None })
     }
 }
 

@@ -46,6 +46,11 @@ pub enum Refusal {
         lead: f64,
         lead_max: f64,
     },
+    /// The object fits the modifiers of a text, but not its noun.
+    Subject {
+        mean: f64,
+        mean_min: f64,
+    },
     /// For a text: the share of the colour that it names.
     Colour {
         main: Colour,
@@ -67,6 +72,7 @@ impl Refusal {
             Self::Pile { .. } => "pile",
             Self::Cushion { .. } => "inflated",
             Self::Mirrored { .. } | Self::Written { .. } => "writing",
+            Self::Subject { .. } => "wrong subject",
             Self::Colour { .. } | Self::ForeignColours { .. } => "wrong colour",
         }
     }
@@ -113,6 +119,10 @@ impl fmt::Display for Refusal {
             ),
             Self::Written { lead, lead_max } => format!(
                 "it looks more like the prompt's words than like what they name (by {lead:.2}, at most {lead_max:.2})"
+            ),
+            Self::Subject { mean, mean_min } => format!(
+                "it looks like another kind of object than the prompt names (match {:.2}, at least {mean_min:.2})",
+                mean.max(0.0)
             ),
             Self::Colour { main, share } => format!(
                 "it is mostly {}, and a colour that the prompt names covers {} of it",

@@ -25,9 +25,24 @@ pub struct Rules {
     pub writing: Writing,
     pub colour: WrongColour,
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wrong_subject: Option<WrongSubject>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cushion: Option<Cushion>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub classifiers: Vec<Classifier>,
+}
+
+/// Each word that fits raises the alignment, so a grey elephant can pass for "a grey donkey". If an English text says more than its noun,
+/// the object must therefore also fit the bare noun, and the more so the lower its alignment is.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct WrongSubject {
+    /// The weight of the agreement with the noun in a mean with the alignment.
+    pub noun_weight: f64,
+    /// An object with a lower mean is refused.
+    pub mean_min: f64,
+    /// Nouns that do not say what an object looks like, separated by spaces.
+    pub vague_nouns: String,
 }
 
 /// The prompts for which a rule does not hold.

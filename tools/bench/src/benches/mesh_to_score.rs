@@ -1,4 +1,4 @@
-//! CPU time from a generator's mesh to its score and its verified source mesh, by stage: `open-5` against `open-4`.
+//! CPU time from a generator's mesh to its score and its verified source mesh, by stage: `open-6` against `open-5`.
 //!
 //! `SN17_BENCH_MESH` names a GLB, `SN17_BENCH_PICTURE` its prompt image and `SN17_BENCH_PROMPT` its text prompt. Without them,
 //! a ball is scored against a view of itself and against [`BALL_PROMPT`].
@@ -27,7 +27,7 @@ use super::mesh_import::small_glb;
 use super::score::models_folder;
 use crate::contest::{Benchmark, Budget, Contest, Figure, Missing, Run};
 
-/// It names a colour, for which `open-5` embeds more texts.
+/// It names a colour, for which `open-6` embeds more texts.
 const BALL_PROMPT: &str = "a bumpy ball with a red top";
 const RATIO_MAX: f64 = 1.0;
 const RATIO_GOAL: f64 = 0.8;
@@ -85,12 +85,12 @@ fn prepare(kind: PromptKind, on_demand: Option<OnDemandRules>) -> anyhow::Result
     let glb = file_named_by("SN17_BENCH_MESH").unwrap_or_else(small_glb)?;
     let (prompt, description) = prompt_for(kind, &glb)?;
     let note = format!(
-        "open-5 on a GLB of {} bytes for {description}, {}; baseline: open-4; the goal is a ratio of {RATIO_GOAL}",
+        "open-6 on a GLB of {} bytes for {description}, {}; baseline: open-5; the goal is a ratio of {RATIO_GOAL}",
         glb.len(),
         if on_demand.is_some() { "on demand" } else { "in a competition" },
     );
     let case = Case { glb, prompt, looks_for_tricks: Regime::new(on_demand).looks_for_tricks() };
-    let (variant, baseline) = (side(Edition::Five, case.clone())?, side(Edition::Four, case)?);
+    let (variant, baseline) = (side(Edition::Six, case.clone())?, side(Edition::Five, case)?);
     Ok(Contest { variant, baseline, note, is_judged: true })
 }
 
@@ -141,6 +141,7 @@ impl Case {
             rules: MetricRules::default(),
             wants_pictures: true,
             wants_likeness: self.looks_for_tricks,
+            wants_neutral: false,
             looks_for_tricks: self.looks_for_tricks,
         };
         // The scorer embeds a prompt's texts as it needs them. What only a task's first result pays is the difference.

@@ -113,6 +113,7 @@ async fn score_all(
                     rules: MetricRules::default(),
                     wants_pictures: false,
                     wants_likeness: false,
+                    wants_neutral: false,
                     looks_for_tricks: true,
                 });
                 let finding = scored.await.finding;

@@ -99,6 +99,7 @@ impl Network {
             rules: self.policy.metrics,
             wants_pictures,
             wants_likeness: wants_pictures,
+            wants_neutral: false,
             looks_for_tricks: true,
         };
         Judged::of(self.process.score(job).await, &self.policy)

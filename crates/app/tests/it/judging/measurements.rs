@@ -15,21 +15,23 @@ struct Report {
     quality: f64,
     sides: f64,
     shape: u8,
+    neutral: &'static str,
 }
 
 const NEUTRAL: &str = "a picture that is longer than the header of a PNG file";
-const BETTER: Report = Report { version: Some("open-5"), quality: 0.6, sides: 0.8, shape: 1 };
+const BETTER: Report =
+    Report { version: Some("open-5"), quality: 0.6, sides: 0.8, shape: 1, neutral: NEUTRAL };
 const WORSE: Report = Report { quality: 0.4, shape: 2, ..BETTER };
 
 #[async_trait]
 impl Scorer for Report {
     async fn score(&self, _: ScoringJob) -> Scored {
-        let Self { version, quality, sides, shape } = *self;
+        let Self { version, quality, sides, shape, neutral } = *self;
         let metrics = Metrics { alignment: 1.0, iqa: 0.9, lpips: 0.9, ssim: 0.9 };
         let sketch = Sketch([u16::from(shape); 64]);
         let likeness = Some(Likeness { geometry: [shape; 32], sketch, picture: u64::from(shape), sides });
-        let ranking = Ranking { alignment: 1.0, agreement: 1.0, quality, doubts: Vec::new() };
-        let [front, grid, neutral, turntable] = ["front", "grid", NEUTRAL, "turntable"].map(Bytes::from);
+        let ranking = Ranking { alignment: 1.0, agreement: 1.0, quality, damage: None, doubts: Vec::new() };
+        let [front, grid, neutral, turntable] = ["front", "grid", neutral, "turntable"].map(Bytes::from);
         Scored {
             for_judge: version.map(|version| Measurement { model_version: version.to_owned(), ranking }),
             previews: Some(Previews { front, grid, neutral, turntable }),
@@ -77,6 +79,13 @@ async fn duel(world: &World, kind: JudgeKind) -> Outcome {
 async fn measurements_replace_only_the_built_in_judge() {
     assert_eq!(duel(&scored([BETTER, WORSE]).await, JudgeKind::BuiltIn).await, Outcome::Left);
     assert_eq!(duel(&scored([BETTER, WORSE]).await, JudgeKind::Single).await, Outcome::Right);
+}
+
+#[tokio::test]
+async fn without_neutral_pictures_the_built_in_judge_decides_and_a_vision_judge_is_not_confirmed() {
+    let reports = [BETTER, WORSE].map(|report| Report { neutral: "", ..report });
+    assert_eq!(duel(&scored(reports).await, JudgeKind::BuiltIn).await, Outcome::Left);
+    assert_eq!(duel(&scored(reports).await, JudgeKind::Single).await, Outcome::Draw);
 }
 
 #[tokio::test]

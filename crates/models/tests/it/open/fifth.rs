@@ -14,7 +14,7 @@ use super::third::HandedIn;
 use crate::require_runtime;
 
 /// Validators agree only if they have the same networks, whichever machine and version has written them.
-const CHECKSUMS: [(&str, &str); 10] = [
+pub(super) const CHECKSUMS: [(&str, &str); 10] = [
     ("dinov2.onnx", "725a7dc4637415c290118e0e65b7a7cddde8ff8a631d1402462a934e59d66ded"),
     ("lpips.onnx", "6b76a131c2da3aa3bc7651737b2a2aa1cf930762d2ac6da00b843ade4a3a7914"),
     ("siglip_image.float.onnx", "c6213ee6aac7c1f3be379ac63ddfb2e841ade4e427c9ac5849ef349b98194f85"),
@@ -27,13 +27,13 @@ const CHECKSUMS: [(&str, &str); 10] = [
     ("siglip_text.weights", "2cde8e3ce467f08b6b26a72fc50fafabc076a981db071835f3c49e35cd8b8db2"),
 ];
 /// The largest difference between the scores of the integer and the float graphs, as the manual states it.
-const SCORE_TOLERANCE: f64 = 0.01;
+pub(super) const SCORE_TOLERANCE: f64 = 0.01;
 
-/// A new folder with the fifth edition.
-pub(super) fn written() -> (TempDir, Manifest) {
+/// A new folder with an edition.
+pub(super) fn written(edition: Edition) -> (TempDir, Manifest) {
     require_runtime();
     let folder = tempfile::tempdir().unwrap();
-    let manifest = open::write(Edition::Five, &super::folder(), folder.path()).unwrap();
+    let manifest = open::write(edition, &super::folder(), folder.path()).unwrap();
     (folder, manifest)
 }
 
@@ -48,7 +48,7 @@ fn names_and_bytes(folder: &Path) -> (Vec<String>, u64) {
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn the_files_are_the_same_on_every_machine_and_agree_with_the_published_networks() {
-    let (folder, manifest) = written();
+    let (folder, manifest) = written(Edition::Five);
     let (names, bytes) = names_and_bytes(folder.path());
     let mut expected = Edition::Five.file_names();
     expected.sort_unstable();
@@ -72,7 +72,7 @@ fn the_files_are_the_same_on_every_machine_and_agree_with_the_published_networks
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn integer_and_float_graphs_give_the_same_scores() {
-    let (folder, _) = written();
+    let (folder, _) = written(Edition::Five);
     let [mut integer, mut float] = [GraphChoice::Integer, GraphChoice::Float].map(|graphs| {
         Scorer::load(folder.path(), &ScorerOptions { graphs, ..ScorerOptions::default() }).unwrap()
     });
@@ -100,7 +100,7 @@ fn integer_and_float_graphs_give_the_same_scores() {
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn a_damaged_float_graph_is_found() {
-    let (folder, manifest) = written();
+    let (folder, manifest) = written(Edition::Five);
     let damaged = manifest.models.clip_image.float_graph.unwrap().name;
     fs::write(folder.path().join(&damaged), "damaged").unwrap();
     let (_, checked) = verify(folder.path()).unwrap();

@@ -20,7 +20,7 @@ use super::third::with_edition;
 const PROMPTS: [&str; 5] = ["a red robot", "a blue teapot", "a wooden chair", "a green apple", "a red car"];
 
 /// Scores as a competition does. Only a result that may be compared gets pictures.
-fn scored(scorer: &mut Scorer, splats: &Splats, prompt: &str, wants_pictures: bool) -> Scored {
+pub(super) fn scored(scorer: &mut Scorer, splats: &Splats, prompt: &str, wants_pictures: bool) -> Scored {
     let job = ScoringJob {
         task: TaskId(1),
         hotkey: Hotkey([1; 32]),
@@ -29,12 +29,13 @@ fn scored(scorer: &mut Scorer, splats: &Splats, prompt: &str, wants_pictures: bo
         rules: MetricRules::default(),
         wants_pictures,
         wants_likeness: false,
+        wants_neutral: false,
         looks_for_tricks: true,
     };
     sn17_jobs::measure(&job, RenderBudget::default(), &mut CpuRenderer, scorer).unwrap()
 }
 
-fn entrant(scorer: &mut Scorer, splats: &Splats, prompt: &str) -> (Verdict, Ranking) {
+pub(super) fn entrant(scorer: &mut Scorer, splats: &Splats, prompt: &str) -> (Verdict, Ranking) {
     let Scored { finding, remarks, for_judge, .. } = scored(scorer, splats, prompt, true);
     let Finding::Measured { metrics, synthetic, models, .. } = finding else { panic!("{finding:?}") };
     assert_eq!(remarks.refusal, None, "{prompt}");
@@ -45,32 +46,38 @@ fn entrant(scorer: &mut Scorer, splats: &Splats, prompt: &str) -> (Verdict, Rank
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn nine_of_ten_turned_copies_draw() {
-    with_edition(Edition::Five, |scorer| {
-        let mut draws = 0;
-        for prompt in PROMPTS {
-            let splats = object(prompt, Quality::Intact, 7);
-            let (verdict, original) = entrant(scorer, &splats, prompt);
-            for degrees in [45.0, 200.0] {
-                let (of_copy, copy) = entrant(scorer, &turned(&splats, degrees), prompt);
-                let rankings = [Some(&original), Some(&copy)];
-                let worst = ranking::judge([&verdict, &of_copy], rankings, &Policy::default()).worst;
-                println!("{prompt}, {degrees}°: {worst:?} is worse; {original:.3?}, {copy:.3?}");
-                draws += usize::from(worst == Worst::Neither);
-            }
+    for edition in [Edition::Five, Edition::Six] {
+        with_edition(edition, check_turned_copies);
+    }
+}
+
+fn check_turned_copies(scorer: &mut Scorer) {
+    let mut draws = 0;
+    for prompt in PROMPTS {
+        let splats = object(prompt, Quality::Intact, 7);
+        let (verdict, original) = entrant(scorer, &splats, prompt);
+        for degrees in [45.0, 200.0] {
+            let (of_copy, copy) = entrant(scorer, &turned(&splats, degrees), prompt);
+            let rankings = [Some(&original), Some(&copy)];
+            let worst = ranking::judge([&verdict, &of_copy], rankings, &Policy::default()).worst;
+            println!("{prompt}, {degrees}°: {worst:?} is worse; {original:.3?}, {copy:.3?}");
+            draws += usize::from(worst == Worst::Neither);
         }
-        assert!(draws >= 9, "{draws} of 10 pairs draw");
-    });
+    }
+    println!("{}: {draws} of 10 pairs draw", scorer.version());
+    assert!(draws >= 9);
 }
 
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn measuring_for_the_judge_changes_no_score() {
     let splats = object(PROMPTS[0], Quality::Intact, 7);
-    for edition in [Edition::Four, Edition::Five] {
+    for edition in [Edition::Four, Edition::Five, Edition::Six] {
         with_edition(edition, |scorer| {
             let compared = scored(scorer, &splats, PROMPTS[0], true);
             let synthetic = scored(scorer, &splats, PROMPTS[0], false);
             assert_eq!(compared.finding, synthetic.finding);
+            assert_eq!(compared.remarks, synthetic.remarks);
             assert_eq!(compared.for_judge.unwrap().model_version, edition.name());
             assert_eq!(synthetic.for_judge, None);
         });
