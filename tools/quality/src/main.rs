@@ -6,13 +6,16 @@
 
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line talks to its user")]
 
+mod damage;
 mod details;
 mod duels;
 mod generated;
 mod inputs;
 mod measure;
 mod objects;
+mod offset;
 mod pairs;
+mod repeats;
 mod season;
 mod statistics;
 mod train;
@@ -56,6 +59,14 @@ enum What {
     MakePairs(pairs::Arguments),
     /// Prints how often the right object of such a pair wins. With --training, also chooses the weight of the details.
     Details(details::Arguments),
+    /// Prints how often a damaged or edited copy of an object gains score, or wins a duel against the object.
+    Damage(damage::Arguments),
+    /// Prints how often a disguised copy of an object, or another object, is taken for a repeat.
+    Repeats(repeats::Arguments),
+    /// Trains the detector of damage, and prints how good it is on objects that it has not seen.
+    TrainDamage(damage::train::Arguments),
+    /// Measures how merging blank patches shifts the features of `DINOv2`, and writes the offset that makes up for the shift.
+    TrainOffset(offset::Arguments),
 }
 
 fn main() -> anyhow::Result<()> {
@@ -69,5 +80,9 @@ fn main() -> anyhow::Result<()> {
         What::Generated(arguments) => generated::run(&arguments),
         What::MakePairs(arguments) => pairs::run(&arguments),
         What::Details(arguments) => details::run(&arguments),
+        What::Damage(arguments) => damage::run(&arguments),
+        What::Repeats(arguments) => repeats::run(&arguments),
+        What::TrainDamage(arguments) => damage::train::run(&arguments),
+        What::TrainOffset(arguments) => offset::run(&arguments),
     }
 }

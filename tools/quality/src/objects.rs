@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, ensure};
 use sn17_models::Choice;
 use sn17_specimens::{Picture, Split};
-use sn17_splat::{Limits, Splats};
+use sn17_splat::{Limits, Splats, SpzDialect};
 
 /// An object with the name of its file.
 pub(crate) struct Object {
@@ -19,6 +19,13 @@ pub(crate) fn read(folder: &Path) -> anyhow::Result<Vec<Object>> {
     let objects = each(folder, &["spz", "ply"], |bytes| Ok(sn17_splat::decode(bytes, &Limits::default())?))?;
     ensure!(!objects.is_empty(), "{} holds no .spz or .ply files", folder.display());
     Ok(objects.into_iter().map(|(name, splats)| Object { name, splats }).collect())
+}
+
+/// Writes an object as a miner would submit it, and creates the file's folder.
+pub(crate) fn write(file: &Path, splats: &Splats) -> anyhow::Result<()> {
+    let spz = sn17_splat::encode_spz(splats, SpzDialect::Network, 1)?;
+    let folder = file.parent().map_or(Ok(()), fs::create_dir_all);
+    folder.and_then(|()| fs::write(file, spz)).with_context(|| format!("cannot write {}", file.display()))
 }
 
 /// The cut-out photographs of a folder, with their names.

@@ -78,7 +78,7 @@ pub(crate) fn run(Arguments { splats, prompts, out, seen, layers }: &Arguments) 
     Ok(())
 }
 
-fn write(file: &Path, content: &impl serde::Serialize) -> anyhow::Result<()> {
+pub(crate) fn write(file: &Path, content: &impl serde::Serialize) -> anyhow::Result<()> {
     fs::write(file, serde_json::to_string(content)? + "\n")
         .with_context(|| format!("cannot write {}", file.display()))?;
     println!("wrote {}", file.display());
