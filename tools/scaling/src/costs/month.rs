@@ -27,13 +27,15 @@ pub(super) const INVOCATION_LINES_GB: f64 = 0.35e-6;
 const ANSWER_GB: f64 = 2e-6;
 
 /// Seconds for which the scoring function is busy with a submission, and with a cold start.
-pub(super) const FUNCTION_SECS: f64 = 2.5;
+pub(super) const FUNCTION_SECS: f64 = 1.8;
 pub(super) const COLD_SECS: f64 = 20.0;
 /// Cold starts of each execution in an hour.
 const COLD_STARTS: f64 = 0.5;
 /// Seconds for which a container on Fargate is busy with a submission, and the share of its time that it can be busy.
-const FARGATE_SECS: f64 = 1.6;
+const FARGATE_SECS: f64 = 1.1;
 const BUSY_SHARE: f64 = 0.7;
+/// Seconds for which either is busy with a comparison. The built-in judge reads stored rankings, and runs no model.
+const PAIR_SECS: f64 = 0.2;
 /// Seconds of a sweep, and of a question to the chain.
 const SWEEP_SECS: f64 = 0.3;
 const CHAIN_SECS: f64 = 2.0;
@@ -83,9 +85,9 @@ impl Traffic {
         self.duels + (COPIES - 1.0) * self.tasks
     }
 
-    /// Submissions to score, with each pair as two.
-    fn jobs(self) -> f64 {
-        self.results + 2.0 * self.pairs()
+    /// Seconds of scoring and judging, if a submission takes so many.
+    fn busy_secs(self, submission_secs: f64) -> f64 {
+        self.results * submission_secs + self.pairs() * PAIR_SECS
     }
 
     fn requests(self) -> f64 {
@@ -99,7 +101,7 @@ impl Traffic {
 
     /// How many containers on Fargate keep up with it.
     pub(super) fn containers(self) -> f64 {
-        (self.jobs() * FARGATE_SECS / (SECS * BUSY_SHARE)).ceil()
+        (self.busy_secs(FARGATE_SECS) / (SECS * BUSY_SHARE)).ceil()
     }
 }
 
@@ -253,7 +255,7 @@ fn scoring(stack: &Stack, traffic: Traffic) -> f64 {
     // One execution more than the submissions keep busy, for the pairs.
     let cold_starts = (traffic.executions().ceil() + 1.0) * HOURS * COLD_STARTS;
     prices::INVOCATION.of(traffic.results + traffic.pairs())
-        + scorer.busy(traffic.jobs() * FUNCTION_SECS + cold_starts * COLD_SECS)
+        + scorer.busy(traffic.busy_secs(FUNCTION_SECS) + cold_starts * COLD_SECS)
 }
 
 /// The containers that poll a queue.
