@@ -167,6 +167,7 @@ pub struct App {
     cluster: gateways::cluster::Cluster,
     memory: process::memory::Memory,
     has_vision_judge: bool,
+    has_built_in_judge: bool,
     staggers_miners: bool,
     removal_limit: files::removal_limit::RemovalLimit,
     /// `None` if the process that works also reports the status.
@@ -219,6 +220,7 @@ impl App {
             memory: process::memory::Memory::new(started),
             outbox: clients::webhooks::Outbox::default(),
             has_vision_judge: false,
+            has_built_in_judge: false,
             staggers_miners: false,
             removal_limit: files::removal_limit::RemovalLimit::default(),
             worker_notes: None,

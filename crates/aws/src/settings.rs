@@ -131,6 +131,7 @@ impl Deployment {
             .with_prompt_set()
             .with_worker_notes()
             .with_vision_judge(self.judge == JudgeChoice::Model)
+            .with_built_in_judge(self.judge == JudgeChoice::BuiltIn)
             .with_switches()
             .with_slowdown()
             .with_staggering()

@@ -95,9 +95,16 @@ pub fn run(args: &ScoreArgs) -> anyhow::Result<()> {
     }
     let budget = args.devices.render_budget(SPLATS_MAX.max(splats));
     let mut renderer = args.devices.renderer()?;
-    let job = ScoringJob { looks_for_tricks: !args.on_demand, ..precheck::job(&splat, prompt, rules, false) };
-    let Scored { finding, remarks, ranking, .. } =
+    // A competition reports the damage only for a result that a judge may see.
+    let is_judged = !args.on_demand && scorer.manifest().damage.is_some();
+    let job =
+        ScoringJob { looks_for_tricks: !args.on_demand, ..precheck::job(&splat, prompt, rules, is_judged) };
+    let Scored { finding, remarks, ranking, for_judge, .. } =
         measure(&job, budget, &mut *renderer, &mut scorer).map_err(with_advice)?;
+    let damage = ranking
+        .as_ref()
+        .or(for_judge.as_ref().map(|found| &found.ranking))
+        .and_then(|ranking| ranking.damage);
     let (metrics, synthetic) = match finding {
         Finding::Measured { metrics, synthetic, .. } => (metrics, synthetic),
         Finding::Invalid { reason } | Finding::Failed { reason } => {
@@ -112,7 +119,7 @@ pub fn run(args: &ScoreArgs) -> anyhow::Result<()> {
         args.prompt.as_deref().map(|text| scorer.subject(PromptRef::Text(text))).transpose()?.flatten();
     let subject = if let Some(Subject::Text(subject)) = found { Some(subject.phrase) } else { None };
     if args.json {
-        let result = serde_json::json!({
+        let mut result = serde_json::json!({
             "score": score,
             "reason": reason,
             "subject": subject,
@@ -125,6 +132,9 @@ pub fn run(args: &ScoreArgs) -> anyhow::Result<()> {
             "models": scorer.manifest().set().name(),
             "model_version": scorer.version(),
         });
+        if let Some(damage) = damage {
+            result["damage"] = damage.into();
+        }
         println!("{result}");
         return Ok(());
     }
@@ -142,6 +152,9 @@ pub fn run(args: &ScoreArgs) -> anyhow::Result<()> {
     if let Some(subject) = subject {
         println!("subject    {}", printable(&subject));
     }
+    if let Some(damage) = damage.filter(|damage| *damage > 0.0) {
+        println!("damage     {damage:.4}  it looks noisy, blurred or torn, which lowers its quality");
+    }
     if let Some(reason) = reason {
         println!("rejected   {reason}");
     }
@@ -157,9 +170,6 @@ fn print_ranking(ranking: &Ranking, rules: &MetricRules) {
         "merit      {:.4}  ranks results for this prompt (agreement {agreement:.2}, strict quality {quality:.2})",
         ranking.merit(rules)
     );
-    if let Some(damage) = ranking.damage.filter(|damage| *damage > 0.0) {
-        println!("damage     {damage:.4}  it looks noisy, blurred, torn or faint, which lowers its quality");
-    }
     for doubt in doubts {
         println!("warning    {}", doubt.message());
     }
@@ -171,7 +181,6 @@ fn ranking_as_json(ranking: &Ranking, rules: &MetricRules) -> serde_json::Value 
         "merit": ranking.merit(rules),
         "agreement": ranking.agreement,
         "quality": ranking.quality,
-        "damage": ranking.damage,
         "warnings": ranking.doubts.iter().map(as_json).collect::<Vec<_>>(),
     })
 }

@@ -146,6 +146,7 @@ impl Server {
         let app = app(config, policy, prompts, &folder, (ports, secret), &clock)
             .await?
             .with_vision_judge(judge == JudgeChoice::Model)
+            .with_built_in_judge(judge == JudgeChoice::BuiltIn)
             .with_prompt_check(prompt_check);
         let app = Arc::new(app);
         let clock_watch = ClockWatch::start(Arc::clone(&app), &folder);

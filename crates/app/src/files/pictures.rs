@@ -20,7 +20,7 @@ pub struct Previews {
     pub front: Bytes,
     /// The duel's grid of 2×2 views.
     pub grid: Bytes,
-    /// The same views in neutral colours, which make painted text hard to read. A scorer makes it only for a vision judge.
+    /// The same views in neutral colours, which make painted text hard to read. A scorer leaves it out for the built-in judge.
     pub neutral: Bytes,
     /// One turn of the object.
     pub turntable: Bytes,

@@ -99,6 +99,14 @@ impl App {
         self
     }
 
+    /// Tells a process that scores whether the judge is the built-in one, which needs no neutral pictures. A network that names no judge
+    /// may have a vision judge elsewhere.
+    #[must_use]
+    pub const fn with_built_in_judge(mut self, has_built_in_judge: bool) -> Self {
+        self.has_built_in_judge = has_built_in_judge;
+        self
+    }
+
     /// Compares the two results that a delivery names: the judge does, or without one their metrics. The verdict is not
     /// committed yet, so that a failing store does not cause a second round of questions.
     ///
@@ -372,12 +380,18 @@ async fn ask_about(rounds: Rounds<'_>, prompt: &LoadedPrompt, first: &Exhibit, s
     if let Some((first, second)) = shown {
         rounds.reserve_time(1).await?;
         on_neutral = ask_both_ways(rounds, prompt, [first, second]).await?.outcome;
+    } else {
+        tracing::warn!(
+            "a result was scored for the built-in judge, and has no neutral image; if this goes on, set the scorer's judge"
+        );
     }
     let stands = confirmed(decided, on_neutral, left.score, right.score, rules.score_lead_min);
     if stands == decided {
         Ok(plain)
-    } else {
+    } else if shown.is_some() {
         Ok(Weighing::draw(Ground::Neutral, "the neutral images do not confirm the verdict"))
+    } else {
+        Ok(Weighing::draw(Ground::Neutral, "the scorer made no neutral image that could confirm the verdict"))
     }
 }
 

@@ -196,7 +196,7 @@ async fn scoring_job(
                 rules,
                 wants_pictures,
                 wants_likeness: looks_for_tricks,
-                wants_neutral: looks_for_tricks && app.has_vision_judge && app.policy.judge.neutral,
+                wants_neutral: looks_for_tricks && !app.has_built_in_judge && app.policy.judge.neutral,
                 looks_for_tricks,
             };
             Ok(Some((job, Received::of(submission))))

@@ -64,18 +64,21 @@ impl Folder {
         Ok(())
     }
 
-    /// Whether these generators have a run that may go on, and that may need nothing more of them.
-    pub(super) fn has_run_of(out: Option<&Path>, generators: &[String]) -> bool {
+    /// The settings of the runs of these generators that may go on, and that may need nothing more of them.
+    pub(super) fn runs_of(out: Option<&Path>, generators: &[String]) -> Vec<Settings> {
         let unfinished = || entries(Path::new(RUNS)).filter(|run| !run.join(REPORT).exists()).collect();
         let runs: Vec<PathBuf> = out.map_or_else(unfinished, |out| vec![out.to_owned()]);
         let names: Vec<String> = generators.iter().map(|typed| name::of(typed)).collect();
-        let mut folders = runs.into_iter().flat_map(|run| entries(&run).chain([run]));
+        let folders = runs.into_iter().flat_map(|run| entries(&run).chain([run]));
         // A stored name may go on with options.
         let is_same =
             |(stored, name): (&String, &String)| stored == name || stored.starts_with(&format!("{name} --"));
         let is_of_them =
             |stored: &[String]| stored.len() == names.len() && stored.iter().zip(&names).all(is_same);
-        folders.any(|folder| settings_in(&folder).is_some_and(|settings| is_of_them(&settings.generator)))
+        folders
+            .filter_map(|folder| settings_in(&folder))
+            .filter(|settings| is_of_them(&settings.generator))
+            .collect()
     }
 
     /// The folder in this one for the generator that it is compared with.

@@ -26,6 +26,7 @@ use sn17_input_file::policy_file;
 use sn17_jobs::{BuiltInJudge, DeviceArgs, ScoringProcess};
 use sn17_llm::JudgeArgs;
 use sn17_models::Choice;
+use sn17_models::open::Edition;
 use sn17_outbound::address;
 use sn17_program::exit_gate::stop_after_paid_responses;
 use sn17_program::runtime;
@@ -129,9 +130,9 @@ async fn bench(args: &BenchArgs) -> anyhow::Result<()> {
     args.out.as_deref().map(Folder::check).transpose()?;
     check_generators(args, &generators, rival.as_ref()).await?;
 
+    let models = args.models.clone().or_else(|| earlier_models(args, rival.as_ref()));
     let process =
-        ScoringProcess::new(sn17_models::for_scoring(args.models.as_ref()).await?, &policy, args.devices)?
-            .quiet();
+        ScoringProcess::new(sn17_models::for_scoring(models.as_ref()).await?, &policy, args.devices)?.quiet();
     let ready = process.start().await?;
     let timeout = args.generating.timeout.unwrap_or_else(|| generators[0].timeout().as_secs());
     let [settings, rival_settings] =
@@ -200,13 +201,28 @@ async fn bench(args: &BenchArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// `open-5`, if that earlier default has scored the run that continues or the report to compare with. With another set, the run would
+/// start again and pay its generator twice, and the scores could not be compared.
+fn earlier_models(args: &BenchArgs, rival: Option<&Rival>) -> Option<Choice> {
+    let mut earlier = Folder::runs_of(args.out.as_deref(), &args.generator);
+    if let (true, Some(Rival::Report(_, report))) = (earlier.is_empty(), rival) {
+        earlier.push(report.settings.clone());
+    }
+    let edition = Edition::Five;
+    if earlier.is_empty() || earlier.iter().any(|settings| settings.models != edition.name()) {
+        return None;
+    }
+    eprintln!("scoring with {}, as the earlier run did; --models chooses another set", edition.name());
+    Some(Choice::Open(edition))
+}
+
 /// Fails if a side has no generator that runs, before models are downloaded or a folder is made. Asks for no object.
 async fn check_generators(
     args: &BenchArgs,
     generators: &[Generator],
     rival: Option<&Rival>,
 ) -> anyhow::Result<()> {
-    let is_new = |names| !Folder::has_run_of(args.out.as_deref(), names);
+    let is_new = |names| Folder::runs_of(args.out.as_deref(), names).is_empty();
     if is_new(&args.generator) {
         select_ok(generators.iter().map(|generator| Box::pin(generator.check_for(run::TASKS))))
             .await

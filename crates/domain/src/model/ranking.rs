@@ -83,22 +83,16 @@ impl Ranking {
         self.damage.zip(other.damage).is_some_and(|(own, others)| own - others >= CLEAR_DAMAGE)
     }
 
-    /// The figures that count beside these rivals. Noise can pass for a texture or a material, so a result gets no credit for a
-    /// higher figure than that of the best rival that is clearly less damaged.
-    fn credited(&self, rivals: &[&Self]) -> Self {
-        let cleaner = || rivals.iter().filter(|rival| self.is_more_damaged_than(rival));
-        let capped = |figure: fn(&Self) -> f64| {
-            cleaner()
-                .map(|rival| figure(rival))
-                .reduce(f64::max)
-                .map_or(figure(self), |cap| cap.min(figure(self)))
-        };
-        Self {
-            alignment: capped(|ranking| ranking.alignment),
-            agreement: capped(|ranking| ranking.agreement),
-            quality: capped(|ranking| ranking.quality),
-            ..self.clone()
-        }
+    /// The merit that orders a result among its `rivals`. Noise can pass for a texture or a material, so a result comes after the best
+    /// rival that is clearly less damaged, unless that rival clearly shows the wrong subject.
+    pub fn merit_among(&self, rivals: &[&Self], policy: &Policy) -> f64 {
+        let cleaner = rivals.iter().filter(|rival| {
+            let lags =
+                clear_loser(self.alignment - rival.alignment, policy.judge.agreement_lead_min) == Some(1);
+            self.is_more_damaged_than(rival) && !lags
+        });
+        let cap = cleaner.map(|rival| rival.merit(&policy.metrics).next_down()).reduce(f64::max);
+        self.merit(&policy.metrics).min(cap.unwrap_or(f64::INFINITY))
     }
 }
 
@@ -143,19 +137,19 @@ impl Rankings {
     /// Returns `None` unless every result has a ranking that can be compared with the others. A change of the model set can leave a
     /// task with results of several kinds, and a merit cannot be compared with a score.
     pub fn applied_to(&self, task: &Task, policy: &Policy) -> Option<Task> {
-        let measured: Vec<&Ranking> =
+        let rankings: Vec<&Ranking> =
             task.results.iter().map(|result| self.of(result.hotkey)).collect::<Option<_>>()?;
-        if !measured.iter().all(|ranking| ranking.is_comparable_with(measured[0])) {
+        if !rankings.iter().all(|ranking| ranking.is_comparable_with(rankings[0])) {
             return None;
         }
-        let rankings: Vec<Ranking> = measured.iter().map(|ranking| ranking.credited(&measured)).collect();
         let best_alignment = rankings.iter().map(|ranking| ranking.alignment).reduce(f64::max)?;
-        let lowest_merit = rankings.iter().map(|ranking| ranking.merit(&policy.metrics)).reduce(f64::min)?;
+        let merit = |ranking: &Ranking| ranking.merit_among(&rankings, policy);
+        let lowest_merit = rankings.iter().map(|ranking| merit(ranking)).reduce(f64::min)?;
         let mut ranked = task.clone();
-        for (result, ranking) in ranked.results.iter_mut().zip(rankings) {
+        for (result, ranking) in ranked.results.iter_mut().zip(&rankings) {
             let lag = best_alignment - ranking.alignment;
             let lags_clearly = lag > 0.0 && lag >= policy.judge.agreement_lead_min;
-            result.score = if lags_clearly { lowest_merit - lag } else { ranking.merit(&policy.metrics) };
+            result.score = if lags_clearly { lowest_merit - lag } else { merit(ranking) };
         }
         Some(ranked)
     }
@@ -180,21 +174,29 @@ pub fn judge(verdicts: [&Verdict; 2], rankings: [Option<&Ranking>; 2], policy: &
         }
         _ => return by_metrics(verdicts[0], verdicts[1], &policy.judge),
     };
-    let (worst, reason) =
-        match decision(measured.map(|ranking| ranking.credited(&measured)).each_ref(), policy) {
-            Decision::Worse(0, ground) => {
-                (Worst::First, format!("the first one {}", ground.explained(measured[0], measured[1])))
+    let draw = |reason: &str| (Worst::Neither, reason.to_owned());
+    let (worst, reason) = match decision(measured, policy) {
+        Decision::Worse(loser, ground) => {
+            let [of_loser, of_winner] =
+                [loser, 1 - loser].map(|side| ["the first one", "the second one"][side]);
+            if measured[1 - loser].is_more_damaged_than(measured[loser]) {
+                draw(&format!("{of_winner} leads, but looks damaged and cannot win"))
+            } else {
+                let fault = ground.explained(measured[loser], measured[1 - loser]);
+                ([Worst::First, Worst::Second][loser], format!("{of_loser} {fault}"))
             }
-            Decision::Worse(_, ground) => {
-                (Worst::Second, format!("the second one {}", ground.explained(measured[1], measured[0])))
-            }
-            Decision::Contested => (
-                Worst::Neither,
-                "one follows the prompt's details slightly better, and the other has higher quality"
-                    .to_owned(),
-            ),
-            Decision::NoLead => (Worst::Neither, why_no_lead(measured).to_owned()),
-        };
+        }
+        Decision::Contested => {
+            draw("one follows the prompt's details slightly better, and the other has higher quality")
+        }
+        Decision::NoLead if measured[0].is_more_damaged_than(measured[1]) => {
+            draw("the first one looks damaged, but neither has a clear lead")
+        }
+        Decision::NoLead if measured[1].is_more_damaged_than(measured[0]) => {
+            draw("the second one looks damaged, but neither has a clear lead")
+        }
+        Decision::NoLead => draw("both are equally good"),
+    };
     Answer { worst, issues: format!("according to the scoring models, {reason}") }
 }
 
@@ -263,16 +265,6 @@ impl Ground {
     }
 }
 
-fn why_no_lead([first, second]: [&Ranking; 2]) -> &'static str {
-    if first.is_more_damaged_than(second) {
-        "the first one looks damaged and cannot win, but is not clearly worse otherwise"
-    } else if second.is_more_damaged_than(first) {
-        "the second one looks damaged and cannot win, but is not clearly worse otherwise"
-    } else {
-        "both are equally good"
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use sn17_core::scoring::Metrics;
@@ -326,13 +318,27 @@ mod tests {
     }
 
     #[test]
-    fn a_clearly_more_damaged_result_never_wins_and_loses_by_any_clear_lag() {
+    fn clear_damage_turns_a_win_into_a_draw_and_never_into_a_loss() {
         let clean = damaged(0.5, Ranking { alignment: 0.6, ..ranking(0.6, 0.5) });
         let against_clean = |damage, noisy| worst(Some(&damaged(damage, noisy)), Some(&clean));
         assert_eq!(against_clean(1.49, ranking(2.0, 0.9)), Worst::Second);
         assert_eq!(against_clean(1.5, ranking(2.0, 0.9)), Worst::Neither);
-        assert_eq!(against_clean(1.5, ranking(2.0, 0.4)), Worst::First);
-        assert_eq!(against_clean(1.5, ranking(0.2, 0.9)), Worst::First);
+        assert_eq!(
+            against_clean(1.5, ranking(1.0, 0.1)),
+            Worst::Neither,
+            "the clean one has the wrong subject"
+        );
+        assert_eq!(against_clean(1.5, Ranking { alignment: 0.6, ..ranking(0.6, 0.4) }), Worst::First);
+    }
+
+    #[test]
+    fn a_damaged_result_comes_after_a_clean_one_unless_that_has_the_wrong_subject() {
+        let (policy, noisy) = (Policy::default(), damaged(1.5, ranking(2.0, 0.9)));
+        let [clean, near_miss] =
+            [1.0, 0.5].map(|alignment| damaged(0.0, Ranking { alignment, ..ranking(0.5, 0.5) }));
+        let comes_first =
+            |rival: &Ranking| noisy.merit_among(&[&noisy, rival], &policy) >= rival.merit(&policy.metrics);
+        assert_eq!([comes_first(&clean), comes_first(&near_miss)], [false, true]);
     }
 
     #[test]
@@ -363,10 +369,8 @@ mod tests {
                 damaged(2.0, ranking(1.0, 0.1)),
                 "looks damaged, and has lower quality once flaws are counted, 0.10 against 0.60",
             ),
-            (
-                damaged(2.0, ranking(1.0, 0.9)),
-                "looks damaged and cannot win, but is not clearly worse otherwise",
-            ),
+            (damaged(2.0, ranking(1.0, 0.9)), "leads, but looks damaged and cannot win"),
+            (damaged(2.0, winner.clone()), "looks damaged, but neither has a clear lead"),
         ] {
             let issues = |rankings: [&Ranking; 2]| {
                 judge([&verdict(0.9); 2], rankings.map(Some), &Policy::default()).issues

@@ -284,10 +284,16 @@ impl Case<'_> {
             return Ok(());
         }
         let nouns = subject.nouns.iter().filter(|noun| !is_listed(noun, &rule.vague_nouns));
-        let views = self.answers.embedded(self.scorer, self.sight, BROAD)?;
+        // An object that fits best from a narrow side may be hard to recognise from the broad sides.
+        let views = if BROAD.contains(&best.view) {
+            self.answers.embedded(self.scorer, self.sight, BROAD)?
+        } else {
+            best.vector.clone()
+        };
         let Some(of_noun) = self.scorer.noun_cosine(&views, nouns)? else { return Ok(()) };
         let alignment = self.agreement(best.cosine + best.correction);
-        let mean = rule.noun_weight * self.agreement(of_noun) + (1.0 - rule.noun_weight) * alignment;
+        // An abstract or ambiguous noun fits nothing. The lower bound lets a high alignment pass all the same.
+        let mean = rule.noun_weight * self.agreement(of_noun).max(0.0) + (1.0 - rule.noun_weight) * alignment;
         if mean < rule.mean_min {
             return Err(Stop::Refused(Refusal::Subject { mean, mean_min: rule.mean_min }));
         }

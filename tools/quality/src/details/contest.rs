@@ -42,8 +42,9 @@ impl Measured {
     }
 
     /// The figure that breaks the judge's draws.
-    fn tie_breaker(&self, policy: &Policy) -> f64 {
-        self.ranking.as_ref().map_or(self.verdict.score, |ranking| ranking.merit(&policy.metrics))
+    fn tie_breaker(&self, rival: &Self, policy: &Policy) -> f64 {
+        let rankings = self.ranking.as_ref().zip(rival.ranking.as_ref());
+        rankings.map_or(self.verdict.score, |(own, rivals)| own.merit_among(&[rivals], policy))
     }
 }
 
@@ -54,7 +55,9 @@ impl Contest {
         match worst(&self.on_demand) {
             Worst::Second => true,
             Worst::First => false,
-            Worst::Neither => right.is_accepted && right.tie_breaker(&policy) > wrong.tie_breaker(&policy),
+            Worst::Neither => {
+                right.is_accepted && right.tie_breaker(wrong, &policy) > wrong.tie_breaker(right, &policy)
+            }
         }
     }
 
