@@ -106,3 +106,24 @@ async fn an_on_demand_network_keeps_its_edition_from_its_first_task_on() {
     scores_by(&cache, &data, &["--models", "open"], "open-4").await;
     scores_by(&cache, &data, &["--models", "open-5"], "open-5").await;
 }
+
+#[test]
+fn a_benchmark_that_began_with_the_earlier_default_keeps_it() {
+    let (cache, folder) = (cache(), tempfile::tempdir().unwrap());
+    let models_of_run = |arguments: &[&str]| {
+        let mut command = Command::new(binary::path());
+        command.env("XDG_CACHE_HOME", cache.path()).env("HF_HUB_OFFLINE", "1").current_dir(folder.path());
+        let output = command
+            .args(["bench", "--generator", "builtin:procedural", "--count", "1", "--json"])
+            .args(arguments)
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        serde_json::from_slice::<Value>(&output.stdout).unwrap()["settings"]["models"].clone()
+    };
+
+    assert_eq!(models_of_run(&["--out", "old", "--models", "open-5"]), "open-5");
+    assert_eq!(models_of_run(&["--out", "old"]), "open-5");
+    assert_eq!(models_of_run(&["--out", "compared", "--against", "old"]), "open-5");
+    assert_eq!(models_of_run(&["--out", "new"]), "open-6");
+}
