@@ -8,9 +8,10 @@ use super::canvas::Drawing;
 use super::commands::Commands;
 use super::device::Gpu;
 use super::inputs::Inputs;
-use super::plan::{Batch, tiles_across};
+use super::plan::Batch;
 use super::projection::Projection;
 use super::sort::{BLOCK, Entries, scan, sort};
+use super::tiles::tiles_across;
 
 /// Number of bits in a splat's sort key, which is its depth's bits minus those of the near plane.
 const DEPTH_BITS: u32 = 28;

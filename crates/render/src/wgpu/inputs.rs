@@ -4,7 +4,6 @@ use rayon::prelude::*;
 
 use super::buffers::Role;
 use super::device::Gpu;
-use super::projection::PROJECTED_BYTES;
 use crate::{
     camera::Camera,
     project::ALPHA_FLOOR,
@@ -15,6 +14,8 @@ use crate::{
 
 /// Maximum number of cameras in a group: the length of the array in `project.wgsl`.
 pub(super) const VIEWS_MAX: usize = 64;
+/// Bytes of a projected splat.
+pub(super) const PROJECTED_BYTES: u64 = 64;
 /// Number of floats that are uploaded for each camera, and for each Gaussian.
 const CAMERA_FLOATS: usize = 20;
 const GAUSSIAN_FLOATS: usize = 14;

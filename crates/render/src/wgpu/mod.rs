@@ -20,16 +20,17 @@ mod sort;
 mod survey;
 #[cfg(test)]
 mod tests;
+mod tiles;
 
 use self::batch::Target;
 use self::buffers::Role;
 use self::canvas::{Canvas, Drawing};
 pub use self::device::{Adapters, NoDevice};
 use self::device::{Deadline, Gpu};
-use self::inputs::{Inputs, UploadedScene, VIEWS_MAX};
-use self::plan::{BatchLimits, Plan, TILE_BYTES, tiles_across};
-use self::projection::PROJECTED_BYTES;
+use self::inputs::{Inputs, PROJECTED_BYTES, UploadedScene, VIEWS_MAX};
+use self::plan::{BatchLimits, Plan};
 use self::survey::Survey;
+use self::tiles::{TILE_BYTES, tiles_across};
 use crate::{
     camera::Camera,
     render::{RenderBudget, RenderError, check_budget},

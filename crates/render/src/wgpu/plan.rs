@@ -3,17 +3,8 @@
 use std::ops::Range;
 
 use super::survey::Survey;
+use super::tiles::{TILE_EDGE, tiles_across};
 use crate::render::RenderError;
-
-/// Edge of a tile in pixels, as the reference has it.
-const TILE_EDGE: u32 = 16;
-const _: () = assert!(crate::project::TILE_PX == TILE_EDGE as usize);
-/// Bytes of a drawn tile.
-pub(super) const TILE_BYTES: u64 = 4 * (TILE_EDGE as u64).pow(2);
-
-pub(super) const fn tiles_across(size_px: u32) -> u32 {
-    size_px.div_ceil(TILE_EDGE)
-}
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct BatchLimits {

@@ -4,11 +4,9 @@ use std::ops::Range;
 
 use super::buffers::{Role, Side};
 use super::commands::Commands;
-use super::inputs::Inputs;
+use super::inputs::{Inputs, PROJECTED_BYTES};
 use super::sort::Entries;
 
-/// Bytes of a projected splat.
-pub(super) const PROJECTED_BYTES: u64 = 64;
 /// Number of splats that a workgroup projects.
 pub(super) const PROJECT_THREADS: u32 = 256;
 

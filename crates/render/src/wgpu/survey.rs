@@ -4,8 +4,8 @@ use super::buffers::Role;
 use super::commands::Commands;
 use super::device::{Deadline, Gpu};
 use super::inputs::Inputs;
-use super::plan::tiles_across;
 use super::projection::{PROJECT_THREADS, Projection};
+use super::tiles::tiles_across;
 use crate::render::RenderError;
 
 /// The splats of one view, counted.
