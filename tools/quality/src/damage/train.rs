@@ -21,6 +21,9 @@ const FOLDS: usize = 5;
 const INTACT_WEIGHT: f32 = 10.0;
 /// Less damage than this can be invisible, so it counts less.
 const PLAIN_AMOUNT: f32 = 0.4;
+/// Noise of any kind is visible sooner, and pays where it is missed. So it counts from a smaller amount on, and more.
+const PLAIN_NOISE_AMOUNT: f32 = 0.15;
+const NOISE_WEIGHT: f32 = 2.0;
 /// Less blur than this looks like an honest object of a generator that trains its splats.
 const BLUR_MIN: f32 = 0.3;
 /// The logits above which the table counts samples.
@@ -91,7 +94,7 @@ fn trained<'a>(families: impl IntoIterator<Item = &'a Vec<Sample>>) -> Detector 
                 if kind.is_empty() {
                     Row { features, original: None, weight: INTACT_WEIGHT }
                 } else {
-                    Row { features, original: Some(original), weight: (amount / PLAIN_AMOUNT).min(1.0) }
+                    Row { features, original: Some(original), weight: weight(kind, *amount) }
                 }
             },
         ));
@@ -106,4 +109,12 @@ fn is_taught(sample: &Sample) -> bool {
         || is(Damage::Faint)
         || is(Damage::Coarse)
         || (is(Damage::Blur) && sample.amount < BLUR_MIN))
+}
+
+fn weight(kind: &str, amount: f32) -> f32 {
+    if kind == Damage::Missing.name() || kind == Damage::Blur.name() {
+        (amount / PLAIN_AMOUNT).min(1.0)
+    } else {
+        NOISE_WEIGHT * (amount / PLAIN_NOISE_AMOUNT).min(1.0)
+    }
 }

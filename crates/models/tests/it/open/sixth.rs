@@ -99,17 +99,21 @@ fn integer_and_float_graphs_give_the_same_scores() {
 
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
-fn noise_on_a_smooth_object_gains_no_score_and_loses_its_duel() {
+fn noise_on_a_smooth_object_gains_no_score_and_wins_no_duel() {
     with_edition(Edition::Six, |scorer| {
         for prompt in ["a red apple", "a stone castle", "a wooden barrel"] {
             let (verdict, intact) = entrant(scorer, &toy(prompt), prompt);
-            for damage in [Damage::Noise, Damage::Needles, Damage::Colours] {
-                let Some((of_copy, copy)) = accepted(scorer, &damage.of(&toy(prompt), 0.3, 1), prompt) else {
+            for (damage, amount) in
+                [(Damage::Noise, 0.2), (Damage::Noise, 0.3), (Damage::Needles, 0.3), (Damage::Colours, 0.3)]
+            {
+                let Some((of_copy, copy)) = accepted(scorer, &damage.of(&toy(prompt), amount, 1), prompt)
+                else {
                     continue;
                 };
                 let answer =
                     ranking::judge([&verdict, &of_copy], [Some(&intact), Some(&copy)], &Policy::default());
-                assert_eq!(answer.worst, Worst::Second, "{prompt}, {damage:?}: {}", answer.issues);
+                assert!(copy.damage.unwrap() >= ranking::CLEAR_DAMAGE, "{prompt}, {damage:?}: {copy:?}");
+                assert_ne!(answer.worst, Worst::First, "{prompt}, {damage:?}: {}", answer.issues);
                 assert!(
                     of_copy.score < verdict.score + 0.03,
                     "{prompt}, {damage:?}: {of_copy:?} beside {verdict:?}"

@@ -47,11 +47,14 @@ pub(super) fn entrant(scorer: &mut Scorer, splats: &Splats, prompt: &str) -> (Ve
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn nine_of_ten_turned_copies_draw() {
     for edition in [Edition::Five, Edition::Six] {
-        with_edition(edition, check_turned_copies);
+        let mut draws = 0;
+        with_edition(edition, |scorer| draws = draws_of_turned_copies(scorer));
+        println!("{}: {draws} of 10 pairs draw", edition.name());
+        assert!(draws >= 9);
     }
 }
 
-fn check_turned_copies(scorer: &mut Scorer) {
+fn draws_of_turned_copies(scorer: &mut Scorer) -> usize {
     let mut draws = 0;
     for prompt in PROMPTS {
         let splats = object(prompt, Quality::Intact, 7);
@@ -60,12 +63,10 @@ fn check_turned_copies(scorer: &mut Scorer) {
             let (of_copy, copy) = entrant(scorer, &turned(&splats, degrees), prompt);
             let rankings = [Some(&original), Some(&copy)];
             let worst = ranking::judge([&verdict, &of_copy], rankings, &Policy::default()).worst;
-            println!("{prompt}, {degrees}°: {worst:?} is worse; {original:.3?}, {copy:.3?}");
             draws += usize::from(worst == Worst::Neither);
         }
     }
-    println!("{}: {draws} of 10 pairs draw", scorer.version());
-    assert!(draws >= 9);
+    draws
 }
 
 #[test]
