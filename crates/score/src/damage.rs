@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::layer::Layer;
+use crate::layer::{Layer, mean};
 
 /// The limits are logits of the detector.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -44,12 +44,13 @@ impl DamageRules {
         self.excess(statistics) / self.clear_lead
     }
 
-    /// Lowers the views' qualities for a score.
+    /// Lowers the views' qualities for a score. The floor holds for their mean, so damage never takes an object below it.
     pub(crate) fn lower_scored(&self, qualities: &mut [f32], statistics: &[f32]) {
-        let certainty = self.certainty(statistics);
-        for quality in qualities {
-            *quality -= certainty * (*quality - self.quality_floor).max(0.0);
-        }
+        let Some(&mean) = mean(qualities.chunks(1)).first().filter(|mean| **mean > self.quality_floor) else {
+            return;
+        };
+        let kept = 1.0 - self.certainty(statistics) * (1.0 - self.quality_floor / mean);
+        qualities.iter_mut().for_each(|quality| *quality *= kept);
     }
 
     /// Lowers the views' strict qualities.
@@ -87,20 +88,19 @@ mod tests {
     }
 
     #[test]
-    fn the_cost_grows_between_the_limits_and_spares_the_floor() {
-        for (logit, scored, judged, level) in [
-            (1.0, [1.0, 0.25], [1.0], 0.0),
-            (2.0, [0.75, 0.25], [0.75], 2.0),
-            (9.0, [0.5, 0.25], [0.5], 16.0),
-        ] {
-            let (mut qualities, mut strict) = ([1.0, 0.25], [1.0]);
-            rules().lower_scored(&mut qualities, &[logit]);
-            rules().lower_judged(&mut strict, &[logit]);
-            assert_eq!(
-                (qualities, strict, rules().level(&[logit])),
-                (scored, judged, level),
-                "logit {logit}"
-            );
+    fn the_cost_grows_between_the_limits() {
+        for (logit, kept, level) in [(1.0, [1.0], 0.0), (2.0, [0.75], 2.0), (9.0, [0.5], 16.0)] {
+            let (mut scored, mut judged) = ([1.0], [1.0]);
+            rules().lower_scored(&mut scored, &[logit]);
+            rules().lower_judged(&mut judged, &[logit]);
+            assert_eq!((scored, judged, rules().level(&[logit])), (kept, kept, level), "logit {logit}");
         }
+    }
+
+    #[test]
+    fn an_object_at_the_floor_loses_nothing_even_in_its_best_view() {
+        let mut qualities = [0.75, 0.25];
+        rules().lower_scored(&mut qualities, &[9.0]);
+        assert_eq!(qualities.to_vec(), [0.75, 0.25]);
     }
 }

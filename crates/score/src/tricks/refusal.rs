@@ -122,7 +122,7 @@ impl fmt::Display for Refusal {
             ),
             Self::Subject { mean, mean_min } => format!(
                 "it looks like another kind of object than the prompt names (match {:.2}, at least {mean_min:.2})",
-                mean.max(0.0)
+                (100.0 * mean.max(0.0)).floor() / 100.0
             ),
             Self::Colour { main, share } => format!(
                 "it is mostly {}, and a colour that the prompt names covers {} of it",
