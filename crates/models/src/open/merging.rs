@@ -147,9 +147,6 @@ fn blank_tokens(graph: &mut GraphBuilder, pixels: &Value, layout: Layout) -> Val
     let excess = graph.plus(&ink, -INK_MIN * INK_MIN);
     let blank = graph.times(&excess, -STEEPNESS);
     let blank = graph.clip_unit(&blank);
-    if layout.leading == 0 {
-        return blank;
-    }
     let [start, end, axis] = [0, layout.leading, 1].map(|number| graph.ints(&[number]));
     let leading = graph.op("Slice", &[&blank, &start, &end, &axis]);
     let leading = graph.times(&leading, 0.0);
