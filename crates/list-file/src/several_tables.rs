@@ -2,6 +2,7 @@
 //!
 //! Everything else is replaced by empty lines, so the rows keep their line numbers.
 
+mod later_header;
 mod markdown;
 mod roles;
 mod stacked;

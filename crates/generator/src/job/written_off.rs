@@ -24,7 +24,7 @@ use crate::service::POLL_TIMEOUT;
 const WRITTEN_OFF: &str = "written-off";
 /// The file with the start of the last wait for a job that did not answer.
 const WAITING_SINCE: &str = "waiting-since.json";
-/// Jobs that never answer pause the generator at most this often.
+/// Jobs that never answer pause the generator at most this often. A job that answers resets the timer.
 const WAIT_EVERY: Duration = Duration::from_secs(900);
 const KEPT_FOR: Duration = Duration::from_secs(7 * 24 * 3600);
 /// An outage buys fewer jobs than this, because the miner pauses after a few failures.

@@ -57,9 +57,11 @@ impl TableHeader {
         let later = Columns::of(names);
         let fits = |place: usize| match (self.columns.role_at(place), later.role_at(place)) {
             (None, Some(Role::Prompt | Role::Image)) => false,
+            (None, None) => place < self.line.names.len(),
             (None, _) => self.line.names.get(place).is_some_and(|name| !name.is_empty()),
             // Sections call these columns `Character` or `Faction`.
-            (Some(Role::Name | Role::Tags), None) => true,
+            (Some(Role::Name), None) => true,
+            (Some(Role::Tags), None) => self.columns.has_content(),
             (own, other) => own == other,
         };
         let has_same_content = later.has_content() == self.columns.has_content();

@@ -9,7 +9,7 @@ const OAR: &str = "| Name | Prompt |\n|:--|--:|\n| Oar | an oar |\n";
 const SETTINGS: &str = "| Setting | Value |\n|---|---|\n| Scale | metres |\n";
 
 #[track_caller]
-fn assert_rows(list: &ParsedList, expected: &[&str]) {
+pub(super) fn assert_rows(list: &ParsedList, expected: &[&str]) {
     assert_eq!(
         (rows(list), problem_lines(list)),
         (expected.iter().map(|row| (*row).to_owned()).collect(), vec![])
@@ -17,7 +17,7 @@ fn assert_rows(list: &ParsedList, expected: &[&str]) {
 }
 
 /// The same cells as a CSV file, a TSV file and pasted text.
-fn stacked(csv: &str) -> [ParsedList; 3] {
+pub(super) fn stacked(csv: &str) -> [ParsedList; 3] {
     let tabs = csv.replace(',', "\t");
     [list_of("a.csv", csv), list_of("a.tsv", &tabs), list_of("", &tabs)]
 }
@@ -139,9 +139,13 @@ fn a_stacked_table_above_the_header_is_named() {
 
 #[test]
 fn stacked_tables_with_the_same_columns_are_one_list() {
-    for header in
-        ["Asset,Prompt,Tags", "Character,Prompt,Role", "Character,Description", "\nHero,Meshy prompt,"]
-    {
+    for header in [
+        "Asset,Prompt,Tags",
+        "Character,Prompt,Role",
+        "Character,Description",
+        "\nItem,Meshy prompt,",
+        "\nCharacter,Prompt (describe it in detail),",
+    ] {
         for list in stacked(&format!("Asset,Prompt,Tags\nOar,an oar,\n{header}\nSkipper,a skipper,")) {
             assert_rows(&list, &["Oar=an oar", "Skipper=a skipper"]);
             assert_eq!(list.notes, [""; 0]);
