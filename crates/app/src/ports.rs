@@ -280,6 +280,10 @@ pub enum Disposition {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Receipt(pub String);
 
+/// Maximum number of seconds that a delivery is postponed by, since SQS delays no message for longer. If that is still
+/// too early, the worker that receives it postpones it again.
+pub const PUT_OFF_SECS_MAX: u64 = 900;
+
 /// Message queues with at-least-once delivery.
 #[async_trait]
 pub trait Queue: Send + Sync {

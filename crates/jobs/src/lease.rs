@@ -4,16 +4,13 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use sn17_app::App;
-use sn17_app::ports::{Delivery, Disposition, PortResult};
+use sn17_app::ports::{Delivery, Disposition, PUT_OFF_SECS_MAX, PortResult};
 use sn17_core::ledger::{Contest, Effect};
 
 use crate::work::Work;
 
 /// Seconds until the first retry of a failed attempt; for later ones, multiplied by the square of the attempt's number.
 const RETRY_SECS: u32 = 3;
-/// Maximum number of seconds that a delivery is postponed by, since SQS delays no message for longer. If that is still
-/// too early, the worker that receives it postpones it again.
-const PUT_OFF_SECS_MAX: u64 = 900;
 
 /// What has become of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

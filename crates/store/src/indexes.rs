@@ -9,6 +9,7 @@ mod timeline;
 use std::collections::BTreeSet;
 use std::ops::Bound;
 
+use sn17_app::ports::PUT_OFF_SECS_MAX;
 use sn17_core::index::{OpenPosition, OpenQueue};
 use sn17_core::ledger::QueueName;
 use sn17_core::state::{DuelNonce, Key};
@@ -202,6 +203,26 @@ impl Indexes {
     /// The first `max` messages of a queue that are visible at `now`, with clients' work first.
     pub(crate) fn visible(&self, queue: QueueName, now: UnixMs, max: usize) -> Vec<(UnixMs, u64)> {
         self.messages(queue).visible(now, max)
+    }
+
+    /// Like [`Self::visible`], for a consumer that hides its messages for `visibility_secs`.
+    ///
+    /// Work is put off for [`PUT_OFF_SECS_MAX`] at most, so only a clock that was set back explains a longer wait (CD-5). Such work is
+    /// due at once. A timer may have any time.
+    pub(crate) fn deliverable(
+        &self,
+        queue: QueueName,
+        now: UnixMs,
+        visibility_secs: u32,
+        max: usize,
+    ) -> Vec<(UnixMs, u64)> {
+        let horizon = match queue {
+            QueueName::Scoring | QueueName::Judging => {
+                now.plus_secs(PUT_OFF_SECS_MAX + u64::from(visibility_secs))
+            }
+            QueueName::Timers => UnixMs(u64::MAX),
+        };
+        self.messages(queue).deliverable(now, horizon, max)
     }
 
     /// Changes the time at which a message becomes visible. `old` is `None` for a new message, and `new` is `None` for

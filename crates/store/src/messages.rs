@@ -73,7 +73,7 @@ pub(crate) fn receive(
     };
     let max = max.min(RECEIVE_MAX);
     let mut deliveries = Vec::new();
-    let visible = batch.shared.indexes().visible(queue, now, max + RECEIVE_MAX);
+    let visible = batch.shared.indexes().deliverable(queue, now, visibility_secs, max + RECEIVE_MAX);
     for (visible_at, number) in visible {
         if deliveries.len() == max {
             break;

@@ -37,9 +37,8 @@ impl Queue for Embedded {
             arrived.as_mut().enable();
             shared.watchdog.check()?;
             let now = shared.clock.now();
-            let next_visible = shared.indexes().next_visible(queue);
             // Asks the writer only when a message may be visible, so that idle consumers cost nothing.
-            if next_visible.is_some_and(|visible_at| visible_at <= now) {
+            if !shared.indexes().deliverable(queue, now, visibility_secs, 1).is_empty() {
                 let job = move |batch: &mut Batch<'_>| messages::receive(batch, queue, max, visibility_secs);
                 let deliveries = self.run(job).await?;
                 if !deliveries.is_empty() {

@@ -88,6 +88,11 @@ impl ManualClock {
         self.now.fetch_add(secs * 1000, Ordering::SeqCst);
         self.clock.moved();
     }
+
+    pub fn set_back(&self, secs: u64) {
+        self.now.fetch_sub(secs * 1000, Ordering::SeqCst);
+        self.clock.moved();
+    }
 }
 
 /// The harness of the embedded store, on a clock that moves by hand.

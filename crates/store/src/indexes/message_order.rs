@@ -1,6 +1,7 @@
 //! The order in which a queue's messages are delivered.
 
 use std::collections::BTreeSet;
+use std::ops::Bound::{Excluded, Unbounded};
 
 use sn17_core::UnixMs;
 
@@ -35,6 +36,13 @@ impl MessageOrder {
     pub(super) fn visible(&self, now: UnixMs, max: usize) -> Vec<Entry> {
         let last = (now, u64::MAX);
         self.clients.range(..=last).chain(self.background.range(..=last)).take(max).copied().collect()
+    }
+
+    /// Like [`Self::visible`], including the messages that are hidden beyond `horizon`.
+    pub(super) fn deliverable(&self, now: UnixMs, horizon: UnixMs, max: usize) -> Vec<Entry> {
+        let (due, stranded) = (..=(now, u64::MAX), (Excluded((horizon, u64::MAX)), Unbounded));
+        let classes = [&self.clients, &self.background].into_iter();
+        classes.flat_map(|class| class.range(due).chain(class.range(stranded))).take(max).copied().collect()
     }
 
     /// The entries of the class that a message belongs to.

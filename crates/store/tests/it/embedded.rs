@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use sn17_app::ports::{Ledger, Nonce, PortErrorKind, Queue, QuotaWindow};
+use sn17_app::ports::{Ledger, Nonce, PUT_OFF_SECS_MAX, PortErrorKind, Queue, QuotaWindow};
 use sn17_core::ledger::{Contest, Effect, LoadSpec, QueueName, Step, View, Write};
 use sn17_core::state::{DuelNonce, Item, Key, KeyHash, Prompt, Task};
 use sn17_store::conformance::ManualClock;
@@ -175,4 +175,24 @@ async fn a_file_is_no_store() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let opened = Embedded::open(file.path(), Clock::system(), Options::default());
     assert!(matches!(opened, Err(OpenError::Folder { .. })));
+}
+
+#[tokio::test]
+async fn cd_5_work_that_was_queued_under_a_wrong_clock_is_delivered_once() {
+    let clock = ManualClock::default();
+    let store = memory(clock.clock());
+    store.send(score_effect(1), Some(clock.now().plus_secs(PUT_OFF_SECS_MAX))).await.unwrap();
+    clock.advance(86_400);
+    store.send(score_effect(2), None).await.unwrap();
+    store.send_to_background(score_effect(3)).await.unwrap();
+    store.send(Effect::Timer { task: task_id(clock.now(), 1), at: clock.now() }, None).await.unwrap();
+    clock.set_back(86_400);
+
+    let received = async |queue| {
+        let deliveries = store.receive(queue, 10, 120, 0).await.unwrap();
+        Vec::from_iter(deliveries.iter().map(|delivery| delivery.effect))
+    };
+    assert_eq!(received(QueueName::Scoring).await, [score_effect(2), score_effect(3)]);
+    assert_eq!(received(QueueName::Scoring).await, []);
+    assert_eq!(received(QueueName::Timers).await, []);
 }
