@@ -4,11 +4,14 @@
 //! a correction. A cap on cooldowns would instead forgive a miner that has collected enough violations.
 
 use crate::UnixMs;
+use crate::standings::MinerStanding;
 use crate::state::{Matchmaker, Record, Session};
 
 /// A smaller jump is not corrected. Otherwise a miner could shorten its cooldowns by alternating between two hosts whose clocks
 /// differ. AWS refuses the requests of a host whose clock is further off.
 const TOLERANCE_SECS: u64 = 900;
+/// A clock that is corrected within this time erases no rewards.
+const PROBATION_SECS: u64 = 3600;
 /// The interval between duels shrinks when miners join, so the next duel may be planned this much later than the interval.
 const PACE_CHANGE_SECS: u64 = 900;
 
@@ -21,7 +24,7 @@ impl Session {
     /// The session with its latest event moved to `now`, if that event lies in the future. The miner still serves the cooldown
     /// that was left at the event, with all penalties.
     pub(crate) fn after_rollback(&self, now: UnixMs) -> Option<Self> {
-        // Every submission moves `passes_at` to within one `pass_secs` of its receipt.
+        // Every submission and every withheld task moves `passes_at` to within one `pass_secs` of its receipt.
         let latest = self.last_pull.max(self.passes_at);
         let rollback_ms = rollback_ms(latest, now)?;
         let mut corrected = Self {
@@ -41,11 +44,26 @@ impl Session {
 }
 
 impl Record {
-    /// The time as of which a new verdict drops old results. It stays near the previous result, so that one verdict under a clock
-    /// that is far ahead does not empty the reward window. Results that stay too long are not counted.
+    /// The time as of which a new verdict drops old results: that of the newest result that is older than [`PROBATION_SECS`]. A clock
+    /// that has been far ahead for less than that therefore drops nothing. Results that stay too long are not counted.
     pub(crate) fn pruning_time(&self, now: UnixMs) -> UnixMs {
-        let previous = self.accepted.accepted_secs().last();
-        previous.map_or(now, |secs| now.min(UnixMs::from_secs(*secs).plus_secs(TOLERANCE_SECS)))
+        let mut times = self.accepted.accepted_secs().iter().map(|secs| UnixMs::from_secs(*secs));
+        times.rfind(|at| at.plus_secs(PROBATION_SECS) <= now).unwrap_or(UnixMs(0))
+    }
+}
+
+impl MinerStanding {
+    /// The standing with every time that lies in the future moved to `now`, because a restore refuses such times.
+    #[must_use]
+    pub fn after_rollback(mut self, now: UnixMs) -> Self {
+        let rollback_secs = rollback_ms(self.passes_at, now).unwrap_or(0) / 1000;
+        self.cooldown_until = self.cooldown_until.saturating_sub(rollback_secs);
+        self.passes_at = self.passes_at.min(now);
+        let accepted = self.record.accepted.accepted_secs().iter();
+        self.record.accepted = accepted.map(|secs| now.secs().min(*secs)).collect();
+        self.record.last_synthetic = self.record.last_synthetic.map(|secs| secs.min(now.secs()));
+        self.history.points.iter_mut().for_each(|point| point.at = point.at.min(now));
+        self
     }
 }
 

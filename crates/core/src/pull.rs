@@ -135,7 +135,7 @@ impl PullRule<'_> {
         let cursor = cursor_behind(&candidates, &pull.hotkey, seen_to, now).or(session.cursor);
         let pages = next_pages();
         let hand_out = |assignment, write: Option<Write>| {
-            self.hand_out(stored, session, hotkey, assignment, cursor, Vec::from_iter(write))
+            self.hand_out(stored, session, (hotkey, assignment), cursor, Vec::from_iter(write), policy)
         };
         let hand_out_copy = |candidate| {
             let (assignment, write) = self.copy_of(candidate, hotkey, session, now);
@@ -242,11 +242,12 @@ impl PullRule<'_> {
         self,
         stored: &Stored,
         session: &Session,
-        hotkey: Hotkey,
-        assignment: Assignment,
+        (hotkey, assignment): (Hotkey, Assignment),
         cursor: Option<OpenPosition>,
         mut writes: Vec<Write>,
+        policy: &Policy,
     ) -> Step<PullReply> {
+        let now = assignment.assigned_at;
         let is_withheld = match self.withheld {
             Withheld::Nothing => false,
             Withheld::SyntheticTasks => assignment.kind != TaskKind::Organic,
@@ -254,14 +255,15 @@ impl PullRule<'_> {
         };
         if is_withheld {
             let cooldown_until = self.retry_at.secs();
+            // Dates the cooldown, so that a rollback of the clock is noticed (CD-5).
+            let (passes, passes_at) = session.passes_at(now, policy);
             // Any assignment that the session still has was about to be replaced, because it is lost or overdue.
-            let deferred = Session { cooldown_until, assignment: None, ..session.clone() };
+            let deferred = Session { cooldown_until, assignment: None, passes, passes_at, ..session.clone() };
             return Step::Commit {
                 writes: vec![Write::replace(Key::Session(hotkey), stored, Item::Session(deferred))],
                 reply: PullReply::OnCooldown { cooldown_until, violations: session.violations },
             };
         }
-        let now = assignment.assigned_at;
         let reply = PullReply::Task { id: assignment.task, prompt: assignment.prompt.clone() };
         let updated = session.clone().holding(assignment, cursor, now);
         writes.push(Write::replace(Key::Session(hotkey), stored, Item::Session(updated)));

@@ -306,7 +306,7 @@ fn receive(submit: &Submit, now: UnixMs, policy: &Policy) -> SubmissionState {
 impl Session {
     /// The count of empty results at `now`, after one has been removed for every `pass_secs` seconds passed, and the
     /// instant from which the time to the next removal is measured.
-    fn passes_at(&self, now: UnixMs, policy: &Policy) -> (u32, UnixMs) {
+    pub(crate) fn passes_at(&self, now: UnixMs, policy: &Policy) -> (u32, UnixMs) {
         let pass_ms = policy.fair_play.pass_secs.saturating_mul(1000).max(1);
         let worked_off = now.ms_since(self.passes_at) / pass_ms;
         match self.passes.checked_sub(u32::try_from(worked_off).unwrap_or(u32::MAX)) {

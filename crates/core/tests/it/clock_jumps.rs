@@ -1,7 +1,9 @@
 //! The network's clock was ahead for a moment, and is then set back (CD-5).
 
+use sn17_core::internal::{PullRule, Withheld};
 use sn17_core::leaderboard::{self, Leaderboard};
 use sn17_core::ledger::{LoadSpec, Step, View};
+use sn17_core::pull;
 use sn17_core::state::Key;
 use sn17_core::submit::SubmitReply;
 
@@ -109,7 +111,7 @@ fn cd_5_no_number_of_violations_passes_for_a_rollback() {
 }
 
 #[test]
-fn cd_5_a_verdict_under_the_wrong_clock_keeps_the_reward_window() {
+fn cd_5_verdicts_under_the_wrong_clock_keep_the_reward_window() {
     let mut world = World::new();
     let alice = world.weak_miner();
     for _ in 0..3 {
@@ -118,11 +120,26 @@ fn cd_5_a_verdict_under_the_wrong_clock_keeps_the_reward_window() {
         world.deliver(&alice, task, 0.9);
     }
     world.set_clock(AHEAD_SECS);
-    let task = world.take(&alice);
-    world.deliver(&alice, task, 0.9);
-    assert_eq!(world.figures(&alice).accepted, 1);
+    for _ in 0..10 {
+        world.rest(&alice);
+        let task = world.take(&alice);
+        world.deliver(&alice, task, 0.9);
+    }
+    assert_eq!(world.figures(&alice).accepted, 10);
     world.set_clock(900);
     assert_eq!(world.figures(&alice).accepted, 3);
+}
+
+#[test]
+fn cd_5_a_task_that_was_withheld_under_the_wrong_clock_costs_the_usual_wait() {
+    let mut world = World::new();
+    let alice = world.weak_miner();
+    world.set_clock(AHEAD_SECS);
+    let (request, now, policy) = (world.pull_of(&alice), world.now, world.policy);
+    let rule = PullRule { withheld: Withheld::AllTasks, retry_at: now.plus_secs(40), ..PullRule::default() };
+    world.transact(pull::load(alice), |view| rule.decide(view, &request, now, &policy));
+    world.set_clock(0);
+    assert_eq!(world.turned_away(&alice), (40, 0));
 }
 
 #[test]

@@ -227,3 +227,18 @@ fn a_clock_that_differs_a_little_and_other_networks_volatilities_are_taken() {
         assert_eq!(world.restore(&standing), Restored::Changed, "{volatility}");
     }
 }
+
+#[test]
+fn cd_5_a_standing_that_has_seen_a_wrong_clock_is_restored() {
+    let mut world = World::new();
+    let alice = world.weak_miner();
+    world.advance(86_400);
+    let task = world.take(&alice);
+    world.deliver(&alice, task, 0.9);
+    let cooldown_secs = world.cooldown_left(&alice);
+    world.now = START;
+
+    assert_eq!(world.restore(&world.earned_by(&alice)), Restored::Refused(RestoreRefusal::Ahead));
+    assert_eq!(world.restore(&world.earned_by(&alice).after_rollback(START)), Restored::Changed);
+    assert_eq!((world.figures(&alice).accepted, world.cooldown_left(&alice)), (1, cooldown_secs));
+}
