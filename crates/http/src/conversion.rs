@@ -92,11 +92,14 @@ impl Server {
         Err(Refusal::internal("conversion"))
     }
 
-    /// Refuses more memory than this host allows for a single conversion, even if no other is running.
+    /// Refuses more memory than this host allows for a single conversion, even if no other is running. An edge forwards a refused
+    /// conversion.
     fn allowed(&self, needed_bytes: u64) -> Result<usize, Refusal> {
         let needed_bytes = saturated(needed_bytes);
         let is_allowed = self.options.conversion_bytes_max.is_none_or(|bytes_max| needed_bytes <= bytes_max);
-        is_allowed.then_some(needed_bytes).ok_or_else(too_large)
+        let yields_to_uploads = self.options.upstream.is_some()
+            && self.unverified.conflicts_with(self.conversions.used() + needed_bytes);
+        (is_allowed && !yields_to_uploads).then_some(needed_bytes).ok_or_else(too_large)
     }
 
     /// Refuses a file that this host's platform would cut off.

@@ -87,6 +87,13 @@ impl UnverifiedPool {
         self.capacity / 2
     }
 
+    /// Whether there are large bodies, and they do not fit beside `conversion_bytes`. An edge cannot afford a full pool and a large
+    /// conversion at once, and forwards whichever comes second.
+    pub(crate) fn conflicts_with(&self, conversion_bytes: usize) -> bool {
+        let claimed = self.large.lock().sizes();
+        claimed > 0 && conversion_bytes > 0 && claimed + conversion_bytes as u64 > self.capacity
+    }
+
     /// Call this only after a request was verified and its nonce was new.
     pub(crate) fn remember(&self, sender: Sender) {
         let Some(address) = sender.address else { return };

@@ -46,6 +46,11 @@ impl Bodies {
         }
     }
 
+    /// The bytes that the bodies have once they have arrived.
+    pub(super) const fn sizes(&self) -> u64 {
+        self.sizes
+    }
+
     pub(super) fn insert(&mut self, entry: Entry) -> u64 {
         self.next_number += 1;
         self.sizes += entry.size;

@@ -14,6 +14,7 @@ use tokio::time::Instant;
 use tower::ServiceExt as _;
 
 use crate::btauth::{check, in_pieces, signed};
+use crate::results::succeeded_in;
 use crate::world::{World, miner, options, post, world_with};
 
 const POOL_BYTES: usize = 512 << 10;
@@ -66,7 +67,8 @@ async fn invoke(
     invocations: Arc<Mutex<usize>>,
 ) -> Result<Response<Body>, String> {
     let (parts, body) = request.into_parts();
-    let length: usize = parts.headers["content-length"].to_str().unwrap().parse().unwrap();
+    let length =
+        parts.headers.get("content-length").map_or(0, |length| length.to_str().unwrap().parse().unwrap());
     let body = to_bytes(Body::new(http_body_util::Limited::new(body, length)), usize::MAX).await;
     let body = body.map_err(|error| error.to_string())?;
     *invocations.lock().unwrap() += 1;
@@ -204,4 +206,26 @@ async fn au_2_an_edges_arrival_time_allows_no_replay() {
         request.headers_mut().insert("x-sn17-edge-arrival", arrival.clone());
         assert_eq!(world.send(request).await.status, status);
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_edge_forwards_a_conversion_or_an_unverified_body_that_does_not_fit_beside_the_other() {
+    let (world, invocations) = edge().await;
+    let (world, id) = succeeded_in(world).await;
+    let download = || {
+        let path = format!("/get_result?id={id}&format=ply");
+        Request::get(path).header("x-api-key", &world.key).body(Body::empty()).unwrap()
+    };
+    let forgery = || announced(signed(&world, "/SubmitResults", &[0; POOL_BYTES / 2]));
+    let arriving = [world.stall(forgery(), 20_000).await, world.stall(forgery(), 20_000).await];
+    assert_eq!((world.send(download()).await.status, *invocations.lock().unwrap()), (200, 1));
+    drop(arriving);
+
+    world.advance(300);
+    let unread = world.router.clone().oneshot(download()).await.unwrap();
+    assert_eq!((unread.status().as_u16(), *invocations.lock().unwrap()), (200, 1));
+    let _arriving = world.stall(forgery(), 20_000).await;
+    let (request, body) = btauth_submission(&world).await;
+    check(&world.send(request.map(|_| in_pieces(&body))).await, 200, "verdict pending");
+    assert_eq!(*invocations.lock().unwrap(), 2);
 }

@@ -66,6 +66,9 @@ impl Buffer {
         self.small_bytes_left = 0;
         self.take_small()?;
         let large = self.large.get_or_insert_with(|| Arc::new(pool.begin(sender, self.overflow, size, now)));
+        if self.overflow == Overflow::Forward && pool.conflicts_with(self.server.conversions.used()) {
+            return Err(NotStored::Full);
+        }
         if !self.start.is_empty() {
             push_in_turn(&self.server, large, &self.start, &mut self.patience).await?;
             self.start = Vec::new();
