@@ -290,7 +290,9 @@ impl Server {
             ),
         }
         service_manager::tell_stopping();
-        tracing::info!("stopping: open requests and the current submission may finish");
+        tracing::info!(
+            "stopping: open requests and the current submission may finish; a second signal stops at once"
+        );
         tokio::select! {
             () = self.stop() => Ok(()),
             told = stop_signal() => told,
