@@ -56,6 +56,11 @@ impl Judge for PrefersRight {
 
 async fn scored(reports: [Report; 2]) -> World {
     let world = World::new(|_| {}).await;
+    score(&world, reports).await;
+    world
+}
+
+async fn score(world: &World, reports: [impl Scorer; 2]) {
     let now = world.clock.now();
     for (hotkey, report) in [LEFT, RIGHT].into_iter().zip(reports) {
         let submission = Submission { sha256: hotkey.0, ..samples::submission(now, now.plus_secs(900)) };
@@ -66,7 +71,6 @@ async fn scored(reports: [Report; 2]) -> World {
         let delivery = Delivery::new(Receipt(String::new()), effect, 1);
         work::score(&world.app, &delivery, &report).await.unwrap();
     }
-    world
 }
 
 async fn duel(world: &World, kind: JudgeKind) -> Outcome {
@@ -112,4 +116,24 @@ async fn the_judge_measures_the_separate_pictures_of_earlier_releases() {
     world.put(&format!("previews/{TASK}/{}.grid.png", ss58::encode(&LEFT)), "grid").await;
 
     assert_eq!(duel(&world, JudgeKind::BuiltIn).await, Outcome::Right);
+}
+
+/// Makes a neutral picture only if the job asks for one, like the real scorer.
+struct Obedient(Report);
+
+#[async_trait]
+impl Scorer for Obedient {
+    async fn score(&self, job: ScoringJob) -> Scored {
+        Report { neutral: if job.wants_neutral { NEUTRAL } else { "" }, ..self.0 }.score(job).await
+    }
+}
+
+#[tokio::test]
+async fn only_a_network_that_names_the_built_in_judge_makes_no_neutral_pictures() {
+    for (has_built_in_judge, of_vision_judge) in [(false, Outcome::Right), (true, Outcome::Draw)] {
+        let World { clock, app } = World::new(|_| {}).await;
+        let world = World { clock, app: app.with_built_in_judge(has_built_in_judge) };
+        score(&world, [BETTER, WORSE].map(Obedient)).await;
+        assert_eq!(duel(&world, JudgeKind::Single).await, of_vision_judge);
+    }
 }
