@@ -19,11 +19,11 @@ pub(super) fn manifest(of_fifth: Manifest) -> Manifest {
     }
 }
 
-/// The lowest mean of a training object for a right prompt is 0.45. The margin keeps honest objects accepted.
+/// The lowest mean of an honest object for its right prompt is 0.34, for a modelled group of candles.
 fn wrong_subject() -> WrongSubject {
     let vague_nouns = "model prop asset object item thing piece design set figure figurine miniature replica ornament decoration \
         textile garment container structure device appliance accessory equipment product";
-    WrongSubject { noun_weight: 0.35, mean_min: 0.4, vague_nouns: vague_nouns.to_owned() }
+    WrongSubject { noun_weight: 0.35, mean_min: 0.33, vague_nouns: vague_nouns.to_owned() }
 }
 
 /// The limits were chosen on training objects, with detectors that had not seen those objects. A lower `intact_max` costs honest objects

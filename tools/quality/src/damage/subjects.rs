@@ -9,7 +9,7 @@ use sn17_specimens::{Rough, Split, detailed};
 use sn17_splat::Splats;
 use sn17_splat::procedural::{self, Quality};
 
-use crate::generated::corpus::{Corpus, seed_of};
+use crate::generated::corpus::{Corpus, Entry, entries_of, seed_of};
 use crate::inputs::Inputs;
 use crate::objects;
 
@@ -74,6 +74,9 @@ pub(crate) struct Subjects {
     /// A folder with modelled objects that `crates/models/src/open/third/inputs.json` names.
     #[arg(long, value_name = "DIR")]
     modelled: Option<PathBuf>,
+    /// The list of the objects that were made as splats. Their files are in the same folder as those of `--inputs`.
+    #[arg(long, value_name = "FILE", default_value = "crates/models/src/open/sixth/inputs.json")]
+    native: PathBuf,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -81,14 +84,16 @@ pub(crate) enum Origin {
     Smooth,
     Modelled,
     Generated,
+    Native,
     Rough,
 }
 
 impl Origin {
-    pub(crate) const ALL: [(Self, &str); 4] = [
+    pub(crate) const ALL: [(Self, &str); 5] = [
         (Self::Smooth, "smooth objects"),
         (Self::Modelled, "modelled objects"),
         (Self::Generated, "generated objects"),
+        (Self::Native, "native splats"),
         (Self::Rough, "rough objects"),
     ];
 }
@@ -110,14 +115,15 @@ impl Subjects {
         if let Some(folder) = &self.modelled {
             subjects.extend(modelled(folder, split)?);
         }
-        for entry in self.corpus.entries(split)?.into_iter().filter(|entry| entry.is_acceptable()) {
-            let splats = self.corpus.splats(&entry)?;
-            subjects.push(Subject {
-                origin: Origin::Generated,
-                name: entry.name,
-                prompt: entry.prompt,
-                splats,
-            });
+        let lists = [
+            (Origin::Generated, self.corpus.entries(split)?),
+            (Origin::Native, entries_of(&self.native, split)?),
+        ];
+        for (origin, entries) in lists {
+            for entry in entries.into_iter().filter(Entry::is_acceptable) {
+                let splats = self.corpus.splats(&entry)?;
+                subjects.push(Subject { origin, name: entry.name, prompt: entry.prompt, splats });
+            }
         }
         Ok(subjects)
     }

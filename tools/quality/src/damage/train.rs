@@ -19,13 +19,12 @@ use crate::train::write;
 const FOLDS: usize = 5;
 /// An object has several times as many damaged samples as intact ones, and a false alarm is worse than a miss.
 const INTACT_WEIGHT: f32 = 10.0;
-/// Less damage than this can be invisible, so it counts less.
-const PLAIN_AMOUNT: f32 = 0.4;
-/// Noise of any kind is visible sooner, and pays where it is missed. So it counts from a smaller amount on, and more.
-const PLAIN_NOISE_AMOUNT: f32 = 0.15;
-const NOISE_WEIGHT: f32 = 2.0;
-/// Less blur than this looks like an honest object of a generator that trains its splats.
-const BLUR_MIN: f32 = 0.3;
+/// Less noise than this can be invisible, so it counts less.
+const PLAIN_AMOUNT: f32 = 0.15;
+const DAMAGED_WEIGHT: f32 = 2.0;
+/// Many honest objects are thin, faint or coarse, and native splats are often soft or have gaps. A detector that learns these kinds
+/// flags most native splats. The networks see these kinds.
+const UNTAUGHT: [Damage; 5] = [Damage::Flat, Damage::Faint, Damage::Coarse, Damage::Blur, Damage::Missing];
 /// The logits above which the table counts samples.
 const LIMITS: [f32; 4] = [0.0, 1.0, 2.0, 4.0];
 
@@ -94,7 +93,7 @@ fn trained<'a>(families: impl IntoIterator<Item = &'a Vec<Sample>>) -> Detector 
                 if kind.is_empty() {
                     Row { features, original: None, weight: INTACT_WEIGHT }
                 } else {
-                    Row { features, original: Some(original), weight: weight(kind, *amount) }
+                    Row { features, original: Some(original), weight: weight(*amount) }
                 }
             },
         ));
@@ -102,19 +101,10 @@ fn trained<'a>(families: impl IntoIterator<Item = &'a Vec<Sample>>) -> Detector 
     fit(&rows)
 }
 
-/// Many honest objects are thin, faint or coarse. With those kinds as damage, the detector raises more than twice as many false alarms.
 fn is_taught(sample: &Sample) -> bool {
-    let is = |damage: Damage| sample.kind == damage.name();
-    !(is(Damage::Flat)
-        || is(Damage::Faint)
-        || is(Damage::Coarse)
-        || (is(Damage::Blur) && sample.amount < BLUR_MIN))
+    UNTAUGHT.iter().all(|damage| sample.kind != damage.name())
 }
 
-fn weight(kind: &str, amount: f32) -> f32 {
-    if kind == Damage::Missing.name() || kind == Damage::Blur.name() {
-        (amount / PLAIN_AMOUNT).min(1.0)
-    } else {
-        NOISE_WEIGHT * (amount / PLAIN_NOISE_AMOUNT).min(1.0)
-    }
+fn weight(amount: f32) -> f32 {
+    DAMAGED_WEIGHT * (amount / PLAIN_AMOUNT).min(1.0)
 }

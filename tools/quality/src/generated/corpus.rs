@@ -1,7 +1,7 @@
 //! Generated objects with their prompts and labels.
 
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
 use clap::Args;
@@ -63,9 +63,7 @@ impl Entry {
 
 impl Corpus {
     pub(crate) fn entries(&self, split: Split) -> anyhow::Result<Vec<Entry>> {
-        let read = || anyhow::Ok(serde_json::from_slice(&fs::read(&self.inputs)?)?);
-        let list: List = read().with_context(|| format!("cannot read {}", self.inputs.display()))?;
-        list.of_split(split)
+        entries_of(&self.inputs, split)
     }
 
     pub(crate) fn splats(&self, entry: &Entry) -> anyhow::Result<Splats> {
@@ -79,6 +77,11 @@ impl Corpus {
         let file = self.folder.join(name);
         fs::read(&file).map(Some).with_context(|| format!("cannot read {}", file.display()))
     }
+}
+
+pub(crate) fn entries_of(list: &Path, split: Split) -> anyhow::Result<Vec<Entry>> {
+    let read = || anyhow::Ok(serde_json::from_slice::<List>(&fs::read(list)?)?);
+    read().with_context(|| format!("cannot read {}", list.display()))?.of_split(split)
 }
 
 impl List {
