@@ -49,11 +49,10 @@ impl App {
             load.keys.extend(standings::load(neuron.hotkey).keys);
         }
         let view = self.ports.ledger.read(now, load).await?;
-        let standings = neurons.iter().filter_map(|neuron| MinerStanding::of(&view, neuron));
         Ok(Snapshot {
             taken: now,
             validator: self.validator,
-            miners: standings.map(|standing| standing.after_rollback(now)).collect(),
+            miners: neurons.iter().filter_map(|neuron| MinerStanding::of(&view, neuron)).collect(),
             next: neurons.last().filter(|_| has_more).map(|neuron| neuron.uid),
         })
     }

@@ -38,11 +38,11 @@ impl MessageOrder {
         self.clients.range(..=last).chain(self.background.range(..=last)).take(max).copied().collect()
     }
 
-    /// Like [`Self::visible`], including the messages that are hidden beyond `horizon`.
+    /// Like [`Self::visible`], after the messages that are hidden beyond `horizon`. Those would starve behind a backlog.
     pub(super) fn deliverable(&self, now: UnixMs, horizon: UnixMs, max: usize) -> Vec<Entry> {
         let (due, stranded) = (..=(now, u64::MAX), (Excluded((horizon, u64::MAX)), Unbounded));
         let classes = [&self.clients, &self.background].into_iter();
-        classes.flat_map(|class| class.range(due).chain(class.range(stranded))).take(max).copied().collect()
+        classes.flat_map(|class| class.range(stranded).chain(class.range(due))).take(max).copied().collect()
     }
 
     /// The entries of the class that a message belongs to.

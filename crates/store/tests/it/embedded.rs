@@ -187,12 +187,13 @@ async fn cd_5_work_that_was_queued_under_a_wrong_clock_is_delivered_once() {
     store.send_to_background(score_effect(3)).await.unwrap();
     store.send(Effect::Timer { task: task_id(clock.now(), 1), at: clock.now() }, None).await.unwrap();
     clock.set_back(86_400);
+    store.send(score_effect(4), None).await.unwrap();
 
     let received = async |queue| {
         let deliveries = store.receive(queue, 10, 120, 0).await.unwrap();
         Vec::from_iter(deliveries.iter().map(|delivery| delivery.effect))
     };
-    assert_eq!(received(QueueName::Scoring).await, [score_effect(2), score_effect(3)]);
+    assert_eq!(received(QueueName::Scoring).await, [2, 4, 3].map(score_effect));
     assert_eq!(received(QueueName::Scoring).await, []);
     assert_eq!(received(QueueName::Timers).await, []);
 }
