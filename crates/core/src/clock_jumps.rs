@@ -4,7 +4,6 @@
 //! a correction. A cap on cooldowns would instead forgive a miner that has collected enough violations.
 
 use crate::UnixMs;
-use crate::standings::MinerStanding;
 use crate::state::{Matchmaker, Record, Session};
 
 /// A smaller jump is not corrected. Otherwise a miner could shorten its cooldowns by alternating between two hosts whose clocks
@@ -49,21 +48,6 @@ impl Record {
     pub(crate) fn pruning_time(&self, now: UnixMs) -> UnixMs {
         let mut times = self.accepted.accepted_secs().iter().map(|secs| UnixMs::from_secs(*secs));
         times.rfind(|at| at.plus_secs(PROBATION_SECS) <= now).unwrap_or(UnixMs(0))
-    }
-}
-
-impl MinerStanding {
-    /// The standing with every time that lies in the future moved to `now`, because a restore refuses such times.
-    #[must_use]
-    pub fn after_rollback(mut self, now: UnixMs) -> Self {
-        let rollback_secs = rollback_ms(self.passes_at, now).unwrap_or(0) / 1000;
-        self.cooldown_until = self.cooldown_until.saturating_sub(rollback_secs);
-        self.passes_at = self.passes_at.min(now);
-        let accepted = self.record.accepted.accepted_secs().iter();
-        self.record.accepted = accepted.map(|secs| now.secs().min(*secs)).collect();
-        self.record.last_synthetic = self.record.last_synthetic.map(|secs| secs.min(now.secs()));
-        self.history.points.iter_mut().for_each(|point| point.at = point.at.min(now));
-        self
     }
 }
 

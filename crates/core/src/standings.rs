@@ -4,6 +4,7 @@
 
 use alloc::vec::Vec;
 
+use crate::clock_jumps::rollback_ms;
 use crate::glicko::{Bounds, Rating};
 use crate::ledger::{LoadSpec, Step, View, Write};
 use crate::policy::Policy;
@@ -81,7 +82,7 @@ pub enum RestoreRefusal {
     /// More duels are won and drawn than were fought.
     #[error("it has won and drawn more duels than it fought")]
     Duels,
-    /// An accepted result, a duel or the time of an empty result lies in the future.
+    /// An accepted result, a duel or the time of an empty result lies in the future. No longer a reason to refuse a standing.
     #[error("it has a timestamp in the future")]
     Ahead,
     /// The cooldown is longer than any rule allows.
@@ -110,6 +111,19 @@ impl MinerStanding {
         })
     }
 
+    /// The standing with its times after `latest` moved to `latest`. A clock that was briefly wrong leaves such times behind (CD-5).
+    fn no_later_than(&self, latest: UnixMs) -> Self {
+        let mut moved = self.clone();
+        let rollback_secs = rollback_ms(self.passes_at, latest).unwrap_or(0) / 1000;
+        moved.cooldown_until = self.cooldown_until.saturating_sub(rollback_secs);
+        moved.passes_at = self.passes_at.min(latest);
+        let accepted = self.record.accepted.accepted_secs().iter();
+        moved.record.accepted = accepted.map(|secs| latest.secs().min(*secs)).collect();
+        moved.record.last_synthetic = self.record.last_synthetic.map(|secs| secs.min(latest.secs()));
+        moved.history.points.iter_mut().for_each(|point| point.at = point.at.min(latest));
+        moved
+    }
+
     /// Checks that the standing is plausible, whatever its source.
     fn check(&self, now: UnixMs, policy: &Policy) -> Result<(), RestoreRefusal> {
         let Self { record, history, .. } = self;
@@ -121,15 +135,6 @@ impl MinerStanding {
         }
         if record.wins.checked_add(record.draws).is_none_or(|decided| decided > record.duels) {
             return Err(RestoreRefusal::Duels);
-        }
-        let latest = now.plus_secs(policy.submissions.clock_skew_secs);
-        let last_accepted = record.accepted.accepted_secs().last();
-        if last_accepted.is_some_and(|secs| *secs > latest.secs())
-            || record.last_synthetic.is_some_and(|secs| secs > latest.secs())
-            || history.points.iter().any(|point| point.at > latest)
-            || self.passes_at > latest
-        {
-            return Err(RestoreRefusal::Ahead);
         }
         if self.cooldown_until > now.secs().saturating_add(COOLDOWN_SECS_MAX) {
             return Err(RestoreRefusal::Cooldown);
@@ -163,7 +168,7 @@ pub fn load(hotkey: Hotkey) -> LoadSpec {
 
 /// Restores one miner's standing in one commit (DU-1, RW-1). Record and history are replaced as a whole, and the
 /// session gets the values that [`MinerStanding`] has of it. Results and duels beyond the policy's limits are left out.
-/// Repeating the call changes nothing.
+/// Times in the future are moved to the present. Otherwise, repeating the call changes nothing.
 pub fn restore(view: &View, standing: &MinerStanding, now: UnixMs, policy: &Policy) -> Step<Restored> {
     if !view.has_loaded(&Key::History(standing.hotkey)) {
         return Step::Load(load(standing.hotkey));
@@ -192,6 +197,7 @@ fn changes(
 ) -> Result<Vec<Write>, RestoreRefusal> {
     let hotkey = standing.hotkey;
     let (session_row, session) = view.session(&hotkey).ok_or(RestoreRefusal::NotRegistered)?;
+    let standing = &standing.no_later_than(now.plus_secs(policy.submissions.clock_skew_secs));
     standing.check(now, policy)?;
 
     let mut writes = Vec::new();

@@ -203,13 +203,6 @@ fn what_no_rule_leads_to_is_refused() {
     }
     check_refused(RestoreRefusal::Duels, |standing| standing.record.wins = 34);
     check_refused(RestoreRefusal::Duels, |standing| standing.record.wins = u32::MAX);
-    let ahead = START.plus_secs(61);
-    check_refused(RestoreRefusal::Ahead, |standing| {
-        standing.record.accepted = ResultWindow::from_iter([ahead.secs()]);
-    });
-    check_refused(RestoreRefusal::Ahead, |standing| standing.passes_at = ahead);
-    check_refused(RestoreRefusal::Ahead, |standing| standing.record.last_synthetic = Some(ahead.secs()));
-    check_refused(RestoreRefusal::Ahead, |standing| standing.history.points[0].at = ahead);
     check_refused(RestoreRefusal::Cooldown, |standing| standing.cooldown_until = u64::MAX);
     check_refused(RestoreRefusal::History, |standing| standing.history.points[0].nonce = DuelNonce(2));
     check_refused(RestoreRefusal::History, |standing| standing.history.points[0].moved = f64::NAN);
@@ -238,7 +231,11 @@ fn cd_5_a_standing_that_has_seen_a_wrong_clock_is_restored() {
     let cooldown_secs = world.cooldown_left(&alice);
     world.now = START;
 
-    assert_eq!(world.restore(&world.earned_by(&alice)), Restored::Refused(RestoreRefusal::Ahead));
-    assert_eq!(world.restore(&world.earned_by(&alice).after_rollback(START)), Restored::Changed);
+    let mut standing = world.earned_by(&alice);
+    standing.record.last_synthetic = Some(START.plus_secs(86_400).secs());
+
+    assert_eq!(world.restore(&standing), Restored::Changed);
+    world.advance(world.policy.submissions.clock_skew_secs);
     assert_eq!((world.figures(&alice).accepted, world.cooldown_left(&alice)), (1, cooldown_secs));
+    assert_eq!(world.record(&alice).last_synthetic, Some(world.now.secs()));
 }
