@@ -43,6 +43,7 @@ impl Server {
     ) -> Result<Held, Refusal> {
         self.check_stored(&splat)?;
         let mut share = self.conversions.take(holder, self.allowed(splat.bytes)?).map_err(too_little)?;
+        self.yield_to_uploads()?;
         let mut spz = Vec::with_capacity(saturated(splat.bytes));
         while let Some(chunk) = splat.stream.next().await {
             spz.extend_from_slice(&chunk?);
@@ -52,6 +53,7 @@ impl Server {
         share.grow(self.allowed(opening)?).map_err(too_little)?;
         let conversion = Conversion::new(target, spz).map_err(broken)?;
         share.grow(self.allowed(conversion.memory_bytes())?).map_err(too_little)?;
+        self.yield_to_uploads()?;
         let limits = self.app.splat_limits();
         // The work keeps its share of memory, because it goes on even if the client disconnects.
         let convert = move || conversion.run(&limits).map(|file| Held { file, share });
@@ -73,6 +75,7 @@ impl Server {
             input: Bytes::new(),
             unpacked_bytes: 0,
         });
+        self.yield_to_uploads()?;
         let first = unpacking.next().await?.unwrap_or_default();
         let bytes = unpacking.unpacker.content_bytes().unwrap_or_default();
         self.check_sendable(bytes)?;
@@ -92,14 +95,18 @@ impl Server {
         Err(Refusal::internal("conversion"))
     }
 
-    /// Refuses more memory than this host allows for a single conversion, even if no other is running. An edge forwards a refused
-    /// conversion.
+    /// Refuses more memory than this host allows for a single conversion, even if no other is running.
     fn allowed(&self, needed_bytes: u64) -> Result<usize, Refusal> {
         let needed_bytes = saturated(needed_bytes);
         let is_allowed = self.options.conversion_bytes_max.is_none_or(|bytes_max| needed_bytes <= bytes_max);
-        let yields_to_uploads = self.options.upstream.is_some()
-            && self.unverified.conflicts_with(self.conversions.used() + needed_bytes);
-        (is_allowed && !yields_to_uploads).then_some(needed_bytes).ok_or_else(too_large)
+        is_allowed.then_some(needed_bytes).ok_or_else(too_large)
+    }
+
+    /// Call this between reserving memory and using it. An edge forwards a conversion that is refused as too large.
+    fn yield_to_uploads(&self) -> Result<(), Refusal> {
+        let yields =
+            self.options.upstream.is_some() && self.unverified.conflicts_with(self.conversions.used());
+        if yields { Err(too_large()) } else { Ok(()) }
     }
 
     /// Refuses a file that this host's platform would cut off.

@@ -265,8 +265,9 @@ impl HttpOptions {
     /// Settings for every edge: an isolate or instance with 128 MB of memory (Cloudflare's limit for a Worker), which
     /// is started and stopped with the load. The platform handles its connections.
     ///
-    /// All memory limits together come to about 80 MiB, because downloads' conversions and `btauth/1` bodies yield to each other.
-    /// That includes six submissions, each of which holds a part of up to 5 MiB while it fills, and while it is sent to the store.
+    /// All memory limits together come to 110 MiB. That includes six submissions, each of which holds a part of up to 5 MiB
+    /// while it fills, and while it is sent to the store. Downloads' conversions and forwardable `btauth/1` bodies yield to each
+    /// other, which keeps ordinary traffic below 80 MiB.
     pub fn edge(admin_key: Option<AdminKey>, observer: Observer) -> Self {
         Self {
             routes: Routes::Edge,
