@@ -188,7 +188,7 @@ pub(crate) fn is_prompt(cell: &str) -> bool {
     is_prompt_heading(cell) && plain_name(cell).contains("prompt")
 }
 
-fn is_among(cell: &str, names: Names) -> bool {
+pub(crate) fn is_among(cell: &str, names: Names) -> bool {
     names.contains(&plain_name(cell).as_str())
 }
 

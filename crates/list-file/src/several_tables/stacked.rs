@@ -5,7 +5,7 @@ use sn17_input_file::columns::Record;
 use super::later_header::{Candidate, EarlierValues, filled, may_be_name};
 use super::{Heading, Line, OtherTable, Selection};
 use crate::cell::has_article;
-use crate::header::{TableHeader, is_prompt};
+use crate::header::{Columns, TableHeader, is_prompt};
 use crate::notes::NotedRows;
 
 pub(super) fn select(text: &str, header: TableHeader) -> Selection {
@@ -29,7 +29,10 @@ fn tables_above(text: &str, header: &TableHeader) -> Vec<OtherTable> {
         if filled(&record).count() < 2 && !has_prompt_column {
             continue;
         }
-        if let [first] = &block[..] {
+        let is_named = block.first().is_some_and(is_whole_header);
+        if block.is_empty() && is_whole_header(&record) {
+            tables.push(OtherTable::unread(record.line, &record.cells));
+        } else if let ([first], false) = (&block[..], is_named) {
             tables.push(OtherTable::unread(first.line, &first.cells));
         }
         block.push(record);
@@ -37,12 +40,17 @@ fn tables_above(text: &str, header: &TableHeader) -> Vec<OtherTable> {
     tables
 }
 
+/// Such a line is named even without rows, because its first row may have been taken for the header.
+fn is_whole_header(record: &Record) -> bool {
+    filled(record).count() > 1 && Columns::of(&record.cells).has_content()
+}
+
 /// No line is left out silently unless it is certainly a header, so `doubtful_headers` gets the sections' other headers.
 fn tables_below(text: &str, header: &TableHeader, doubtful_headers: &mut NotedRows) -> Vec<OtherTable> {
     let mut tables: Vec<OtherTable> = Vec::new();
     let mut earlier_values = EarlierValues::default();
     let mut next_line = header.line.line + 1;
-    let mut title = None;
+    let mut title: Option<Title> = None;
     let mut records =
         header.line.records_below(text).filter(|record| filled(record).next().is_some()).peekable();
     while let Some(record) = records.next() {
@@ -51,8 +59,9 @@ fn tables_below(text: &str, header: &TableHeader, doubtful_headers: &mut NotedRo
             record: &record,
             header,
             earlier_values: &earlier_values,
-            starts_block: follows_empty_line || title.is_some(),
-            is_above_wider_record: records.peek().is_some_and(|below| filled(below).count() > 1),
+            starts_block: follows_empty_line || title.is_some_and(|title| title.follows_empty_line),
+            follows_lone_cell: title.is_some(),
+            below: records.peek(),
         };
         // A merged header takes two lines.
         let is_header = record.line != header.line.line + 1 && candidate.is_header();
@@ -62,7 +71,7 @@ fn tables_below(text: &str, header: &TableHeader, doubtful_headers: &mut NotedRo
                 earlier_values.add(&record);
             }
         } else if !header.is_continued_by(&record.cells) {
-            let title_line = title.filter(|title: &Title| title.follows_empty_line).map(|title| title.line);
+            let title_line = title.filter(|title| title.follows_empty_line).map(|title| title.line);
             tables.push(OtherTable::unread(title_line.unwrap_or(record.line), &record.cells));
         } else if !is_in_unread_table || candidate.may_resume_list() {
             if candidate.may_be_row() {

@@ -31,6 +31,11 @@ fn a_value_that_suits_its_column_marks_no_header() {
         ("Done", "", "Gen01,generator,Done"),
         ("Source", "", "\nBarrel01,barrel,Prompt"),
         ("Source", "Prompt", "\nLamp,Desk lamp,Prompt"),
+        ("Notes", "", "\nLamp,Brass lamp,Needs prompt"),
+        ("Notes", "", "\nLamp,Lantern,Needs prompt"),
+        ("Notes", "", "Lamp,,\nNet,Fishing net,Tweak prompt"),
+        ("Notes", "", "\nLamp,Brass lamp (same prompt as the desk lamp),"),
+        ("Notes", "", "Roof,Triangles,"),
         ("Height", "2 m", "\nLamp,Needs prompt,40 cm"),
     ] {
         for list in stacked(&format!("Name,Prompt,{columns}\nOar,an oar,{first}\n{row}\nNet,a net,")) {
@@ -41,7 +46,7 @@ fn a_value_that_suits_its_column_marks_no_header() {
 
 #[test]
 fn a_section_header_that_may_be_an_object_is_named() {
-    for header in ["Terminal,Command prompt", "Hero,Meshy prompt"] {
+    for header in ["Terminal,Command prompt", "Hero,Meshy prompt", "Prop,Button prompt"] {
         let list = list_of("a.csv", &format!("Name,Prompt\nOar,an oar\n\n{header}\nMug,a mug"));
         assert_rows(&list, &["Oar=an oar", "Mug=a mug"]);
         assert_note(&list, &format!("header of a section: `{}` (line 4)", header.replace(',', " | ")));
@@ -86,4 +91,21 @@ fn a_loosely_written_setting_does_not_end_its_table() {
         let list = list_of("a.csv", &format!("name,height,notes\nmug,90,\n\n{row}\npan,30,"));
         assert_eq!(list.rows.last().map(|row| row.line), Some(5), "{row}");
     }
+}
+
+#[test]
+fn a_header_that_shares_a_column_or_says_prompt_is_no_prompt() {
+    for text in [
+        "Name,Prompt,Artist\nOar,an oar,Bo\n\nSound,File,Artist\nSplash,splash.wav,Bo",
+        "Name,Prompt,Height\nOar,an oar,90\n\nCharacter,Prompt,3D artist\nOrc,an orc,",
+    ] {
+        assert_rows(&list_of("a.csv", text), &["Oar=an oar"]);
+    }
+    assert_rows(&list_of("a.csv", "Prompt,Notes\nan oar,\n\nAI prompt,\na mug,blue"), &["an oar", "a mug"]);
+}
+
+#[test]
+fn a_header_above_the_chosen_header_is_named() {
+    let list = list_of("a.csv", "Item,AI prompt,Source\nChair,old chair,Prompt\nBench,oak bench,Scan");
+    assert_note(&list, "`Item | AI prompt | Source` (line 1)");
 }

@@ -143,7 +143,6 @@ fn stacked_tables_with_the_same_columns_are_one_list() {
         "Asset,Prompt,Tags",
         "Character,Prompt,Role",
         "Character,Description",
-        "\nItem,Meshy prompt,",
         "\nCharacter,Prompt (describe it in detail),",
     ] {
         for list in stacked(&format!("Asset,Prompt,Tags\nOar,an oar,\n{header}\nSkipper,a skipper,")) {
