@@ -130,7 +130,7 @@ async fn bench(args: &BenchArgs) -> anyhow::Result<()> {
     args.out.as_deref().map(Folder::check).transpose()?;
     check_generators(args, &generators, rival.as_ref()).await?;
 
-    let models = args.models.clone().or_else(|| earlier_models(args, rival.as_ref()));
+    let models = args.models.clone().or_else(|| earlier_models(args, rival.as_ref(), &prompts, seed));
     let process =
         ScoringProcess::new(sn17_models::for_scoring(models.as_ref()).await?, &policy, args.devices)?.quiet();
     let ready = process.start().await?;
@@ -203,8 +203,9 @@ async fn bench(args: &BenchArgs) -> anyhow::Result<()> {
 
 /// `open-5`, if that earlier default has scored the run that continues or the report to compare with. With another set, the run would
 /// start again and pay its generator twice, and the scores could not be compared.
-fn earlier_models(args: &BenchArgs, rival: Option<&Rival>) -> Option<Choice> {
+fn earlier_models(args: &BenchArgs, rival: Option<&Rival>, prompts: &[Prompt], seed: u32) -> Option<Choice> {
     let mut earlier = Folder::runs_of(args.out.as_deref(), &args.generator);
+    earlier.retain(|settings| settings.asks_for(prompts, seed));
     if let (true, Some(Rival::Report(_, report))) = (earlier.is_empty(), rival) {
         earlier.push(report.settings.clone());
     }

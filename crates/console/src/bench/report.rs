@@ -50,7 +50,6 @@ impl Settings {
         looks_for_tricks: bool,
         prompts: &[Prompt],
     ) -> Self {
-        let keys: String = prompts.iter().map(|prompt| prompt.key.as_str()).collect();
         let mut rules = format!("{:?}", (policy.submissions, policy.metrics));
         // A competition's hash stays that of earlier reports.
         if !looks_for_tricks {
@@ -64,8 +63,13 @@ impl Settings {
             timeout_secs,
             threshold: policy.submissions.threshold,
             rules: short_hash(rules.as_bytes()),
-            prompts: short_hash(keys.as_bytes()),
+            prompts: hash_of(prompts),
         }
+    }
+
+    /// Whether the run asks its generator for the same objects.
+    pub(super) fn asks_for(&self, prompts: &[Prompt], seed: u32) -> bool {
+        self.seed == seed && self.prompts == hash_of(prompts)
     }
 
     /// Another up axis, turn or picture server makes other objects, so it counts as another generator.
@@ -109,6 +113,10 @@ impl Settings {
     pub(super) fn name(&self) -> String {
         self.generator.join(", ")
     }
+}
+
+fn hash_of(prompts: &[Prompt]) -> String {
+    short_hash(prompts.iter().map(|prompt| prompt.key.as_str()).collect::<String>().as_bytes())
 }
 
 #[derive(Debug, Serialize, Deserialize)]
