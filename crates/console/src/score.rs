@@ -153,7 +153,7 @@ pub fn run(args: &ScoreArgs) -> anyhow::Result<()> {
         println!("subject    {}", printable(&subject));
     }
     if let Some(damage) = damage.filter(|damage| *damage > 0.0) {
-        println!("damage     {damage:.4}  it looks noisy, blurred or torn, which lowers its quality");
+        println!("damage     {damage:.4}  it looks noisy or speckled, which lowers its quality");
     }
     if let Some(reason) = reason {
         println!("rejected   {reason}");

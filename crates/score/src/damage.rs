@@ -10,14 +10,14 @@ use crate::layer::{Layer, mean};
 pub struct DamageRules {
     /// Up to this, an object counts as intact, so that small differences between honest objects decide nothing.
     pub intact_max: f32,
-    /// From this on, damage has its full cost.
+    /// From this on, damage has its full cost in a score.
     pub certain_from: f32,
     /// The difference between two objects that is clearly visible.
     pub clear_lead: f32,
     /// Damage takes away the quality above this. The networks still reject what is ruined, and a false alarm rejects nothing that
     /// matches its prompt fairly.
     pub quality_floor: f32,
-    /// The share of the strict quality that damage takes away.
+    /// The share of the strict quality that damage takes away at `certain_from`.
     pub judged_cost: f32,
     pub detector: Detector,
 }
@@ -49,19 +49,19 @@ impl DamageRules {
         let Some(&mean) = mean(qualities.chunks(1)).first().filter(|mean| **mean > self.quality_floor) else {
             return;
         };
-        let kept = 1.0 - self.certainty(statistics) * (1.0 - self.quality_floor / mean);
+        let kept = 1.0 - self.severity(statistics).min(1.0) * (1.0 - self.quality_floor / mean);
         qualities.iter_mut().for_each(|quality| *quality *= kept);
     }
 
-    /// Lowers the views' strict qualities.
+    /// Lowers the views' strict qualities. The cost keeps growing, or a flagged object could add noise for free, which passes for detail.
     pub(crate) fn lower_judged(&self, qualities: &mut [f32], statistics: &[f32]) {
-        let kept = 1.0 - self.judged_cost * self.certainty(statistics);
+        let kept = (1.0 - self.judged_cost).powf(self.severity(statistics));
         qualities.iter_mut().for_each(|quality| *quality *= kept);
     }
 
-    /// The share of its full cost that the damage has.
-    fn certainty(&self, statistics: &[f32]) -> f32 {
-        (self.excess(statistics) / (self.certain_from - self.intact_max)).min(1.0)
+    /// 0 at `intact_max`, and 1 at `certain_from`.
+    fn severity(&self, statistics: &[f32]) -> f32 {
+        self.excess(statistics) / (self.certain_from - self.intact_max)
     }
 
     fn excess(&self, statistics: &[f32]) -> f32 {
@@ -71,6 +71,8 @@ impl DamageRules {
 
 #[cfg(test)]
 mod tests {
+    use std::f32::consts::FRAC_1_SQRT_2;
+
     use super::*;
 
     /// The logit is the only statistic, if that is positive.
@@ -88,12 +90,18 @@ mod tests {
     }
 
     #[test]
-    fn the_cost_grows_between_the_limits() {
-        for (logit, kept, level) in [(1.0, [1.0], 0.0), (2.0, [0.75], 2.0), (9.0, [0.5], 16.0)] {
+    fn the_cost_of_a_score_stops_at_the_floor_and_that_of_a_duel_keeps_growing() {
+        for (logit, of_score, of_duel, level) in [
+            (1.0, 1.0, 1.0, 0.0),
+            (2.0, 0.75, FRAC_1_SQRT_2, 2.0),
+            (3.0, 0.5, 0.5, 4.0),
+            (9.0, 0.5, 0.0625, 16.0),
+        ] {
             let (mut scored, mut judged) = ([1.0], [1.0]);
             rules().lower_scored(&mut scored, &[logit]);
             rules().lower_judged(&mut judged, &[logit]);
-            assert_eq!((scored, judged, rules().level(&[logit])), (kept, kept, level), "logit {logit}");
+            assert_eq!((scored, rules().level(&[logit])), ([of_score], level), "logit {logit}");
+            assert!((judged[0] - of_duel).abs() < 1e-6, "logit {logit}: {judged:?}");
         }
     }
 

@@ -83,17 +83,33 @@ impl Ranking {
         self.damage.zip(other.damage).is_some_and(|(own, others)| own - others >= CLEAR_DAMAGE)
     }
 
-    /// The merit that orders a result among its `rivals`. Noise can pass for a texture or a material, so a result comes after the best
-    /// rival that is clearly less damaged, unless that rival clearly shows the wrong subject.
-    pub fn merit_among(&self, rivals: &[&Self], policy: &Policy) -> f64 {
-        let cleaner = rivals.iter().filter(|rival| {
-            let lags =
-                clear_loser(self.alignment - rival.alignment, policy.judge.agreement_lead_min) == Some(1);
-            self.is_more_damaged_than(rival) && !lags
-        });
-        let cap = cleaner.map(|rival| rival.merit(&policy.metrics).next_down()).reduce(f64::max);
-        self.merit(&policy.metrics).min(cap.unwrap_or(f64::INFINITY))
+    fn lacks_colour_of(&self, other: &Self) -> bool {
+        let has_wrong_colour = |ranking: &Self| ranking.doubts.iter().any(|doubt| *doubt != Doubt::WeakMatch);
+        has_wrong_colour(self) && !has_wrong_colour(other)
     }
+
+    /// Noise can pass for a texture or a material, so a result comes after a rival that is clearly less damaged, unless that rival clearly
+    /// shows the wrong subject or colour.
+    fn yields_to(&self, rival: &Self, policy: &Policy) -> bool {
+        let lags = clear_loser(self.alignment - rival.alignment, policy.judge.agreement_lead_min) == Some(1);
+        self.is_more_damaged_than(rival) && !lags && !rival.lacks_colour_of(self)
+    }
+}
+
+/// The merits that order these results. Each merit is kept below that of the best rival to which the result yields.
+pub fn merits(rankings: &[&Ranking], policy: &Policy) -> Vec<f64> {
+    let mut merits = Vec::from_iter(rankings.iter().map(|ranking| ranking.merit(&policy.metrics)));
+    // The least damaged come first, so a rival's merit is final before it caps another.
+    let mut order = Vec::from_iter(0..rankings.len());
+    let damage = |index: usize| rankings[index].damage.unwrap_or(0.0);
+    order.sort_by(|one, other| damage(*one).total_cmp(&damage(*other)));
+    for own in order {
+        let cleaner =
+            rankings.iter().zip(&merits).filter(|(rival, _)| rankings[own].yields_to(rival, policy));
+        let cap = cleaner.map(|(_, merit)| merit.next_down()).reduce(f64::max);
+        merits[own] = merits[own].min(cap.unwrap_or(f64::INFINITY));
+    }
+    merits
 }
 
 /// What a competition's scorer measures for the built-in judge, from the views along the object's own axes.
@@ -143,13 +159,13 @@ impl Rankings {
             return None;
         }
         let best_alignment = rankings.iter().map(|ranking| ranking.alignment).reduce(f64::max)?;
-        let merit = |ranking: &Ranking| ranking.merit_among(&rankings, policy);
-        let lowest_merit = rankings.iter().map(|ranking| merit(ranking)).reduce(f64::min)?;
+        let merits = merits(&rankings, policy);
+        let lowest_merit = merits.iter().copied().reduce(f64::min)?;
         let mut ranked = task.clone();
-        for (result, ranking) in ranked.results.iter_mut().zip(&rankings) {
+        for ((result, ranking), merit) in ranked.results.iter_mut().zip(&rankings).zip(merits) {
             let lag = best_alignment - ranking.alignment;
             let lags_clearly = lag > 0.0 && lag >= policy.judge.agreement_lead_min;
-            result.score = if lags_clearly { lowest_merit - lag } else { merit(ranking) };
+            result.score = if lags_clearly { lowest_merit - lag } else { merit };
         }
         Some(ranked)
     }
@@ -181,19 +197,24 @@ pub fn judge(verdicts: [&Verdict; 2], rankings: [Option<&Ranking>; 2], policy: &
                 [loser, 1 - loser].map(|side| ["the first one", "the second one"][side]);
             if measured[1 - loser].is_more_damaged_than(measured[loser]) {
                 draw(&format!("{of_winner} leads, but looks damaged and cannot win"))
+            } else if matches!(ground, Ground::Quality)
+                && measured[loser].is_more_damaged_than(measured[1 - loser])
+                && measured[1 - loser].lacks_colour_of(measured[loser])
+            {
+                draw(&format!("{of_loser} looks damaged, and {of_winner} seems to have a wrong colour"))
             } else {
                 let fault = ground.explained(measured[loser], measured[1 - loser]);
                 ([Worst::First, Worst::Second][loser], format!("{of_loser} {fault}"))
             }
         }
-        Decision::Contested => {
-            draw("one follows the prompt's details slightly better, and the other has higher quality")
-        }
-        Decision::NoLead if measured[0].is_more_damaged_than(measured[1]) => {
+        _ if measured[0].is_more_damaged_than(measured[1]) => {
             draw("the first one looks damaged, but neither has a clear lead")
         }
-        Decision::NoLead if measured[1].is_more_damaged_than(measured[0]) => {
+        _ if measured[1].is_more_damaged_than(measured[0]) => {
             draw("the second one looks damaged, but neither has a clear lead")
+        }
+        Decision::Contested => {
+            draw("one follows the prompt's details slightly better, and the other has higher quality")
         }
         Decision::NoLead => draw("both are equally good"),
     };
@@ -332,12 +353,30 @@ mod tests {
     }
 
     #[test]
+    fn a_second_damaged_result_does_not_lift_the_first_above_a_clean_one() {
+        let [noisiest, noisy, clean] = [(4.0, 3.0), (2.0, 2.0), (0.0, 1.0)]
+            .map(|(damage, agreement)| damaged(damage, ranking(agreement, 0.5)));
+        let merits = merits(&[&noisiest, &noisy, &clean], &Policy::default());
+        assert!(merits[0] < merits[2] && merits[1] < merits[2], "{merits:?}");
+    }
+
+    #[test]
+    fn damage_does_not_let_the_wrong_colour_win() {
+        let (speckled, clean) = (damaged(3.0, ranking(1.2, 0.4)), damaged(0.0, ranking(1.0, 0.6)));
+        let miscoloured = Ranking { doubts: vec![Doubt::MissingColour("white".to_owned())], ..clean.clone() };
+        assert_eq!(worst(Some(&speckled), Some(&clean)), Worst::First);
+        assert_eq!(worst(Some(&speckled), Some(&miscoloured)), Worst::Neither);
+    }
+
+    #[test]
     fn a_damaged_result_comes_after_a_clean_one_unless_that_has_the_wrong_subject() {
         let (policy, noisy) = (Policy::default(), damaged(1.5, ranking(2.0, 0.9)));
         let [clean, near_miss] =
             [1.0, 0.5].map(|alignment| damaged(0.0, Ranking { alignment, ..ranking(0.5, 0.5) }));
-        let comes_first =
-            |rival: &Ranking| noisy.merit_among(&[&noisy, rival], &policy) >= rival.merit(&policy.metrics);
+        let comes_first = |rival: &Ranking| {
+            let merits = merits(&[&noisy, rival], &policy);
+            merits[0] >= merits[1]
+        };
         assert_eq!([comes_first(&clean), comes_first(&near_miss)], [false, true]);
     }
 

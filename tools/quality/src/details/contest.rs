@@ -1,7 +1,7 @@
 //! Two results for one prompt, of which one is known to be better, and what the network makes of them.
 
 use serde::{Deserialize, Serialize};
-use sn17_app::ranking::{self, Doubt, Ranking};
+use sn17_app::ranking::{self, Doubt, Ranking, merits};
 use sn17_core::judging::Worst;
 use sn17_core::policy::Policy;
 use sn17_core::state::Verdict;
@@ -44,7 +44,7 @@ impl Measured {
     /// The figure that breaks the judge's draws.
     fn tie_breaker(&self, rival: &Self, policy: &Policy) -> f64 {
         let rankings = self.ranking.as_ref().zip(rival.ranking.as_ref());
-        rankings.map_or(self.verdict.score, |(own, rivals)| own.merit_among(&[rivals], policy))
+        rankings.map_or(self.verdict.score, |(own, rivals)| merits(&[own, rivals], policy)[0])
     }
 }
 
