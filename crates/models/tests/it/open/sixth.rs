@@ -140,7 +140,7 @@ fn fur_foliage_and_bark_are_accepted() {
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn an_object_that_fits_only_the_modifiers_is_refused() {
-    let (thing, near_miss) = (toy("a red wooden robot"), "a red wooden soldier");
+    let (thing, near_miss) = (toy("a red wooden robot"), "a red wooden doll");
     with_edition(Edition::Five, |scorer| assert!(accepted(scorer, &thing, near_miss).is_some()));
     with_edition(Edition::Six, |scorer| {
         let refusal = scored(scorer, &thing, near_miss, false).remarks.refusal.unwrap();
