@@ -129,7 +129,7 @@ fn a_benchmark_that_began_with_the_earlier_default_keeps_it() {
 
     // A run without its report was interrupted, and concerns only a run that asks for the same objects.
     assert_eq!(models_of_run(&["--models", "open-5"]), "open-5");
-    std::fs::remove_file(folder.path().join("sn17-bench/1/report.json")).unwrap();
+    fs::remove_file(folder.path().join("sn17-bench/1/report.json")).unwrap();
     assert_eq!(models_of_run(&["--seed", "77"]), "open-6");
     assert_eq!(models_of_run(&[]), "open-5");
 }

@@ -363,8 +363,8 @@ mod tests {
     #[test]
     fn damage_does_not_let_the_wrong_colour_win() {
         let (speckled, clean) = (damaged(3.0, ranking(1.2, 0.4)), damaged(0.0, ranking(1.0, 0.6)));
-        let miscoloured = Ranking { doubts: vec![Doubt::MissingColour("white".to_owned())], ..clean.clone() };
         assert_eq!(worst(Some(&speckled), Some(&clean)), Worst::First);
+        let miscoloured = Ranking { doubts: vec![Doubt::MissingColour("white".to_owned())], ..clean };
         assert_eq!(worst(Some(&speckled), Some(&miscoloured)), Worst::Neither);
     }
 
