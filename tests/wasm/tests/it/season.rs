@@ -13,7 +13,7 @@ const SMALL: [u64; 3] = [24, 24, 8];
 const WHOLE: [u64; 3] = [200, 400, 24];
 
 /// What must happen in a season for it to be worth comparing.
-const EXPECTED: [(&str, &str); 55] = [
+const EXPECTED: [(&str, &str); 54] = [
     ("add", "done"),
     ("add", "nothing to do"),
     ("compare", "done"),
@@ -44,7 +44,6 @@ const EXPECTED: [(&str, &str); 55] = [
     ("pull", "violation or withheld task"),
     ("register", "done"),
     ("register", "nothing to do"),
-    ("resend", "failed"),
     ("resend", "nothing to do"),
     ("resend", "postponed"),
     ("resend", "to be scored"),
@@ -126,6 +125,7 @@ fn a_season_has_everything_that_can_happen() {
     eprintln!("{season}");
     let missing: Vec<_> = EXPECTED.iter().filter(|kind| !season.counts().contains_key(*kind)).collect();
     assert!(missing.is_empty(), "never in this season: {missing:?}");
+    assert!(!season.counts().contains_key(&("resend", "failed")), "LD-3: age uses up no result");
 }
 
 #[test]
