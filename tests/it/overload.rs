@@ -39,6 +39,8 @@ const POLICY: &str = include_str!("overload_policy.json");
 const BACKLOG: u64 = 36;
 /// The time that the only scorer needs for a synthetic result.
 const SCORING_SECS: u64 = 10;
+/// Keeps the backlog for two more sweeps. No miner can refill it while a client's tasks wait, because the miner would get those tasks.
+const RESERVE: u64 = 120 / SCORING_SECS;
 /// Each miner submits at most once. Most are needed only on a slow machine. The last miner serves the client.
 const MINERS: u16 = 128;
 /// On a stack, each request for the status reads every miner's rows.
@@ -133,7 +135,10 @@ impl Load<'_> {
     }
 
     /// LD-2. No miner pulls the client's tasks, so they stay unfinished.
-    async fn add_tasks_until_refused(&self) {
+    async fn add_tasks_until_refused(&mut self) {
+        for _ in 0..RESERVE {
+            self.submit().await;
+        }
         let server = self.server;
         // On a stack, the limit begins with the first sweep after a worker has reported its speed.
         until("a greedy key is never refused", async || {
