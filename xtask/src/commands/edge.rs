@@ -19,7 +19,12 @@ pub(crate) enum Action {
     /// Builds them as they are shipped and prints their sizes beside the budgets.
     Build { edges: Vec<Edge> },
     /// Starts them over the running deployment; writes target/aws/worker.json and target/aws/spin.json.
-    Up { edges: Vec<Edge> },
+    Up {
+        edges: Vec<Edge>,
+        /// Start the optimised builds, which take many minutes longer to compile.
+        #[arg(long)]
+        shipped: bool,
+    },
     /// Ends them.
     Down { edges: Vec<Edge> },
     /// Tells whether they run, and where.
@@ -42,10 +47,11 @@ pub(crate) fn run(workspace: &Workspace, action: &Action) -> anyhow::Result<bool
             }
             Ok(is_well)
         }
-        Action::Up { edges } => {
+        Action::Up { edges, shipped } => {
             let (local, outputs) = deployment(workspace)?;
+            let profile = if *shipped { Profile::Shipped } else { Profile::Dev };
             let mut is_well = true;
-            for (edge, built, _) in build_all(workspace, edges, Profile::Shipped) {
+            for (edge, built, _) in build_all(workspace, edges, profile) {
                 is_well &= match built {
                     Ok(build) => {
                         let outputs = build.up(workspace, &local, &outputs)?;

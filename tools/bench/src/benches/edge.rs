@@ -41,7 +41,7 @@ pub(crate) const BENCHMARK: Benchmark = Benchmark {
 fn prepare(_: Size) -> anyhow::Result<Contest> {
     let Some(file) = std::env::var_os(OUTPUTS) else {
         return Err(Missing(format!(
-            "{OUTPUTS} names no Worker: `cargo xtask aws up && cargo xtask edge up worker` starts one"
+            "{OUTPUTS} names no Worker: `cargo xtask aws up && cargo xtask edge up --shipped worker` starts one"
         ))
         .into());
     };
