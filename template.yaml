@@ -142,10 +142,10 @@ Parameters:
   Worker:
     Type: String
     Default: auto
-    AllowedValues: [auto, Lambda, GPU, CPU, none]
+    AllowedValues: [auto, Lambda, GPU, GPU-only, CPU, none]
     Description: >-
-      What scores submissions - a Lambda function, containers on EC2 with a GPU, containers on Fargate without one, or nothing
-      in this stack. auto is CPU if WorkerImage is set, else Lambda.
+      What scores submissions. Lambda is a function. GPU adds containers on EC2 with a GPU to that function. GPU-only and CPU
+      (on Fargate) are containers without the function. auto is CPU if WorkerImage is set, else Lambda.
   Models:
     Type: String
     Default: open
@@ -181,12 +181,12 @@ Parameters:
     Type: String
     Default: ""
     AllowedPattern: ^([0-9]{12}\.dkr\.ecr\.[a-z0-9-]+\.amazonaws\.com/[a-z0-9._/-]+[:@][A-Za-z0-9._:-]+)?$
-    Description: The scorer's image in ECR, with tag or digest. Needed if Worker is CPU or GPU.
+    Description: The scorer's image in ECR, with tag or digest. Containers need an image, which `sn17-aws deploy` can build.
   WorkerMin:
     Type: Number
     Default: 1
     AllowedValues: [0, 1]
-    Description: Containers that run while nothing waits. With 0 the first submission waits until one has started.
+    Description: Containers that run while nothing waits. With 0 and no scoring function, the first submission waits for one.
   WorkerMax:
     Type: Number
     Default: 10
@@ -211,7 +211,7 @@ Parameters:
     AllowedValues: [auto, built-in, none]
     Description: >-
       Who judges duels. built-in are the networks that score; none means no duels. auto is the model at JudgeUrl if that is
-      set, else built-in. With Worker=none, auto means none.
+      set, else a model on Bedrock if that is on, else built-in. With Worker=none, auto means none.
   JudgeUrl:
     Type: String
     Default: ""
@@ -223,7 +223,9 @@ Parameters:
     Type: String
     Default: zai-org/GLM-4.1V-9B-Thinking
     AllowedPattern: ^[A-Za-z0-9./:_-]{1,128}$
-    Description: The vision-language model that judges, as the API calls it. The default is upstream's.
+    Description: >-
+      The vision-language model that judges, as the API calls it. The default is upstream's. On Bedrock, the default stands for
+      Mistral Large 3.
   JudgeExtraBody:
     Type: String
     Default: ""
@@ -241,7 +243,7 @@ Parameters:
     Type: String
     Default: ""
     AllowedPattern: ^([0-9]{12}\.dkr\.ecr\.[a-z0-9-]+\.amazonaws\.com/[a-z0-9._/-]+[:@][A-Za-z0-9._:-]+)?$
-    Description: The duelist's image in ECR, with tag or digest. Needed with JudgeUrl where containers score.
+    Description: The duelist's image in ECR, with tag or digest. Needed with JudgeUrl where only containers score.
   JudgeMax:
     Type: Number
     Default: 2
@@ -257,7 +259,51 @@ Parameters:
     Type: Number
     Default: 0
     MinValue: 0
-    Description: Tokens that the vision model may use up in a day (UTC), 10,000 at least; 0 for no bound.
+    Description: >-
+      Tokens that the vision model may use up in a day (UTC), 10,000 at least. 0 means no bound, and on Bedrock 200 million.
+  Bedrock:
+    Type: String
+    Default: "false"
+    AllowedValues: ["false", "true"]
+    Description: >-
+      Whether models on Amazon Bedrock judge, write the text prompts and generate the image prompts, by IAM role. Bedrock charges
+      for each call. JudgeModel, PromptModels and PromptImageModel replace the default models.
+  PromptModels:
+    Type: String
+    Default: ""
+    MaxLength: 600
+    AllowedPattern: ^([A-Za-z0-9./:_-]+(@https://[A-Za-z0-9./:_-]+)?(,[A-Za-z0-9./:_-]+(@https://[A-Za-z0-9./:_-]+)?)*)?$
+    ConstraintDescription: must be model ids of Bedrock, or MODEL@https://HOST/v1, separated by commas
+    Description: >-
+      The language models that take turns to write text prompts, separated by commas. Each is MODEL@URL for an OpenAI-compatible
+      API, or a model id of Bedrock. none turns Bedrock's default models off.
+  PromptTokensPerDay:
+    Type: Number
+    Default: 500000
+    MinValue: 10000
+    Description: Tokens that the models of PromptModels may use in a day (UTC).
+  PromptImageModel:
+    Type: String
+    Default: ""
+    MaxLength: 200
+    AllowedPattern: ^([A-Za-z0-9./:_-]+(@https://[A-Za-z0-9./:_-]+)?)?$
+    ConstraintDescription: must be a model id of Bedrock, or MODEL@https://HOST/v1
+    Description: >-
+      The text-to-image model that generates image prompts: MODEL@URL for an OpenAI-compatible API, or the id of a Stability model
+      on Bedrock. none turns Bedrock's default model off.
+  PromptImagesPerDay:
+    Type: Number
+    Default: 100
+    MinValue: 1
+    MaxValue: 1000000
+    Description: Requests to PromptImageModel in a day (UTC) at most.
+  PromptKeysSecretArn:
+    Type: String
+    Default: ""
+    AllowedPattern: ^(arn:aws[a-z-]*:secretsmanager:[a-z0-9-]+:[0-9]{12}:secret:[A-Za-z0-9/_+=.@-]+)?$
+    Description: >-
+      The secret of Secrets Manager whose text is a JSON object with the API keys SN17_LLM_API_KEY (for PromptModels) and
+      SN17_PICTURE_KEY (for PromptImageModel). Bedrock needs no key.
   Subtensor:
     Type: String
     Default: ""
@@ -401,7 +447,7 @@ Rules:
       - Assert: !Not [!Equals [!Ref WeightsHotkeySecretArn, ""]]
         AssertDescription: CollectorUrl needs WeightsHotkeySecretArn, whose hotkey signs the requests.
   WorkerHasImage:
-    RuleCondition: !Or [!Equals [!Ref Worker, CPU], !Equals [!Ref Worker, GPU]]
+    RuleCondition: !Or [!Equals [!Ref Worker, CPU], !Equals [!Ref Worker, GPU], !Equals [!Ref Worker, GPU-only]]
     Assertions:
       - Assert: !Not [!Equals [!Ref WorkerImage, ""]]
         AssertDescription: Containers need WorkerImage; say Worker=Lambda to score without them.
@@ -411,9 +457,10 @@ Rules:
       - !Equals [!Ref Judge, auto]
       - !Not [!Equals [!Ref WorkerImage, ""]]
       - !Not [!Equals [!Ref Worker, Lambda]]
+      - !Not [!Equals [!Ref Worker, GPU]]
     Assertions:
       - Assert: !Not [!Equals [!Ref JudgeImage, ""]]
-        AssertDescription: Where containers score, a vision model needs JudgeImage, the program that asks it.
+        AssertDescription: Where only containers score, a vision model needs JudgeImage, the program that asks it.
   JudgeHasWorker:
     RuleCondition: !And [!Not [!Equals [!Ref JudgeUrl, ""]], !Equals [!Ref Judge, auto]]
     Assertions:
@@ -421,6 +468,14 @@ Rules:
         AssertDescription: >-
           Duelists run in the workers' network. Where both run elsewhere, leave JudgeUrl empty and say judge.enabled in
           Policy.
+  BedrockJudgeHasFunction:
+    RuleCondition: !And [!Equals [!Ref Bedrock, "true"], !Equals [!Ref Judge, auto], !Equals [!Ref JudgeUrl, ""]]
+    Assertions:
+      - Assert: !Or
+          - !Equals [!Ref Worker, Lambda]
+          - !Equals [!Ref Worker, GPU]
+          - !And [!Equals [!Ref Worker, auto], !Equals [!Ref WorkerImage, ""]]
+        AssertDescription: Only the scoring function can ask a judge on Bedrock. Say Worker=Lambda, Worker=GPU or Judge=built-in.
   TimersCanBeLimited:
     # An event source's MaximumConcurrency is 2 at least.
     Assertions:
@@ -432,6 +487,13 @@ Mappings:
     # Resolved by the SAM transform, which knows parameters and mappings but no conditions.
     dev: { Canary: "false" }
     prod: { Canary: "true" }
+  Defaults:
+    # Not the parameters' defaults, which a stack would keep after Bedrock has retired a model.
+    Bedrock:
+      JudgeModel: mistral.mistral-large-3-675b-instruct
+      JudgeTokensPerDay: "200000000"
+      PromptModels: amazon.nova-lite-v1:0,qwen.qwen3-32b-v1:0,nvidia.nemotron-nano-3-30b
+      PromptImageModel: stability.stable-image-core-v1:1
 
 Conditions:
   ProtectsTable: !And [!Equals [!Ref Stage, prod], !Equals [!Ref TableProtection, "true"]]
@@ -444,25 +506,36 @@ Conditions:
   HasEdge: !Not [!Equals [!Ref EdgeUrl, ""]]
   HasNetworkName: !Not [!Equals [!Ref NetworkName, ""]]
   HasContact: !Not [!Equals [!Ref Contact, ""]]
-  HasScorer: !Or [!Equals [!Ref Worker, Lambda], !And [!Equals [!Ref Worker, auto], !Equals [!Ref WorkerImage, ""]]]
+  HasOnlyScorer: !Or [!Equals [!Ref Worker, Lambda], !And [!Equals [!Ref Worker, auto], !Equals [!Ref WorkerImage, ""]]]
+  HasScorerAndWorker: !Equals [!Ref Worker, GPU]
+  HasScorer: !Or [!Condition HasOnlyScorer, !Condition HasScorerAndWorker]
   # Containers.
-  HasWorker: !Not [!Or [!Condition HasScorer, !Equals [!Ref Worker, none]]]
-  IsGpu: !Equals [!Ref Worker, GPU]
+  HasWorker: !Not [!Or [!Condition HasOnlyScorer, !Equals [!Ref Worker, none]]]
+  IsGpu: !Or [!Equals [!Ref Worker, GPU], !Equals [!Ref Worker, GPU-only]]
   NamesModels: !Not [!Equals [!Ref Models, open]]
   # An image of containers may have other models.
   KnowsModels: !And [!Condition HasScorer, !Condition NamesModels]
-  HasJudgeModel: !And [!Equals [!Ref Judge, auto], !Not [!Equals [!Ref JudgeUrl, ""]]]
+  HasBedrock: !Equals [!Ref Bedrock, "true"]
+  HasJudgeUrl: !And [!Equals [!Ref Judge, auto], !Not [!Equals [!Ref JudgeUrl, ""]]]
+  HasBedrockJudge: !And [!Condition HasBedrock, !Equals [!Ref Judge, auto], !Equals [!Ref JudgeUrl, ""]]
+  HasDefaultBedrockJudge: !And [!Condition HasBedrockJudge, !Equals [!Ref JudgeModel, zai-org/GLM-4.1V-9B-Thinking]]
+  HasJudgeModel: !Or [!Condition HasJudgeUrl, !Condition HasBedrockJudge]
   HasBuiltInJudge: !Or
     - !Equals [!Ref Judge, built-in]
-    - !And [!Equals [!Ref Judge, auto], !Equals [!Ref JudgeUrl, ""], !Not [!Equals [!Ref Worker, none]]]
-  HasScorerWithModel: !And [!Condition HasScorer, !Condition HasJudgeModel]
+    - !And [!Equals [!Ref Judge, auto], !Not [!Condition HasJudgeModel], !Not [!Equals [!Ref Worker, none]]]
+  HasClientsPairsReader: !And [!Condition HasScorer, !Or [!Condition HasJudgeModel, !Condition HasWorker]]
   # Containers that ask the model.
-  HasJudge: !And [!Condition HasWorker, !Condition HasJudgeModel]
-  HasJudgeKey: !And [!Condition HasJudgeModel, !Not [!Equals [!Ref JudgeKeySecretArn, ""]]]
+  HasJudge: !And [!Condition HasWorker, !Condition HasJudgeUrl, !Not [!Equals [!Ref JudgeImage, ""]]]
+  HasJudgeKey: !And [!Condition HasJudgeUrl, !Not [!Equals [!Ref JudgeKeySecretArn, ""]]]
+  NamesPromptModels: !Not [!Equals [!Ref PromptModels, ""]]
+  NamesPromptImageModel: !Not [!Equals [!Ref PromptImageModel, ""]]
+  HasPrompts: !Or [!Condition HasBedrock, !Condition NamesPromptModels, !Condition NamesPromptImageModel]
+  HasPromptKeys: !Not [!Equals [!Ref PromptKeysSecretArn, ""]]
   HasJudgeExtraBody: !Not [!Equals [!Ref JudgeExtraBody, ""]]
   HasModerationExtraBody: !Not [!Equals [!Ref ModerationExtraBody, ""]]
   HasCallLimit: !Not [!Equals [!Ref JudgeCallsPerMinute, "0"]]
   HasTokenLimit: !Not [!Equals [!Ref JudgeTokensPerDay, "0"]]
+  HasTokenBudget: !Or [!Condition HasTokenLimit, !Condition HasBedrockJudge]
   HasChain: !Not [!Or [!Equals [!Ref Subtensor, ""], !Equals [!Ref Subtensor, none]]]
   HasWeights: !Not [!Equals [!Ref WeightsHotkeySecretArn, ""]]
   HasCollector: !Not [!Equals [!Ref CollectorUrl, ""]]
@@ -772,7 +845,7 @@ Resources:
 
   Gateway:
     Type: AWS::Serverless::Function
-    Metadata: { SkipBuild: true }
+    Metadata: { BuildMethod: makefile, ContextPath: infra/sam, ProjectRootDirectory: infra/sam, WorkingDirectory: . }
     Properties:
       CodeUri: target/lambda/gateway/
       AutoPublishCodeSha256: !Ref Revision
@@ -861,6 +934,8 @@ Resources:
                 Effect: Allow
                 Action: [s3:AbortMultipartUpload, s3:DeleteObject, s3:GetObject, s3:PutObject]
                 Resource: [!Sub "${Bucket.Arn}/kept/*", !Sub "${Bucket.Arn}/objects/*", !Sub "${Bucket.Arn}/prompts/*", !Sub "${Bucket.Arn}/submissions/*"]
+              # The status tells whether the operator has uploaded prompts.
+              - { Sid: PromptSetIndex, Effect: Allow, Action: s3:GetObject, Resource: !Sub "${Bucket.Arn}/library/index.json" }
               # The pictures that were judged, which anybody may see.
               - Sid: Duels
                 Effect: Allow
@@ -912,7 +987,7 @@ Resources:
 
   Miner:
     Type: AWS::Serverless::Function
-    Metadata: { SkipBuild: true }
+    Metadata: { BuildMethod: makefile, ContextPath: infra/sam, ProjectRootDirectory: infra/sam, WorkingDirectory: . }
     Properties:
       CodeUri: target/lambda/miner/
       AutoPublishCodeSha256: !Ref Revision
@@ -1031,7 +1106,7 @@ Resources:
 
   Dispatch:
     Type: AWS::Serverless::Function
-    Metadata: { SkipBuild: true }
+    Metadata: { BuildMethod: makefile, ContextPath: infra/sam, ProjectRootDirectory: infra/sam, WorkingDirectory: . }
     Properties:
       CodeUri: target/lambda/dispatch/
       AutoPublishCodeSha256: !Ref Revision
@@ -1143,7 +1218,7 @@ Resources:
 
   Sweeper:
     Type: AWS::Serverless::Function
-    Metadata: { SkipBuild: true }
+    Metadata: { BuildMethod: makefile, ContextPath: infra/sam, ProjectRootDirectory: infra/sam, WorkingDirectory: . }
     Properties:
       CodeUri: target/lambda/sweeper/
       AutoPublishCodeSha256: !Ref Revision
@@ -1174,6 +1249,9 @@ Resources:
           SN17_VALIDATOR_HOTKEY: !Ref ValidatorHotkey
           SN17_GENERATORS_QUEUE_URL: !If [HasGenerators, !Ref GeneratorsQueue, !Ref "AWS::NoValue"]
           SN17_FOLLOW_COLLECTOR: !If [HasCollector, !Ref CollectorUrl, !Ref "AWS::NoValue"]
+          SN17_WORKER: !If [HasWorker, !Ref Worker, !Ref "AWS::NoValue"]
+          SN17_WORKERS_MIN: !If [HasWorker, !Ref WorkerMin, !Ref "AWS::NoValue"]
+          SN17_WORKERS_MAX: !If [HasWorker, !Ref WorkerMax, !Ref "AWS::NoValue"]
           SN17_NO_SLOWDOWN: !If [SlowsDown, !Ref "AWS::NoValue", "true"]
           # It publishes these three, and the rules above, for the edges.
           SN17_PUBLIC_URL: !Ref PublicUrl
@@ -1341,7 +1419,7 @@ Resources:
           - !Ref AWS::NoValue
 
   # The sweeper logs this once a minute. Miners are slowed meanwhile, so the queue's length and age hide the shortage.
-  # The alarm counts the lines. Workers scale by their sum, to which an overdue result in a short queue adds 0.
+  # The alarm counts the lines.
   BehindLines:
     Type: AWS::Logs::MetricFilter
     Properties:
@@ -1368,6 +1446,16 @@ Resources:
       AlarmActions: [!Ref Alarms]
       OKActions: [!Ref Alarms]
 
+  # The workers' stack scales to this number.
+  WantedWorkersLines:
+    Type: AWS::Logs::MetricFilter
+    Condition: HasWorker
+    Properties:
+      LogGroupName: !Ref SweeperLogs
+      FilterPattern: '{ $.message = "wanted workers" }'
+      MetricTransformations:
+        - { MetricNamespace: !Sub "sn17/${AWS::StackName}", MetricName: WantedWorkers, MetricValue: $.workers, Unit: Count }
+
   ScheduleRole:
     Type: AWS::IAM::Role
     Properties:
@@ -1385,12 +1473,12 @@ Resources:
             Statement:
               - { Effect: Allow, Action: lambda:InvokeFunction, Resource: !Ref Sweeper.Alias }
 
-  # ---- scorer: scores and judges, where no containers do -------------------------------------------------------------
+  # ---- scorer: scores and judges, alone or beside GPU workers --------------------------------------------------------
 
   Scorer:
     Type: AWS::Serverless::Function
     Condition: HasScorer
-    Metadata: { SkipBuild: true }
+    Metadata: { BuildMethod: makefile, ContextPath: infra/sam, ProjectRootDirectory: infra/sam, WorkingDirectory: . }
     Properties:
       CodeUri: gpu-workers/function/
       AutoPublishCodeSha256: !Ref Revision
@@ -1423,11 +1511,16 @@ Resources:
           SN17_RENDER_SECS: "40"
           SN17_JUDGE: !If [HasJudgeModel, model, !If [HasBuiltInJudge, built-in, none]]
           SN17_JUDGE_URL: !Ref JudgeUrl
-          SN17_JUDGE_MODEL: !Ref JudgeModel
+          SN17_JUDGE_MODEL: !If [HasDefaultBedrockJudge, !FindInMap [Defaults, Bedrock, JudgeModel], !Ref JudgeModel]
+          SN17_JUDGE_BEDROCK: !If [HasBedrockJudge, "true", !Ref "AWS::NoValue"]
+          SN17_READS_CLIENTS_PAIRS: !If [HasClientsPairsReader, "true", !Ref "AWS::NoValue"]
           SN17_JUDGE_EXTRA_BODY: !If [HasJudgeExtraBody, !Ref JudgeExtraBody, !Ref "AWS::NoValue"]
-          SN17_JUDGE_KEY_SECRET_ID: !Ref JudgeKeySecretArn
+          SN17_JUDGE_KEY_SECRET_ID: !If [HasJudgeKey, !Ref JudgeKeySecretArn, !Ref "AWS::NoValue"]
           SN17_JUDGE_CALLS_PER_MINUTE: !If [HasCallLimit, !Ref JudgeCallsPerMinute, !Ref "AWS::NoValue"]
-          SN17_JUDGE_TOKENS_PER_DAY: !If [HasTokenLimit, !Ref JudgeTokensPerDay, !Ref "AWS::NoValue"]
+          SN17_JUDGE_TOKENS_PER_DAY: !If
+            - HasTokenLimit
+            - !Ref JudgeTokensPerDay
+            - !If [HasBedrockJudge, !FindInMap [Defaults, Bedrock, JudgeTokensPerDay], !Ref "AWS::NoValue"]
       Events:
         # One function for all queues, so that a duel finds the models loaded. One message at a time, so that a job that
         # kills the function costs no other one an attempt.
@@ -1454,9 +1547,10 @@ Resources:
             ScalingConfig: { MaximumConcurrency: !Ref ScorerConcurrency }
 
   # A vision model can hold an execution for minutes, during which clients' results must still be scored.
+  # Beside containers, clients' comparisons arrive in this queue too, and must not wait for a container that is gone.
   ScorerClientsPairs:
     Type: AWS::Lambda::EventSourceMapping
-    Condition: HasScorerWithModel
+    Condition: HasClientsPairsReader
     Properties:
       FunctionName: !Ref Scorer.Alias
       EventSourceArn: !GetAtt ClientsJudgingQueue.Arn
@@ -1552,7 +1646,7 @@ Resources:
                 Action: [logs:CreateLogStream, logs:PutLogEvents]
                 Resource: !GetAtt ScorerLogs.Arn
         - !If
-          - HasTokenLimit
+          - HasTokenBudget
           - PolicyName: judge-tokens
             PolicyDocument:
               Version: "2012-10-17"
@@ -1574,6 +1668,17 @@ Resources:
               Statement:
                 - { Sid: Key, Effect: Allow, Action: secretsmanager:GetSecretValue, Resource: !Ref JudgeKeySecretArn }
           - !Ref AWS::NoValue
+
+  JudgeModelAccess:
+    Type: AWS::CloudFormation::Stack
+    Condition: HasBedrockJudge
+    DeletionPolicy: Delete
+    UpdateReplacePolicy: Delete
+    Properties:
+      TemplateURL: infra/bedrock/template.yaml
+      Parameters:
+        Role: !Ref ScorerRole
+        Models: !If [HasDefaultBedrockJudge, !FindInMap [Defaults, Bedrock, JudgeModel], !Ref JudgeModel]
 
   ScorerErrors:
     Type: AWS::CloudWatch::Alarm
@@ -1648,7 +1753,7 @@ Resources:
   Generator:
     Type: AWS::Serverless::Function
     Condition: HasGenerators
-    Metadata: { SkipBuild: true }
+    Metadata: { BuildMethod: makefile, ContextPath: infra/sam, ProjectRootDirectory: infra/sam, WorkingDirectory: . }
     Properties:
       CodeUri: target/lambda/generator/
       AutoPublishCodeSha256: !Ref Revision
@@ -1811,12 +1916,165 @@ Resources:
       AlarmActions: [!Ref Alarms]
       OKActions: [!Ref Alarms]
 
+  # ---- prompts: generates text and image prompts ---------------------------------------------------------------------
+
+  Prompts:
+    Type: AWS::Serverless::Function
+    Condition: HasPrompts
+    Metadata: { BuildMethod: makefile, ContextPath: infra/sam, ProjectRootDirectory: infra/sam, WorkingDirectory: . }
+    Properties:
+      CodeUri: target/lambda/generator/
+      AutoPublishCodeSha256: !Ref Revision
+      Description: Has models write text prompts and generate image prompts, within daily budgets.
+      Role: !GetAtt PromptsRole.Arn
+      Architectures: [!Ref Architecture]
+      # It mostly waits for the models, and decodes one image at a time. No canary, because no request depends on it.
+      MemorySize: 512
+      # A run starts requests for 45 s, and each call may take twice SN17_PROMPT_TIMEOUT_SECS.
+      Timeout: 300
+      LoggingConfig: { LogGroup: !Ref PromptsLogs }
+      Environment:
+        Variables:
+          SN17_FUNCTION: prompts
+          SN17_BUCKET: !Ref Bucket
+          SN17_SCORING_QUEUE_URL: !Ref ScoringQueue
+          SN17_SHARDS: !Ref Shards
+          SN17_POLICY: !Ref Policy
+          SN17_REFUSED_WORDS: !Ref RefusedWords
+          SN17_JUDGE_URL: !Ref JudgeUrl
+          SN17_JUDGE: !If [HasJudgeModel, model, !If [HasBuiltInJudge, built-in, none]]
+          SN17_VALIDATOR_HOTKEY: !Ref ValidatorHotkey
+          SN17_BEDROCK: !Ref Bedrock
+          SN17_PROMPT_MODELS: !If
+            - NamesPromptModels
+            - !Ref PromptModels
+            - !If [HasBedrock, !FindInMap [Defaults, Bedrock, PromptModels], none]
+          SN17_PROMPT_IMAGE_MODEL: !If
+            - NamesPromptImageModel
+            - !Ref PromptImageModel
+            - !If [HasBedrock, !FindInMap [Defaults, Bedrock, PromptImageModel], none]
+          SN17_PROMPT_TOKENS_PER_DAY: !Ref PromptTokensPerDay
+          SN17_PROMPT_IMAGES_PER_DAY: !Ref PromptImagesPerDay
+          SN17_PROMPT_TIMEOUT_SECS: "120"
+          SN17_PROMPT_KEYS_SECRET_ID: !If [HasPromptKeys, !Ref PromptKeysSecretArn, !Ref "AWS::NoValue"]
+          SN17_MODERATION_URL: !If [HasModeration, !Ref ModerationUrl, !Ref "AWS::NoValue"]
+          SN17_MODERATION_KEY_SECRET_ID: !If [HasModeration, !Ref ModerationKeySecretArn, !Ref "AWS::NoValue"]
+          SN17_MODERATION_MODEL: !If [HasModeration, !Ref ModerationModel, !Ref "AWS::NoValue"]
+          SN17_MODERATION_EXTRA_BODY: !If [HasModerationExtraBody, !Ref ModerationExtraBody, !Ref "AWS::NoValue"]
+          SN17_MODERATION_TIMEOUT_SECS: !If [HasModeration, !Ref ModerationTimeoutSecs, !Ref "AWS::NoValue"]
+          SN17_MODERATION_TEXT_ONLY: !If [HasModeration, !Ref ModerationTextOnly, !Ref "AWS::NoValue"]
+          SN17_MODERATION_OPTIONAL: !If [HasModeration, !Ref ModerationOptional, !Ref "AWS::NoValue"]
+      EventInvokeConfig: { MaximumRetryAttempts: 0, MaximumEventAgeInSeconds: 60 }
+      Events:
+        EveryMinute:
+          Type: ScheduleV2
+          Properties:
+            Name: !Sub "${AWS::StackName}-prompts"
+            ScheduleExpression: rate(1 minute)
+            RoleArn: !GetAtt PromptsScheduleRole.Arn
+            RetryPolicy: { MaximumRetryAttempts: 0, MaximumEventAgeInSeconds: 60 }
+
+  PromptsLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: HasPrompts
+    DeletionPolicy: Delete
+    UpdateReplacePolicy: Delete
+    Properties: { RetentionInDays: !Ref LogRetentionDays }
+
+  PromptsRole:
+    Type: AWS::IAM::Role
+    Condition: HasPrompts
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole }
+      Policies:
+        - PolicyName: prompts
+          PolicyDocument:
+            Version: "2012-10-17"
+            Statement:
+              - Sid: CollectorAndBudgets
+                Effect: Allow
+                Action: [dynamodb:BatchGetItem, dynamodb:GetItem, dynamodb:PutItem]
+                Resource: !GetAtt Table.Arn
+                Condition:
+                  ForAllValues:StringLike:
+                    dynamodb:LeadingKeys: ["X#prompts", "Z#counter", "Z#generated-images", "Z#prompt-models"]
+              # It spends nothing during a pause, or on images that no miner would get.
+              - Sid: ActiveMiners
+                Effect: Allow
+                Action: [dynamodb:BatchGetItem, dynamodb:GetItem]
+                Resource: !GetAtt Table.Arn
+                Condition:
+                  ForAllValues:StringLike: { "dynamodb:LeadingKeys": ["M#*", "X#roster", "Z#switches"] }
+              - Sid: Prompts
+                Effect: Allow
+                Action: [s3:DeleteObject, s3:GetObject, s3:PutObject]
+                Resource: !Sub "${Bucket.Arn}/prompts/*"
+              # The operator's text prompts can be the subjects of images.
+              - { Sid: Library, Effect: Allow, Action: s3:GetObject, Resource: !Sub "${Bucket.Arn}/library/*" }
+              # Without it S3 answers 403 for a blob that is not there.
+              - { Sid: MissingBlobs, Effect: Allow, Action: s3:ListBucket, Resource: !GetAtt Bucket.Arn }
+              - Sid: Logs
+                Effect: Allow
+                Action: [logs:CreateLogStream, logs:PutLogEvents]
+                Resource: !GetAtt PromptsLogs.Arn
+        - !If
+          - HasPromptKeys
+          - PolicyName: prompt-keys
+            PolicyDocument:
+              Version: "2012-10-17"
+              Statement:
+                - { Sid: Keys, Effect: Allow, Action: secretsmanager:GetSecretValue, Resource: !Ref PromptKeysSecretArn }
+          - !Ref AWS::NoValue
+        - !If
+          - HasModerationKey
+          - PolicyName: moderation-key
+            PolicyDocument:
+              Version: "2012-10-17"
+              Statement:
+                - { Sid: Key, Effect: Allow, Action: secretsmanager:GetSecretValue, Resource: !Ref ModerationKeySecretArn }
+          - !Ref AWS::NoValue
+
+  PromptModelAccess:
+    Type: AWS::CloudFormation::Stack
+    Condition: HasBedrock
+    DeletionPolicy: Delete
+    UpdateReplacePolicy: Delete
+    Properties:
+      TemplateURL: infra/bedrock/template.yaml
+      Parameters:
+        Role: !Ref PromptsRole
+        Models: !Join
+          - ","
+          - - !If [NamesPromptModels, !Ref PromptModels, !FindInMap [Defaults, Bedrock, PromptModels]]
+            - !If [NamesPromptImageModel, !Ref PromptImageModel, !FindInMap [Defaults, Bedrock, PromptImageModel]]
+
+  PromptsScheduleRole:
+    Type: AWS::IAM::Role
+    Condition: HasPrompts
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - Effect: Allow
+            Principal: { Service: scheduler.amazonaws.com }
+            Action: sts:AssumeRole
+            Condition: { StringEquals: { "aws:SourceAccount": !Ref "AWS::AccountId" } }
+      Policies:
+        - PolicyName: invoke-prompts
+          PolicyDocument:
+            Version: "2012-10-17"
+            Statement:
+              - { Effect: Allow, Action: lambda:InvokeFunction, Resource: !Ref Prompts.Alias }
+
   # ---- chain: who is registered, where nodes are named ---------------------------------------------------------------
 
   Chain:
     Type: AWS::Serverless::Function
     Condition: HasChain
-    Metadata: { SkipBuild: true }
+    Metadata: { BuildMethod: makefile, ContextPath: infra/sam, ProjectRootDirectory: infra/sam, WorkingDirectory: . }
     Properties:
       CodeUri: target/lambda/chain/
       AutoPublishCodeSha256: !Ref Revision
@@ -1933,7 +2191,7 @@ Resources:
   Weights:
     Type: AWS::Serverless::Function
     Condition: HasWeights
-    Metadata: { SkipBuild: true }
+    Metadata: { BuildMethod: makefile, ContextPath: infra/sam, ProjectRootDirectory: infra/sam, WorkingDirectory: . }
     Properties:
       CodeUri: target/lambda/weights/
       AutoPublishCodeSha256: !Ref Revision
@@ -2209,6 +2467,7 @@ Resources:
             - !If [HasWeights, !Sub ",${WeightsLogs}", ""]
             - !If [HasScorer, !Sub ",${ScorerLogs}", ""]
             - !If [HasGenerators, !Sub ",${GeneratorLogs}", ""]
+            - !If [HasPrompts, !Sub ",${PromptsLogs}", ""]
             - !If [HasWorker, !Sub ",${WorkerStack.Outputs.LogGroup}", ""]
             - !If [HasJudge, !Sub ",${JudgeStack.Outputs.LogGroup}", ""]
 
@@ -2456,6 +2715,7 @@ Resources:
       Parameters:
         Stage: !Ref Stage
         Worker: !If [IsGpu, GPU, CPU]
+        OpenModelsOnly: !If [HasScorer, "true", "false"]
         WorkerImage: !Ref WorkerImage
         WorkerMin: !Ref WorkerMin
         WorkerMax: !Ref WorkerMax
@@ -2535,7 +2795,7 @@ Outputs:
     Value: !If [NamesModels, !Sub "s3://${Bucket}/models/${Models}/", !Sub "s3://${Bucket}/models/open-6/"]
   Scoring:
     Description: What scores - Lambda, CPU, GPU or none.
-    Value: !If [HasScorer, Lambda, !If [IsGpu, GPU, !If [HasWorker, CPU, none]]]
+    Value: !If [HasOnlyScorer, Lambda, !If [IsGpu, GPU, !If [HasWorker, CPU, none]]]
   Judge:
     Description: Who judges duels - built-in, model or none. An edge takes it as SN17_JUDGE.
     Value: !If [HasJudgeModel, model, !If [HasBuiltInJudge, built-in, none]]

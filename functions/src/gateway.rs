@@ -3,13 +3,13 @@
 use std::sync::{Arc, OnceLock};
 
 use axum::Router;
-use sn17_app::{GatewayName, PromptCheck};
+use sn17_app::GatewayName;
 use sn17_http::{
     AdminKey, Following, HttpOptions, ListReader, Pictures, PlatformLimit, RateLimits, RosterSource, Routes,
 };
 
 use crate::http::{ANSWER_BYTES_MAX, BODY_BYTES_MAX, CONVERSION_BYTES_MAX, REDIRECT_ABOVE_BYTES};
-use crate::moderation::{ModerationSettings, Moderator};
+use crate::moderation::ModerationSettings;
 use crate::{Started, behind_front, embedded_metrics};
 
 /// Fetches the gateway's secrets, and makes its router.
@@ -22,15 +22,7 @@ pub async fn gateway(started: &Started, moderation: Option<ModerationSettings>) 
     let (key_secret, admin_key) =
         tokio::try_join!(clients.key_secret(&secrets.api_key), clients.secret(&secrets.admin_key))?;
     // The sweeper sends webhooks. Here their addresses are checked, while the client can still be told.
-    let mut app = started.app_for_clients(Some(key_secret))?;
-    if let Some(moderation) = moderation {
-        let moderator = Arc::new(Moderator::new(moderation, clients.clone(), host.clone()));
-        let check = PromptCheck::new(settings.deployment()?.refused_words.clone()).asking(move |prompt| {
-            let moderator = Arc::clone(&moderator);
-            async move { moderator.check(prompt).await }
-        });
-        app = app.with_prompt_check(check);
-    }
+    let app = started.app_for_clients(Some(key_secret))?.with_prompt_check(started.prompt_check(moderation)?);
     let clock = host.clone();
     let models_version = std::env::var("SN17_MODELS_VERSION").ok().filter(|version| !version.is_empty());
     let options = HttpOptions {

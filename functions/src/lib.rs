@@ -7,6 +7,7 @@
 //! | `dispatch` | the table's stream | sends effects to their queues |
 //! | `sweeper` | the timers' queue, and every minute | ends what is due, repairs what was lost, makes duels, imports the operator's prompts |
 //! | `generator` | its queue, if the stack has hosted generators | runs their jobs; the package is in `functions/generator` |
+//! | `prompts` | every minute, if the stack has models for prompts | generates text and image prompts; the program is that of `generator` |
 //! | `chain` | every ten minutes, if nodes of the chain are configured | asks the chain who is registered |
 //! | `weights` | every hour, if it has the hotkey | sets the leaderboard's weights on the chain |
 //!
@@ -29,10 +30,12 @@ mod waking;
 
 use std::sync::Arc;
 
-use sn17_app::{App, Exporter, Host, KeySecret};
+use sn17_app::{App, Exporter, Host, KeySecret, PromptCheck};
 use sn17_aws::clients::Clients;
 use sn17_aws::native;
 use sn17_aws::settings::{Role, Settings};
+
+use moderation::Moderator;
 
 pub use chain::{Chain, chain_settings};
 pub use collector_requests::{FOLLOW_COLLECTOR, sign_collector_requests};
@@ -44,7 +47,7 @@ pub use moderation::ModerationSettings;
 pub use outbox::dispatch;
 pub use outside::Outside;
 pub use own_prompts::OwnPrompts;
-pub use sweeper::Sweeper;
+pub use sweeper::{Sweeper, fleet_rules};
 pub use telemetry::init as init_telemetry;
 pub use waking::announce_new_tasks;
 
@@ -83,7 +86,21 @@ impl Started {
         Ok(Arc::new(native::app(&self.settings, &self.clients, &self.host, key_secret)?))
     }
 
-    /// The same with what clients' files need: webhooks, deliveries and meshes.
+    /// The check of prompts: the refused words, and the moderation service if there is one.
+    ///
+    /// # Errors
+    /// If the function's role runs no use cases.
+    pub fn prompt_check(&self, moderation: Option<ModerationSettings>) -> anyhow::Result<PromptCheck> {
+        let check = PromptCheck::new(self.settings.deployment()?.refused_words.clone());
+        let Some(moderation) = moderation else { return Ok(check) };
+        let moderator = Arc::new(Moderator::new(moderation, self.clients.clone(), self.host.clone()));
+        Ok(check.asking(move |prompt| {
+            let moderator = Arc::clone(&moderator);
+            async move { moderator.check(prompt).await }
+        }))
+    }
+
+    /// [`Self::app`] with what clients' files need: webhooks, deliveries and meshes.
     ///
     /// # Errors
     /// If the function's role runs no use cases.

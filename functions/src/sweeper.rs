@@ -8,7 +8,7 @@ use lambda_runtime::Error;
 use serde_json::Value;
 use sn17_app::ports::{PortResult, Queue as _};
 use sn17_app::records::ONLY;
-use sn17_app::{App, DeadLetterSweep, Mode, OverloadResponse, Switches};
+use sn17_app::{App, DeadLetterSweep, FleetRules, Mode, OverloadResponse, Switches};
 use sn17_aws::backlog::{Snapshot, Snapshots};
 use sn17_aws::blobs::{S3Blobs, UPLOAD_STALE_SECS};
 use sn17_aws::queue::generators::GeneratorQueue;
@@ -25,6 +25,18 @@ use crate::waking::GeneratorSweep;
 /// Minutes between two computations of the standings, counted from the Unix epoch. Reading every miner's record costs
 /// some 300 read units.
 const LEADERBOARD_MINUTES: u64 = 5;
+/// The seconds that a worker needs to start and to affect the backlog, on a GPU instance and on Fargate.
+const GPU_START_SECS: u64 = 600;
+const FARGATE_START_SECS: u64 = 180;
+
+/// The rules for the stack's containers, from the parameters `Worker`, `WorkerMin` and `WorkerMax`. `None` for a stack without containers.
+pub fn fleet_rules(lookup: impl Fn(&str) -> Option<String>) -> Option<FleetRules> {
+    let number = |name| lookup(name)?.parse().ok();
+    let (worker, workers_min, workers_max) =
+        (lookup("SN17_WORKER")?, number("SN17_WORKERS_MIN")?, number("SN17_WORKERS_MAX")?);
+    let start_secs = if worker.starts_with("GPU") { GPU_START_SECS } else { FARGATE_START_SECS };
+    Some(FleetRules { workers_min, workers_max, start_secs, has_function: worker == "GPU" })
+}
 
 /// The function's state between events.
 #[derive(Debug)]
@@ -40,6 +52,7 @@ pub struct Sweeper {
     generators: GeneratorSweep,
     clients_queues: Option<PriorityQueue>,
     edge_settings: Option<(SettingsRow, StackSettings)>,
+    fleet: Option<FleetRules>,
 }
 
 impl Sweeper {
@@ -63,6 +76,7 @@ impl Sweeper {
             generators: GeneratorSweep::new(None),
             clients_queues: None,
             edge_settings: None,
+            fleet: None,
         }
     }
 
@@ -86,6 +100,13 @@ impl Sweeper {
     #[must_use]
     pub fn with_clients_queues(self, queues: PriorityQueue) -> Self {
         Self { clients_queues: Some(queues), ..self }
+    }
+
+    /// Publishes the wanted number of scoring containers.
+    #[must_use]
+    pub const fn with_fleet(mut self, fleet: Option<FleetRules>) -> Self {
+        self.fleet = fleet;
+        self
     }
 
     /// Tells the edges whether the gateway asks a moderation service.
@@ -174,6 +195,11 @@ impl Sweeper {
         {
             failed.push(format!("the clients' queues: {error}"));
         }
+        if mode != Mode::Restoring
+            && let Err(error) = Box::pin(self.publish_wanted_workers()).await
+        {
+            failed.push(format!("the wanted workers: {error}"));
+        }
         if mode >= Mode::Paused {
             tracing::info!("not swept: the network is {}", mode.name());
             if mode == Mode::Paused {
@@ -229,6 +255,14 @@ impl Sweeper {
             failed.push(format!("the operator's prompts: {error}"));
         }
         if failed.is_empty() { Ok(()) } else { Err(failed.join("; ").into()) }
+    }
+
+    async fn publish_wanted_workers(&self) -> PortResult<()> {
+        let (Some(rules), Some(queues)) = (self.fleet, &self.clients_queues) else { return Ok(()) };
+        let workers = self.app.wanted_workers(rules, queues.has_scoring_container().await?).await?;
+        // The template's metric filter matches this message and its field.
+        tracing::info!(workers, "wanted workers");
+        Ok(())
     }
 
     async fn refresh_prompts(&self) -> PortResult<()> {

@@ -2,6 +2,7 @@
 
 mod bucket;
 mod event;
+mod judge_check;
 mod models;
 
 use std::sync::Arc;
@@ -11,12 +12,14 @@ use anyhow::Context as _;
 use aws_lambda_events::event::sqs::{SqsBatchResponse, SqsEvent};
 use clap::Args;
 use lambda_runtime::{LambdaEvent, service_fn};
+use serde_json::Value;
 use sn17_app::ports::{Delivery, PortResult};
-use sn17_app::{App, Judge, JudgeKind};
+use sn17_app::{App, Judge};
 use sn17_aws::clients::Clients;
 use sn17_aws::native;
 use sn17_aws::queue::consumers::{Consumer, Consumers};
 use sn17_aws::settings::{JudgeChoice, Role, Settings};
+use sn17_bedrock::Bedrock;
 use sn17_core::ledger::QueueName;
 use sn17_jobs::{DeviceArgs, Message, Work};
 use sn17_llm::JudgeArgs;
@@ -42,6 +45,12 @@ pub struct FunctionArgs {
     /// The ID of the Secrets Manager secret that contains the judge's API key.
     #[arg(long, env = "SN17_JUDGE_KEY_SECRET_ID", value_name = "ID")]
     judge_key_secret_id: Option<String>,
+    /// Call --judge-model on Amazon Bedrock with the function's IAM role, instead of at --judge-url.
+    #[arg(long, env = "SN17_JUDGE_BEDROCK")]
+    judge_bedrock: bool,
+    /// Announce that the queue of clients' comparisons invokes the function even with the built-in judge.
+    #[arg(long, env = "SN17_READS_CLIENTS_PAIRS")]
+    reads_clients_pairs: bool,
 }
 
 /// The function's state between invocations.
@@ -53,13 +62,22 @@ pub struct Function {
     judging: Work,
     /// `None` if the network does not use the clients' queue.
     consumers: Option<Consumers>,
+    /// Whether the template also feeds the function from the clients' judging queue.
+    reads_clients_pairs: bool,
 }
 
 impl Function {
     /// A function that scores with `models`. Without a judge, results are compared by their metrics.
     pub fn new(app: Arc<App>, models: Arc<Models>, judge: Option<Arc<dyn Judge>>) -> Self {
         let scoring = Work::Scoring(Arc::clone(&models) as _);
-        Self { app, models, scoring, judging: Work::Judging(judge), consumers: None }
+        Self {
+            app,
+            models,
+            scoring,
+            judging: Work::Judging(judge),
+            consumers: None,
+            reads_clients_pairs: false,
+        }
     }
 
     /// Makes one attempt at a delivery of either queue, for at most the time `within`.
@@ -73,16 +91,19 @@ impl Function {
         Ok(invocation.message)
     }
 
-    /// The template then also feeds the function from the clients' judging queue.
-    fn asks_vision_model(&self) -> bool {
-        matches!(&self.judging, Work::Judging(Some(judge)) if judge.kind() != JudgeKind::BuiltIn)
+    /// Answers an event of a queue, or the event `{"check": true}`.
+    async fn answer(&self, event: Value, deadline: SystemTime, judge_model: &str) -> anyhow::Result<Value> {
+        if let (true, Work::Judging(Some(judge))) = (event["check"] == true, &self.judging) {
+            return judge_check::check(&**judge, judge_model).await;
+        }
+        Ok(serde_json::to_value(self.handle(serde_json::from_value(event)?, deadline).await?)?)
     }
 
     /// Answers an event with the messages that stay in their queue. After an error all of them do, and Lambda counts it.
     async fn handle(&self, event: SqsEvent, deadline: SystemTime) -> anyhow::Result<SqsBatchResponse> {
         if let Some(consumers) = &self.consumers {
             consumers.announce(Consumer::Function).await;
-            if self.asks_vision_model() {
+            if self.reads_clients_pairs {
                 consumers.announce(Consumer::Judge).await;
             }
         }
@@ -111,10 +132,10 @@ pub fn run(args: &FunctionArgs) -> anyhow::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     runtime.context("cannot start the async runtime")?.block_on(async {
         let function = &start(args, &settings).await?;
-        let handler = service_fn(|LambdaEvent { payload, context }: LambdaEvent<SqsEvent>| {
+        let handler = service_fn(|LambdaEvent { payload, context }: LambdaEvent<Value>| {
             let span = tracing::info_span!("invocation", aws.request_id = context.request_id);
             let answer = async move {
-                let answer = function.handle(payload, context.deadline()).await;
+                let answer = function.answer(payload, context.deadline(), &args.judge.judge_model).await;
                 answer.map_err(|error| lambda_runtime::Error::from(format!("{error:#}")))
             };
             Box::pin(answer.instrument(span))
@@ -137,6 +158,11 @@ async fn start(args: &FunctionArgs, settings: &Settings) -> anyhow::Result<Funct
             if let Some(id) = &args.judge_key_secret_id {
                 options.judge_api_key = Some(clients.any_secret(id).await?.trim().to_owned());
             }
+            if args.judge_bedrock {
+                let bedrock = Bedrock::new(clients.config(), None)?;
+                options.judge_url = Some(bedrock.url().to_owned());
+                options.transport = Some(bedrock.chat(&options.judge_model));
+            }
             // An invocation compares one pair, in both orders at once.
             let judge = options.judge(host, Arc::clone(&app.ports().ledger), &app.policy().judge, 2)?;
             Some(Arc::new(judge.context("SN17_JUDGE is `model`, but SN17_JUDGE_URL is not set")?))
@@ -146,5 +172,6 @@ async fn start(args: &FunctionArgs, settings: &Settings) -> anyhow::Result<Funct
     let is_competition = app.on_demand().is_none();
     let consumers =
         is_competition.then(|| Consumers::new(clients.dynamodb(), &settings.table, native::host()));
-    Ok(Function { consumers, ..Function::new(app, models, judge) })
+    let reads_clients_pairs = args.reads_clients_pairs || settings.deployment()?.judge == JudgeChoice::Model;
+    Ok(Function { consumers, reads_clients_pairs, ..Function::new(app, models, judge) })
 }

@@ -3,6 +3,10 @@ Description: >-
   The workers of sn17, which score submissions. Part of template.yaml. GPU: EC2 instances behind a capacity
   provider. CPU: Fargate. Both mix Spot with on-demand capacity and have up to 120 s to finish when they are taken away.
 
+Metadata:
+  # W2001 reports BacklogPerWorker, which released templates may still pass.
+  cfn-lint: { config: { ignore_checks: [W2001] } }
+
 Parameters:
   Stage:
     Type: String
@@ -24,6 +28,11 @@ Parameters:
     Default: open
     AllowedValues: [open, open-1, open-2, open-3, open-4, open-5, open-6]
     Description: The version of the open models that scores; with open the one that the network has paid by, or else the newest.
+  OpenModelsOnly:
+    Type: String
+    Default: "false"
+    AllowedValues: ["false", "true"]
+    Description: Whether the workers ignore the image's own choice of models, so that they score like the function beside them.
   WorkerMax:
     Type: Number
     Default: 10
@@ -39,7 +48,7 @@ Parameters:
     Type: Number
     Default: 10
     MinValue: 1
-    Description: The target for scaling, in waiting and in-flight messages per worker.
+    Description: Has no effect. The sweeper decides how many workers run.
   Spot:
     Type: String
     Default: "true"
@@ -57,7 +66,7 @@ Parameters:
     Description: The machine image of GPU instances; AWS's own for ECS with NVIDIA's driver.
   LogRetentionDays: { Type: Number, Description: Days that logs are kept. }
   AlarmTopic: { Type: String, Description: ARN of the topic that alarms go to. }
-  StackMetrics: { Type: String, Default: sn17, Description: Namespace of the metric ScoringBehind. }
+  StackMetrics: { Type: String, Default: sn17, Description: Namespace of the metric WantedWorkers. }
   Table: { Type: String, Description: Name of the table. }
   TableArn: { Type: String, Description: ARN of the table. }
   Bucket: { Type: String, Description: Name of the bucket of blobs. }
@@ -79,8 +88,8 @@ Parameters:
 Conditions:
   UsesSpot: !Equals [!Ref Spot, "true"]
   IsGpu: !Equals [!Ref Worker, GPU]
-  # Otherwise the judging queue belongs to the duelists, and must not start workers.
-  WorkersJudge: !Equals [!Ref Judge, built-in]
+  UsesOpenModelsOnly: !Equals [!Ref OpenModelsOnly, "true"]
+  MayHaveDuelists: !Not [!Equals [!Ref JudgeUrl, ""]]
   # CloudFormation has no loops without a transform. The commas pad the list, so that every index exists.
   HasInstanceType2: !Not [!Equals [!Select [1, !Split [",", !Sub "${WorkerInstanceTypes},,,,,"]], ""]]
   HasInstanceType3: !Not [!Equals [!Select [2, !Split [",", !Sub "${WorkerInstanceTypes},,,,,"]], ""]]
@@ -167,8 +176,8 @@ Resources:
   Cluster:
     Type: AWS::ECS::Cluster
     Properties:
-      # Scaling divides by its count of running tasks.
-      ClusterSettings: [{ Name: containerInsights, Value: enabled }]
+      # The duelists' scaling divides by its count of running tasks.
+      ClusterSettings: [{ Name: containerInsights, Value: !If [MayHaveDuelists, enabled, disabled] }]
 
   ClusterCapacity:
     Type: AWS::ECS::ClusterCapacityProviderAssociations
@@ -221,7 +230,8 @@ Resources:
             - { Name: SN17_SCORING_QUEUE_URL, Value: !Ref ScoringQueueUrl }
             - { Name: SN17_SHARDS, Value: !Ref Shards }
             - { Name: SN17_POLICY, Value: !Ref Policy }
-            # Not SN17_MODELS, which an image may set itself, and which earlier ones would take for a folder.
+            - !If [UsesOpenModelsOnly, { Name: SN17_MODELS, Value: open }, !Ref "AWS::NoValue"]
+            # Not in SN17_MODELS, which an image may set itself, and in which earlier images would take a version for a folder.
             - { Name: SN17_OPEN_VERSION, Value: !Ref Models }
             - { Name: SN17_JUDGE, Value: !Ref Judge }
             - { Name: SN17_JUDGING_QUEUE_URL, Value: !Ref JudgingQueueUrl }
@@ -440,230 +450,59 @@ Resources:
       MinCapacity: !Ref WorkerMin
       MaxCapacity: !Ref WorkerMax
 
-  BacklogScaling:
+  # Sets the number of workers to the sweeper's number (docs/internals/adr/0056-worker-scaling.md). A policy has at most 20 steps,
+  # so larger numbers are rounded up. The scalable target keeps the result between WorkerMin and WorkerMax.
+  WantedScaling:
     Type: AWS::ApplicationAutoScaling::ScalingPolicy
     Properties:
-      PolicyName: backlog-per-worker
-      PolicyType: TargetTrackingScaling
-      ScalingTargetId: !Ref Scaling
-      TargetTrackingScalingPolicyConfiguration:
-        TargetValue: !Ref BacklogPerWorker
-        ScaleOutCooldown: 60
-        ScaleInCooldown: 300
-        CustomizedMetricSpecification:
-          Metrics:
-            - Id: scoring_waiting
-              ReturnData: false
-              MetricStat:
-                Stat: Average
-                Metric:
-                  Namespace: AWS/SQS
-                  MetricName: ApproximateNumberOfMessagesVisible
-                  Dimensions: [{ Name: QueueName, Value: !Ref ScoringQueueName }]
-            - Id: scoring_in_flight
-              ReturnData: false
-              MetricStat:
-                Stat: Average
-                Metric:
-                  Namespace: AWS/SQS
-                  MetricName: ApproximateNumberOfMessagesNotVisible
-                  Dimensions: [{ Name: QueueName, Value: !Ref ScoringQueueName }]
-            - Id: judging_waiting
-              ReturnData: false
-              MetricStat:
-                Stat: Average
-                Metric:
-                  Namespace: AWS/SQS
-                  MetricName: ApproximateNumberOfMessagesVisible
-                  Dimensions: [{ Name: QueueName, Value: !Select [5, !Split [":", !Ref JudgingQueueArn]] }]
-            - Id: judging_in_flight
-              ReturnData: false
-              MetricStat:
-                Stat: Average
-                Metric:
-                  Namespace: AWS/SQS
-                  MetricName: ApproximateNumberOfMessagesNotVisible
-                  Dimensions: [{ Name: QueueName, Value: !Select [5, !Split [":", !Ref JudgingQueueArn]] }]
-            - Id: scored
-              ReturnData: false
-              MetricStat:
-                Stat: Sum
-                Metric:
-                  Namespace: AWS/SQS
-                  MetricName: NumberOfMessagesDeleted
-                  Dimensions: [{ Name: QueueName, Value: !Ref ScoringQueueName }]
-            - Id: clients_waiting
-              ReturnData: false
-              MetricStat:
-                Stat: Average
-                Metric:
-                  Namespace: AWS/SQS
-                  MetricName: ApproximateNumberOfMessagesVisible
-                  Dimensions: [{ Name: QueueName, Value: !Sub "${ScoringQueueName}-clients" }]
-            - Id: clients_in_flight
-              ReturnData: false
-              MetricStat:
-                Stat: Average
-                Metric:
-                  Namespace: AWS/SQS
-                  MetricName: ApproximateNumberOfMessagesNotVisible
-                  Dimensions: [{ Name: QueueName, Value: !Sub "${ScoringQueueName}-clients" }]
-            - Id: clients_scored
-              ReturnData: false
-              MetricStat:
-                Stat: Sum
-                Metric:
-                  Namespace: AWS/SQS
-                  MetricName: NumberOfMessagesDeleted
-                  Dimensions: [{ Name: QueueName, Value: !Sub "${ScoringQueueName}-clients" }]
-            # With this one, the policy has the ten metrics that CloudWatch allows in an alarm.
-            - Id: behind
-              ReturnData: false
-              MetricStat:
-                Stat: Sum
-                Metric: { Namespace: !Ref StackMetrics, MetricName: ScoringBehind }
-            - Id: running
-              ReturnData: false
-              MetricStat:
-                Stat: Average
-                Metric:
-                  Namespace: ECS/ContainerInsights
-                  MetricName: RunningTaskCount
-                  Dimensions:
-                    - { Name: ClusterName, Value: !Ref Cluster }
-                    - { Name: ServiceName, Value: !GetAtt Service.Name }
-            - Id: messages
-              ReturnData: false
-              Expression: !If
-                - WorkersJudge
-                - clients_waiting + clients_in_flight + scoring_waiting + scoring_in_flight + judging_waiting + judging_in_flight
-                - clients_waiting + clients_in_flight + scoring_waiting + scoring_in_flight
-            - Id: in_flight
-              ReturnData: false
-              Expression: !If
-                - WorkersJudge
-                - clients_in_flight + scoring_in_flight + judging_in_flight
-                - clients_in_flight + scoring_in_flight
-            # Each busy worker holds at least one message, so no more workers than this are busy.
-            - Id: busy
-              ReturnData: false
-              Expression: IF(in_flight > running, running, in_flight)
-            # A busy worker counts as almost its full load, at which target tracking neither adds nor removes a worker. The
-            # queues are sampled once a minute, and may look empty while a worker keeps up, so any activity counts for one.
-            - Id: load_min
-              ReturnData: false
-              Expression: !Sub 0.95 * ${BacklogPerWorker} * IF(FILL(busy, 0) > 1, busy, IF(messages + scored + clients_scored > 0, 1, 0))
-            # While scoring is behind, slowed miners keep the queue short. The fleet then grows by a quarter at a time.
-            - Id: demand_min
-              ReturnData: false
-              Expression: !Sub IF(FILL(behind, 0) > 0, 1.25 * ${BacklogPerWorker} * running, load_min)
-            # Without running workers, the value must still fall to 0 when the messages are gone. Otherwise a worker that
-            # cannot start would keep its instance forever.
-            - Id: backlog
-              Label: Messages per worker
-              Expression: IF(FILL(running, 0) > 0, IF(messages > demand_min, messages, demand_min) / running, load_min)
-              ReturnData: true
-
-  # Nothing can be divided by no workers, so the first one starts by an alarm of its own.
-  FirstWorker:
-    Type: AWS::ApplicationAutoScaling::ScalingPolicy
-    Properties:
-      PolicyName: first-worker
+      PolicyName: wanted-workers
       PolicyType: StepScaling
       ScalingTargetId: !Ref Scaling
       StepScalingPolicyConfiguration:
         AdjustmentType: ExactCapacity
+        MetricAggregationType: Maximum
         Cooldown: 60
-        StepAdjustments: [{ MetricIntervalLowerBound: 0, ScalingAdjustment: 1 }]
+        StepAdjustments:
+          - { MetricIntervalLowerBound: 0, MetricIntervalUpperBound: 1, ScalingAdjustment: 0 }
+          - { MetricIntervalLowerBound: 1, MetricIntervalUpperBound: 2, ScalingAdjustment: 1 }
+          - { MetricIntervalLowerBound: 2, MetricIntervalUpperBound: 3, ScalingAdjustment: 2 }
+          - { MetricIntervalLowerBound: 3, MetricIntervalUpperBound: 4, ScalingAdjustment: 3 }
+          - { MetricIntervalLowerBound: 4, MetricIntervalUpperBound: 5, ScalingAdjustment: 4 }
+          - { MetricIntervalLowerBound: 5, MetricIntervalUpperBound: 6, ScalingAdjustment: 5 }
+          - { MetricIntervalLowerBound: 6, MetricIntervalUpperBound: 7, ScalingAdjustment: 6 }
+          - { MetricIntervalLowerBound: 7, MetricIntervalUpperBound: 8, ScalingAdjustment: 7 }
+          - { MetricIntervalLowerBound: 8, MetricIntervalUpperBound: 9, ScalingAdjustment: 8 }
+          - { MetricIntervalLowerBound: 9, MetricIntervalUpperBound: 10, ScalingAdjustment: 9 }
+          - { MetricIntervalLowerBound: 10, MetricIntervalUpperBound: 11, ScalingAdjustment: 10 }
+          - { MetricIntervalLowerBound: 11, MetricIntervalUpperBound: 13, ScalingAdjustment: 12 }
+          - { MetricIntervalLowerBound: 13, MetricIntervalUpperBound: 15, ScalingAdjustment: 14 }
+          - { MetricIntervalLowerBound: 15, MetricIntervalUpperBound: 17, ScalingAdjustment: 16 }
+          - { MetricIntervalLowerBound: 17, MetricIntervalUpperBound: 21, ScalingAdjustment: 20 }
+          - { MetricIntervalLowerBound: 21, MetricIntervalUpperBound: 25, ScalingAdjustment: 24 }
+          - { MetricIntervalLowerBound: 25, MetricIntervalUpperBound: 33, ScalingAdjustment: 32 }
+          - { MetricIntervalLowerBound: 33, MetricIntervalUpperBound: 41, ScalingAdjustment: 40 }
+          - { MetricIntervalLowerBound: 41, MetricIntervalUpperBound: 49, ScalingAdjustment: 48 }
+          - { MetricIntervalLowerBound: 49, ScalingAdjustment: !Ref WorkerMax }
 
-  NoWorker:
+  # CloudWatch repeats a scaling action every minute while its alarm is in the state ALARM.
+  WantedWorkers:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      AlarmDescription: Submissions or comparisons wait and no worker runs. docs/runbooks/aws.md#no-worker
-      Metrics:
-        - Id: scoring_waiting
-          ReturnData: false
-          MetricStat:
-            Period: 60
-            Stat: Maximum
-            Metric:
-              Namespace: AWS/SQS
-              MetricName: ApproximateNumberOfMessagesVisible
-              Dimensions: [{ Name: QueueName, Value: !Ref ScoringQueueName }]
-        - Id: scoring_in_flight
-          ReturnData: false
-          MetricStat:
-            Period: 60
-            Stat: Maximum
-            Metric:
-              Namespace: AWS/SQS
-              MetricName: ApproximateNumberOfMessagesNotVisible
-              Dimensions: [{ Name: QueueName, Value: !Ref ScoringQueueName }]
-        - Id: judging_waiting
-          ReturnData: false
-          MetricStat:
-            Period: 60
-            Stat: Maximum
-            Metric:
-              Namespace: AWS/SQS
-              MetricName: ApproximateNumberOfMessagesVisible
-              Dimensions: [{ Name: QueueName, Value: !Select [5, !Split [":", !Ref JudgingQueueArn]] }]
-        - Id: judging_in_flight
-          ReturnData: false
-          MetricStat:
-            Period: 60
-            Stat: Maximum
-            Metric:
-              Namespace: AWS/SQS
-              MetricName: ApproximateNumberOfMessagesNotVisible
-              Dimensions: [{ Name: QueueName, Value: !Select [5, !Split [":", !Ref JudgingQueueArn]] }]
-        - Id: clients_waiting
-          ReturnData: false
-          MetricStat:
-            Period: 60
-            Stat: Maximum
-            Metric:
-              Namespace: AWS/SQS
-              MetricName: ApproximateNumberOfMessagesVisible
-              Dimensions: [{ Name: QueueName, Value: !Sub "${ScoringQueueName}-clients" }]
-        - Id: clients_in_flight
-          ReturnData: false
-          MetricStat:
-            Period: 60
-            Stat: Maximum
-            Metric:
-              Namespace: AWS/SQS
-              MetricName: ApproximateNumberOfMessagesNotVisible
-              Dimensions: [{ Name: QueueName, Value: !Sub "${ScoringQueueName}-clients" }]
-        - Id: running
-          ReturnData: false
-          MetricStat:
-            Period: 60
-            Stat: Maximum
-            Metric:
-              Namespace: ECS/ContainerInsights
-              MetricName: RunningTaskCount
-              Dimensions:
-                - { Name: ClusterName, Value: !Ref Cluster }
-                - { Name: ServiceName, Value: !GetAtt Service.Name }
-        - Id: messages
-          ReturnData: false
-          Expression: !If
-            - WorkersJudge
-            - clients_waiting + clients_in_flight + scoring_waiting + scoring_in_flight + judging_waiting + judging_in_flight
-            - clients_waiting + clients_in_flight + scoring_waiting + scoring_in_flight
-        - Id: stuck
-          Label: Messages that wait for a first worker
-          Expression: IF(FILL(running, 0) < 1, messages, 0)
-          ReturnData: true
-      # FILL takes a count that is only late for zero. After one period, the alarm would then reduce busy workers to one.
-      EvaluationPeriods: 2
-      Threshold: 1
+      AlarmDescription: >-
+        Always in the state ALARM, which is no fault: it passes the wanted number of workers to the scaling policy.
+        docs/runbooks/aws.md#no-worker
+      Namespace: !Ref StackMetrics
+      MetricName: WantedWorkers
+      # Two sweeps can fall into one minute.
+      Statistic: Maximum
+      Period: 60
+      EvaluationPeriods: 1
+      Threshold: 0
       ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref FirstWorker]
+      # A late or missing number changes nothing.
+      TreatMissingData: missing
+      AlarmActions: [!Ref WantedScaling]
 
-  # The same for people, once starting has had its time.
   NoWorkerForLong:
     Type: AWS::CloudWatch::Alarm
     Properties:

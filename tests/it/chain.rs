@@ -130,6 +130,24 @@ async fn the_status_tells_committed_weights_from_applied_ones() {
     assert_eq!(dropped["alarm"], true);
 }
 
+#[tokio::test]
+async fn a_network_on_a_chain_warns_of_prompts_from_the_grammar() {
+    let node = FakeNode::truthful(chain_of(&[&Miner::new(0)])).await;
+    let server = following(&node.endpoint.to_string()).await;
+    let warns_at = async |block: u64| {
+        until_block(&server, block).await;
+        let status = server.operate(Method::GET, "/admin/status", &Value::Null).await.json();
+        status["warnings"].to_string().contains("the built-in grammar")
+    };
+    assert!(!warns_at(4_000_123).await, "a validator that is not registered pays nobody");
+
+    let validator = WireNeuron { hotkey: server.validator.0, validator_permit: true, ..WireNeuron::at(0) };
+    node.change(|chain| {
+        *chain = Chain { number: 4_000_124, ..Chain::of_now(&[validator, WireNeuron::at(1)]) }
+    });
+    assert!(warns_at(4_000_124).await);
+}
+
 /// What a node may say that is not so: in words, and done to a later block with another miner in it.
 type Lie = (&'static str, fn(&mut Chain));
 

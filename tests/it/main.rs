@@ -15,6 +15,8 @@
 )]
 
 mod backup;
+#[cfg(feature = "hosts")]
+mod bedrock;
 mod binary;
 mod chain;
 mod cluster;
@@ -43,6 +45,7 @@ mod formats;
 #[cfg(feature = "hosts")]
 mod full_subnet;
 mod gallery;
+mod generated_prompts;
 mod generators;
 #[cfg(target_os = "linux")]
 mod hang_up;

@@ -7,7 +7,6 @@ mod distribution;
 mod edge;
 mod generator;
 mod judge;
-mod metric_math;
 mod parse;
 mod permissions;
 mod resources;
@@ -33,10 +32,19 @@ const JUDGE: &str = "infra/judge/template.yaml";
 const OBSERVABILITY: &str = "infra/observability/template.yaml";
 const FRONT: &str = "infra/front/template.yaml";
 const EDGE: &str = "infra/edge/template.yaml";
-const TEMPLATES: [&str; 7] = [ROOT, WORKERS, JUDGE, OBSERVABILITY, FRONT, EDGE, "infra/budget/template.yaml"];
+const TEMPLATES: [&str; 8] = [
+    ROOT,
+    WORKERS,
+    JUDGE,
+    OBSERVABILITY,
+    FRONT,
+    EDGE,
+    "infra/bedrock/template.yaml",
+    "infra/budget/template.yaml",
+];
 
 /// Each function and whose environment it reads.
-const FUNCTIONS: [(&str, Role); 8] = [
+const FUNCTIONS: [(&str, Role); 9] = [
     ("Gateway", Role::Gateway),
     ("Miner", Role::Miner),
     ("Dispatch", Role::Dispatch),
@@ -45,10 +53,10 @@ const FUNCTIONS: [(&str, Role); 8] = [
     ("Chain", Role::Chain),
     ("Weights", Role::Chain),
     ("Generator", Role::Miner),
+    ("Prompts", Role::Miner),
 ];
-/// What the gateway reads besides.
-const GATEWAY_VARIABLES: [&str; 8] = [
-    "SN17_MODELS_VERSION",
+/// What the functions that ask a moderation service read besides.
+const MODERATION_VARIABLES: [&str; 7] = [
     "SN17_MODERATION_URL",
     "SN17_MODERATION_KEY_SECRET_ID",
     "SN17_MODERATION_MODEL",
@@ -57,13 +65,25 @@ const GATEWAY_VARIABLES: [&str; 8] = [
     "SN17_MODERATION_TEXT_ONLY",
     "SN17_MODERATION_OPTIONAL",
 ];
+/// What the function that generates prompts reads besides.
+const PROMPTS_VARIABLES: [&str; 8] = [
+    "SN17_BEDROCK",
+    "SN17_FUNCTION",
+    "SN17_PROMPT_IMAGES_PER_DAY",
+    "SN17_PROMPT_IMAGE_MODEL",
+    "SN17_PROMPT_KEYS_SECRET_ID",
+    "SN17_PROMPT_MODELS",
+    "SN17_PROMPT_TIMEOUT_SECS",
+    "SN17_PROMPT_TOKENS_PER_DAY",
+];
 /// What the function of the chain reads besides.
 const CHAIN_VARIABLES: [&str; 3] = ["SN17_NETUID", "SN17_SPEC_VERSIONS", "SN17_SUBTENSOR"];
 /// What the function of the hosted generators reads besides.
 const GENERATOR_VARIABLES: [&str; 3] = ["SN17_GENERATORS", "SN17_GENERATOR_KEYS_SECRET_ID", GENERATORS_QUEUE];
 const GENERATORS_QUEUE: &str = "SN17_GENERATORS_QUEUE_URL";
 /// What the function that scores reads besides.
-const SCORER_VARIABLES: [&str; 9] = [
+const SCORER_VARIABLES: [&str; 11] = [
+    "SN17_JUDGE_BEDROCK",
     "SN17_JUDGE_CALLS_PER_MINUTE",
     "SN17_JUDGE_EXTRA_BODY",
     "SN17_JUDGE_KEY_SECRET_ID",
@@ -71,6 +91,7 @@ const SCORER_VARIABLES: [&str; 9] = [
     "SN17_JUDGE_TOKENS_PER_DAY",
     "SN17_MODELS_PREFIX",
     "SN17_PROVIDER",
+    "SN17_READS_CLIENTS_PAIRS",
     "SN17_RENDERER",
     "SN17_RENDER_SECS",
 ];
@@ -153,10 +174,19 @@ fn environments_are_what_the_settings_read() {
         let own: &[&str] = match function {
             "Chain" => &CHAIN_VARIABLES,
             "Dispatch" => &[GENERATORS_QUEUE],
-            "Gateway" => &GATEWAY_VARIABLES,
+            "Gateway" => &[&MODERATION_VARIABLES[..], &["SN17_MODELS_VERSION"]].concat(),
+            "Prompts" => &[&MODERATION_VARIABLES[..], &PROMPTS_VARIABLES].concat(),
             "Generator" => &GENERATOR_VARIABLES,
             "Scorer" => &SCORER_VARIABLES,
-            "Sweeper" => &["SN17_FOLLOW_COLLECTOR", "SN17_MODERATED", "SN17_NO_SLOWDOWN", GENERATORS_QUEUE],
+            "Sweeper" => &[
+                "SN17_FOLLOW_COLLECTOR",
+                "SN17_MODERATED",
+                "SN17_NO_SLOWDOWN",
+                "SN17_WORKER",
+                "SN17_WORKERS_MAX",
+                "SN17_WORKERS_MIN",
+                GENERATORS_QUEUE,
+            ],
             "Weights" => &[
                 &CHAIN_VARIABLES[..],
                 &["SN17_FOLLOW_COLLECTOR", "SN17_HOTKEY_SECRET_ID", "SN17_VERSION_KEY"],
@@ -168,6 +198,7 @@ fn environments_are_what_the_settings_read() {
         let unused: &[&str] = match function {
             // It decides nothing, and so needs no rules.
             "Weights" => &["SN17_JUDGE", "SN17_JUDGE_URL", "SN17_POLICY", "SN17_SHARDS"],
+            "Prompts" => &["SN17_EDGE_URL", "SN17_FRONT_SECRET", "SN17_WAITING_MINERS"],
             // It serves no requests, and makes no synthetic prompts.
             "Generator" => {
                 &["SN17_EDGE_URL", "SN17_FRONT_SECRET", "SN17_REFUSED_WORDS", "SN17_WAITING_MINERS"]
@@ -182,6 +213,7 @@ fn environments_are_what_the_settings_read() {
         "RUST_LOG",
         "SN17_DRAIN_SECS",
         "SN17_HEARTBEAT",
+        "SN17_MODELS",
         "SN17_OPEN_VERSION",
         "SN17_PROVIDER",
         "SN17_REQUIRE_GPU",
@@ -217,7 +249,7 @@ fn functions_are_isolated_watched_and_deployed_gradually() {
     assert_eq!(declared, FUNCTIONS.map(|(id, _)| id).into());
     for (function, _) in FUNCTIONS {
         let properties = template.properties(function);
-        let name = function.to_lowercase();
+        let name = if function == "Prompts" { "generator".to_owned() } else { function.to_lowercase() };
         let code = if function == "Scorer" {
             "gpu-workers/function/".to_owned()
         } else {
@@ -235,7 +267,7 @@ fn functions_are_isolated_watched_and_deployed_gradually() {
         assert_eq!(template.properties(&logs)["RetentionInDays"], json!({ "Ref": "LogRetentionDays" }));
 
         let deployment = &properties["DeploymentPreference"];
-        if ["Chain", "Generator", "Scorer", "Weights"].contains(&function) {
+        if ["Chain", "Generator", "Prompts", "Scorer", "Weights"].contains(&function) {
             assert!(deployment.is_null(), "the template says why {function} has no canary");
             continue;
         }

@@ -15,6 +15,7 @@ from ministack import app
 from corrections import (
     account,
     arm64,
+    bedrock,
     bulk_calls,
     chains,
     change_sets,
@@ -44,6 +45,7 @@ if __name__ == "__main__":
     for correction in (
         account,
         arm64,
+        bedrock,
         bulk_calls,
         chains,
         change_sets,

@@ -55,6 +55,8 @@ enum Stage {
     Hosts,
     /// A scoring backlog on the emulator, through Lambda and an unoptimised Cloudflare Worker.
     Overload,
+    /// A competition on the emulator's Bedrock, through an unoptimised Cloudflare Worker.
+    Bedrock,
     /// The container images, built and run.
     Images,
     /// The commands of each reader's first page.
@@ -157,6 +159,7 @@ impl Stage {
             Self::Generators => generators::run(workspace, report),
             Self::Hosts => test_hosts(workspace, report),
             Self::Overload => test_overload(workspace, &build(Packages::Aws), report),
+            Self::Bedrock => test_bedrock(workspace, &build(Packages::Aws), report),
             Self::Images => images::run(workspace, &build(Packages::Aws), report),
             Self::Readme => readme::run(workspace, report),
         }
@@ -175,6 +178,7 @@ pub(crate) fn test_hosts(workspace: &Workspace, report: &Report) {
     stacks::test_on_demand(workspace, &entry_points, &programs);
     stacks::test_demo(workspace, &entry_points);
     stacks::test_overload(workspace, &entry_points, &programs);
+    stacks::test_bedrock(workspace, &entry_points, &programs);
     edges::test_in_browser(workspace, &builds, report);
     images::run(workspace, &programs, report);
 }
@@ -182,6 +186,11 @@ pub(crate) fn test_hosts(workspace: &Workspace, report: &Report) {
 fn test_overload(workspace: &Workspace, programs: &Programs, report: &Report) {
     let builds = edges::report_builds(edge::build_all(workspace, &[Edge::Worker], Profile::Dev), report);
     stacks::test_overload(workspace, &lambda_and_edges(&builds, report), programs);
+}
+
+fn test_bedrock(workspace: &Workspace, programs: &Programs, report: &Report) {
+    let builds = edges::report_builds(edge::build_all(workspace, &[Edge::Worker], Profile::Dev), report);
+    stacks::test_bedrock(workspace, &lambda_and_edges(&builds, report)[1..], programs);
 }
 
 fn lambda_and_edges<'a>(builds: &'a [edge::Build], report: &Report) -> Vec<EntryPoint<'a>> {

@@ -69,9 +69,12 @@ pub use miners::registration::{RefreshError, Refreshed};
 pub use miners::source_meshes::{Announcement, SourceMeshError};
 pub use miners::submissions::committing::SubmitNotes;
 pub use miners::submissions::{CONVERSION_ADVICE, SubmitAnswer, SubmitError, SubmitOutcome, TakenSubmission};
+pub use operations::generated_images::{ImageOccasion, ImageOutcome};
+pub use operations::generated_texts::PromptModelsNote;
 pub use operations::network_info::NetworkInfo;
 pub use operations::policy_kind::{PolicyKind, PolicyTraces};
 pub use operations::public_url::PublicUrl;
+pub use operations::status::models::ModelUsage;
 pub use operations::status::weights::ChainWeights;
 pub use operations::status::{FullStatus, ScoringBehind, StatusScope};
 pub use operations::switches::{Mode, Switches};
@@ -91,6 +94,7 @@ pub use scoring::judging::{
 pub use scoring::scorer::{Scored, Scorer, ScoringJob};
 pub use scoring::settling::{Conclusion, Examined};
 pub use sn17_domain::decisions::slowdown_controller::OverloadResponse;
+pub use sn17_domain::model::fleet::FleetRules;
 pub use sn17_domain::model::ranking;
 pub use sn17_teams::decisions::library::labels::LabelChange;
 pub use sn17_teams::decisions::library::quota::LibraryChange;
@@ -156,6 +160,7 @@ pub struct App {
     keys: teams::api_keys::KeyCache,
     prompts: PromptBook,
     prompt_set: Option<prompts::prompt_set::Reader>,
+    generated_images: Option<prompts::image_pool::ReadAgainAt>,
     prompt_check: PromptCheck,
     uploads: miners::upload_slots::UploadSlots,
     waiting_miners: Option<NonZero<u32>>,
@@ -208,6 +213,7 @@ impl App {
             keys: teams::api_keys::KeyCache::new(key_secret),
             prompts,
             prompt_set: None,
+            generated_images: None,
             prompt_check: PromptCheck::default(),
             uploads: miners::upload_slots::UploadSlots::default(),
             waiting_miners: None,

@@ -1,6 +1,9 @@
 //! What an operator sets and sees, and the upkeep of a running network.
 
 mod backlog;
+mod fleet;
+pub(crate) mod generated_images;
+pub(crate) mod generated_texts;
 pub(crate) mod network_info;
 mod pending;
 pub(crate) mod policy_kind;

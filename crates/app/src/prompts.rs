@@ -2,6 +2,7 @@
 
 pub(crate) mod collector;
 mod following;
+pub(crate) mod image_pool;
 pub(crate) mod loaded_prompt;
 pub(crate) mod prompt_check;
 pub(crate) mod prompt_set;

@@ -51,6 +51,11 @@ impl Clients {
         Self { config, path_style }
     }
 
+    /// The region and the credentials, for a service that has no client here.
+    pub const fn config(&self) -> &SdkConfig {
+        &self.config
+    }
+
     pub fn dynamodb(&self) -> aws_sdk_dynamodb::Client {
         let config = aws_sdk_dynamodb::config::Builder::from(&self.config);
         aws_sdk_dynamodb::Client::from_conf(config.timeout_config(self.limits(2, 5)).build())

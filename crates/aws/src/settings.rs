@@ -129,6 +129,7 @@ impl Deployment {
             .with_on_demand(self.on_demand)
             .with_incentives(self.incentives)
             .with_prompt_set()
+            .with_generated_images()
             .with_worker_notes()
             .with_vision_judge(self.judge == JudgeChoice::Model)
             .with_built_in_judge(self.judge == JudgeChoice::BuiltIn)

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::account::Account;
-use crate::parameters::{Parameters, Worker};
+use crate::parameters::Parameters;
 
 /// The parameter that says whether the template makes the budget.
 pub(crate) const IN_STACK: &str = "BudgetInStack";
@@ -20,7 +20,7 @@ pub(crate) fn ceiling(template: &Value, parameters: &Parameters, unreserved: u64
             template["Resources"][function]["Properties"]["MemorySize"].as_f64().unwrap_or_default();
         memory_mb / 1024.0 * price * MONTH_SECS * executions as f64
     };
-    let scorers = if parameters.worker() == Worker::Lambda {
+    let scorers = if parameters.has_scoring_function() {
         parameters.scorer_queues() * parameters.number("ScorerConcurrency")
     } else {
         0

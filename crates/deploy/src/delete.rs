@@ -5,7 +5,7 @@ use serde_json::json;
 use crate::account::Account;
 use crate::progress::Progress;
 use crate::stack::Stack;
-use crate::{budget, edges, front, generators, sdk};
+use crate::{budget, edges, front, generators, sdk, worker_image};
 
 /// Deletes the network's own stack last, so that a run that was interrupted can be repeated. Prints what remains.
 pub fn run(account: &Account, network: &Stack, progress: Progress) -> anyhow::Result<()> {
@@ -41,6 +41,9 @@ pub fn run(account: &Account, network: &Stack, progress: Progress) -> anyhow::Re
             "remains  the Elastic IPs {a} and {b}, which are billed until you release them in EC2's console"
         );
         println!("remains  the ECR repository {}", front::repository(&network.name));
+    }
+    if worker_image::is_built_for(network.parameter(worker_image::WORKER_IMAGE), &network.name) {
+        println!("remains  the ECR repository {}", worker_image::repository(&network.name));
     }
     if network.parameter(budget::IN_STACK) == "false" {
         budget::delete(account, &network.name)?;

@@ -23,7 +23,9 @@ use crate::sn17::{Access, Sn17};
 use crate::source::Source;
 use crate::stack::{self, Stack};
 use crate::target::Target;
-use crate::{budget, edges, edition, emulator_proxy, front, hotkey, models, parameters, quotas};
+use crate::{
+    budget, edges, edition, emulator_proxy, front, hotkey, model_checks, models, parameters, quotas,
+};
 
 /// Where the sweeper looks for the operator's list of prompts, in the bucket.
 const PROMPTS: &str = "own/prompts.txt";
@@ -91,7 +93,7 @@ pub struct DeployArgs {
     #[arg(long, value_name = "NAME")]
     #[arg(hide_short_help = true, help_heading = "Deployment")]
     s3_bucket: Option<String>,
-    /// Skip the smoke test, which runs one task on the network after deploying.
+    /// Skip the smoke test, which runs one task on the network after deploying, and calls each of its models once.
     #[arg(long)]
     #[arg(hide_short_help = true, help_heading = "Deployment")]
     pub no_smoke: bool,
@@ -109,6 +111,8 @@ pub struct Deployed {
     sn17: Sn17,
     /// Why there is no smoke test.
     untested: Option<&'static str>,
+    /// The functions whose models the smoke test calls.
+    model_functions: Vec<&'static str>,
     generators: Option<Report>,
     /// What the operator is told in the end.
     lines: Vec<String>,
@@ -188,7 +192,7 @@ impl DeployArgs {
         ));
         lines.extend(reminders(account, &stack)?);
         let unscored = (plan.parameters.worker() == Worker::None).then_some("nothing scores");
-        let emulated = (account.emulator.is_some() && plan.parameters.has_containers())
+        let emulated = (account.emulator.is_some() && !plan.parameters.has_scoring_function())
             .then_some("the emulator runs no containers");
         let generators = generators.map(Update::into_report);
         let paid = generators
@@ -196,7 +200,9 @@ impl DeployArgs {
             .is_some_and(Report::has_generators)
             .then_some("a generator would charge for its task");
         let untested = self.no_smoke.then_some("not wanted").or(unscored).or(emulated).or(paid);
-        Ok(Deployed { stack, sn17, untested, generators, lines })
+        let model_functions =
+            if self.no_smoke { Vec::new() } else { model_checks::functions_to_check(&plan.parameters) };
+        Ok(Deployed { stack, sn17, untested, model_functions, generators, lines })
     }
 
     /// Makes the checks that need no program to be built.
@@ -305,7 +311,7 @@ impl DeployArgs {
 impl Deployed {
     /// Runs the smoke test, makes a first API key, and prints what the operator needs.
     pub fn conclude(self, account: &Account, progress: Progress) -> anyhow::Result<()> {
-        let Self { stack, sn17, untested, generators, lines } = self;
+        let Self { stack, sn17, untested, model_functions, generators, lines } = self;
         let url = stack.output("Url")?;
         // An emulator's distribution has a name that no DNS knows.
         let reached = account.emulator.map(|emulator| emulator_proxy::beside(emulator, &url)).transpose()?;
@@ -320,6 +326,12 @@ impl Deployed {
             is_stopped.then_some("the network is paused").or(untested).or_else(|| sn17.obstacle(access));
         untested.inspect(|reason| progress.say("smoke", &format!("skipped: {reason}")));
         let tested = untested.is_none().then(|| sn17.smoke(access, progress)).transpose();
+        let tested = if is_stopped {
+            tested
+        } else {
+            let called = model_checks::call_each_model(account, &stack, &model_functions, progress);
+            tested.and(called.map(Some))
+        };
         // Also after a failed test: miners from the chain cannot come before the edge is deployed.
         let key = if is_stopped { Ok(None) } else { sn17.first_key(access) };
         let key = key.inspect(|key| println!("{}", welcome(&sn17, &url, key.as_deref())));

@@ -1,13 +1,13 @@
 //! The estimated monthly cost of a stack. The cost model in `tools/scaling` writes the figures, and `docs/reference/cost-model.md`.
 
-use std::collections::BTreeMap;
+mod competition;
+mod figures;
 
-use anyhow::Context;
-
+use crate::edges::Edge;
 use crate::parameters::{HOTKEY_SECRET, Parameters, Worker};
 
-/// US dollars by component.
-const FIGURES: &str = include_str!("estimate.json");
+pub(crate) use competition::{Rates, competition_lines};
+use figures::Figures;
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Estimate {
@@ -17,13 +17,11 @@ pub(crate) struct Estimate {
     pub(crate) thousand_objects: f64,
 }
 
-pub(crate) fn of(parameters: &Parameters, has_front: bool) -> anyhow::Result<Estimate> {
-    let figures: BTreeMap<&str, f64> = serde_json::from_str(FIGURES)?;
+pub(crate) fn of(parameters: &Parameters, has_front: bool, edge: Option<Edge>) -> anyhow::Result<Estimate> {
+    let figures = Figures::load()?;
     let sum = |components: &[(bool, &str)]| {
         let present = components.iter().filter(|(is_present, _)| *is_present);
-        present
-            .map(|(_, name)| figures.get(name).with_context(|| format!("no cost of {name}")))
-            .sum::<anyhow::Result<f64>>()
+        present.map(|(_, name)| figures.get(name)).sum::<anyhow::Result<f64>>()
     };
     let (worker, has_generators) = (parameters.worker(), parameters.has_generator_function());
     let stack = match (worker, parameters.get("WorkerMin") == "0") {
@@ -34,18 +32,24 @@ pub(crate) fn of(parameters: &Parameters, has_front: bool) -> anyhow::Result<Est
         (Worker::Gpu, false) => "idle_gpu",
         (Worker::Gpu, true) => "idle_gpu_stopped",
     };
-    let has_model = parameters.get("Judge") == "auto" && !parameters.get("JudgeUrl").is_empty();
+    let has_duelists = parameters.has_containers()
+        && parameters.has_vision_judge()
+        && !parameters.has_bedrock_judge()
+        && !parameters.get("JudgeImage").is_empty();
     let idle = sum(&[
         (true, stack),
         (has_generators, "idle_generators"),
         (parameters.has_chain(), "idle_chain"),
         (!parameters.get(HOTKEY_SECRET).is_empty(), "idle_weights"),
-        (has_model && matches!(worker, Worker::Cpu | Worker::Gpu), "idle_duelist"),
+        (has_duelists, "idle_duelist"),
+        (worker == Worker::Gpu && parameters.has_scoring_function(), "idle_gpu_function"),
+        (parameters.has_prompts_function(), "idle_prompts"),
+        (edge == Some(Edge::Worker), "idle_worker"),
         (has_front, "idle_front"),
     ])?;
     let thousand_objects = sum(&[
         (true, "objects_archived"),
-        (worker == Worker::Lambda, "objects_scored"),
+        (parameters.has_scoring_function(), "objects_scored"),
         (has_generators, "objects_from_generators"),
         (!has_generators, "objects_from_miners"),
     ])?;
@@ -59,7 +63,8 @@ mod tests {
 
     #[test]
     fn every_component_adds_to_the_estimate() {
-        let idle = |present: &str, has_front| of(&parameters(present, "").unwrap(), has_front).unwrap().idle;
+        let idle =
+            |present: &str, has_front| of(&parameters(present, "").unwrap(), has_front, None).unwrap().idle;
         let containers = "Worker=CPU WorkerImage=x";
         let ascending = [
             idle("Worker=none", false),
@@ -69,7 +74,7 @@ mod tests {
             idle("Generators=meshy Subtensor=node WeightsHotkeySecretArn=arn", false),
             idle("", true),
             idle(containers, false),
-            idle(&format!("{containers} Judge=auto JudgeUrl=url"), false),
+            idle(&format!("{containers} Judge=auto JudgeUrl=url JudgeImage=x"), false),
             idle("Worker=GPU WorkerImage=x", false),
         ];
         assert!(ascending.is_sorted_by(|less, more| less < more), "{ascending:?}");

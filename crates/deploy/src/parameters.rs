@@ -10,6 +10,8 @@ use crate::sdk::rows;
 /// The parameter with which a stack sets weights.
 pub(crate) const HOTKEY_SECRET: &str = "WeightsHotkeySecretArn";
 pub(crate) const SUBTENSOR: &str = "Subtensor";
+/// The value of `Worker` for GPU workers without the scoring function.
+pub(crate) const GPU_ONLY: &str = "GPU-only";
 pub const GENERATORS: &str = "Generators";
 pub const GENERATOR_KEYS: &str = "GeneratorKeysSecretArn";
 
@@ -48,10 +50,6 @@ impl Parameters {
         for (name, value) in named {
             parameters.name(&name, value)?;
         }
-        anyhow::ensure!(
-            !parameters.has_containers() || !parameters.get("WorkerImage").is_empty(),
-            "containers need WorkerImage (docs/operators/gpu-workers.md): name it, or score in a function with Worker=Lambda"
-        );
         let certificate = parameters.get("CertificateArn");
         let is_needed = !(parameters.get("Domains").is_empty() && certificate.is_empty());
         anyhow::ensure!(
@@ -81,10 +79,35 @@ impl Parameters {
         !self.get(GENERATORS).is_empty() || !self.get(GENERATOR_KEYS).is_empty()
     }
 
+    /// The template's condition `HasScorer`.
+    pub(crate) fn has_scoring_function(&self) -> bool {
+        self.worker() == Worker::Lambda || self.get("Worker") == "GPU"
+    }
+
+    /// The template's condition `HasPrompts`.
+    pub(crate) fn has_prompts_function(&self) -> bool {
+        self.uses_bedrock()
+            || !self.get("PromptModels").is_empty()
+            || !self.get("PromptImageModel").is_empty()
+    }
+
+    pub(crate) fn uses_bedrock(&self) -> bool {
+        self.get("Bedrock") == "true"
+    }
+
+    /// The template's condition `HasBedrockJudge`.
+    pub(crate) fn has_bedrock_judge(&self) -> bool {
+        self.uses_bedrock() && self.get("Judge") == "auto" && self.get("JudgeUrl").is_empty()
+    }
+
+    /// The template's condition `HasJudgeModel`.
+    pub(crate) fn has_vision_judge(&self) -> bool {
+        self.has_bedrock_judge() || (self.get("Judge") == "auto" && !self.get("JudgeUrl").is_empty())
+    }
+
     /// The number of queues that feed the scoring function, each with `ScorerConcurrency` executions.
     pub(crate) fn scorer_queues(&self) -> u64 {
-        let has_vision_judge = self.get("Judge") == "auto" && !self.get("JudgeUrl").is_empty();
-        if has_vision_judge { 4 } else { 3 }
+        if self.has_vision_judge() || self.has_containers() { 4 } else { 3 }
     }
 
     /// Sets one that the operator has named, if the template takes it.
@@ -175,7 +198,7 @@ impl Parameters {
     pub fn worker(&self) -> Worker {
         match self.get("Worker").as_str() {
             "none" => Worker::None,
-            "GPU" => Worker::Gpu,
+            "GPU" | GPU_ONLY => Worker::Gpu,
             "CPU" => Worker::Cpu,
             "auto" if !self.get("WorkerImage").is_empty() => Worker::Cpu,
             _ => Worker::Lambda,
@@ -201,7 +224,7 @@ pub mod tests {
     /// Those of a stack that has `present`, and of an operator who names `named`; both are pairs between spaces.
     pub(crate) fn parameters(present: &str, named: &str) -> anyhow::Result<Parameters> {
         let template = json!({ "Parameters": {
-            "Worker": { "Type": "String", "Default": "auto", "AllowedValues": ["auto", "Lambda", "CPU", "GPU", "none"] },
+            "Worker": { "Type": "String", "Default": "auto", "AllowedValues": ["auto", "Lambda", "CPU", "GPU", "GPU-only", "none"] },
             "WorkerImage": { "Type": "String", "Default": "", "MaxLength": 5 },
             "Domains": { "Type": "String", "Default": "" },
             "CertificateArn": { "Type": "String", "Default": "" },
@@ -209,6 +232,16 @@ pub mod tests {
             "WorkerInstanceTypes": { "Type": "String", "Default": "g6.xlarge,g5.xlarge" },
             "Judge": { "Type": "String", "Default": "auto" },
             "JudgeUrl": { "Type": "String", "Default": "" },
+            "JudgeImage": { "Type": "String", "Default": "" },
+            "JudgeModel": { "Type": "String", "Default": "zai-org/GLM-4.1V-9B-Thinking" },
+            "JudgeTokensPerDay": { "Type": "Number", "Default": 0 },
+            "Bedrock": { "Type": "String", "Default": "false" },
+            "PromptModels": { "Type": "String", "Default": "" },
+            "PromptImageModel": { "Type": "String", "Default": "" },
+            "PromptTokensPerDay": { "Type": "Number", "Default": 500_000 },
+            "PromptImagesPerDay": { "Type": "Number", "Default": 100 },
+            "WorkerMin": { "Type": "Number", "Default": 1 },
+            "WorkerMax": { "Type": "Number", "Default": 10 },
             "Revision": { "Type": "String", "Default": "" },
             "GatewayConcurrency": { "Type": "Number", "Default": 100 },
             "MinerConcurrency": { "Type": "Number", "Default": 300 },
@@ -238,8 +271,10 @@ pub mod tests {
         let error = |named| parameters("", named).unwrap_err().to_string();
         assert_eq!(error("worker=CPU"), "template.yaml has no parameter worker: write Worker");
         assert_eq!(error("Colour=red"), "template.yaml has no parameter Colour: infra/README.md lists them");
-        assert_eq!(error("Worker=cpu"), "Worker cannot be `cpu`: choose one of auto, Lambda, CPU, GPU, none");
-        assert!(error("Worker=GPU").starts_with("containers need WorkerImage"));
+        assert_eq!(
+            error("Worker=cpu"),
+            "Worker cannot be `cpu`: choose one of auto, Lambda, CPU, GPU, GPU-only, none"
+        );
         assert_eq!(error("WorkerImage=123456"), "WorkerImage has 6 characters: shorten it to 5");
         assert_eq!(error("WaitingMiners=-1"), "WaitingMiners must be a whole number, not `-1`");
         assert_eq!(error("ScorerConcurrency=1"), "ScorerConcurrency must be at least 2, not 1");

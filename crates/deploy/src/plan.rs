@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use crate::account::Account;
 use crate::architecture::Architecture;
-use crate::parameters::{Parameters, SUBTENSOR, Values, Worker};
+use crate::parameters::{Parameters, SUBTENSOR, Values};
 use crate::policy::Defaults;
 use crate::progress::Progress;
 use crate::quotas::FitOptions;
@@ -18,7 +18,10 @@ use crate::sam::Change;
 use crate::sn17::Sn17;
 use crate::source::{Code, Source};
 use crate::stack::{self, Stack};
-use crate::{budget, edition, hotkey, models, quotas, revision, sam, table_format, target, workers};
+use crate::worker_image::{WORKER_IMAGE, WorkerImage};
+use crate::{
+    budget, edition, hotkey, model_checks, models, quotas, revision, sam, table_format, target, workers,
+};
 
 /// The parameter that every network's stack has.
 pub const HOTKEY: &str = "ValidatorHotkey";
@@ -34,6 +37,8 @@ pub struct Plan<'a> {
     pub(crate) progress: Progress,
     /// The stack as it is, if it has resources.
     pub(crate) present: Option<Stack>,
+    /// The containers' image, if this deployment provides it.
+    pub(crate) image: Option<WorkerImage>,
     pub template: Value,
     pub parameters: Parameters,
 }
@@ -111,11 +116,13 @@ impl<'a> Plan<'a> {
         if let Some(warning) = edition::warning(&parameters) {
             progress.say("models", &warning);
         }
+        let image = WorkerImage::plan(account, stack, &mut parameters)?;
         let judge = present.as_ref().and_then(|stack| stack.output("Judge").ok());
         for note in workers::prepare(account, &mut parameters, judge.as_deref())? {
             progress.say("workers", &note);
         }
-        Ok(Self { source, account, stack, progress, present, template, parameters })
+        model_checks::check_parameters(&parameters)?;
+        Ok(Self { source, account, stack, progress, present, image, template, parameters })
     }
 
     pub fn fit_quotas(&mut self, anew: bool) -> anyhow::Result<()> {
@@ -159,11 +166,17 @@ impl<'a> Plan<'a> {
         let temporary = tempfile::tempdir().context("cannot create a temporary folder")?;
         self.check_policy(sn17)?;
         let secrets = revision::changed_secrets(account, stack, &self.parameters)?;
-        let worker = self.parameters.worker();
+        if self.image.is_some() {
+            WorkerImage::check_engine(&self.parameters)?;
+        }
         let version = edition::needed(&self.parameters);
-        let models = (worker == Worker::Lambda).then(|| sn17.open_models(&version)).transpose()?;
-        let (template, parameters) = self.build(temporary.path(), &secrets)?;
+        let models =
+            self.parameters.has_scoring_function().then(|| sn17.open_models(&version)).transpose()?;
+        let (template, mut parameters) = self.build(temporary.path(), &secrets)?;
         let template = &template;
+        if let Some(image) = &self.image {
+            parameters.insert(WORKER_IMAGE.to_owned(), image.provide(account, template, progress)?);
+        }
         if self.parameters.has_containers() {
             account.provide_role_of_ecs(progress);
         }
@@ -203,8 +216,8 @@ impl<'a> Plan<'a> {
     pub(crate) fn build(&self, temporary: &Path, secrets: &[String]) -> anyhow::Result<(PathBuf, Values)> {
         let code = Code {
             architecture: self.architecture()?,
-            has_scorer: self.parameters.worker() == Worker::Lambda,
-            has_generator: self.parameters.has_generator_function(),
+            has_scorer: self.parameters.has_scoring_function() || self.image.is_some(),
+            has_generator: self.parameters.has_generator_function() || self.parameters.has_prompts_function(),
         };
         let template = self.source.template(code, temporary, self.progress)?;
         let mut parameters = self.parameters.set.clone();

@@ -120,7 +120,7 @@ fn fit_concurrency(
          GatewayConcurrency, MinerConcurrency and ReservedConcurrency (0 reserves none), or {ASK_FOR_CONCURRENCY}"
     );
     let shared = available - wanted;
-    if parameters.worker() == Worker::Lambda {
+    if parameters.has_scoring_function() {
         parameters
             .propose("ScorerConcurrency", (shared / EXECUTIONS_PER_SHARE).clamp(2, SCORERS_PROPOSED_MAX));
         let needed = shared_needed(parameters);
@@ -177,11 +177,11 @@ fn fit_event_sources(
 
 /// Shared executions that the event sources can use at once, while the table's stream has one busy shard.
 fn background_peak(parameters: &Parameters, has_generators: bool) -> u64 {
-    let scorer_queues = match parameters.worker() {
+    let scorer_queues = match (parameters.has_scoring_function(), has_generators) {
         // A stack with generators is on demand, and so does not use the clients' queues.
-        Worker::Lambda if has_generators => 2,
-        Worker::Lambda => parameters.scorer_queues(),
-        Worker::Cpu | Worker::Gpu | Worker::None => 0,
+        (true, true) => 2,
+        (true, false) => parameters.scorer_queues(),
+        (false, _) => 0,
     };
     let effects = match parameters.number("ReservedConcurrency") {
         0 => parameters.number("TimerConcurrency") + parameters.number("DispatchConcurrency"),
@@ -201,7 +201,7 @@ fn peak_note(shared: u64, parameters: &Parameters, has_generators: bool) -> Opti
         });
     }
     let peak = background + for_requests(parameters);
-    (parameters.worker() == Worker::Lambda && peak > shared).then(|| {
+    (parameters.has_scoring_function() && peak > shared).then(|| {
         format!(
             "a busy competition can need {peak} shared executions; with {shared}, requests may be throttled"
         )
@@ -219,7 +219,7 @@ fn for_requests(parameters: &Parameters) -> u64 {
 
 /// Executions that a stack needs beside those it reserves, so that waiting miners do not keep their verdicts from being made.
 fn shared_needed(parameters: &Parameters) -> u64 {
-    if parameters.worker() != Worker::Lambda {
+    if !parameters.has_scoring_function() {
         return 0;
     }
     // The scoring function's two regular queues. Counting the clients' queues too would exclude a new account's quota of 10.

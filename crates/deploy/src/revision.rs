@@ -49,9 +49,10 @@ pub fn changed_secrets(
     stack: &str,
     parameters: &Parameters,
 ) -> anyhow::Result<Vec<String>> {
-    let mut ids = ["GeneratorKeysSecretArn", "JudgeKeySecretArn", "ModerationKeySecretArn"]
-        .map(|name| parameters.get(name))
-        .to_vec();
+    let mut ids =
+        ["GeneratorKeysSecretArn", "JudgeKeySecretArn", "ModerationKeySecretArn", "PromptKeysSecretArn"]
+            .map(|name| parameters.get(name))
+            .to_vec();
     if parameters.before().is_some() {
         let stack = Stack::get(account, stack)?;
         ids.extend([stack.output("AdminKeySecretArn")?, stack.physical_id(account, "ApiKeySecret")?]);

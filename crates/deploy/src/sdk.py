@@ -34,6 +34,9 @@ def shared_session() -> boto3.Session:
 def client(service: str) -> Any:
     # An upload in parts would get a checksum that Rust's SDK cannot check, and warns of at every download.
     config = Config(connect_timeout=10, retries={"mode": "standard"}, request_checksum_calculation="when_required")
+    if service == "lambda":
+        # A function that calls models may run for five minutes, and a retry would pay for the calls again.
+        config = config.merge(Config(read_timeout=310))
     return shared_session().client(service, config=config)
 
 

@@ -49,6 +49,18 @@ impl Sn17 {
         Ok(serde_json::from_str::<Value>(&changes).context("`sn17 policy` did not print JSON")?.to_string())
     }
 
+    /// The value of the parameter `Policy` with all defaults filled in.
+    pub(crate) fn complete_policy(&self, policy: &str) -> anyhow::Result<Value> {
+        let folder = tempfile::tempdir().context("cannot create a temporary folder")?;
+        let file = folder.path().join("Policy");
+        fs_err::write(&file, policy)?;
+        // A stack that was deployed by hand may have a name.
+        let argument =
+            if policy.trim_start().starts_with('{') { file.as_os_str() } else { OsStr::new(policy) };
+        let complete = answer(Command::new(&self.program).arg("policy").arg(argument))?;
+        serde_json::from_str(&complete).context("`sn17 policy` did not print JSON")
+    }
+
     /// Fails if a file that is to be uploaded as prompts is a key file.
     pub fn check_prompts(&self, file: &Path) -> anyhow::Result<()> {
         answer(Command::new(&self.program).args(["check-prompts", "--"]).arg(file)).map(drop)

@@ -12,6 +12,7 @@ use crate::sn17::Sn17;
 pub struct Code {
     pub architecture: Architecture,
     pub has_scorer: bool,
+    /// Whether the program of the functions `generator` and `prompts` is needed.
     pub has_generator: bool,
 }
 

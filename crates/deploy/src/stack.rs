@@ -150,7 +150,12 @@ impl Stack {
 
     /// Calls one of its scheduled functions now; its answer.
     pub fn invoke(&self, account: &Account, function: &str) -> anyhow::Result<Value> {
-        let input = json!({ "FunctionName": self.physical_id(account, function)?, "Qualifier": "live", "Payload": "{}" });
+        self.invoke_with(account, function, &json!({}))
+    }
+
+    pub fn invoke_with(&self, account: &Account, function: &str, event: &Value) -> anyhow::Result<Value> {
+        let name = self.physical_id(account, function)?;
+        let input = json!({ "FunctionName": name, "Qualifier": "live", "Payload": event.to_string() });
         let mut answer = account.sdk.call("lambda", "invoke", input)?;
         let reason = answer["Payload"]["errorMessage"].as_str().unwrap_or("see its log");
         anyhow::ensure!(

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::json;
 
 use crate::account::Account;
-use crate::parameters::{Parameters, Worker};
+use crate::parameters::{GPU_ONLY, Parameters, Worker};
 use crate::sdk;
 
 const INSTANCE_TYPES: &str = "WorkerInstanceTypes";
@@ -27,13 +27,28 @@ pub(crate) fn prepare(
         check_instance_types(list)?;
     }
     check_switch(parameters)?;
-    let mut notes = Vec::new();
+    let mut notes = Vec::from_iter(keep_function_off(parameters)?.map(str::to_owned));
     if parameters.worker() == Worker::Gpu {
         notes.push(fit_instance_types(account, parameters)?);
     }
     notes.extend(keep_judge_off(parameters, present_judge)?.map(str::to_owned));
     notes.extend(judge_stays_off(parameters).map(str::to_owned));
     Ok(notes)
+}
+
+/// Up to 0.8.0, whose template had no `Bedrock`, `Worker=GPU` meant containers alone, perhaps with the image's own models. Such a
+/// stack changes its way of scoring only if the operator names the workers. Returns a note for the operator.
+fn keep_function_off(parameters: &mut Parameters) -> anyhow::Result<Option<&'static str>> {
+    let was_gpu_only =
+        parameters.before().is_some_and(|before| before.get("Worker") == "GPU" && before.is_open("Bedrock"));
+    if !was_gpu_only || parameters.set.contains_key("Worker") {
+        return Ok(None);
+    }
+    parameters.name("Worker", GPU_ONLY.to_owned())?;
+    Ok(Some(
+        "the stack keeps scoring only in containers, as Worker=GPU-only; Worker=GPU adds the scoring function, so that clients \
+         never wait for a GPU to start",
+    ))
 }
 
 /// ECS cannot remove the GPU capacity while the service uses it. An update to the CPU would fail, and so would the rollback of
@@ -148,6 +163,19 @@ fn keep_judge_off(
 mod tests {
     use super::*;
     use crate::parameters::tests::parameters;
+
+    #[test]
+    fn a_released_gpu_stack_gains_the_function_only_on_request() {
+        let worker = |present: &str, named| {
+            let mut parameters = parameters(&format!("Worker=GPU WorkerImage=x {present}"), named).unwrap();
+            keep_function_off(&mut parameters).unwrap();
+            parameters.get("Worker")
+        };
+        assert_eq!(
+            [worker("", ""), worker("", "Worker=GPU"), worker("Bedrock=false", "")],
+            ["GPU-only", "GPU", "GPU"]
+        );
+    }
 
     #[test]
     fn malformed_instance_types_are_rejected() {

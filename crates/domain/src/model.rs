@@ -5,6 +5,8 @@ pub mod cost;
 pub mod disk;
 pub mod event;
 pub mod failure_reason;
+pub mod fleet;
+pub mod generated_images;
 pub mod id;
 pub mod intake;
 pub mod pull;

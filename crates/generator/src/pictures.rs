@@ -1,8 +1,10 @@
 //! Makes a picture of a text, by any server with OpenAI's route for images.
 
+use std::time::Duration;
+
 use reqwest::Url;
 use serde_json::json;
-use sn17_wire::synapse::ProtocolTask;
+use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use crate::args::GeneratorArgs;
 use crate::job::{Job, JobOptions};
@@ -10,6 +12,7 @@ use crate::key::Environment;
 use crate::order::Order;
 use crate::placeholders::Values;
 use crate::preset::{Key, Preset};
+use crate::prompt::random_seed;
 use crate::service::{Service, host_of, parse_url};
 
 /// Generators cut the object out of the picture, and invent whatever is hidden or cropped.
@@ -19,12 +22,62 @@ const KEY_VARIABLE: &str = "SN17_PICTURE_KEY";
 /// Many have OpenAI's key in their environment, so no other host gets it.
 const OPENAI: (&str, &str) = ("api.openai.com", "OPENAI_API_KEY");
 
-/// A server that has a key counts as rented.
+/// A text-to-image server for a caller that limits the paid requests itself.
+#[derive(Debug)]
+pub struct ImageServer(Job);
+
+impl ImageServer {
+    pub fn new(
+        url: &str,
+        model: &str,
+        timeout: Duration,
+        environment: Environment<'_>,
+    ) -> anyhow::Result<Self> {
+        let args = GeneratorArgs { picture_model: Some(model.to_owned()), ..GeneratorArgs::default() };
+        let options = JobOptions::new(&args, environment, timeout);
+        job(url, &args, &options, environment, Accounting::Caller).map(Self)
+    }
+
+    /// Requests one image of `subject` with a random seed. A failed request is not repeated.
+    pub async fn draw(&self, subject: &str) -> anyhow::Result<Vec<u8>> {
+        let seed = random_seed();
+        let task = ProtocolTask {
+            kind: PromptKind::Text,
+            id: seed.to_string(),
+            prompt: subject.to_owned(),
+            seed: Some(seed),
+        };
+        draw(&self.0, &task, &Order { is_stepwise: true, ..Order::default() }).await
+    }
+}
+
+/// The text that a text-to-image model gets for an object.
+pub fn image_prompt(subject: &str) -> String {
+    PROMPT.replace("{prompt}", subject)
+}
+
+/// Who counts the requests to a server that has a key, and so counts as rented.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Accounting {
+    Journal,
+    Caller,
+}
+
 pub(crate) fn server(
     url: &str,
     args: &GeneratorArgs,
     options: &JobOptions,
     environment: Environment<'_>,
+) -> anyhow::Result<Job> {
+    job(url, args, options, environment, Accounting::Journal)
+}
+
+fn job(
+    url: &str,
+    args: &GeneratorArgs,
+    options: &JobOptions,
+    environment: Environment<'_>,
+    accounting: Accounting,
 ) -> anyhow::Result<Job> {
     let url = parse_url(url)?;
     // As in OpenAI's clients, a base URL with a path has the version in it.
@@ -42,8 +95,9 @@ pub(crate) fn server(
         body["model"] = model.as_str().into();
     }
     let file = ["/data/0/b64_json", "/data/0/url"];
+    let is_paid = key.is_some() && accounting == Accounting::Journal;
     let step =
-        json!({ "request": route, "json": body, "optional": ["/seed"], "paid": key.is_some(), "file": file });
+        json!({ "request": route, "json": body, "optional": ["/seed"], "paid": is_paid, "file": file });
     let task_refusals = ["moderation_blocked", "content_policy_violation"].map(String::from).into();
     let preset = Preset { url: Some(url.into()), key, task_refusals, ..Preset::default() };
     let service = Service::new("the image server", &preset, environment)?;

@@ -99,6 +99,14 @@ impl Budget {
         self.total
     }
 
+    /// The leased tokens that can still be spent on the day of `now`.
+    pub(crate) const fn unspent_lease(&self, now: UnixMs) -> u64 {
+        match self.limit {
+            Limit::Leased(leased) if now.0 / DAY_MS == self.day => leased.saturating_sub(self.spent),
+            Limit::Leased(_) | Limit::None | Limit::PerDay(_) => 0,
+        }
+    }
+
     /// Tokens spent or reserved today.
     pub(crate) const fn spent(&self) -> u64 {
         self.spent

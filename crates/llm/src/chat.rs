@@ -7,11 +7,12 @@
 
 mod fault;
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use bytes::Bytes;
 use parking_lot::{Mutex, MutexGuard};
-use reqwest::{Client, StatusCode, Url};
+use reqwest::StatusCode;
 use serde_json::Value;
 use sn17_app::Host;
 use sn17_core::UnixMs;
@@ -28,11 +29,14 @@ use crate::gate::Gate;
 use crate::parameters::Parameter;
 use crate::reasoning::{Allowance, GROWTH_PAUSE_SECS};
 use crate::request::Request;
+use crate::transport::{OpenAiServer, Transport};
 use crate::{backoff, client, parameters, server_message};
 use fault::{ErrorDetail, Fault, STILL_REASONING, error_in};
 
 pub use fault::ChatError;
 
+/// The reason of [`ChatError::Throttled`] if the daily budget, and not the server, has prevented a call.
+pub const BUDGET_USED_UP: &str = "the tokens of the day are used up";
 /// Maximum size of a reply's body in bytes. An answer of 1,024 tokens is below 10 KiB, a long chain of thought below
 /// 200 KiB.
 const REPLY_BYTES_MAX: usize = 1 << 20;
@@ -50,10 +54,11 @@ const LEASES_MAX: usize = 256;
 #[derive(Debug)]
 pub struct Chat {
     endpoint: Endpoint,
-    url: Url,
-    client: Client,
+    transport: Arc<dyn Transport>,
     gate: Gate,
-    budget: Mutex<Budget>,
+    budget: Arc<Mutex<Budget>>,
+    /// Held while tokens are reserved, so that simultaneous calls do not lease a block each.
+    leasing: Arc<tokio::sync::Mutex<()>>,
     /// The shared budget, if there is one.
     shared: Option<DailyBudget>,
     /// Parameters that the endpoint does not accept; the list grows with each refusal.
@@ -92,16 +97,16 @@ impl Chat {
         let client = client::of(&url, endpoint.api_key.as_ref())?;
         let gate = Gate::new(endpoint.max_in_flight, endpoint.calls_per_minute);
         let limit = endpoint.tokens_per_day.map_or(Limit::None, Limit::PerDay);
-        let budget = Mutex::new(Budget::new(limit));
+        let budget = Arc::new(Mutex::new(Budget::new(limit)));
         let known = parameters::known(url.host_str().unwrap_or_default());
         let omitted = Mutex::new([known, &endpoint.omitted].concat());
         let context = Mutex::default();
         Ok(Self {
             endpoint,
-            url,
-            client,
+            transport: Arc::new(OpenAiServer { client, url }),
             gate,
             budget,
+            leasing: Arc::default(),
             shared: None,
             omitted,
             reasoning_tokens: AtomicU32::new(0),
@@ -115,7 +120,20 @@ impl Chat {
     /// Uses a budget shared with other processes instead of the endpoint's own tokens per day.
     #[must_use]
     pub fn sharing(self, shared: DailyBudget) -> Self {
-        Self { budget: Mutex::new(Budget::new(Limit::Leased(0))), shared: Some(shared), ..self }
+        Self { budget: Arc::new(Mutex::new(Budget::new(Limit::Leased(0)))), shared: Some(shared), ..self }
+    }
+
+    /// Spends the tokens of `other`, so that a process with several models holds only one unspent lease.
+    #[must_use]
+    pub fn spending_with(self, other: &Self) -> Self {
+        let (budget, leasing) = (Arc::clone(&other.budget), Arc::clone(&other.leasing));
+        Self { budget, leasing, shared: other.shared.clone(), ..self }
+    }
+
+    /// Sends the requests through a provider's adapter instead of to the endpoint's URL.
+    #[must_use]
+    pub fn via(self, transport: Arc<dyn Transport>) -> Self {
+        Self { transport, ..self }
     }
 
     pub const fn endpoint(&self) -> &Endpoint {
@@ -125,6 +143,11 @@ impl Chat {
     /// Tokens spent today (UTC), including estimates for calls in flight.
     pub fn tokens_today(&self) -> u64 {
         self.budget().spent()
+    }
+
+    /// Tokens that this client has leased from its shared budget today, and not spent.
+    pub fn unspent_lease(&self) -> u64 {
+        self.budget().unspent_lease((self.host.now)())
     }
 
     /// Tokens that finished tries have cost since the process started; never decreases. Calls whose future was dropped
@@ -304,6 +327,7 @@ impl Chat {
 
     /// Reserves tokens. With a shared budget, leases blocks first if necessary.
     async fn reserve(&self, tokens: u64) -> Result<Reserved, ChatError> {
+        let _leasing = self.leasing.lock().await;
         for _ in 0..=LEASES_MAX {
             let now = (self.host.now)();
             let short = match self.budget().reserve(now, tokens) {
@@ -322,7 +346,7 @@ impl Chat {
                 Ok(true) => continue,
                 Ok(false) => {
                     let secs = self.budget().ends_in_secs(now);
-                    (secs, "the tokens of the day are used up".to_owned())
+                    (secs, BUDGET_USED_UP.to_owned())
                 }
                 Err(error) => (UNCOUNTED_SECS, format!("the tokens of the day cannot be counted: {error}")),
             };
@@ -333,7 +357,7 @@ impl Chat {
 
     /// Sends the request and reads the reply.
     async fn exchange(&self, call: &Call<'_>) -> Result<Completion, Fault> {
-        let sent = self.client.post(self.url.clone()).body(call.body.clone()).send().await;
+        let sent = self.transport.send(call.body.clone()).await;
         let mut response = sent.map_err(|error| {
             let fault = if error.is_connect() { Fault::Unreachable } else { Fault::Lost };
             fault(with_sources(&error.without_url()))

@@ -16,7 +16,7 @@ const CONNECTED_WITHIN: Duration = Duration::from_secs(15);
 /// no proxy for this machine.
 ///
 /// If the process has no default crypto provider for TLS yet, ring is installed.
-pub(crate) fn of(url: &Url, api_key: Option<&ApiKey>) -> Result<Client, EndpointError> {
+pub fn of(url: &Url, api_key: Option<&ApiKey>) -> Result<Client, EndpointError> {
     let mut headers = HeaderMap::from_iter([(CONTENT_TYPE, HeaderValue::from_static("application/json"))]);
     if let Some(key) = api_key {
         headers.insert(AUTHORIZATION, key.header()?);
@@ -43,7 +43,7 @@ pub(crate) fn without_mark(json: &[u8]) -> &[u8] {
 }
 
 /// Formats an error with its causes, which reqwest's `Display` leaves out.
-pub(crate) fn with_sources(error: &dyn Error) -> String {
+pub fn with_sources(error: &dyn Error) -> String {
     let mut words = error.to_string();
     let mut source = error.source();
     while let Some(cause) = source {

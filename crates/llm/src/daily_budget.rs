@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use sn17_app::ports::{Ledger, PortResult, QuotaWindow};
-use sn17_app::records::count_up;
+use sn17_app::records::{self, Counter, count_up};
 use sn17_core::UnixMs;
 use sn17_core::state::KeyHash;
 
@@ -25,23 +25,56 @@ const FORMER_KEY: KeyHash = KeyHash(*b"tokens of the judge of all duels");
 pub struct DailyBudget {
     ledger: Arc<dyn Ledger>,
     blocks_per_day: u32,
+    purpose: Purpose,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Purpose {
+    Judge,
+    Prompts,
 }
 
 impl DailyBudget {
-    /// A budget that is counted in `ledger`. With fewer than [`BLOCK_TOKENS`] a day, nothing can be spent.
+    /// The judge's budget, which is counted in `ledger`. With fewer than [`BLOCK_TOKENS`] a day, nothing can be spent.
     pub fn new(ledger: Arc<dyn Ledger>, tokens_per_day: u64) -> Self {
         let blocks_per_day = u32::try_from(tokens_per_day / BLOCK_TOKENS).unwrap_or(u32::MAX);
-        Self { ledger, blocks_per_day }
+        Self { ledger, blocks_per_day, purpose: Purpose::Judge }
+    }
+
+    /// The separate budget of the models that write prompts.
+    pub fn for_prompts(ledger: Arc<dyn Ledger>, tokens_per_day: u64) -> Self {
+        Self { purpose: Purpose::Prompts, ..Self::new(ledger, tokens_per_day) }
+    }
+
+    /// The tokens that can be spent in a day.
+    pub fn tokens_per_day(&self) -> u64 {
+        u64::from(self.blocks_per_day) * BLOCK_TOKENS
+    }
+
+    /// The tokens that all processes have leased on the day of `now`.
+    pub async fn leased_tokens(&self, now: UnixMs) -> PortResult<u64> {
+        let id = self.counter_id(now.secs() / u64::from(PERIOD_SECS));
+        let counter = records::read::<Counter>(&*self.ledger, now, &id).await?;
+        Ok(counter.map_or(0, |counter| u64::from(counter.value.count) * BLOCK_TOKENS))
     }
 
     /// Leases a block for `day`, counted in days since the Unix epoch; false if that day's blocks are used up.
     pub(crate) async fn lease(&self, day: u64, now: UnixMs) -> PortResult<bool> {
-        let former = QuotaWindow { key: FORMER_KEY, period_secs: PERIOD_SECS, number: day };
-        let limit =
-            self.blocks_per_day.saturating_sub(self.ledger.counted(&former, self.blocks_per_day).await?);
+        let mut limit = self.blocks_per_day;
+        if self.purpose == Purpose::Judge {
+            let former = QuotaWindow { key: FORMER_KEY, period_secs: PERIOD_SECS, number: day };
+            limit = limit.saturating_sub(self.ledger.counted(&former, limit).await?);
+        }
         // A day longer, for processes whose clocks are behind.
         let until = UnixMs::from_secs((day + 2) * u64::from(PERIOD_SECS));
-        count_up(&*self.ledger, now, &format!("judge-tokens/{day}"), limit, until).await
+        count_up(&*self.ledger, now, &self.counter_id(day), limit, until).await
+    }
+
+    fn counter_id(&self, day: u64) -> String {
+        match self.purpose {
+            Purpose::Judge => format!("judge-tokens/{day}"),
+            Purpose::Prompts => format!("prompt-tokens/{day}"),
+        }
     }
 }
 

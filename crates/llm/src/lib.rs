@@ -21,8 +21,10 @@ mod parameters;
 mod reasoning;
 mod request;
 mod server_message;
+mod transport;
 
-pub use chat::{Chat, ChatError};
+pub use chat::{BUDGET_USED_UP, Chat, ChatError};
+pub use client::{of as json_client, with_sources};
 pub use completion::Completion;
 pub use daily_budget::{BLOCK_TOKENS, DailyBudget};
 pub use endpoint::{ApiKey, Endpoint, EndpointError};
@@ -31,3 +33,4 @@ pub use judge::{JudgeArgs, OpenAiJudge, QuestionForm};
 pub use moderation::{Moderation, ModerationArgs};
 pub use parameters::Parameter;
 pub use request::{Content, Message, NotAPicture, Part, Request, Role, Schema};
+pub use transport::Transport;

@@ -12,6 +12,7 @@ use sn17_input_file::policy_file::Request;
 use sn17_jobs::{DeviceArgs, PoolArgs};
 use sn17_listen::Proxies;
 use sn17_models::Choice;
+use sn17_prompt_writer::WriterArgs;
 use sn17_wire::ss58;
 
 use super::chain::ChainArgs;
@@ -69,6 +70,8 @@ pub struct ServeArgs {
     /// output of `sn17 prompts collect --json` [default: a built-in prompt set].
     #[arg(long, env = "SN17_PROMPTS")]
     prompts: Option<PathBuf>,
+    #[command(flatten)]
+    prompt_writers: WriterArgs,
     #[command(flatten)]
     prompt_check: PromptCheckArgs,
     #[command(flatten)]
@@ -153,6 +156,7 @@ impl ServeArgs {
             prompts: self.prompts,
             prompt_images: self.prompt_images,
             prompt_image_urls: self.prompt_image_urls,
+            prompt_writers: self.prompt_writers,
             prompt_check: self.prompt_check,
             public_url: self.public_url,
             network: NetworkInfo { name: self.network_name, contact: self.contact },

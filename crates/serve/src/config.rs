@@ -11,6 +11,7 @@ use sn17_http::{RateLimits, Routes};
 use sn17_jobs::{DeviceArgs, PoolArgs};
 use sn17_listen::Proxies;
 use sn17_models::Choice;
+use sn17_prompt_writer::WriterArgs;
 
 use crate::chain::ChainArgs;
 use crate::cluster::ClusterArgs;
@@ -49,6 +50,7 @@ pub struct Config {
     pub prompt_images: Option<PathBuf>,
     pub prompt_image_urls: Option<PathBuf>,
     pub prompt_check: PromptCheckArgs,
+    pub prompt_writers: WriterArgs,
     /// The files of a TLS certificate chain and of its key.
     pub certificate: Option<(PathBuf, PathBuf)>,
     pub rate_limits: RateLimits,
@@ -97,6 +99,7 @@ impl Default for Config {
             prompt_images: None,
             prompt_image_urls: None,
             prompt_check: PromptCheckArgs::default(),
+            prompt_writers: WriterArgs::default(),
             certificate: None,
             rate_limits: RateLimits::default(),
             proxies: Proxies::default(),

@@ -20,6 +20,7 @@ pub mod pairs;
 mod policy_choice;
 mod ports;
 mod prompt_check;
+mod prompt_writers;
 mod scoring;
 mod server;
 mod service_manager;

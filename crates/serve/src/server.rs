@@ -26,6 +26,7 @@ use crate::config::{Config, Verdicts};
 use crate::data::{DataFolder, JudgeChoice, Running};
 use crate::metagraph::Metagraph;
 use crate::ports::{Opened, open_ports, open_store};
+use crate::prompt_writers::{self, PromptWriters};
 use crate::scoring::{self, Scoring, Start};
 use crate::{loops, lost_blobs, policy_choice, service_manager, simulate, tls};
 
@@ -149,6 +150,7 @@ impl Server {
             .with_built_in_judge(judge == JudgeChoice::BuiltIn)
             .with_prompt_check(prompt_check);
         let app = Arc::new(app);
+        let writers = PromptWriters::new(&config.prompt_writers, &app, host::host(&clock))?;
         let clock_watch = ClockWatch::start(Arc::clone(&app), &folder);
         let registered = registered(config, &folder, &app).await?;
 
@@ -203,6 +205,7 @@ impl Server {
             parts.push(Part::start(|stop| sn17_jobs::work_off(Arc::clone(&app), work, stop)));
         }
         let mut background = config.cluster.start(&app)?;
+        background.extend(writers.start());
         if judge == JudgeChoice::Model {
             background.extend(config.judge.ask_model(&app)?);
         }
@@ -255,7 +258,9 @@ impl Server {
         let miners =
             if names.is_empty() { format!("{miners} in {metagraph}") } else { format!("{miners}: {names}") };
         let validator = ss58::encode(&app.validator());
-        let prompts = self.prompts.iter().cloned().chain(config.prompt_check.line());
+        let prompts =
+            self.prompts.iter().cloned().chain(prompt_writers::summary_lines(&config.prompt_writers, app));
+        let prompts = prompts.chain(config.prompt_check.line());
         let prompts: String = prompts.map(|line| format!("  prompts    {line}\n")).collect();
         let kind = if app.on_demand().is_some() { PolicyKind::OnDemand } else { PolicyKind::Competition };
         let policy = policy_choice::line(config, kind);
@@ -368,6 +373,7 @@ async fn app(
     });
     Ok(app
         .with_on_demand(on_demand)
+        .with_generated_images()
         .with_slowdown()
         .with_staggering()
         .with_held_pulls()

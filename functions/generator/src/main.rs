@@ -1,8 +1,10 @@
 //! The Lambda function that runs a stack's hosted generators, one step for each queue message.
 //!
-//! It is a package of its own, because it links the miner, which the other functions must not.
+//! It is a package of its own, because it links the miner, which the other functions must not. The function `prompts` shares this
+//! program, because it needs the same clients, and another program would lengthen every deployment's build.
 
 mod keys;
+mod prompts;
 
 use std::time::Duration;
 
@@ -26,6 +28,9 @@ struct Function {
 #[tokio::main]
 async fn main() -> Result<(), Error> {
     init_telemetry();
+    if std::env::var("SN17_FUNCTION").is_ok_and(|function| function == "prompts") {
+        return prompts::run().await;
+    }
     let function = &Function::from_env().await?;
     lambda_runtime::run(service_fn(|event: LambdaEvent<SqsEvent>| Box::pin(function.handle(event.payload))))
         .await

@@ -11,7 +11,7 @@ use sn17_aws::native;
 use sn17_aws::queue::generators::GeneratorQueue;
 use sn17_aws::settings::Role;
 use sn17_aws::stack_settings::{SettingsRow, StackSettings};
-use sn17_functions::{FOLLOW_COLLECTOR, OwnPrompts, Started, Sweeper, init_telemetry};
+use sn17_functions::{FOLLOW_COLLECTOR, OwnPrompts, Started, Sweeper, fleet_rules, init_telemetry};
 use sn17_list_file::prompt_set::FollowedCollector;
 
 #[tokio::main]
@@ -34,7 +34,8 @@ async fn main() -> Result<(), Error> {
     });
     let sweeper = sweeper.with_collector(collector);
     let queues = native::priority_queue(&started.settings, &started.clients, &started.host);
-    let sweeper = sweeper.with_clients_queues(queues);
+    let sweeper =
+        sweeper.with_clients_queues(queues).with_fleet(fleet_rules(|name| std::env::var(name).ok()));
     let row = SettingsRow::new(started.clients.dynamodb(), &started.settings.table);
     let sweeper =
         sweeper.with_edge_settings(row, StackSettings::from_lookup(|name| std::env::var(name).ok()));

@@ -26,9 +26,11 @@ const INPUT_IMAGES: [&str; 3] =
 
 /// Actions for which AWS knows no resource (Service Authorization Reference, ECR and ECS), or none that is known
 /// before it exists, and what AWS's own policy for deployments allows of alarms.
-const EXCEPTIONS: [(&str, &str); 11] = [
+const EXCEPTIONS: [(&str, &str); 12] = [
     ("autoscaling:DescribeAutoScalingGroups", "*"),
     ("autoscaling:SetInstanceProtection", GPU_GROUP),
+    // Only through the chosen inference profiles, which a test of `sn17-aws` tries on the emulator.
+    ("bedrock:InvokeModel", "arn:aws:bedrock:*::foundation-model/*"),
     ("cloudwatch:DescribeAlarms", "*"),
     ("ecr:GetAuthorizationToken", "*"),
     ("ecs:DiscoverPollEndpoint", "*"),
@@ -300,7 +302,7 @@ fn secrets_and_calendars_are_for_those_who_need_them() {
     assert_eq!(holders("secretsmanager:GetSecretValue", secret("AdminKeySecret")), ["Gateway"]);
     assert_eq!(
         holders("secretsmanager:GetSecretValue", json!({ "Ref": "ModerationKeySecretArn" })),
-        ["Gateway"]
+        ["Gateway", "Prompts"]
     );
     assert_eq!(
         holders("secretsmanager:GetSecretValue", json!({ "Ref": "WeightsHotkeySecretArn" })),
@@ -310,13 +312,17 @@ fn secrets_and_calendars_are_for_those_who_need_them() {
         holders("secretsmanager:GetSecretValue", json!({ "Ref": "GeneratorKeysSecretArn" })),
         ["Generator"]
     );
+    assert_eq!(
+        holders("secretsmanager:GetSecretValue", json!({ "Ref": "PromptKeysSecretArn" })),
+        ["Prompts"]
+    );
     assert_eq!(holders("sqs:SendMessage", arn("GeneratorsQueue")), ["Dispatch", "Sweeper", "Generator"]);
     assert_eq!(holders("s3:GetObject", sub("${Bucket.Arn}/generators/*")), ["Generator"]);
     assert!(holders("s3:PutObject", sub("${Bucket.Arn}/generator-presets/*")).is_empty());
     assert_eq!(holders("dynamodb:Query", sub("${Table.Arn}/index/due")), ["Sweeper"]);
     assert_eq!(
         holders("dynamodb:PutItem", arn("Table")),
-        ["Gateway", "Miner", "Sweeper", "Scorer", "Chain", "Weights", "Generator"]
+        ["Gateway", "Miner", "Sweeper", "Scorer", "Chain", "Weights", "Generator", "Prompts"]
     );
     // Only operators remove keys, only they and the chain remove miners, and only clients' tasks have quotas.
     // The sweeper deletes only the partitions of tasks in the trash.
@@ -327,14 +333,17 @@ fn secrets_and_calendars_are_for_those_who_need_them() {
         holders("s3:PutObject", sub("${Bucket.Arn}/submissions/*")),
         ["Gateway", "Miner", "Sweeper", "Generator"]
     );
-    assert_eq!(holders("s3:PutObject", sub("${Bucket.Arn}/prompts/*")), ["Gateway", "Sweeper"]);
+    assert_eq!(holders("s3:PutObject", sub("${Bucket.Arn}/prompts/*")), ["Gateway", "Sweeper", "Prompts"]);
     for images in INPUT_IMAGES {
         assert_eq!(holders("s3:GetObject", sub(images)), ["Miner"]);
     }
     assert_eq!(holders("s3:GetObject", sub("${Bucket.Arn}/kept/*/prompt")), ["Miner", "Scorer"]);
     assert_eq!(holders("s3:GetObject", sub("${Bucket.Arn}/own/*")), ["Sweeper"]);
     assert_eq!(holders("s3:PutObject", sub("${Bucket.Arn}/library/*")), ["Sweeper"]);
-    assert_eq!(holders("s3:GetObject", sub("${Bucket.Arn}/library/*")), ["Miner", "Sweeper", "Scorer"]);
+    assert_eq!(
+        holders("s3:GetObject", sub("${Bucket.Arn}/library/*")),
+        ["Miner", "Sweeper", "Scorer", "Prompts"]
+    );
     assert_eq!(holders("sqs:ReceiveMessage", arn("TimersQueue")), ["Sweeper"]);
     assert_eq!(holders("sqs:ReceiveMessage", arn("ScoringQueue")), ["Scorer"]);
     assert_eq!(holders("sqs:SendMessage", arn("JudgingQueue")), ["Dispatch", "Sweeper", "Scorer"]);
@@ -441,8 +450,11 @@ pub(super) fn text_of(resource: &Value) -> &str {
     };
     match text {
         Some(Value::String(text)) => text,
+        // `Fn::Split` makes the ARNs of the chosen models, whose ids cannot contain a wildcard.
         Some(Value::Object(reference))
-            if reference.contains_key("Ref") || reference.contains_key("Fn::GetAtt") =>
+            if ["Ref", "Fn::GetAtt", "Fn::Split"]
+                .iter()
+                .any(|function| reference.contains_key(*function)) =>
         {
             ""
         }

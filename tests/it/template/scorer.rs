@@ -31,15 +31,43 @@ fn a_new_stack_scores_and_judges_by_the_function() {
 #[test]
 fn a_stack_that_names_a_worker_or_an_image_keeps_what_it_has() {
     check(&[IMAGE, ("Judge", "none")], &["WorkerStack"], "CPU", "none");
-    check(&[IMAGE, ("Worker", "GPU"), URL], &["WorkerStack", "JudgeStack"], "GPU", "model");
+    check(
+        &[IMAGE, ("Worker", "GPU-only"), URL, ("JudgeImage", IMAGE.1)],
+        &["WorkerStack", "JudgeStack"],
+        "GPU",
+        "model",
+    );
     check(&[("Worker", "none")], &[], "none", "none");
+}
+
+#[test]
+fn gpu_workers_join_the_function_with_its_models() {
+    check(&[IMAGE, ("Worker", "GPU")], &["Scorer", "WorkerStack"], "GPU", "built-in");
+    check(&[IMAGE, ("Worker", "GPU"), URL], &["Scorer", "WorkerStack"], "GPU", "model");
+    let template = Template::load(ROOT);
+    let given = &template.properties("WorkerStack")["Parameters"]["OpenModelsOnly"];
+    let uses_open_models = |worker| template.evaluate(given, &[IMAGE, ("Worker", worker)]);
+    assert_eq!(["GPU", "GPU-only", "CPU"].map(uses_open_models), ["true", "false", "false"]);
+}
+
+#[test]
+fn bedrock_judges_unless_another_judge_is_named() {
+    const BEDROCK: (&str, &str) = ("Bedrock", "true");
+    check(&[BEDROCK], &["Scorer"], "Lambda", "model");
+    check(&[BEDROCK, ("Judge", "built-in")], &["Scorer"], "Lambda", "built-in");
+    let template = Template::load(ROOT);
+    let asks_bedrock = |parameters| template.evaluate(&json!({ "Condition": "HasBedrockJudge" }), parameters);
+    assert_eq!(
+        [asks_bedrock(&[BEDROCK]), asks_bedrock(&[BEDROCK, URL]), asks_bedrock(&[])],
+        [true, false, false]
+    );
 }
 
 #[test]
 fn containers_get_the_built_in_judge() {
     check(&[IMAGE], &["WorkerStack"], "CPU", "built-in");
     check(&[IMAGE, ("Worker", "CPU")], &["WorkerStack"], "CPU", "built-in");
-    check(&[IMAGE, ("Worker", "GPU")], &["WorkerStack"], "GPU", "built-in");
+    check(&[IMAGE, ("Worker", "GPU-only")], &["WorkerStack"], "GPU", "built-in");
     check(&[IMAGE, ("Judge", "built-in")], &["WorkerStack"], "CPU", "built-in");
     check(&[IMAGE, URL, ("Judge", "built-in")], &["WorkerStack"], "CPU", "built-in");
 }

@@ -33,8 +33,6 @@ fn workers_finish_what_they_have_begun() {
     assert_eq!(rollout["DeploymentCircuitBreaker"], json!({ "Enable": true, "Rollback": true }));
     let scaling = workers.properties("Scaling");
     assert_eq!(scaling["MinCapacity"], json!({ "Ref": "WorkerMin" }));
-    // Backlog per worker divides by the workers, so the first one has an alarm of its own.
-    assert_eq!(workers.properties("NoWorker")["AlarmActions"], json!([{ "Ref": "FirstWorker" }]));
     let root = Template::load(ROOT);
     assert_eq!(root.parameter("WorkerMin")["Default"], 1);
     assert_eq!(workers.properties("Logs")["RetentionInDays"], json!({ "Ref": "LogRetentionDays" }));

@@ -23,7 +23,9 @@ def install() -> None:
 
 def iam_action(service: str, *request: object) -> str | None:
     """What a role must allow. Who may send, delete or hide a message may do it to several at once (AddPermission in the
-    SQS API reference), and no policy can name the batches."""
+    SQS API reference), and no policy can name the batches. Bedrock's Converse has no action of its own either."""
+    if service == "bedrock-runtime":
+        return "bedrock:InvokeModel"
     action: str | None = published_action(service, *request)
     return action.removesuffix("Batch") if action and service == "sqs" else action
 

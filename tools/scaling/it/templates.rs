@@ -51,12 +51,14 @@ pub(crate) fn stacks() -> Stacks {
     Stacks {
         lambda: root(json!({})),
         fargate: root(containers("CPU")),
-        gpu: root(containers("GPU")),
+        gpu: root(containers("GPU-only")),
+        gpu_and_function: root(containers("GPU")),
+        with_prompts: root(json!({ "Bedrock": "true", "Judge": "built-in" })),
         with_chain: root(json!({ "Subtensor": "a node" })),
         with_weights: root(json!({ "Subtensor": "a node", "WeightsHotkeySecretArn": "a secret" })),
         with_generators: root(json!({ "Generators": "meshy", "GeneratorKeysSecretArn": "a secret" })),
         fargate_stopped: root(stopped("CPU")),
-        gpu_stopped: root(stopped("GPU")),
+        gpu_stopped: root(stopped("GPU-only")),
         unscored: root(json!({ "Worker": "none" })),
         with_model: root(
             json!({ "WorkerImage": "an image", "JudgeUrl": "a model", "JudgeImage": "an image" }),
@@ -112,7 +114,7 @@ impl Deployed {
                     }
                 }
                 "AWS::ECS::Cluster" => {
-                    let is_watched = |setting: &&Value| setting["Value"] == "enabled";
+                    let is_watched = |setting: &&Value| self.text(&setting["Value"]) == "enabled";
                     stack.watched_clusters +=
                         count(list(&properties["ClusterSettings"]).iter().filter(is_watched));
                 }
@@ -160,9 +162,25 @@ impl Deployed {
         };
         let least = || &self.template.properties("Scaling")["MinCapacity"];
         let containers = self.number(properties.get("DesiredCount").unwrap_or_else(least));
-        stack
-            .services
-            .insert(self.text(&task["ContainerDefinitions"][0]["Name"]), Service { containers, machine });
+        let service = Service {
+            containers,
+            machine,
+            spot_share: self.spot_share(&properties["CapacityProviderStrategy"]),
+        };
+        stack.services.insert(self.text(&task["ContainerDefinitions"][0]["Name"]), service);
+    }
+
+    fn spot_share(&self, strategy: &Value) -> f64 {
+        let providers = list(self.chosen(strategy)).iter().map(|provider| self.chosen(provider));
+        let weight = |provider: &Value| provider["Weight"].as_f64().unwrap_or(0.0);
+        let spot = providers.clone().filter(|provider| provider["CapacityProvider"] == "FARGATE_SPOT");
+        spot.map(weight).sum::<f64>() / providers.map(weight).sum::<f64>().max(1.0)
+    }
+
+    /// The branch of an `Fn::If` that holds, or any other value itself.
+    fn chosen<'a>(&self, value: &'a Value) -> &'a Value {
+        let Some(branches) = value.get("Fn::If") else { return value };
+        self.chosen(&branches[if self.holds(&self.text(&branches[0])) { 1 } else { 2 }])
     }
 
     fn holds(&self, condition: &str) -> bool {
@@ -183,9 +201,7 @@ impl Deployed {
 
     /// A value as text. What only a deployment knows, such as the name of a resource, stands for itself.
     fn text(&self, value: &Value) -> String {
-        if let Some(branches) = value.get("Fn::If") {
-            return self.text(&branches[if self.holds(&self.text(&branches[0])) { 1 } else { 2 }]);
-        }
+        let value = self.chosen(value);
         let parameter = value["Ref"]
             .as_str()
             .and_then(|name| self.parameters.get(name).or(self.template.parameter(name).get("Default")));

@@ -92,8 +92,12 @@ pub fn document(operations: &[Operation], stacks: &Stacks) -> String {
     let month = |stack, traffic| month(operations, stack, traffic);
     let workers = [
         by_load("Lambda (the default)", &|traffic| month(lambda, traffic)),
+        by_load("Lambda, with the Cloudflare Worker as the edge", &|traffic| {
+            let worker = crate::prices::WORKERS_PLAN.of(1.0) + month::worker_usage(traffic);
+            month(lambda, traffic) - month::saved_by_edge(lambda, traffic) + worker
+        }),
         by_load("containers on Fargate (`Worker=CPU`)", &|traffic| month(fargate, traffic)),
-        by_load("a container on a GPU (`Worker=GPU`)", &|traffic| month(gpu, traffic)),
+        by_load("a container on a GPU (`Worker=GPU-only`)", &|traffic| month(gpu, traffic)),
     ];
     let traffic = [
         by_load("results", &|traffic| traffic.results),
@@ -136,6 +140,7 @@ pub fn document(operations: &[Operation], stacks: &Stacks) -> String {
         hosted_objects =
             figures["objects_from_generators"] + figures["objects_scored"] + figures["objects_archived"],
         front = month::front(front),
+        prompts = figures["idle_prompts"],
         model_wait = lambda.function("Scorer").busy(full.pairs()),
         duelist = month(with_model, idle) - month(fargate, idle),
         pairs = whole(full.pairs()),

@@ -50,8 +50,19 @@ pub const SCHEDULED: Price =
     Price { what: "EventBridge Scheduler: invocation", per_million: 1.0, page: UNCHECKED };
 pub const KMS_REQUEST: Price = Price { what: "KMS: request", per_million: 3.0, page: UNCHECKED };
 
+/// Cloudflare Workers Paid, beyond what the plan includes.
+pub const WORKER_REQUEST: Price =
+    Price { what: "Cloudflare Workers: request", per_million: 0.3, page: WORKERS_PAGE };
+pub const WORKER_CPU_MS: Price =
+    Price { what: "Cloudflare Workers: CPU ms", per_million: 0.02, page: WORKERS_PAGE };
+/// The default models on Bedrock. A judge's tokens are almost all input; prompts are priced at the dearest model's output.
+pub const JUDGE_TOKEN: Price =
+    Price { what: "Bedrock, Mistral Large 3: input token", per_million: 0.5, page: UNCHECKED };
+pub const PROMPT_TOKEN: Price =
+    Price { what: "Bedrock, Qwen3 32B: output token", per_million: 0.6, page: UNCHECKED };
+
 /// Every price for a million that is reckoned with.
-pub const ALL: [Price; 11] = [
+pub const ALL: [Price; 15] = [
     WRITE_UNIT,
     READ_UNIT,
     INVOCATION,
@@ -63,6 +74,10 @@ pub const ALL: [Price; 11] = [
     FRONT_REQUEST,
     SCHEDULED,
     KMS_REQUEST,
+    WORKER_REQUEST,
+    WORKER_CPU_MS,
+    JUDGE_TOKEN,
+    PROMPT_TOKEN,
 ];
 
 /// The hours of a month.
@@ -71,6 +86,7 @@ pub const HOURS: f64 = 730.0;
 const UNCHECKED: &str = "not checked";
 const CLOUDFRONT_PAGE: &str = "<https://aws.amazon.com/cloudfront/pricing/>";
 const CLOUDWATCH_PAGE: &str = "<https://aws.amazon.com/cloudwatch/pricing/>";
+const WORKERS_PAGE: &str = "<https://developers.cloudflare.com/workers/platform/pricing/>";
 const FARGATE_PAGE: &str = "<https://aws.amazon.com/fargate/pricing/>";
 
 /// Like [`Price`], for what is bought in small numbers.
@@ -135,8 +151,16 @@ pub const LOAD_BALANCER: UnitPrice = UnitPrice {
     page: "<https://aws.amazon.com/elasticloadbalancing/pricing/>",
 };
 
+pub const WORKERS_PLAN: UnitPrice =
+    UnitPrice { what: "Cloudflare Workers Paid, a month", dollars: 5.0, page: WORKERS_PAGE };
+pub const EGRESS: UnitPrice = UnitPrice { what: "S3: GB to the internet", dollars: 0.09, page: UNCHECKED };
+pub const IMAGE: UnitPrice =
+    UnitPrice { what: "Bedrock, Stable Image Core: image", dollars: 0.04, page: UNCHECKED };
+/// What Fargate Spot costs of the regular price, at the best discount that AWS names.
+pub const SPOT_SHARE_OF_PRICE: f64 = 0.3;
+
 /// Every price for one that is reckoned with.
-pub const BY_UNIT: [UnitPrice; 18] = [
+pub const BY_UNIT: [UnitPrice; 21] = [
     ALARM,
     DASHBOARD,
     METRIC,
@@ -155,6 +179,9 @@ pub const BY_UNIT: [UnitPrice; 18] = [
     DISK,
     ADDRESS,
     LOAD_BALANCER,
+    WORKERS_PLAN,
+    EGRESS,
+    IMAGE,
 ];
 
 impl UnitPrice {

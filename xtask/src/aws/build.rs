@@ -49,11 +49,15 @@ const ZIP_BYTES_MAX: u64 = 8_000_000;
 const LARGE_ZIP_BYTES_MAX: u64 = 50_000_000;
 /// The functions that score objects, or export or convert meshes.
 const LARGE_FUNCTIONS: [&str; 4] = [SCORER, "gateway", "sweeper", GENERATOR];
+/// The first build of all functions, as in docs/reference/measurements.md.
+const FIRST_BUILD_CPU_MINUTES: usize = 104;
+/// The last steps of a build cannot use more cores than this.
+const USABLE_CORES_MAX: usize = 8;
 const ZIP_LIMIT: Duration = Duration::from_secs(300);
 
 #[derive(Args, Debug)]
 pub(crate) struct BuildArgs {
-    /// Build only this; a stack whose workers are containers needs no scorer.
+    /// Build only this; a stack that scores only in containers needs no scorer.
     #[arg(long)]
     only: Option<Part>,
     /// The processor of all functions but the scorer, as the parameter `Architecture` says it.
@@ -80,6 +84,9 @@ pub(crate) struct Function {
 
 /// `aws build`. An archive above its budget is no failure here, since Lambda takes it; the CI job `zips` fails for one.
 pub(crate) fn run(workspace: &Workspace, arguments: &BuildArgs) -> anyhow::Result<()> {
+    if let Some(notice) = first_build_notice(workspace) {
+        println!("{notice}");
+    }
     for part in arguments.only.as_ref().map_or(Part::value_variants(), std::slice::from_ref) {
         part.build(workspace, arguments.architecture)?;
         for function in part.checked(workspace, arguments.architecture)? {
@@ -90,6 +97,15 @@ pub(crate) fn run(workspace: &Workspace, arguments: &BuildArgs) -> anyhow::Resul
         }
     }
     Ok(())
+}
+
+/// How long the build will take, unless this clone has built the functions before.
+pub(super) fn first_build_notice(workspace: &Workspace) -> Option<String> {
+    let cores = std::thread::available_parallelism().map_or(1, usize::from);
+    let minutes = FIRST_BUILD_CPU_MINUTES.div_ceil(cores.min(USABLE_CORES_MAX));
+    (!workspace.target.join(PROFILE).exists()).then(|| {
+        format!("the first build of the functions takes about {minutes} minutes on these {cores} cores; later builds reuse it")
+    })
 }
 
 /// Builds all functions, for the template's default processor.

@@ -96,6 +96,9 @@ impl Source for Checkout<'_> {
             return Ok(Sn17 { program });
         }
         if build == Build::Shipped {
+            if let Some(notice) = build::first_build_notice(workspace) {
+                progress.say("time", &notice);
+            }
             // A tool that cannot be installed fails before the first long build.
             progress.during("tools", "cargo-lambda and Zig", |_| build::tools(Architecture::X86_64))?;
         }

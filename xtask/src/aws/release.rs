@@ -22,6 +22,8 @@ with zipfile.ZipFile(sys.argv[1], 'w') as archive:
             entry = zipfile.ZipInfo(str(file), (2020, 1, 1, 0, 0, 0))
             entry.external_attr = 0o100755 << 16
             archive.writestr(entry, file.read_bytes(), zipfile.ZIP_DEFLATED, int(sys.argv[2]))";
+/// How `sam build` builds a function in a clone. Archives have no sources, and their functions are built already.
+const BUILD_METADATA: &str = "Metadata: { BuildMethod: makefile, ContextPath: infra/sam, ProjectRootDirectory: infra/sam, WorkingDirectory: . }";
 /// Where `spin.toml` finds the component, from cargo's folder.
 const COMPONENT: &str = "wasm32-wasip2/component/sn17_edge_spin.wasm";
 
@@ -37,6 +39,8 @@ pub(super) fn lay_out(
     build::emptied(folder.join("functions"))?;
     fs::write(folder.join(ARCHITECTURE), format!("{architecture}\n"))?;
     let mut text = fs::read_to_string(root.join("template.yaml"))?;
+    anyhow::ensure!(text.contains(BUILD_METADATA), "template.yaml has no `{BUILD_METADATA}`");
+    text = text.replace(BUILD_METADATA, "Metadata: { SkipBuild: true }");
     for function in FUNCTIONS.into_iter().chain([SCORER]) {
         let (line, zip) =
             (format!("CodeUri: {}/", code_folder(function)), format!("functions/{function}.zip"));

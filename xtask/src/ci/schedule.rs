@@ -143,7 +143,8 @@ impl Schedule<'_> {
         stacks::test_on_demand(self.workspace, &self.entry_points(Job::Aws, &edges), programs);
         stacks::test_demo(self.workspace, &self.entry_points(Job::AwsOperations, &edges));
         self.step(Job::AwsOperations, readme::run_first_deployment);
-        stacks::test_overload(self.workspace, &self.overload_entry_points(&edges), programs);
+        stacks::test_overload(self.workspace, &self.slow_entry_points(&edges), programs);
+        stacks::test_bedrock(self.workspace, &self.slow_entry_points(&edges), programs);
         if let Some(report) = self.report_of(&[Job::Edges]) {
             edges::test_in_browser(self.workspace, &edges, &report);
         }
@@ -167,8 +168,8 @@ impl Schedule<'_> {
         entry_points
     }
 
-    /// Omits the job `worker`, which runs for every change and has no minutes to spare.
-    fn overload_entry_points(self, edges: &[Build]) -> Vec<EntryPoint<'_>> {
+    /// For the tests that wait for the minute's schedules. Omits the job `worker`, which runs for every change and has no minutes to spare.
+    fn slow_entry_points(self, edges: &[Build]) -> Vec<EntryPoint<'_>> {
         let mut entry_points = self.entry_points(Job::AwsOperations, edges);
         if !self.has(Job::Edges) {
             entry_points.retain(|entry_point| {

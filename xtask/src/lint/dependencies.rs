@@ -94,6 +94,7 @@ const BANS: &[(&str, &[&str])] = &[
     ("sn17-models", SERVERS),
     ("sn17-outbound", SERVERS),
     ("sn17-program", SERVERS),
+    ("sn17-prompt-writer", SERVERS),
     ("sn17-score", SERVERS),
     ("sn17-store", SERVERS),
     ("sn17-edge-spin", AT_AN_EDGE),

@@ -21,6 +21,8 @@ use crate::workspace::Workspace;
 const LONG_POLL_MAX: Duration = Duration::from_secs(20);
 /// No miner seems absent, not even before its first pull, however slow the machine is.
 const ON_DEMAND_POLICY: &str = r#"{"on_demand":{"absent_secs":300,"reserve_secs":120}}"#;
+/// Every result is accepted, duels start at once, and the first generated prompts make a whole batch.
+const BEDROCK_POLICY: &str = r#"{"miners":{"cooldown_secs":20,"throttle_secs":1,"penalty_secs":2,"text_share":0.5},"submissions":{"threshold":0},"duels":{"start_delay_secs":0},"collector":{"batch_prompts_min":10,"retry_secs":5}}"#;
 const OVERLOAD_POLICY: &str = include_str!("../../../tests/it/overload_policy.json");
 
 /// Where clients and miners connect to a stack.
@@ -85,6 +87,25 @@ pub(crate) fn test_overload(workspace: &Workspace, entry_points: &[EntryPoint<'_
         });
     }
     report.check("overload, down", || local.down());
+}
+
+/// Lets the emulator's Bedrock write the prompts, generate the images and judge the duels of two miners.
+pub(crate) fn test_bedrock(workspace: &Workspace, entry_points: &[EntryPoint<'_>], programs: &Programs) {
+    let Some(EntryPoint { report, .. }) = entry_points.first() else { return };
+    let local = Local::named(workspace, "aws-bedrock");
+    let parameters = [("Bedrock", "true"), ("PromptImagesPerDay", "100000"), ("Policy", BEDROCK_POLICY)];
+    let setup = Setup { parameters: &parameters, ..Setup::FOR_TESTS };
+    let Some(outputs) = report.check("bedrock, deployment", || local.deploy(workspace, setup)) else {
+        return;
+    };
+    for entry_point in entry_points {
+        let label = format!("bedrock, {}", entry_point.host().name());
+        entry_point.report.check(&format!("{label}, empty table"), || table::clear(&outputs));
+        entry_point.while_serving(workspace, &local, &outputs, |outputs_file| {
+            entry_point.run_test(workspace, &label, "bedrock::generated_prompts", outputs_file, programs);
+        });
+    }
+    report.check("bedrock, down", || local.down());
 }
 
 /// Runs the journey of `cargo xtask aws demo` in a new account: tasks, real scores, a duel, downloads and a webhook.

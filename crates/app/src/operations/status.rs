@@ -1,5 +1,6 @@
 //! What operators see of the network: its figures, and the last verdicts.
 
+pub(crate) mod models;
 pub(crate) mod notes;
 pub(crate) mod weights;
 
@@ -11,6 +12,7 @@ use sn17_core::Hotkey;
 use sn17_core::ledger::{LoadSpec, QueueName};
 use sn17_core::state::{Key, Neuron, PastVerdict};
 use sn17_core::verdicts::PAGE_VERDICTS;
+use sn17_domain::model::fleet::Fleet;
 use sn17_domain::model::slowdown::Slowdown;
 use sn17_teams::model::audience::Audience;
 use sn17_wire::history::verdict_of;
@@ -19,6 +21,7 @@ use sn17_wire::status::{SettledSubmission, Status};
 use sn17_wire::v1::{LibraryState, MinerState};
 
 use crate::App;
+use crate::operations::generated_texts::uses_grammar;
 use crate::operations::status::notes::{noted_scoring_ms, noted_trouble};
 use crate::operations::switches::Mode;
 use crate::ports::{DiskSpace, PortResult};
@@ -27,10 +30,13 @@ use crate::queue::miners::load_lineup;
 use crate::records::ONLY;
 use crate::scoring::dead_letters::DEAD_LETTERS_MAX;
 
+use models::ModelUsage;
 use weights::ChainWeights;
 
 /// How long ago an active miner has got its last task at most, in milliseconds.
 const ACTIVE_MS: u64 = 3_600_000;
+const GRAMMAR_WARNING: &str = "this network pays miners on a chain, but the built-in grammar writes some or all of its prompts, so \
+    miners can answer from stock: let language models write the prompts (docs/operators/competition.md#generating-prompts)";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StatusScope {
@@ -62,6 +68,15 @@ pub struct FullStatus {
     /// None while scoring keeps up.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub scoring_behind: Option<ScoringBehind>,
+    /// None unless the network's language models have recently written prompts, or tried to.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub prompt_models: Option<ModelUsage>,
+    /// None unless the network has recently generated images, or tried to.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub image_model: Option<ModelUsage>,
+    /// What the operator should correct. Only a running network knows these.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -130,7 +145,22 @@ impl App {
             miner_states: states.into_values().collect(),
             library: self.record(ONLY).await?.as_ref().map(LibraryState::new),
             scoring_behind: self.record::<Slowdown>(ONLY).await?.map(ScoringBehind::from),
+            prompt_models: models::prompt_models(self).await?,
+            image_model: models::image_model(self).await?,
+            warnings: Vec::new(),
         })
+    }
+
+    /// Adds the warnings, which depend on the options that the running network was started with.
+    pub async fn with_warnings(&self, mut status: FullStatus) -> PortResult<FullStatus> {
+        // The weights are recorded only for a validator that is registered on a chain.
+        let pays_on_chain = status.weights.is_some() && self.regime.makes_duels();
+        // An unreadable bucket must not hide the rest of the status.
+        if pays_on_chain && uses_grammar(self).await.unwrap_or(false) {
+            status.warnings.push(GRAMMAR_WARNING.to_owned());
+        }
+        status.warnings.extend(self.record::<Fleet>(ONLY).await?.and_then(|fleet| fleet.warning(self.now())));
+        Ok(status)
     }
 }
 

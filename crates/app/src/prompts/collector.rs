@@ -20,6 +20,7 @@ use sn17_wire::prompts::{PromptReader, PromptsReply};
 
 use crate::files::blobs::{fetch, put};
 use crate::ports::{BlobKey, BlobRead, Nonce, PortError, PortErrorKind, PortResult};
+use crate::prompts::image_pool::follow_generated_images;
 use crate::prompts::prompt_set::{PAGE_PROMPTS, PAGE_SECS, follow_prompt_set};
 use crate::transaction::apply_rule;
 use crate::{Admission, App};
@@ -171,6 +172,7 @@ pub(super) async fn publish_batch(
 /// Only one of many concurrent requests does so and waits for it. If it fails, the current prompts stay in use.
 pub(crate) async fn turn_page(app: &App) {
     follow_prompt_set(app).await;
+    follow_generated_images(app).await;
     let now = app.now();
     let rules = app.policy.collector;
     if !app.prompts.turns_now(now, now.plus_secs(PAGE_SECS)) {
@@ -218,7 +220,7 @@ fn window_parts(batch_prompts: usize, random: u128) -> Vec<(usize, Range<usize>)
     parts
 }
 
-pub(super) async fn prompt_shelf(app: &App) -> PortResult<PromptShelf> {
+pub(crate) async fn prompt_shelf(app: &App) -> PortResult<PromptShelf> {
     let view = app.ports.ledger.read(app.now(), shelf::load()).await?;
     Ok(view.prompt_shelf().map(|(_, shelf)| shelf.clone()).unwrap_or_default())
 }

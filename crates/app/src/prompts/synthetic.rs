@@ -9,6 +9,7 @@ use sha2::{Digest, Sha256};
 use sn17_core::prompts::{Seen, grammar};
 use sn17_core::state::Prompt;
 use sn17_core::{Hotkey, UnixMs};
+use sn17_domain::model::generated_images::{LiveImage, image_at};
 
 use crate::PromptCheck;
 use crate::process::freshness::is_fresh;
@@ -31,6 +32,7 @@ pub struct PromptImage {
 #[derive(Debug)]
 pub struct PromptBook {
     own: Mutex<Own>,
+    generated: Mutex<Vec<LiveImage>>,
     page: Mutex<Page>,
     miners: Mutex<BTreeMap<Hotkey, Miner>>,
     /// The latest prompts that this process has given to any miner. Miners' histories publish them.
@@ -86,6 +88,7 @@ impl PromptBook {
     pub fn new(texts: Vec<String>, images: Vec<PromptImage>) -> Self {
         Self {
             own: Mutex::new(Own { texts, images, is_part: false }),
+            generated: Mutex::default(),
             page: Mutex::default(),
             miners: Mutex::default(),
             published: Mutex::new(Seen::new(PUBLISHED_MAX)),
@@ -95,6 +98,14 @@ impl PromptBook {
     /// Puts these in the place of those that the book was made of.
     pub(crate) fn replace_own(&self, texts: Vec<String>, images: Vec<PromptImage>, is_part: bool) {
         *self.own.lock() = Own { texts, images, is_part };
+    }
+
+    pub(crate) fn replace_generated(&self, images: Vec<LiveImage>) {
+        *self.generated.lock() = images;
+    }
+
+    pub(crate) fn has_own_texts(&self) -> bool {
+        !self.own.lock().texts.is_empty()
     }
 
     /// Reserves a prompt for a miner's next synthetic task; the oldest are dropped beyond a thousand.
@@ -157,8 +168,8 @@ impl PromptBook {
         if page.texts.is_empty() { own.is_part } else { page.is_part }
     }
 
-    /// Picks a random prompt and takes the first new one from there on, or the picked one if none of the next 288 is
-    /// new. If the picked text is not allowed, the next one that is takes its place.
+    /// Draws a generated image, an image of the operator or a text. Of the last two kinds, it picks a random prompt and takes the
+    /// first new prompt from there on, or the picked prompt if none of the next 288 is new.
     fn draw_new(
         &self,
         random: u128,
@@ -167,14 +178,31 @@ impl PromptBook {
         is_new: impl Fn(&str) -> bool,
     ) -> Prompt {
         let share = f64::from(u32::try_from(random & 0xffff_ffff).unwrap_or(u32::MAX)) / f64::from(u32::MAX);
-        let pick = usize::try_from(random >> 32 & 0xffff_ffff).unwrap_or(0);
-        let places = || (0..=GIVEN_MAX).map(|step| pick.wrapping_add(step));
-        let own = self.own.lock();
-        if share >= text_share && !own.images.is_empty() {
-            let image = |place: usize| &own.images[place % own.images.len()];
-            let image = places().map(image).find(|image| is_new(&image.blob)).unwrap_or_else(|| image(pick));
-            return Prompt::Image { blob: image.blob.clone(), sha256: image.sha256 };
+        if let Some(&LiveImage { sha256, .. }) = image_at(&self.generated.lock(), share - text_share) {
+            return Prompt::Image { blob: generated_image_blob(&sha256), sha256 };
         }
+        if share >= text_share
+            && let Some(PromptImage { blob, sha256 }) = self.draw_own_image(random, &is_new)
+        {
+            return Prompt::Image { blob, sha256 };
+        }
+        Prompt::Text(self.draw_text(random, check, is_new))
+    }
+
+    fn draw_own_image(&self, random: u128, is_new: impl Fn(&str) -> bool) -> Option<PromptImage> {
+        let (pick, own) = (pick(random), self.own.lock());
+        let image = |place: usize| own.images.get(place.checked_rem(own.images.len())?);
+        places(pick).filter_map(image).find(|image| is_new(&image.blob)).or_else(|| image(pick)).cloned()
+    }
+
+    /// If the picked text is not allowed, the next allowed text takes its place.
+    pub(crate) fn draw_text(
+        &self,
+        random: u128,
+        check: &PromptCheck,
+        is_new: impl Fn(&str) -> bool,
+    ) -> String {
+        let (pick, own) = (pick(random), self.own.lock());
         let page = self.page();
         let texts = if page.texts.is_empty() { &own.texts } else { &page.texts };
         let text = |place: usize| match texts.len() {
@@ -182,12 +210,12 @@ impl PromptBook {
             count => Cow::Borrowed(texts[place % count].as_str()),
         };
         let count = if texts.is_empty() { grammar::COUNT } else { texts.len() };
-        let text = places()
+        let text = places(pick)
             .map(text)
             .find(|text| is_new(text) && check.allows(text))
             .or_else(|| (0..count).map(|step| text(pick.wrapping_add(step))).find(|text| check.allows(text)))
             .unwrap_or_else(|| text(pick));
-        Prompt::Text(text.into_owned())
+        text.into_owned()
     }
 
     fn miners(&self) -> MutexGuard<'_, BTreeMap<Hotkey, Miner>> {
@@ -241,6 +269,19 @@ impl Default for PromptBook {
     fn default() -> Self {
         Self::new(Vec::new(), Vec::new())
     }
+}
+
+fn pick(random: u128) -> usize {
+    usize::try_from(random >> 32 & 0xffff_ffff).unwrap_or(0)
+}
+
+fn places(pick: usize) -> impl Iterator<Item = usize> {
+    (0..=GIVEN_MAX).map(move |step| pick.wrapping_add(step))
+}
+
+/// Blobs in `prompts/` expire by themselves, after the tasks and duels that name them.
+pub(crate) fn generated_image_blob(sha256: &[u8; 32]) -> String {
+    format!("prompts/generated/{}", hex::encode(sha256))
 }
 
 pub fn sha256(bytes: &[u8]) -> [u8; 32] {

@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test fails where it cannot go on")]
 
 mod accounts;
+mod bedrock;
 mod edges;
 mod generators;
 mod moving;

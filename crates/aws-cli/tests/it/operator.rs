@@ -1,7 +1,9 @@
 //! Somebody with the release's programs, an empty folder and the emulator's credentials.
 
 use std::collections::BTreeMap;
+use std::ffi::OsString;
 use std::io::{BufRead, BufReader};
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
@@ -20,6 +22,8 @@ pub(crate) struct Operator {
     stack: &'static str,
     /// Environment variables to set or to unset for all commands.
     variables: BTreeMap<&'static str, Option<&'static str>>,
+    /// The search path for programs, if the test has installed any.
+    search_path: Option<OsString>,
 }
 
 impl Operator {
@@ -36,11 +40,27 @@ impl Operator {
         account.sdk.call("s3", "create_bucket", bucket).unwrap();
         // The key of whoever runs the tests must not reach the emulator.
         let variables = [("MESHY_API_KEY", None)].into();
-        Self { account, release: release.into(), home: tempfile::tempdir().unwrap(), stack, variables }
+        Self {
+            account,
+            release: release.into(),
+            home: tempfile::tempdir().unwrap(),
+            stack,
+            variables,
+            search_path: None,
+        }
     }
 
     pub(crate) fn set_variable(&mut self, name: &'static str, value: Option<&'static str>) {
         self.variables.insert(name, value);
+    }
+
+    /// Puts a script before the machine's program of that name.
+    pub(crate) fn install_program(&mut self, name: &str, script: &str) {
+        std::fs::write(self.path(name), script).unwrap();
+        std::fs::set_permissions(self.path(name), std::fs::Permissions::from_mode(0o755)).unwrap();
+        let present = std::env::var_os("PATH").unwrap();
+        let folders = [self.home.path().to_owned()].into_iter().chain(std::env::split_paths(&present));
+        self.search_path = Some(std::env::join_paths(folders).unwrap());
     }
 
     /// The same with the files of a release in the folder.
@@ -63,6 +83,7 @@ impl Operator {
         let mut command = Command::new(self.release.join("bin").join(words[0]));
         command.args(&words[1..]).current_dir(&self.home).stdin(Stdio::null());
         command.env("XDG_CONFIG_HOME", self.home.path()).env("AWS_REGION", &self.account.region);
+        command.envs(self.search_path.iter().map(|path| ("PATH", path)));
         for (name, value) in &self.variables {
             match value {
                 Some(value) => command.env(name, value),
@@ -84,8 +105,8 @@ impl Operator {
     }
 
     #[track_caller]
-    pub(crate) fn fails(&self, line: &str, words: &str) {
-        self.ends(line, false, words);
+    pub(crate) fn fails(&self, line: &str, words: &str) -> String {
+        self.ends(line, false, words)
     }
 
     #[track_caller]

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 use sn17_deploy::sdk::rows;
 use sn17_deploy::stack::{self, Stack};
+use sn17_test_support::harness::until;
 
 use crate::operator::Operator;
 
@@ -77,7 +78,7 @@ fn check_outputs(operator: &Operator, scoring: &str, judge: &str) {
     assert_eq!(["Scoring", "Judge"].map(|name| stack.output(name).unwrap()), [scoring, judge]);
 }
 
-/// The containers get both queues, may consume them, and are scaled by both.
+/// The containers get both queues, may consume them, and can be scaled to `most`.
 fn check_scores_and_judges(workers: &Nested<'_>, most: &str) {
     let (operator, stack) = (workers.operator, workers.operator.stack());
     assert_eq!(workers.container()["Image"], IMAGE);
@@ -85,8 +86,6 @@ fn check_scores_and_judges(workers: &Nested<'_>, most: &str) {
         [workers.variable("SN17_JUDGE"), workers.variable("SN17_OPEN_VERSION")],
         ["built-in", "open-6"]
     );
-    let policy = workers.properties("BacklogScaling")["TargetTrackingScalingPolicyConfiguration"].take();
-    let alarm = workers.properties("NoWorker");
     for (variable, output) in
         [("SN17_SCORING_QUEUE_URL", "ScoringQueueUrl"), ("SN17_JUDGING_QUEUE_URL", "JudgingQueueUrl")]
     {
@@ -94,9 +93,6 @@ fn check_scores_and_judges(workers: &Nested<'_>, most: &str) {
         let name = queue_name(operator, output);
         for action in CONSUMER_ACTIONS {
             assert!(workers.allows(action, &arn(operator, "sqs", &name)), "{action} on {name}");
-        }
-        for queries in [&policy["CustomizedMetricSpecification"]["Metrics"], &alarm["Metrics"]] {
-            check_counts_queue(queries, &name);
         }
     }
     assert!(
@@ -106,18 +102,23 @@ fn check_scores_and_judges(workers: &Nested<'_>, most: &str) {
         !workers.allows("sqs:ReceiveMessage", &arn(operator, "sqs", &queue_name(operator, "TimersQueueUrl")))
     );
     check_protects_own_tasks(workers, workers.id("Cluster"));
-    assert_eq!(alarm["AlarmActions"], json!([workers.id("FirstWorker")]));
+    let steps =
+        workers.properties("WantedScaling")["StepScalingPolicyConfiguration"]["StepAdjustments"].take();
+    assert_eq!(rows(&steps).last().unwrap()["ScalingAdjustment"], most);
     assert_eq!(workers.properties("Scaling")["MaxCapacity"], most);
 }
 
-/// The queue's waiting and in-flight messages are terms of the sum `messages`.
-fn check_counts_queue(queries: &Value, queue: &str) {
-    let sum = rows(queries).find(|query| query["Id"] == "messages").unwrap()["Expression"].as_str().unwrap();
-    for name in ["ApproximateNumberOfMessagesVisible", "ApproximateNumberOfMessagesNotVisible"] {
-        let metric = json!({ "Namespace": "AWS/SQS", "MetricName": name, "Dimensions": [{ "Name": "QueueName", "Value": queue }] });
-        let query = rows(queries).find(|query| query["MetricStat"]["Metric"] == metric).unwrap();
-        assert!(sum.split(" + ").any(|term| query["Id"] == term), "{sum} lacks {name} of {queue}");
-    }
+/// The line that the metric filter turns into the fleet's size.
+fn check_sweeper_wants_no_worker(operator: &Operator) {
+    let (account, stack) = (&operator.account, operator.stack());
+    stack.invoke(account, "Sweeper").unwrap();
+    let group = json!({ "logGroupName": stack.physical_id(account, "SweeperLogs").unwrap() });
+    until(|| {
+        let logged = account.sdk.call("logs", "filter_log_events", group.clone()).unwrap();
+        let lines = rows(&logged["events"]).flat_map(|event| event["message"].as_str().unwrap().lines());
+        let mut records = lines.filter_map(|line| serde_json::from_str::<Value>(line).ok());
+        records.any(|record| record["message"] == "wanted workers" && record["workers"] == 0)
+    });
 }
 
 fn check_protects_own_tasks(nested: &Nested<'_>, cluster: &Value) {
@@ -138,14 +139,16 @@ fn a_stack_moves_from_lambda_to_gpus_and_back() {
     assert!(Stack::find(&operator.account, "gpu").unwrap().is_none());
     operator.succeeds("sn17-aws deploy --no-smoke", "/models/open-6/");
 
-    operator.succeeds(&format!("{gpu} WorkerMin=0 WorkerMax=3"), "skipped: the emulator runs no containers");
+    // The emulator runs no containers, so the function scores the smoke test's task.
+    operator.succeeds(&format!("{gpu} WorkerMin=0 WorkerMax=3"), "Success by uid");
     check_outputs(&operator, "GPU", "built-in");
-    assert!(operator.stack().physical_id(&operator.account, "Scorer").is_err());
+    check_sweeper_wants_no_worker(&operator);
     let workers = Nested::of(&operator, "WorkerStack");
     check_scores_and_judges(&workers, "3");
     assert_eq!(workers.properties("Scaling")["MinCapacity"], "0");
     assert_eq!(workers.container()["ResourceRequirements"], json!([{ "Type": "GPU", "Value": "1" }]));
     assert_eq!([workers.variable("SN17_PROVIDER"), workers.variable("SN17_REQUIRE_GPU")], ["cuda", "true"]);
+    assert_eq!(workers.variable("SN17_MODELS"), "open");
     assert_eq!(workers.instance_types(), ["g4dn.xlarge", "g4dn.2xlarge"]);
     assert!(
         workers.properties("GpuInstance")["LaunchTemplateData"]["ImageId"]
@@ -179,7 +182,7 @@ fn a_stack_on_fargate_gets_duelists_and_gpus_and_is_deleted() {
 
     let types = ["g6e.xlarge", "g4dn.xlarge", "g5.xlarge", "g6.xlarge", "g6.2xlarge", "g6.16xlarge"];
     let update = format!(
-        "sn17-aws deploy Worker=GPU WorkerInstanceTypes={} Models=open-4 JudgeUrl=https://judge.invalid/v1 JudgeImage={IMAGE}",
+        "sn17-aws deploy Worker=GPU-only WorkerInstanceTypes={} Models=open-4 JudgeUrl=https://judge.invalid/v1 JudgeImage={IMAGE}",
         types.join(",")
     );
     operator.fails(&update, "deploy with Worker=Lambda first");
@@ -193,4 +196,36 @@ fn a_stack_on_fargate_gets_duelists_and_gpus_and_is_deleted() {
 
     operator.succeeds("sn17-aws delete --no-backup --yes", "fargate: deleted");
     assert_eq!(groups(&operator), json!([]));
+}
+
+/// Records its arguments, and checks the inputs that a real engine would need. No container engine runs on the test's machine.
+const DOCKER: &str = r#"#!/bin/sh
+echo "$@" >> "$XDG_CONFIG_HOME/docker.log"
+for last in "$@"; do :; done
+case "$1" in
+    build) "$last/scorer" --version && test -f "$last/duelist" && grep -q 'AS programs-given' "$last/Containerfile" ;;
+    login) test -n "$(cat)" ;;
+esac
+"#;
+
+#[test]
+#[ignore = "needs the emulator; `cargo xtask ci aws-operations` runs it"]
+fn deploy_builds_and_pushes_the_image_unless_one_is_given() {
+    let mut operator = Operator::of("built", "us-east-2");
+    operator.install_program("docker", DOCKER);
+    operator.succeeds("sn17-aws deploy Worker=CPU --dry-run", "build and push the workers' image");
+    assert!(!operator.path("docker.log").exists());
+
+    operator.succeeds("sn17-aws deploy Worker=CPU", "built: deployed");
+    let image = operator.stack().parameter("WorkerImage").to_owned();
+    assert!(image.contains(".dkr.ecr.us-east-2.amazonaws.com/sn17-built/built:cpu-"), "{image}");
+    assert_eq!(Nested::of(&operator, "WorkerStack").container()["Image"], image);
+    let calls = operator.read("docker.log");
+    assert!(
+        calls.contains(&format!("--tag {image} ")) && calls.ends_with(&format!("push {image}\n")),
+        "{calls}"
+    );
+
+    operator.succeeds(&format!("sn17-aws deploy WorkerImage={IMAGE}"), "built: deployed");
+    assert_eq!(operator.read("docker.log"), calls);
 }

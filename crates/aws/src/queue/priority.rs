@@ -72,6 +72,11 @@ impl PriorityQueue {
         outcomes
     }
 
+    /// Whether a container that scores has recently announced itself.
+    pub async fn has_scoring_container(&self) -> PortResult<bool> {
+        Ok(self.consumers.online().await?.contains(&Consumer::Scorer))
+    }
+
     /// Moves messages from clients' queues that no worker reads any more to the regular queues.
     pub async fn return_stranded(&self) -> PortResult<()> {
         for queue in PRIORITISED {

@@ -6,7 +6,7 @@ use std::path::Path;
 use bytesize::ByteSize;
 use clap::Args;
 use sn17_app::ports::DiskSpace;
-use sn17_app::{ChainWeights, FullStatus, StatusScope};
+use sn17_app::{ChainWeights, FullStatus, ModelUsage, StatusScope};
 use sn17_program::host::SystemClock;
 use sn17_program::table::{Column, table_lines};
 use sn17_program::terminal::{print_json, printable};
@@ -38,6 +38,14 @@ pub(super) async fn run(args: StatusArgs, data: &Path) -> anyhow::Result<()> {
     }
     if let Some(behind) = &status.scoring_behind {
         println!("{:<24} {}", "SCORING IS BEHIND", printable(&behind.message));
+    }
+    for warning in &status.warnings {
+        println!("{:<24} {}", "WARNING", printable(warning));
+    }
+    for (label, unit, usage) in
+        [("prompt models", "tokens", &status.prompt_models), ("image model", "requests", &status.image_model)]
+    {
+        print!("{}", usage.as_ref().map(|usage| usage_text(label, unit, usage)).unwrap_or_default());
     }
     if let Some(weights) = &status.weights {
         print!("{}", weights_text(weights, now));
@@ -74,6 +82,18 @@ pub(crate) fn library_text(state: &LibraryState) -> String {
         Some(warning) => format!("{line}{:<24} {}\n", "WARNING", printable(warning)),
         None => line,
     }
+}
+
+fn usage_text(label: &str, unit: &str, usage: &ModelUsage) -> String {
+    let ModelUsage { used_today, per_day, problems } = usage;
+    let end = if *used_today > 0 && used_today >= per_day {
+        "; the budget is used up until midnight UTC"
+    } else {
+        ""
+    };
+    let mut lines = vec![format!("{label:<24} {used_today} of {per_day} {unit} today{end}\n")];
+    lines.extend(problems.iter().map(|problem| format!("{:<24} {}\n", "WARNING", printable(problem))));
+    lines.concat()
 }
 
 fn disk_text(disk: &DiskSpace) -> String {

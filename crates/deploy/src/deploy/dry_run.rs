@@ -6,9 +6,12 @@ use serde_json::Value;
 use super::DeployArgs;
 use crate::account::Account;
 use crate::change_set::{self, NESTED_STACK, ResourceChange};
+use crate::edges::{self, Edge};
+use crate::estimate::{Estimate, Rates};
 use crate::generators::Update;
 use crate::parameters::{GENERATORS, HOTKEY_SECRET, Parameters, Values};
 use crate::plan::{HOTKEY, Plan};
+use crate::policy::{self, POLICY};
 use crate::progress::Progress;
 use crate::revision::{self, REVISION};
 use crate::sam::Change;
@@ -40,9 +43,12 @@ pub(super) fn run(
     let key_changes = generators.as_ref().map(Update::key_changes).unwrap_or_default();
     let resources = resource_changes(&plan, arguments, &sn17, !key_changes.is_empty())?;
     let has_front = arguments.front || Stack::find(account, &front::stack_name(name))?.is_some();
-    let costs = estimate::of(&plan.parameters, has_front)?;
+    let costs = cost_lines(&plan.parameters, &sn17, has_front, edge(account, &plan, arguments)?)?;
     let mut other_steps = nested_stack_lines(&resources);
     other_steps.extend(other_lines(arguments, &plan.parameters));
+    other_steps.extend(
+        plan.image.is_some().then(|| "build and push the workers' image, unless it is up to date".to_owned()),
+    );
 
     let sections = [
         ("parameter", parameter_lines(&plan.template, &plan.parameters)),
@@ -59,13 +65,44 @@ pub(super) fn run(
             println!("{label:<10} {line}");
         }
     }
-    println!(
-        "costs      about ${:.2} a month while idle, and ${:.2} for 1,000 objects on demand, without the generators' \
-         prices (docs/operators/costs.md)",
-        costs.idle, costs.thousand_objects
-    );
+    for line in costs {
+        println!("costs      {line}");
+    }
     println!("dry run    nothing was changed");
     Ok(())
+}
+
+/// The edge that the traffic would go through. A stack does not record which of its edges is in use, so the Worker is assumed.
+fn edge(account: &Account, plan: &Plan<'_>, arguments: &DeployArgs) -> anyhow::Result<Option<Edge>> {
+    if let Some(edge) = arguments.edges.first() {
+        return Ok(Some(*edge));
+    }
+    let Some(stack) = &plan.present else { return Ok(None) };
+    Ok(Stack::find(account, &edges::stack_name(stack))?.map(|_| Edge::Worker))
+}
+
+fn cost_lines(
+    parameters: &Parameters,
+    sn17: &Sn17,
+    has_front: bool,
+    edge: Option<Edge>,
+) -> anyhow::Result<Vec<String>> {
+    let Estimate { idle, thousand_objects } = estimate::of(parameters, has_front, edge)?;
+    let policy = parameters.get(POLICY);
+    if policy::is_on_demand(&policy) {
+        return Ok(vec![format!(
+            "about ${idle:.2} a month while idle, and ${thousand_objects:.2} for 1,000 objects on demand, without the generators' \
+             prices (docs/operators/costs.md)"
+        )]);
+    }
+    let mut lines = vec![format!("about ${idle:.2} a month while idle (docs/operators/costs.md)")];
+    lines.extend(estimate::competition_lines(
+        parameters,
+        Rates::of(&sn17.complete_policy(&policy)?)?,
+        edge,
+        idle,
+    )?);
+    Ok(lines)
 }
 
 fn resource_changes(

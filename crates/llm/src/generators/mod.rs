@@ -11,6 +11,7 @@ mod instructions;
 mod models;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use sn17_app::Host;
 use sn17_core::prompts::{Batch, Origin, Outcome, PromptRules, Seen, Similar, Statistics, grammar};
@@ -187,6 +188,22 @@ impl Generator {
         })
     }
 
+    /// Starts with another category and model than the first, for a process that restarts often.
+    #[must_use]
+    pub fn starting_at(self, turn: u32) -> Self {
+        Self { turn: turn.into(), ..self }
+    }
+
+    /// Pauses the model at a position that [`Generator::step`] has returned.
+    pub fn pause(&mut self, model: usize, duration: Duration) {
+        self.models.pause(model, duration);
+    }
+
+    /// Whether all models are paused, so that [`Generator::step`] would wait.
+    pub fn is_paused(&self) -> bool {
+        self.models.are_paused()
+    }
+
     /// Leaves out prompts that are nearly the same as this one, which an earlier run has written.
     pub fn avoid(&mut self, prompt: &str) {
         self.similar.insert(prompt, &self.settings.rules);
@@ -220,16 +237,26 @@ impl Generator {
         &self.seen
     }
 
-    /// Makes one call to one model. If all models are paused, waits for the first to resume.
-    pub async fn step(&mut self) {
+    /// Makes one call to one model. If all models are paused, waits for the first to resume. Returns the model's position.
+    pub async fn step(&mut self) -> usize {
+        self.step_within(Duration::MAX).await
+    }
+
+    /// Like [`Self::step`], but the call fails after `limit`. A call to a reasoning model can consist of several requests.
+    pub async fn step_within(&mut self, limit: Duration) -> usize {
         let planned = self.iteration() / self.settings.iterations_per_model;
         let model = self.models.awake(planned).await;
         let chat = Arc::clone(self.models.chat(model));
         let random = (self.host.random)();
-        let (kept, error) = match self.method {
-            Method::Lists => self.ask_list(&chat, random).await,
-            Method::Sentences => self.ask_sentence(&chat, random).await,
+        let call = async {
+            match self.method {
+                Method::Lists => self.ask_list(&chat, random).await,
+                Method::Sentences => self.ask_sentence(&chat, random).await,
+            }
         };
+        let (kept, error) = tokio::time::timeout(limit, call).await.unwrap_or_else(|_| {
+            (0, Some(ChatError::Unavailable(format!("the model did not finish within {limit:?}"))))
+        });
         match error {
             None => {
                 self.calls.answered += 1;
@@ -249,6 +276,7 @@ impl Generator {
                 }
             }
         }
+        model
     }
 
     async fn ask_list(&mut self, chat: &Chat, random: u128) -> (usize, Option<ChatError>) {

@@ -43,6 +43,16 @@ impl Models {
         &self.0[model].chat
     }
 
+    pub(super) fn pause(&mut self, model: usize, duration: Duration) {
+        let rests_until = &mut self.0[model].rests_until;
+        *rests_until = (*rests_until).max(Instant::now() + duration);
+    }
+
+    pub(super) fn are_paused(&self) -> bool {
+        let now = Instant::now();
+        self.0.iter().all(|model| model.rests_until > now)
+    }
+
     /// Returns the model whose turn it is, or the next one that is not paused. If all are paused, waits for the first
     /// to resume.
     pub(super) async fn awake(&self, planned: u64) -> usize {

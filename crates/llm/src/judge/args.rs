@@ -14,6 +14,7 @@ use crate::daily_budget::{BLOCK_TOKENS, DailyBudget};
 use crate::endpoint::{ApiKey, Endpoint, EndpointError};
 use crate::extra_body::ExtraBody;
 use crate::parameters::Parameter;
+use crate::transport::Transport;
 
 /// The model that the original's judge uses.
 const DEFAULT_MODEL: &str = "zai-org/GLM-4.1V-9B-Thinking";
@@ -64,6 +65,9 @@ pub struct JudgeArgs {
     #[arg(long, env = "SN17_JUDGE_TOKENS_PER_DAY", value_name = "TOKENS")]
     #[arg(hide_short_help = true, help_heading = "Judge")]
     pub judge_tokens_per_day: Option<u64>,
+    /// The adapter of a provider that does not offer OpenAI's API at `judge_url`.
+    #[arg(skip)]
+    pub transport: Option<Arc<dyn Transport>>,
 }
 
 /// How a vision model is asked.
@@ -90,6 +94,7 @@ impl Default for JudgeArgs {
             judge_omit: Vec::new(),
             judge_extra_body: None,
             judge_tokens_per_day: None,
+            transport: None,
         }
     }
 }
@@ -123,7 +128,10 @@ impl JudgeArgs {
             extra_body: self.judge_extra_body.clone(),
             ..Endpoint::new(base_url, &self.judge_model)
         };
-        let chat = Chat::new(endpoint, host)?;
+        let mut chat = Chat::new(endpoint, host)?;
+        if let Some(transport) = &self.transport {
+            chat = chat.via(Arc::clone(transport));
+        }
         let chat = match self.judge_tokens_per_day {
             Some(tokens) => chat.sharing(DailyBudget::new(ledger, tokens)),
             None => chat,

@@ -8,13 +8,13 @@ use super::{Operation, VERDICT_MS, find, million, per_million, seconds};
 use crate::prices;
 use crate::prices::{HOURS, READ_UNIT, S3_GET, S3_PUT, SQS_REQUEST, WRITE_UNIT};
 
-const SECS: f64 = HOURS * 3600.0;
+pub(super) const SECS: f64 = HOURS * 3600.0;
 pub(super) const DAYS: f64 = HOURS / 24.0;
 /// The share of results that are for clients' tasks.
-const CLIENTS_SHARE: f64 = 0.1;
+pub(super) const CLIENTS_SHARE: f64 = 0.1;
 
-/// Gigabytes of a splat, of its four pictures together, and of the one that a duel's record keeps.
-const SPLAT_GB: f64 = 1.5e-3;
+/// Gigabytes of a splat (the size of a real result of 404-GEN), of its four pictures together, and of the one that a duel's record keeps.
+const SPLAT_GB: f64 = 3.5e-3;
 const PICTURES_GB: f64 = 1e-3;
 const GRID_GB: f64 = 0.5e-3;
 const MODELS_GB: f64 = 0.904;
@@ -30,15 +30,20 @@ const ANSWER_GB: f64 = 2e-6;
 pub(super) const FUNCTION_SECS: f64 = 1.8;
 pub(super) const COLD_SECS: f64 = 20.0;
 /// Cold starts of each execution in an hour.
-const COLD_STARTS: f64 = 0.5;
+pub(super) const COLD_STARTS: f64 = 0.5;
 /// Seconds for which a container on Fargate is busy with a submission, and the share of its time that it can be busy.
-const FARGATE_SECS: f64 = 1.1;
-const BUSY_SHARE: f64 = 0.7;
+pub(super) const FARGATE_SECS: f64 = 1.1;
+pub(super) const BUSY_SHARE: f64 = 0.7;
 /// Seconds for which either is busy with a comparison. The built-in judge reads stored rankings, and runs no model.
-const PAIR_SECS: f64 = 0.2;
+pub(super) const PAIR_SECS: f64 = 0.2;
 /// Seconds of a sweep, and of a question to the chain.
 const SWEEP_SECS: f64 = 0.3;
 const CHAIN_SECS: f64 = 2.0;
+/// Seconds of a run of the function `prompts`, on average. Most runs find nothing to do, and the others wait for models.
+const PROMPTS_SECS: f64 = 3.0;
+/// Milliseconds of CPU time that the Worker spends on a submission, and on any other request.
+const WORKER_SUBMISSION_MS: f64 = 200.0;
+const WORKER_REQUEST_MS: f64 = 10.0;
 
 /// What a sweep reads for three hosted generators: their records, and one empty page of each queue's four shards.
 const GENERATORS_READ_UNITS: f64 = 2.0 + 12.0 * 0.5;
@@ -172,8 +177,19 @@ fn schedules(operations: &[Operation], stack: &Stack, traffic: Traffic) -> f64 {
         .functions
         .get("Generator")
         .map_or(0.0, |_| READ_UNIT.of(sweeper.scheduled * GENERATORS_READ_UNITS) + prices::SECRET.of(1.0));
+    // Each run reads its budgets, the switches and some miners.
+    let prompts = (stack.functions.get("Prompts"))
+        .map_or(0.0, |prompts| prompts.scheduled * (prompts.invoked(PROMPTS_SECS) + READ_UNIT.of(20.0)));
+    // With containers, each sweep counts four queues twice, and updates the fleet's record.
+    let fleet = if stack.services.contains_key("scorer") {
+        sweeper.scheduled * (SQS_REQUEST.of(8.0) + READ_UNIT.of(4.0) + WRITE_UNIT.of(1.0))
+    } else {
+        0.0
+    };
     sweeper.scheduled * (a_sweep + sweeper.invoked(SWEEP_SECS))
         + generators
+        + prompts
+        + fleet
         + weights
         + switches
         + slowdown
@@ -190,8 +206,11 @@ fn metrics(stack: &Stack, traffic: Traffic) -> f64 {
     let routes = if traffic.results > 0.0 { ROUTE_METRICS } else { 0.0 };
     let roster = if stack.functions.contains_key("Chain") { 2.0 } else { 0.0 };
     let services = crate::meter::float(stack.services.len());
-    prices::METRIC
-        .of(routes + roster + stack.watched_clusters * (CLUSTER_METRICS + services * SERVICE_METRICS))
+    let wanted_workers = if stack.services.contains_key("scorer") { 1.0 } else { 0.0 };
+    prices::METRIC.of(routes
+        + roster
+        + wanted_workers
+        + stack.watched_clusters * (CLUSTER_METRICS + services * SERVICE_METRICS))
 }
 
 fn logs(stack: &Stack, traffic: Traffic) -> f64 {
@@ -219,6 +238,18 @@ fn cloudfront(traffic: Traffic) -> f64 {
     prices::FRONT_REQUEST.of(traffic.requests())
         + prices::UPLOADED.of(traffic.results * SPLAT_GB * base64)
         + prices::DOWNLOADED.of(traffic.tasks * SPLAT_GB + traffic.requests() * ANSWER_GB)
+}
+
+/// What the AWS bill falls by if clients and miners connect to an edge. The edge's own downloads from S3 are billed instead.
+pub(super) fn saved_by_edge(stack: &Stack, traffic: Traffic) -> f64 {
+    let miner_function = million::miner(stack).iter().sum::<f64>() + million::waits(stack, VERDICT_MS);
+    cloudfront(traffic) + traffic.results * miner_function / 1e6 - prices::EGRESS.of(traffic.tasks * SPLAT_GB)
+}
+
+/// Cloudflare's charges beyond its plan, whose included requests and CPU time are not counted.
+pub(super) fn worker_usage(traffic: Traffic) -> f64 {
+    let cpu_ms = traffic.results * WORKER_SUBMISSION_MS + traffic.requests() * WORKER_REQUEST_MS;
+    prices::WORKER_REQUEST.of(traffic.requests()) + prices::WORKER_CPU_MS.of(cpu_ms)
 }
 
 /// What clients' tasks, synthetic tasks and duels cost in requests and in the functions that answer them.
@@ -250,7 +281,7 @@ fn repeats(operations: &[Operation], traffic: Traffic) -> f64 {
     traffic.results * (with - per_million(operations, "score and settle, synthetic")) / 1e6
 }
 
-fn scoring(stack: &Stack, traffic: Traffic) -> f64 {
+pub(super) fn scoring(stack: &Stack, traffic: Traffic) -> f64 {
     let Some(scorer) = stack.functions.get("Scorer").filter(|_| traffic.results > 0.0) else { return 0.0 };
     // One execution more than the submissions keep busy, for the pairs.
     let cold_starts = (traffic.executions().ceil() + 1.0) * HOURS * COLD_STARTS;
@@ -263,9 +294,17 @@ fn machines(stack: &Stack, traffic: Traffic) -> f64 {
     let dollars = stack.services.iter().map(|(name, service)| {
         let is_scaled = name == "scorer" && matches!(service.machine, Machine::Fargate { .. });
         let containers = service.containers.max(if is_scaled { traffic.containers() } else { 0.0 });
-        containers * (service.machine.a_month() + SQS_REQUEST.of(CONTAINER_POLLS * SECS / 60.0))
+        let on_spot = (containers - 1.0).max(0.0) * service.spot_share;
+        (containers - on_spot) * service.machine.a_month()
+            + on_spot * service.machine.a_spot_month()
+            + containers * polling()
     });
     dollars.fold(0.0, |sum, more| sum + more)
+}
+
+/// Dollars for a month of one container's requests to its queues.
+pub(super) fn polling() -> f64 {
+    SQS_REQUEST.of(CONTAINER_POLLS * SECS / 60.0)
 }
 
 /// Dollars for a month of the front, whatever its traffic.

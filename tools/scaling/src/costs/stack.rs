@@ -40,6 +40,8 @@ pub struct Service {
     /// The containers that run while nothing waits.
     pub containers: f64,
     pub machine: Machine,
+    /// The share of the containers after the first that run on Fargate Spot.
+    pub spot_share: f64,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -56,6 +58,10 @@ pub struct Stacks {
     /// These two with the built-in judge.
     pub fargate: Stack,
     pub gpu: Stack,
+    /// `gpu` with the scoring function.
+    pub gpu_and_function: Stack,
+    /// `lambda` with the function that generates prompts.
+    pub with_prompts: Stack,
     /// `lambda`, asking the chain.
     pub with_chain: Stack,
     /// That, setting weights.
@@ -91,6 +97,12 @@ impl Function {
 }
 
 impl Machine {
+    /// The same on Fargate Spot, which does not reduce the price of the address.
+    pub(super) fn a_spot_month(self) -> f64 {
+        let address = HOURS * prices::ADDRESS.of(1.0);
+        (self.a_month() - address) * prices::SPOT_SHARE_OF_PRICE + address
+    }
+
     /// Dollars for a month of it, with its public address.
     pub(super) fn a_month(self) -> f64 {
         let (an_hour, disk) = match self {

@@ -25,5 +25,6 @@ async fn status(State(server): State<Arc<Server>>) -> Result<Response, Refusal> 
     let scope = if is_alone { StatusScope::Process } else { StatusScope::Network };
     let errors = is_alone.then(|| server.metrics.recent_errors().list(server.app.now()));
     let figures = Status { errors, ..server.app.network_status(scope).await? };
-    Ok(json(&server.app.full_status(figures).await?))
+    let status = server.app.full_status(figures).await?;
+    Ok(json(&server.app.with_warnings(status).await?))
 }

@@ -1,0 +1,111 @@
+//! Connects a text-to-image model to the use case that schedules, moderates and stores generated images.
+
+use std::fmt::Debug;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use anyhow::Context as _;
+use async_trait::async_trait;
+use sn17_app::ports::PortResult;
+use sn17_app::{App, ImageOccasion, ImageOutcome};
+use sn17_core::policy::TaskRules;
+use sn17_generator::{Environment, ImageServer};
+use sn17_list_file::prompt_set::pictures::fitted;
+use sn17_picture::Picture;
+
+use crate::args::{Model, RUN_TIME, WriterArgs};
+
+/// An error can quote a whole response.
+const PROBLEM_CHARS_MAX: usize = 500;
+/// An image is blank if no pixel of a thumbnail differs from its first pixel by more than this, of 255.
+const BLANK_CONTRAST_MAX: u8 = 8;
+const THUMBNAIL_SIDE: u32 = 32;
+
+#[async_trait]
+pub trait ImageModel: Debug + Send + Sync {
+    /// Makes one request, which may cost money, for an image of a single object.
+    async fn draw(&self, subject: &str) -> anyhow::Result<Vec<u8>>;
+}
+
+#[async_trait]
+impl ImageModel for ImageServer {
+    async fn draw(&self, subject: &str) -> anyhow::Result<Vec<u8>> {
+        Self::draw(self, subject).await
+    }
+}
+
+#[derive(Debug)]
+pub struct ImageWriter {
+    app: Arc<App>,
+    name: String,
+    model: Box<dyn ImageModel>,
+    per_day: u32,
+    timeout: Duration,
+}
+
+impl ImageWriter {
+    pub fn new(app: Arc<App>, args: &WriterArgs, name: &str, model: Box<dyn ImageModel>) -> Self {
+        Self {
+            app,
+            name: name.to_owned(),
+            model,
+            per_day: args.prompt_images_per_day,
+            timeout: args.timeout(),
+        }
+    }
+
+    /// A writer for a model behind OpenAI's route for images.
+    pub fn of_server(
+        app: Arc<App>,
+        args: &WriterArgs,
+        model: &Model,
+        environment: Environment<'_>,
+    ) -> anyhow::Result<Self> {
+        let url = model.url.as_deref().with_context(|| model.missing_url())?;
+        let server = ImageServer::new(url, &model.name, args.timeout(), environment)?;
+        Ok(Self::new(app, args, &model.name, Box::new(server)))
+    }
+
+    pub fn model_name(&self) -> &str {
+        &self.name
+    }
+
+    /// Generates the images that are due. A failure ends the run, and is recorded for the status.
+    pub async fn run(&self) -> PortResult<()> {
+        let end = Instant::now() + RUN_TIME;
+        while self.generate(ImageOccasion::Scheduled).await? == ImageOutcome::Added && Instant::now() < end {}
+        Ok(())
+    }
+
+    pub async fn generate(&self, occasion: ImageOccasion) -> PortResult<ImageOutcome> {
+        let draw = |subject: String| async move {
+            let problem =
+                |error| format!("{}: {error:#}", self.name).chars().take(PROBLEM_CHARS_MAX).collect();
+            self.draw(&subject).await.map_err(problem)
+        };
+        self.app.generate_image(self.per_day, occasion, draw).await
+    }
+
+    async fn draw(&self, subject: &str) -> anyhow::Result<Vec<u8>> {
+        let drawn = tokio::time::timeout(self.timeout, self.model.draw(subject)).await;
+        let image = drawn.ok().with_context(|| format!("no response within {:?}", self.timeout))??;
+        let rules = self.app.policy().tasks;
+        tokio::task::spawn_blocking(move || as_prompt(&image, &rules)).await?
+    }
+}
+
+/// Fits the image to the limits, and removes its metadata, in which many servers store the prompt.
+fn as_prompt(image: &[u8], rules: &TaskRules) -> anyhow::Result<Vec<u8>> {
+    let image = fitted(image, rules).context("the response is not a usable image")?.into_owned();
+    let thumbnail = Picture::new(&image)?.decode()?.thumbnail_exact(THUMBNAIL_SIDE, THUMBNAIL_SIDE);
+    anyhow::ensure!(
+        !is_blank(&thumbnail.into_rgba8()),
+        "the image is blank, as after a server's safety filter"
+    );
+    Ok(image)
+}
+
+fn is_blank(rgba: &[u8]) -> bool {
+    let first_pixel = rgba.iter().take(4).cycle();
+    rgba.iter().zip(first_pixel).all(|(own, first)| own.abs_diff(*first) <= BLANK_CONTRAST_MAX)
+}
