@@ -117,7 +117,8 @@ async fn sy_1_models_take_turns_with_both_methods_until_the_budget_is_used_up() 
 
 #[tokio::test]
 async fn a_model_that_is_down_is_named_while_the_other_model_writes() {
-    let (model, closed) = (language_model().await, nowhere().await);
+    let model = language_model().await;
+    let closed = nowhere().await;
     let options = format!("--prompt-model gone@http://{closed}/v1,good@{}", model.url());
     let server = network(1, short_cooldowns(), &options).await;
     status_when(&server, "prompt_models", names_problem("gone: ")).await;
@@ -126,7 +127,8 @@ async fn a_model_that_is_down_is_named_while_the_other_model_writes() {
 
 #[tokio::test]
 async fn a_model_that_hangs_is_paused_after_its_timeout() {
-    let (model, silent) = (language_model().await, TcpListener::bind("127.0.0.1:0").unwrap());
+    let model = language_model().await;
+    let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let models = format!("mute@http://{}/v1,good@{}", silent.local_addr().unwrap(), model.url());
     let server =
         network(1, short_cooldowns(), &format!("--prompt-model {models} --prompt-timeout-secs 2")).await;

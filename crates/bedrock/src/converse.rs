@@ -61,7 +61,8 @@ impl Transport for Converse {
 }
 
 fn converse_request(chat: &Map<String, Value>) -> Value {
-    let (mut system, mut messages) = (Vec::new(), Vec::new());
+    let mut system = Vec::new();
+    let mut messages = Vec::new();
     for message in chat.get("messages").and_then(Value::as_array).into_iter().flatten() {
         let content = content_blocks(&message["content"]);
         if message["role"] == "system" {

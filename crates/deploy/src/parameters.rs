@@ -102,7 +102,8 @@ impl Parameters {
 
     /// The template's condition `HasJudgeModel`.
     pub(crate) fn has_vision_judge(&self) -> bool {
-        self.has_bedrock_judge() || (self.get("Judge") == "auto" && !self.get("JudgeUrl").is_empty())
+        let has_judge_url = self.get("Judge") == "auto" && !self.get("JudgeUrl").is_empty();
+        has_judge_url || self.has_bedrock_judge()
     }
 
     /// The number of queues that feed the scoring function, each with `ScorerConcurrency` executions.

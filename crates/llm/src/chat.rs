@@ -126,7 +126,8 @@ impl Chat {
     /// Spends the tokens of `other`, so that a process with several models holds only one unspent lease.
     #[must_use]
     pub fn spending_with(self, other: &Self) -> Self {
-        let (budget, leasing) = (Arc::clone(&other.budget), Arc::clone(&other.leasing));
+        let budget = Arc::clone(&other.budget);
+        let leasing = Arc::clone(&other.leasing);
         Self { budget, leasing, shared: other.shared.clone(), ..self }
     }
 

@@ -50,8 +50,10 @@ fn every_number_reaches_the_policy_and_a_late_number_changes_nothing() {
 
 #[test]
 fn the_alarm_watches_the_sweepers_metric() {
-    let (root, workers) = (Template::load(ROOT), Template::load(WORKERS));
-    let (filter, alarm) = (root.properties("WantedWorkersLines"), workers.properties("WantedWorkers"));
+    let root = Template::load(ROOT);
+    let workers = Template::load(WORKERS);
+    let filter = root.properties("WantedWorkersLines");
+    let alarm = workers.properties("WantedWorkers");
     let metric = &filter["MetricTransformations"][0];
     assert_eq!(filter["LogGroupName"], json!({ "Ref": "SweeperLogs" }));
     assert_eq!(metric["MetricName"], alarm["MetricName"]);

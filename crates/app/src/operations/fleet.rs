@@ -13,7 +13,8 @@ impl App {
     /// The number of containers that should run. Call this once a minute. `has_announced` says whether a container has recently
     /// announced itself to the queues' adapter.
     pub async fn wanted_workers(&self, rules: FleetRules, has_announced: bool) -> PortResult<u64> {
-        let (now, load) = (self.now(), measure(self, rules, has_announced).await?);
+        let now = self.now();
+        let load = measure(self, rules, has_announced).await?;
         let update = move |fleet: Option<Fleet>| Some(fleet.unwrap_or_default().after(load, rules, now));
         Ok(self.update_record(ONLY, update).await?.unwrap_or_default().wanted)
     }
@@ -27,7 +28,8 @@ async fn measure(app: &App, rules: FleetRules, has_announced: bool) -> PortResul
     } else {
         &[QueueName::Scoring]
     };
-    let (mut waiting, mut messages) = (0, 0);
+    let mut waiting = 0;
+    let mut messages = 0;
     for &name in queues {
         waiting += queue.waiting(name).await?;
         messages += queue.backlog(name).await?;

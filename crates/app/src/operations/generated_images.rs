@@ -81,7 +81,8 @@ impl App {
     /// Records for the status why no image was generated.
     pub async fn note_image_problem(&self, problem: String, per_day: u32) -> PortResult<ImageOutcome> {
         tracing::warn!(problem, "no image was generated");
-        let (now, noted) = (self.now(), problem.clone());
+        let now = self.now();
+        let noted = problem.clone();
         let note = move |images: Option<GeneratedImages>| {
             Some(images.unwrap_or_default().with_problem(noted.clone(), now, per_day))
         };
@@ -106,7 +107,9 @@ fn moderation_problem(what: &str, refusal: &PromptRefusal) -> String {
 
 /// Returns `false` if another process has taken the request that was due.
 async fn count_request(app: &App, per_day: u32, occasion: ImageOccasion) -> PortResult<bool> {
-    let (now, policy, random) = (app.now(), app.policy, app.random());
+    let now = app.now();
+    let policy = app.policy;
+    let random = app.random();
     let key = RecordKey::new(ONLY);
     transact(app, move |tx| {
         let images: GeneratedImages = tx.get(&key)?.unwrap_or_default();

@@ -69,7 +69,8 @@ async fn has_full_batch(app: &App) -> PortResult<Option<bool>> {
 
 /// Stops counting soon after `enough` miners.
 pub(super) async fn count_active_miners(app: &App, enough: usize) -> PortResult<u64> {
-    let (now, inactive_ms) = (app.now(), app.policy.duels.inactive_secs.saturating_mul(1000));
+    let now = app.now();
+    let inactive_ms = app.policy.duels.inactive_secs.saturating_mul(1000);
     let active =
         find_sessions(app, enough, &|_, session| now.ms_since(session.last_pull) < inactive_ms).await?;
     Ok(active.len() as u64)

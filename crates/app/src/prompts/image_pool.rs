@@ -26,7 +26,8 @@ pub(crate) async fn follow_generated_images(app: &App) {
     if !app.regime.makes_duels() {
         return;
     }
-    let (now, interval_secs) = (app.now(), app.policy.collector.retry_secs);
+    let now = app.now();
+    let interval_secs = app.policy.collector.retry_secs;
     {
         let mut read_again_at = read_again_at.lock();
         if is_fresh(*read_again_at, interval_secs.saturating_mul(1000), now) {

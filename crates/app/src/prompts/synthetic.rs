@@ -190,7 +190,8 @@ impl PromptBook {
     }
 
     fn draw_own_image(&self, random: u128, is_new: impl Fn(&str) -> bool) -> Option<PromptImage> {
-        let (pick, own) = (pick(random), self.own.lock());
+        let pick = pick(random);
+        let own = self.own.lock();
         let image = |place: usize| own.images.get(place.checked_rem(own.images.len())?);
         places(pick).filter_map(image).find(|image| is_new(&image.blob)).or_else(|| image(pick)).cloned()
     }
@@ -202,7 +203,8 @@ impl PromptBook {
         check: &PromptCheck,
         is_new: impl Fn(&str) -> bool,
     ) -> String {
-        let (pick, own) = (pick(random), self.own.lock());
+        let pick = pick(random);
+        let own = self.own.lock();
         let page = self.page();
         let texts = if page.texts.is_empty() { &own.texts } else { &page.texts };
         let text = |place: usize| match texts.len() {

@@ -110,7 +110,8 @@ fn check_scores_and_judges(workers: &Nested<'_>, most: &str) {
 
 /// The line that the metric filter turns into the fleet's size.
 fn check_sweeper_wants_no_worker(operator: &Operator) {
-    let (account, stack) = (&operator.account, operator.stack());
+    let account = &operator.account;
+    let stack = operator.stack();
     stack.invoke(account, "Sweeper").unwrap();
     let group = json!({ "logGroupName": stack.physical_id(account, "SweeperLogs").unwrap() });
     until(|| {

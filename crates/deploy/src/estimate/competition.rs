@@ -256,7 +256,8 @@ mod tests {
         for (named, total) in
             [("", "total_256_lambda"), ("Worker=CPU", "total_256_cpu"), ("Worker=GPU-only", "total_256_gpu")]
         {
-            let (sum, total) = (dollars(named, DEFAULT, None)[2], figures.get(total).unwrap());
+            let sum = dollars(named, DEFAULT, None)[2];
+            let total = figures.get(total).unwrap();
             assert!((sum / total - 1.0).abs() < 0.01, "{named}: {sum}, not {total}");
         }
     }
@@ -285,7 +286,8 @@ mod tests {
     #[test]
     fn the_policy_the_edge_and_the_models_change_the_price() {
         let full = |named, rates, edge| dollars(named, rates, edge)[2];
-        let (plain, small) = (full("", DEFAULT, None), Rates { cooldown_secs: 60.0, ..DEFAULT });
+        let plain = full("", DEFAULT, None);
+        let small = Rates { cooldown_secs: 60.0, ..DEFAULT };
         assert!(full("", small, None) > 4.0 * plain && full("", DEFAULT, Some(Edge::Worker)) < plain);
         let limited = full("Bedrock=true JudgeTokensPerDay=10000", DEFAULT, None);
         assert!(plain < limited && limited < full("Bedrock=true", DEFAULT, None));

@@ -139,7 +139,8 @@ mod tests {
 
     /// Applies each load for its minutes. Returns the last fleet, and each change as the minute and the wanted number.
     fn play(rules: FleetRules, phases: &[(Load, usize)]) -> (Fleet, Vec<(u64, u64)>) {
-        let (mut fleet, mut changes) = (Fleet::default(), Vec::new());
+        let mut fleet = Fleet::default();
+        let mut changes = Vec::new();
         let loads = phases.iter().flat_map(|(load, minutes)| std::iter::repeat_n(*load, *minutes));
         for (minute, load) in (0..).zip(loads) {
             let next = fleet.after(load, rules, START.plus_secs(60 * minute));

@@ -171,8 +171,10 @@ mod tests {
 
     /// Runs a host for a day. Returns the number of requests, and the mean share of generated images among the tasks.
     fn day_with(per_day: u32, miners: u64) -> (u32, f64) {
-        let (policy, mut random) = (Policy::default(), SplitMix(7));
-        let (mut images, mut shares) = (GeneratedImages::default(), 0.0);
+        let policy = Policy::default();
+        let mut random = SplitMix(7);
+        let mut images = GeneratedImages::default();
+        let mut shares = 0.0;
         for minute in 0..1440 {
             let now = MIDNIGHT.plus_secs(60 * minute);
             while images.is_due(now, &policy) {

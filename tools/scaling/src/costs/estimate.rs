@@ -65,7 +65,8 @@ fn traffic_figures(operations: &[Operation], stack: &Stack) -> Vec<(&'static str
 }
 
 fn scoring_figures(stacks: &Stacks) -> Vec<(&'static str, f64)> {
-    let (function, container) = (stacks.lambda.function("Scorer"), stacks.fargate.services["scorer"]);
+    let function = stacks.lambda.function("Scorer");
+    let container = stacks.fargate.services["scorer"];
     let machine = container.machine;
     let with_spot =
         container.spot_share * machine.a_spot_month() + (1.0 - container.spot_share) * machine.a_month();
