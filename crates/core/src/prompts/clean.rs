@@ -54,6 +54,7 @@ impl Refused {
 ///
 /// The steps, in order:
 ///
+/// * Remove words such as "3D", which would lose their digits and leave a stray letter. The original keeps that letter.
 /// * Keep only letters, backticks, white space and hyphens, and require more than three words.
 /// * Convert to lower case and remove articles.
 /// * Check the length and refuse stop words.
@@ -69,7 +70,8 @@ pub fn clean(line: &str, rules: &PromptRules) -> Result<String, Refused> {
     if line.len() > rules.line_bytes_max {
         return Err(Refused::LongLine);
     }
-    let kept: String = line.chars().filter_map(kept_in_list).collect();
+    let worded = line.split_inclusive(char::is_whitespace).filter(|word| !is_number_with_letter(word));
+    let kept: String = worded.flat_map(str::chars).filter_map(kept_in_list).collect();
     let mut words: Vec<&str> = kept.split(' ').filter(|word| !word.is_empty()).collect();
     if words.len() < rules.words_min {
         return Err(Refused::FewWords);
@@ -116,6 +118,11 @@ pub fn clean_sentence(line: &str, rules: &PromptRules) -> Result<String, Refused
 /// Whether the text has only characters that the client API accepts: `A-Za-z0-9 .,'():;/?!+%-`.
 pub fn is_plain(text: &str) -> bool {
     text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b" .,'():;/?!+%-".contains(&byte))
+}
+
+fn is_number_with_letter(word: &str) -> bool {
+    let letters = word.chars().filter(|character| character.is_alphabetic()).count();
+    letters == 1 && word.as_bytes().windows(2).any(|pair| pair[0].is_ascii_digit() && pair[1].is_ascii_alphabetic())
 }
 
 /// Keeps letters (ASCII ones in lower case), backticks and hyphens, and turns white space into a space.

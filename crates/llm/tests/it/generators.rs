@@ -265,6 +265,25 @@ async fn no_prompt_is_handed_on_twice_not_even_after_a_restart() {
     assert_eq!((prompts.len(), statistics.repeated_earlier), (0, 20));
 }
 
+#[tokio::test]
+async fn a_call_ends_at_its_limit_before_the_request_times_out() {
+    let server = list_writer(20).await;
+    server.then([Fault::Silence]);
+    let mut generator = generator(Method::Lists, models(&server, &["a"]), Settings::default());
+    generator.step_within(Duration::from_millis(50)).await;
+    let Harvest { prompts, calls, error, .. } = generator.take();
+    assert!(error.unwrap().to_string().contains("did not finish within 50ms"));
+    assert_eq!((prompts.len(), calls.unavailable), (0, 1));
+}
+
+#[tokio::test]
+async fn a_number_with_a_unit_leaves_no_stray_letter() {
+    let server = serve(|_| Ok("1. Detailed 3D statue of old 4x4 truck".to_owned())).await;
+    let mut generator = generator(Method::Lists, models(&server, &["a"]), Settings::default());
+    generator.step().await;
+    assert_eq!(generator.take().prompts, ["detailed statue of old truck"]);
+}
+
 /// The clock jumps to the next timer whenever nothing else is to be done, so that a day takes a moment.
 #[tokio::test(start_paused = true)]
 async fn a_day_without_any_model_costs_few_calls() {
