@@ -1,5 +1,7 @@
 //! Stacks that score in containers. The emulator checks and stores their resources, and runs no container.
 
+mod backlog;
+
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
@@ -150,6 +152,7 @@ fn a_stack_moves_from_lambda_to_gpus_and_back() {
     assert_eq!(workers.container()["ResourceRequirements"], json!([{ "Type": "GPU", "Value": "1" }]));
     assert_eq!([workers.variable("SN17_PROVIDER"), workers.variable("SN17_REQUIRE_GPU")], ["cuda", "true"]);
     assert_eq!(workers.variable("SN17_MODELS"), "open");
+    backlog::check_container_takes_it(&operator, &workers.container());
     assert_eq!(workers.instance_types(), ["g4dn.xlarge", "g4dn.2xlarge"]);
     assert!(
         workers.properties("GpuInstance")["LaunchTemplateData"]["ImageId"]
