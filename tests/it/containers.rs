@@ -19,6 +19,9 @@ const PROMPT: &str = "a red wooden robot";
 const NOBODY: &str = "http://127.0.0.1:9";
 /// The device of Mesa's Vulkan driver for CPUs.
 const SOFTWARE_DRIVER: &str = "llvmpipe";
+/// cuDNN and Vulkan are loaded by name when they are first needed. The script fails if the loader does not know them.
+const LIST_GPU_LIBRARIES: &str = r#"set -e; ldd /opt/onnxruntime/*.so
+for name in libcudnn.so.9 libvulkan.so.1 libEGL.so.1; do ldd "$(/sbin/ldconfig -p | sed -n "s/.*$name .* => //p")"; done"#;
 
 #[tokio::test]
 #[ignore = "needs an image and a deployment; `cargo xtask ci images` runs it"]
@@ -48,6 +51,23 @@ async fn the_scorer_scores_and_judges_with_software_vulkan_and_the_float_graphs(
     let ready = ready_line(&score_and_judge(scorer, &devices).await);
     assert!(ready["renderer.device"].as_str().unwrap().contains(SOFTWARE_DRIVER), "{ready}");
     assert_eq!(ready["models.graphs"], "float");
+}
+
+/// Only NVIDIA's driver, which the host lends to the container, may be missing.
+#[test]
+#[ignore = "needs an image; `cargo xtask ci images` runs it"]
+fn the_gpu_image_loads_its_libraries_and_runs_the_models() {
+    let scorer = Container::of("sn17-scorer-gpu");
+    let linked = scorer.exec(&["sh", "-c", LIST_GPU_LIBRARIES]);
+    let mut missing = linked.lines().filter(|line| line.contains("not found"));
+    assert!(missing.all(|line| line.contains("libcuda.so.1")), "{linked}");
+    assert!(linked.contains("libcublasLt.so.13 => /") && linked.contains("libcudart.so.13 => /"), "{linked}");
+
+    let report = scorer.exec(&["scorer", "devices", "--json", "--graphs=float"]);
+    println!("{report}");
+    let report: Value = serde_json::from_str(&report).unwrap();
+    assert!(report["onnx_runtime"]["no_cuda"].as_str().unwrap().starts_with("NVIDIA's driver"), "{report}");
+    assert_eq!([&report["timing"]["model_version"], &report["timing"]["graphs"]], ["open-6", "float"]);
 }
 
 /// The log line in which the scoring process names its devices.

@@ -85,10 +85,13 @@ impl Images {
         };
         build("sn17", &|name| buildah.build(name, &context.join("Containerfile"), &context, &[]));
         build("sn17-duelist", &|name| from_root(WORKERS, &["--target", "duelist"], name));
-        build("sn17-scorer", &|name| {
+        let scorer = |name: &str, variant: &str| {
             let hub = Hub::start(workspace)?;
-            from_root(WORKERS, &["--build-arg", &format!("HF_ENDPOINT={}", hub.url())], name)
-        });
+            let endpoint = format!("HF_ENDPOINT={}", hub.url());
+            from_root(WORKERS, &["--build-arg", &endpoint, "--build-arg", variant], name)
+        };
+        build("sn17-scorer", &|name| scorer(name, "VARIANT=cpu"));
+        build("sn17-scorer-gpu", &|name| bases::cuda(&buildah).and_then(|()| scorer(name, "VARIANT=gpu")));
         build("sn17-front", &|name| from_root(FRONT, &[], name));
         Some(Self { buildah, names })
     }

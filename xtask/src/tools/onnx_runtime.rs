@@ -17,6 +17,8 @@ const REQUIREMENTS: &str = include_str!("../../../crates/score/onnxruntime.txt")
 /// The Python that the wheel is for; the library in it does not depend on that.
 const WHEEL_PYTHON: &str = "3.12";
 const FETCH_LIMIT: Duration = Duration::from_secs(900);
+/// Debian's python3-venv has a pip for environments, and none for the system.
+pub(crate) const PIP: Environment = Environment { name: "pip", recipe: &[], module: "pip" };
 
 /// Its files on this machine.
 #[derive(Debug)]
@@ -39,9 +41,7 @@ pub(crate) fn fetch(platform: Option<&str>) -> anyhow::Result<Runtime> {
 
 /// Fetches the wheel, and unpacks it.
 fn unpack(folder: &Path, platform: Option<&str>) -> anyhow::Result<()> {
-    // Debian's python3-venv has a pip for environments, and none for the system.
-    let pip = Environment { name: "pip", recipe: &[], module: "pip" };
-    let mut download = Command::new(pip.programs()?.join("python"));
+    let mut download = Command::new(PIP.programs()?.join("python"));
     download.args(["-m", "pip", "download", "--quiet", "--no-deps", "--only-binary=:all:"]);
     download.args(["--python-version", WHEEL_PYTHON, "--dest"]).arg(folder);
     download.args(platform.iter().flat_map(|platform| ["--platform", platform]));

@@ -1,5 +1,6 @@
 //! Stand-ins for the images that the Containerfiles begin with, made as their publishers make them. They have no package
-//! that the real ones lack, so that a Containerfile that forgets one fails here too.
+//! that the real ones lack, so that a Containerfile that forgets one fails here too. NVIDIA's image is the exception: its
+//! stand-in has the same CUDA libraries, but on Debian instead of Ubuntu.
 
 use std::path::Path;
 use std::process::Command;
@@ -10,12 +11,27 @@ use fs_err as fs;
 use super::buildah::{Buildah, LIMIT};
 use super::empty_folder;
 use crate::report::Skipped;
-use crate::tools::cache;
+use crate::tools::{cache, onnx_runtime};
 use crate::{process, tools};
 
 const SUITE: &str = "bookworm";
 const DEBIAN: &str = "debian:bookworm-slim";
 const RUST: &str = concat!("rust:", env!("CARGO_PKG_RUST_VERSION"), "-slim-bookworm");
+const CUDA: &str = "nvidia/cuda:13.0.1-cudnn-runtime-ubuntu24.04";
+/// NVIDIA's wheels of CUDA 13.0.1 and its cuDNN, as far as ONNX Runtime uses them.
+const CUDA_WHEELS: [&str; 7] = [
+    "nvidia-cublas==13.0.2.14",
+    "nvidia-cuda-nvrtc==13.0.88",
+    "nvidia-cuda-runtime==13.0.88",
+    "nvidia-cudnn-cu13==9.13.0.50",
+    "nvidia-cufft==12.0.0.61",
+    "nvidia-curand==10.4.0.35",
+    "nvidia-nvjitlink==13.0.88",
+];
+const CUDA_FILE: &str = "FROM debian:bookworm-slim
+COPY nvidia/cu13/lib nvidia/cudnn/lib /usr/local/cuda/lib64/
+RUN echo /usr/local/cuda/lib64 > /etc/ld.so.conf.d/cuda.conf && ldconfig
+";
 /// What the slim image leaves out.
 const LEFT_OUT: [&str; 6] = [
     "usr/share/doc",
@@ -99,6 +115,20 @@ pub(super) fn rust(buildah: &Buildah) -> anyhow::Result<()> {
     let file = buildah.folder().join("rust");
     fs::write(&file, RUST_FILE)?;
     buildah.build(RUST, &file, Path::new(toolchain.trim()), &[])
+}
+
+/// Makes NVIDIA's image unless it is there. The wheels have 2 GB, so only the image keeps their libraries.
+pub(super) fn cuda(buildah: &Buildah) -> anyhow::Result<()> {
+    if buildah.has(CUDA) {
+        return Ok(());
+    }
+    let context = tempfile::tempdir_in(buildah.folder())?;
+    let mut pip = Command::new(onnx_runtime::PIP.programs()?.join("python"));
+    pip.args(["-m", "pip", "install", "--quiet", "--no-cache-dir", "--no-deps", "--only-binary=:all:"]);
+    process::succeed(pip.arg("--target").arg(context.path()).args(CUDA_WHEELS), LIMIT)?;
+    let file = context.path().join("Containerfile");
+    fs::write(&file, CUDA_FILE)?;
+    buildah.build(CUDA, &file, context.path(), &[])
 }
 
 #[cfg(test)]

@@ -118,7 +118,7 @@ exec "$program" --storage-driver {driver} --root "$here/{driver}" --runroot "$he
             build.arg("--ignorefile").arg(ignored);
         }
         let finished = process::run(build.args(arguments).arg(context), LIMIT)?;
-        let (output, log) = (finished.output(), self.folder.join(format!("{name}.log")));
+        let (output, log) = (finished.output(), self.folder.join(format!("{}.log", name.replace('/', "-"))));
         fs::write(&log, &output)?;
         // It leaves that of a stage without instructions mounted.
         self.run(&["rm", "--all"])?;
