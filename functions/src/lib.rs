@@ -15,6 +15,7 @@
 
 mod chain;
 mod collector_requests;
+mod deployed_name;
 mod embedded_metrics;
 mod front;
 mod gateway;
@@ -39,6 +40,7 @@ use moderation::Moderator;
 
 pub use chain::{Chain, chain_settings};
 pub use collector_requests::{FOLLOW_COLLECTOR, sign_collector_requests};
+pub use deployed_name::is_deployed_as;
 pub use embedded_metrics::embedded_metrics;
 pub use front::behind_front;
 pub use gateway::gateway;

@@ -8,6 +8,7 @@ pub(crate) mod functions;
 mod identities;
 mod libraries;
 pub(crate) mod local;
+mod programs;
 mod release;
 pub(crate) mod table;
 pub(crate) mod up;

@@ -218,6 +218,7 @@ impl<'a> Plan<'a> {
             architecture: self.architecture()?,
             has_scorer: self.parameters.has_scoring_function() || self.image.is_some(),
             has_generator: self.parameters.has_generator_function() || self.parameters.has_prompts_function(),
+            has_chain: self.parameters.has_chain(),
         };
         let template = self.source.template(code, temporary, self.progress)?;
         let mut parameters = self.parameters.set.clone();

@@ -14,6 +14,15 @@ pub struct Code {
     pub has_scorer: bool,
     /// Whether the program of the functions `generator` and `prompts` is needed.
     pub has_generator: bool,
+    /// Whether the program of the functions `chain` and `weights` is needed.
+    pub has_chain: bool,
+}
+
+impl Code {
+    /// All functions, as a release has them.
+    pub const fn complete(architecture: Architecture) -> Self {
+        Self { architecture, has_scorer: true, has_generator: true, has_chain: true }
+    }
 }
 
 /// A release archive, or a clone of the repository. A clone builds, so it is asked for programs only after all checks.

@@ -158,13 +158,10 @@ fn engine() -> anyhow::Result<&'static str> {
     )
 }
 
-/// The function's code is a folder in a clone, and a ZIP file in a release archive.
+/// Takes the program out of the function's ZIP file.
 fn scorer_program(account: &Account, template: &Path) -> anyhow::Result<Vec<u8>> {
     let code = sdk::text(&account.sdk.template(template)?, "/Resources/Scorer/Properties/CodeUri")?;
     let code = template.with_file_name(code);
-    if code.is_dir() {
-        return Ok(fs::read(code.join(PROGRAM))?);
-    }
     let folder = tempfile::tempdir().context("cannot create a temporary folder")?;
     process::succeed(
         Command::new("python3").args(["-m", "zipfile", "-e"]).arg(&code).arg(folder.path()),

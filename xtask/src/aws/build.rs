@@ -8,8 +8,10 @@ use anyhow::Context;
 use clap::{Args, ValueEnum};
 use fs_err as fs;
 use sn17_deploy::architecture::Architecture;
+use sn17_deploy::source::Code;
 
 use super::libraries::Needs;
+use super::programs::{self, FUNCTIONS, GENERATOR, SCORER, is_needed, program_of};
 use crate::tools::environment::Environment;
 use crate::tools::onnx_runtime;
 use crate::tools::rustup;
@@ -19,14 +21,7 @@ use crate::{process, tools};
 /// Cargo's arguments for the packages of [`FUNCTIONS`].
 pub(super) const PACKAGES: [&str; 4] =
     ["--package", "sn17-functions", "--package", "sn17-generator-function"];
-/// The programs of all functions but the scorer.
-pub(super) const FUNCTIONS: [&str; 7] =
-    ["gateway", "miner", "dispatch", "sweeper", "chain", "weights", GENERATOR];
-/// The program of the function that runs hosted generators.
-pub(super) const GENERATOR: &str = "generator";
-/// The program of the scoring function.
-pub(super) const SCORER: &str = "scorer";
-/// The folder of their folders, from the template's.
+/// The folder of the functions' folders, from the template's.
 pub(super) const FUNCTIONS_FOLDER: &str = "target/lambda";
 /// The scoring function's folder, whose script `bootstrap` runs what is in [`BUILT`].
 pub(super) const SCORER_FOLDER: &str = "gpu-workers/function";
@@ -49,8 +44,8 @@ const ZIP_BYTES_MAX: u64 = 8_000_000;
 const LARGE_ZIP_BYTES_MAX: u64 = 50_000_000;
 /// The functions that score objects, or export or convert meshes.
 const LARGE_FUNCTIONS: [&str; 4] = [SCORER, "gateway", "sweeper", GENERATOR];
-/// The first build of all functions, as in docs/reference/measurements.md.
-const FIRST_BUILD_CPU_MINUTES: usize = 104;
+/// A first deployment, as in docs/reference/measurements.md. Slower processors take up to twice as long.
+const FIRST_BUILD_CPU_MINUTES: usize = 55;
 /// The last steps of a build cannot use more cores than this.
 const USABLE_CORES_MAX: usize = 8;
 const ZIP_LIMIT: Duration = Duration::from_secs(300);
@@ -87,9 +82,10 @@ pub(crate) fn run(workspace: &Workspace, arguments: &BuildArgs) -> anyhow::Resul
     if let Some(notice) = first_build_notice(workspace) {
         println!("{notice}");
     }
+    let code = Code::complete(arguments.architecture);
     for part in arguments.only.as_ref().map_or(Part::value_variants(), std::slice::from_ref) {
-        part.build(workspace, arguments.architecture)?;
-        for function in part.checked(workspace, arguments.architecture)? {
+        part.build(workspace, code)?;
+        for function in part.checked(workspace, code)? {
             println!("{}", function.size(function.zip_bytes()?));
             for (file, needs) in &function.needs {
                 println!("  {file} needs {}", needs.summary());
@@ -104,16 +100,17 @@ pub(super) fn first_build_notice(workspace: &Workspace) -> Option<String> {
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     let minutes = FIRST_BUILD_CPU_MINUTES.div_ceil(cores.min(USABLE_CORES_MAX));
     (!workspace.target.join(PROFILE).exists()).then(|| {
-        format!("the first build of the functions takes about {minutes} minutes on these {cores} cores; later builds reuse it")
+        format!("the first build of the functions takes {minutes} to {} minutes on these {cores} cores; later builds reuse it", 2 * minutes)
     })
 }
 
 /// Builds all functions, for the template's default processor.
 pub(crate) fn build_shipped(workspace: &Workspace) -> anyhow::Result<Vec<Function>> {
+    let code = Code::complete(Architecture::Arm64);
     let mut functions = Vec::new();
     for part in Part::value_variants() {
-        part.build(workspace, Architecture::Arm64)?;
-        functions.extend(part.checked(workspace, Architecture::Arm64)?);
+        part.build(workspace, code)?;
+        functions.extend(part.checked(workspace, code)?);
     }
     Ok(functions)
 }
@@ -142,9 +139,9 @@ pub(super) fn tools(architecture: Architecture) -> anyhow::Result<PathBuf> {
 }
 
 impl Part {
-    pub(super) fn build(self, workspace: &Workspace, architecture: Architecture) -> anyhow::Result<()> {
+    pub(super) fn build(self, workspace: &Workspace, code: Code) -> anyhow::Result<()> {
         let root = &workspace.root;
-        let architecture = self.architecture(architecture);
+        let architecture = self.architecture(code.architecture);
         // Zig is found by its interpreter, which must come first.
         let path = tools::path_with(&[&tools(architecture)?])?;
         let mut build = workspace.cargo(&["lambda", "build", "--locked", "--target"]);
@@ -153,8 +150,13 @@ impl Part {
             Self::Functions => {
                 // SAM uploads whatever lies in a function's folder.
                 let folder = emptied(root.join(FUNCTIONS_FOLDER))?;
-                build.args(["--profile", PROFILE]).args(PACKAGES).arg("--lambda-dir").arg(folder);
-                compile(&mut build)
+                // Always both packages, so that a stack's first generator changes no features of what is compiled already.
+                build.args(["--profile", PROFILE]).args(PACKAGES).arg("--lambda-dir").arg(&folder);
+                for function in needed_functions(code).filter(|function| program_of(function) == *function) {
+                    build.args(["--bin", function]);
+                }
+                compile(&mut build)?;
+                needed_functions(code).try_for_each(|function| complete_folder(&folder, function))
             }
             Self::Scorer => {
                 let runtime = onnx_runtime::fetch(Some(WHEEL_PLATFORM))?;
@@ -168,12 +170,8 @@ impl Part {
     }
 
     /// The functions that were built last. It is an error if Lambda could not start one.
-    pub(super) fn checked(
-        self,
-        workspace: &Workspace,
-        architecture: Architecture,
-    ) -> anyhow::Result<Vec<Function>> {
-        let architecture = self.architecture(architecture);
+    pub(super) fn checked(self, workspace: &Workspace, code: Code) -> anyhow::Result<Vec<Function>> {
+        let architecture = self.architecture(code.architecture);
         let function = |name, folder: PathBuf, files: &[&str]| {
             let read = |file: &&str| {
                 let path = folder.join(file);
@@ -194,7 +192,7 @@ impl Part {
         match self {
             Self::Functions => {
                 let one = |name| function(name, root.join(FUNCTIONS_FOLDER).join(name), &["bootstrap"]);
-                FUNCTIONS.into_iter().map(one).collect()
+                needed_functions(code).map(one).collect()
             }
             Self::Scorer => {
                 let files = [SCORER, LIBRARY].map(|file| format!("{BUILT}/{file}"));
@@ -210,6 +208,20 @@ impl Part {
             Self::Scorer => Architecture::X86_64,
         }
     }
+}
+
+fn needed_functions(code: Code) -> impl Iterator<Item = &'static str> {
+    FUNCTIONS.into_iter().filter(move |function| is_needed(function, code))
+}
+
+/// cargo-lambda writes only the folders of the functions that the programs are named after.
+fn complete_folder(folders: &Path, function: &str) -> anyhow::Result<()> {
+    let folder = folders.join(function);
+    if !folder.exists() {
+        fs::create_dir(&folder)?;
+        fs::copy(folders.join(program_of(function)).join("bootstrap"), folder.join("bootstrap"))?;
+    }
+    programs::write_name(function, &folder)
 }
 
 impl Function {

@@ -39,14 +39,7 @@ impl<'a> Checkout<'a> {
     /// Writes all that `sn17-aws` deploys, into the folder above that program's own.
     pub(crate) fn write_release(self, root: &Path, progress: Progress) -> anyhow::Result<()> {
         let (workspace, folder) = (self.workspace, &build::emptied(root.join(sn17_deploy::release::FOLDER))?);
-        let architecture = Architecture::Arm64;
-        self.template(Code { architecture, has_scorer: true, has_generator: true }, folder, progress)?;
-        if self.build != Build::Dev {
-            let write_zip = |function: &str, zip: &Path| {
-                release::zip(&workspace.root.join(build::code_folder(function)), zip, 9)
-            };
-            release::lay_out(workspace, folder, architecture, write_zip)?;
-        }
+        self.template(Code::complete(Architecture::Arm64), folder, progress)?;
         release::add_front_and_edges(workspace, folder, &self.redirector(progress)?)
     }
 
@@ -125,10 +118,13 @@ impl Source for Checkout<'_> {
         for (part, name) in [(Part::Functions, "the functions")].into_iter().chain(scorer) {
             if build == Build::Shipped {
                 progress.say("build", name);
-                part.build(workspace, code.architecture)?;
+                part.build(workspace, code)?;
             }
-            part.checked(workspace, code.architecture)?;
+            part.checked(workspace, code)?;
         }
-        Ok(workspace.root.join("template.yaml"))
+        let write_zip = |function: &str, zip: &Path| {
+            release::zip(&workspace.root.join(build::code_folder(function)), zip, 9)
+        };
+        release::lay_out(workspace, temporary, code, write_zip)
     }
 }

@@ -13,7 +13,8 @@ use parking_lot::Mutex;
 use sn17_deploy::architecture::Architecture;
 use sn17_deploy::source::Code;
 
-use super::build::{self, BUILT, GENERATOR, SCORER, SCORER_FOLDER};
+use super::build::{self, BUILT, SCORER_FOLDER};
+use super::programs::{self, SCORER, program_of};
 use super::release;
 use crate::process;
 use crate::tools::onnx_runtime;
@@ -40,14 +41,10 @@ pub(crate) fn select(cargo: &mut Command) {
 pub(super) fn lay_out(workspace: &Workspace, folder: &Path, needed: Code) -> anyhow::Result<PathBuf> {
     let script = workspace.root.join(SCORER_FOLDER).join("bootstrap");
     let add_script = |code: &Path| Ok(fs::copy(&script, code.join("bootstrap")).map(drop)?);
-    release::lay_out(workspace, folder, Architecture::OF_THIS_MACHINE, |function, zip| {
-        let program = workspace.program(function);
-        let is_left_out =
-            (function == SCORER && !needed.has_scorer) || (function == GENERATOR && !needed.has_generator);
-        let archive = if is_left_out {
-            // SAM wants code even for a stack that leaves the function out.
-            packed(workspace, "left-out", &[&script], add_script)?
-        } else if function == SCORER {
+    let needed = Code { architecture: Architecture::OF_THIS_MACHINE, ..needed };
+    release::lay_out(workspace, folder, needed, |function, zip| {
+        let program = workspace.program(program_of(function));
+        let archive = if function == SCORER {
             let runtime = onnx_runtime::fetch(None)?;
             packed(workspace, SCORER, &[&script, &program, &runtime.library], |code| {
                 let built = build::emptied(code.join(BUILT))?;
@@ -55,7 +52,10 @@ pub(super) fn lay_out(workspace: &Workspace, folder: &Path, needed: Code) -> any
                 build::add_runtime(&runtime, &built).and_then(|()| add_script(code))
             })?
         } else {
-            packed(workspace, function, &[&program], |code| strip(&program, &code.join("bootstrap")))?
+            packed(workspace, function, &[&program], |code| {
+                strip(&program, &code.join("bootstrap"))?;
+                programs::write_name(function, code)
+            })?
         };
         Ok(fs::copy(archive, zip).map(drop)?)
     })

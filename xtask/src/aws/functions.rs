@@ -10,7 +10,8 @@ use serde_json::json;
 use sn17_aws_emulator::engine;
 use sn17_aws_emulator::runtime_api::RuntimeApi;
 
-use super::build::{PACKAGES, PROFILE, SCORER, build_shipped};
+use super::build::{PACKAGES, PROFILE, build_shipped};
+use super::programs::{self, SCORER, program_of};
 use crate::workspace::Workspace;
 
 /// Starts of each function, after one that fills the caches.
@@ -36,7 +37,10 @@ pub(crate) fn measure(workspace: &Workspace) -> anyhow::Result<bool> {
             rows.push(json!({ "name": name, "zip_bytes": zip_bytes }));
             continue;
         }
-        let mut starts = starts(&folder.join(name))?;
+        let code = tempfile::tempdir()?;
+        fs::copy(folder.join(program_of(name)), code.path().join("bootstrap"))?;
+        programs::write_name(name, code.path())?;
+        let mut starts = starts(&code.path().join("bootstrap"))?;
         starts.sort_unstable();
         let ms = |duration: &Duration| duration.as_secs_f64() * 1000.0;
         let (least, median, most) =

@@ -5,11 +5,12 @@ use std::process::Command;
 use std::time::Duration;
 
 use fs_err as fs;
-use sn17_deploy::architecture::Architecture;
 use sn17_deploy::release::{ARCHITECTURE, REDIRECTOR};
+use sn17_deploy::source::Code;
 use walkdir::WalkDir;
 
-use super::build::{self, FUNCTIONS, SCORER, code_folder};
+use super::build::{self, code_folder};
+use super::programs::{FUNCTIONS, LEFT_OUT_SCRIPT, SCORER, is_needed};
 use crate::process;
 use crate::workspace::Workspace;
 
@@ -27,17 +28,17 @@ const BUILD_METADATA: &str = "Metadata: { BuildMethod: makefile, ContextPath: in
 /// Where `spin.toml` finds the component, from cargo's folder.
 const COMPONENT: &str = "wasm32-wasip2/component/sn17_edge_spin.wasm";
 
-/// Writes the templates, and has `write_zip` write each function's archive. Returns the main template.
+/// Writes the templates, and has `write_zip` write the archive of each function that is needed. Returns the main template.
 pub(super) fn lay_out(
     workspace: &Workspace,
     folder: &Path,
-    architecture: Architecture,
+    code: Code,
     write_zip: impl Fn(&str, &Path) -> anyhow::Result<()>,
 ) -> anyhow::Result<PathBuf> {
     let root = &workspace.root;
     copy_tree(root, folder, "infra", |file| file.ends_with("template.yaml"))?;
     build::emptied(folder.join("functions"))?;
-    fs::write(folder.join(ARCHITECTURE), format!("{architecture}\n"))?;
+    fs::write(folder.join(ARCHITECTURE), format!("{}\n", code.architecture))?;
     let mut text = fs::read_to_string(root.join("template.yaml"))?;
     anyhow::ensure!(text.contains(BUILD_METADATA), "template.yaml has no `{BUILD_METADATA}`");
     text = text.replace(BUILD_METADATA, "Metadata: { SkipBuild: true }");
@@ -45,12 +46,22 @@ pub(super) fn lay_out(
         let (line, zip) =
             (format!("CodeUri: {}/", code_folder(function)), format!("functions/{function}.zip"));
         anyhow::ensure!(text.contains(&line), "template.yaml has no `{line}`");
-        write_zip(function, &folder.join(&zip))?;
+        if is_needed(function, code) {
+            write_zip(function, &folder.join(&zip))?;
+        } else {
+            write_left_out(&folder.join(&zip))?;
+        }
         text = text.replace(&line, &format!("CodeUri: {zip}"));
     }
     let template = folder.join("template.yaml");
     fs::write(&template, text)?;
     Ok(template)
+}
+
+fn write_left_out(archive: &Path) -> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    fs::write(folder.path().join("bootstrap"), LEFT_OUT_SCRIPT)?;
+    zip(folder.path(), archive, 1)
 }
 
 /// Adds the front's program, and the edges as far as they are built.

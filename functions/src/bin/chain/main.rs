@@ -1,4 +1,6 @@
-//! The Lambda function that asks the chain every ten minutes who is registered.
+//! The Lambda function that asks the chain every ten minutes who is registered. `weights` shares this program.
+
+mod weights;
 
 use std::sync::Arc;
 
@@ -10,6 +12,9 @@ use sn17_functions::{Chain, Started, chain_settings, init_telemetry};
 #[tokio::main]
 async fn main() -> Result<(), Error> {
     init_telemetry();
+    if sn17_functions::is_deployed_as("weights")? {
+        return weights::run().await;
+    }
     let started = Started::from_env(Role::Chain).await?;
     let nodes = chain_settings(|name| std::env::var(name).ok())?;
     let chain = Arc::new(Chain::new(started.app(None)?, nodes, &started.settings.stage)?);

@@ -5,13 +5,11 @@ use lambda_runtime::{Error, LambdaEvent, service_fn};
 use serde_json::{Value, json};
 use sn17_app::Mode;
 use sn17_aws::settings::Role;
-use sn17_functions::{FOLLOW_COLLECTOR, Started, chain_settings, init_telemetry, sign_collector_requests};
+use sn17_functions::{FOLLOW_COLLECTOR, Started, chain_settings, sign_collector_requests};
 use sn17_weights::Unattended;
 use sn17_wire::leaderboard::LeaderboardReply;
 
-#[tokio::main]
-async fn main() -> Result<(), Error> {
-    init_telemetry();
+pub(crate) async fn run() -> Result<(), Error> {
     let started = &Started::from_env(Role::Chain).await?;
     lambda_runtime::run(service_fn(async |_: LambdaEvent<Value>| {
         Box::pin(set_weights(started))

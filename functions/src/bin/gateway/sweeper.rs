@@ -11,12 +11,10 @@ use sn17_aws::native;
 use sn17_aws::queue::generators::GeneratorQueue;
 use sn17_aws::settings::Role;
 use sn17_aws::stack_settings::{SettingsRow, StackSettings};
-use sn17_functions::{FOLLOW_COLLECTOR, OwnPrompts, Started, Sweeper, fleet_rules, init_telemetry};
+use sn17_functions::{FOLLOW_COLLECTOR, OwnPrompts, Started, Sweeper, fleet_rules};
 use sn17_list_file::prompt_set::FollowedCollector;
 
-#[tokio::main]
-async fn main() -> Result<(), Error> {
-    init_telemetry();
+pub(crate) async fn run() -> Result<(), Error> {
     let started = Started::from_env(Role::Sweeper).await?;
     let sweeper = Sweeper::new(
         started.app_for_clients(None)?.into(),

@@ -7,11 +7,9 @@ use lambda_runtime::{Error, LambdaEvent, service_fn};
 use sn17_aws::native;
 use sn17_aws::queue::generators::GeneratorQueue;
 use sn17_aws::settings::Role;
-use sn17_functions::{Started, announce_new_tasks, dispatch, init_telemetry};
+use sn17_functions::{Started, announce_new_tasks, dispatch};
 
-#[tokio::main]
-async fn main() -> Result<(), Error> {
-    init_telemetry();
+pub(crate) async fn run() -> Result<(), Error> {
     let started = Started::from_env(Role::Dispatch).await?;
     let queue = Arc::new(native::priority_queue(&started.settings, &started.clients, &started.host));
     let generators = &GeneratorQueue::from_env(&started.clients);

@@ -1,4 +1,6 @@
-//! The Lambda function behind the routes of miners.
+//! The Lambda function behind the routes of miners. `dispatch` shares this program.
+
+mod dispatch;
 
 use lambda_http::Error;
 use sn17_aws::settings::Role;
@@ -11,6 +13,9 @@ const IMAGE_MEMORY_BYTES: usize = 32 << 20;
 #[tokio::main]
 async fn main() -> Result<(), Error> {
     sn17_functions::init_telemetry();
+    if sn17_functions::is_deployed_as("dispatch")? {
+        return dispatch::run().await;
+    }
     let started = Started::from_env(Role::Miner).await?;
     let settings = &started.settings;
     let clock = started.host.clone();
