@@ -17,6 +17,7 @@ pub(crate) mod product;
 mod program;
 mod python;
 pub(crate) mod readme;
+mod sdk;
 pub(crate) mod stacks;
 pub(crate) mod suites;
 mod wasm;
@@ -49,6 +50,8 @@ enum Stage {
     Page,
     /// Others' programs as its clients.
     Clients,
+    /// The Python and TypeScript packages against `sn17 serve`.
+    Sdk,
     /// The generators' presets, against real Gradio and Cog and against stand-ins.
     Generators,
     /// The network on Lambda and at the edges, and the images.
@@ -101,6 +104,7 @@ pub(crate) fn test_clients(workspace: &Workspace, report: &Report) {
     python::run(workspace, report);
     page::run(workspace, report);
     clients::run(workspace, report);
+    sdk::run(workspace, report);
     generators::run(workspace, report);
 }
 
@@ -156,6 +160,10 @@ impl Stage {
             Self::Miners => python::run(workspace, report),
             Self::Page => page::run(workspace, report),
             Self::Clients => clients::run(workspace, report),
+            Self::Sdk => {
+                sdk::check(workspace, report);
+                sdk::run(workspace, report);
+            }
             Self::Generators => generators::run(workspace, report),
             Self::Hosts => test_hosts(workspace, report),
             Self::Overload => test_overload(workspace, &build(Packages::Aws), report),

@@ -8,7 +8,7 @@ use anyhow::Context;
 use super::build::{Packages, Programs};
 use super::program::{IGNORED_TESTS, RUN_LIMIT};
 use super::suites::{COMMAND_LINE, PAID_JOB_FILTERS};
-use super::{libtest, page};
+use super::{libtest, page, sdk};
 use crate::report::{NATIVE, Report};
 use crate::workspace::Workspace;
 
@@ -17,9 +17,10 @@ const PAID_JOBS: &str = "paid jobs";
 const WAITING_THREADS: &str = "4";
 const FAULT_SEEDS: &str = "0..6";
 
-/// Checks the web UI's scripts, and installs the browser.
+/// Checks the web UI's scripts and the client packages, and installs the browser.
 pub(crate) fn without_compiler(workspace: &Workspace, report: &Report) {
     page::check(workspace, report);
+    sdk::check(workspace, report);
     report.check("chromium", || page::chromium(workspace));
 }
 

@@ -8,7 +8,7 @@ use anyhow::{Context, ensure};
 
 use super::build::Programs;
 use super::suites::{BLACK_BOX, Host, ON_DEMAND_FILTER};
-use super::{black_box, deploy, deployed};
+use super::{black_box, deploy, deployed, sdk};
 use crate::aws::deployment::{Outputs, Setup};
 use crate::aws::local::Local;
 use crate::aws::{checkout, table};
@@ -66,6 +66,9 @@ pub(crate) fn test_on_demand(workspace: &Workspace, entry_points: &[EntryPoint<'
     };
     for entry_point in entry_points {
         entry_point.test_team_workflow(workspace, &local, &outputs, programs);
+        if entry_point.host() == Host::Worker {
+            entry_point.test_client_packages(workspace, &local, &outputs);
+        }
     }
     report.check("on demand, down", || local.down());
 }
@@ -152,6 +155,14 @@ impl EntryPoint<'_> {
         self.report.check(&format!("{label}, empty table"), || table::clear(outputs));
         self.while_serving(workspace, local, outputs, |outputs_file| {
             self.run_test(workspace, &label, ON_DEMAND_FILTER, outputs_file, programs);
+        });
+    }
+
+    fn test_client_packages(&self, workspace: &Workspace, local: &Local, outputs: &Outputs) {
+        let host = self.host().name();
+        self.report.check(&format!("sdk, {host}, empty table"), || table::clear(outputs));
+        self.while_serving(workspace, local, outputs, |outputs_file| {
+            sdk::run_deployed(workspace, host, outputs_file, &self.report);
         });
     }
 

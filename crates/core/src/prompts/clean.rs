@@ -122,7 +122,8 @@ pub fn is_plain(text: &str) -> bool {
 
 fn is_number_with_letter(word: &str) -> bool {
     let letters = word.chars().filter(|character| character.is_alphabetic()).count();
-    letters == 1 && word.as_bytes().windows(2).any(|pair| pair[0].is_ascii_digit() && pair[1].is_ascii_alphabetic())
+    letters == 1
+        && word.as_bytes().windows(2).any(|pair| pair[0].is_ascii_digit() && pair[1].is_ascii_alphabetic())
 }
 
 /// Keeps letters (ASCII ones in lower case), backticks and hyphens, and turns white space into a space.

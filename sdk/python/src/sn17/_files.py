@@ -1,0 +1,99 @@
+"""Chooses and downloads the files of results."""
+
+import contextlib
+import os
+import time
+import uuid
+import zlib
+from pathlib import Path
+from typing import Any
+from urllib.parse import quote
+
+import httpx
+
+from ._errors import Sn17Error, WaitTimeoutError
+from ._requests import Api, Flow, json_of, logger, new_request
+from ._tasks import fetch, naming_task, succeeded, task_path
+from ._types import TaskBody
+
+_MESH_FORMATS = ["glb", "obj", "stl", "3mf", "usdz", "zip"]
+_OTHER_FORMATS = {
+    "spz": "splat.v2.spz",
+    "ply": "splat.ply",
+    "sog": "splat.sog",
+    "splat": "splat.splat",
+    "png": "grid.png",
+    "webp": "turntable.webp",
+}
+_LINK_MEDIA_TYPE = "application/vnd.sn17.link+json"
+_SOURCE_MESH_WAIT_SECS = 300
+_SOURCE_MESH_POLL_SECS = 2.0
+
+
+def download(api: Api, task: TaskBody, file: str, result: int, options: dict[str, Any]) -> Flow[bytes]:
+    """`file` is a format such as `glb`, or a file name of the API such as `splat.glb`."""
+    with naming_task(task["id"]):
+        if "." not in file and file not in _MESH_FORMATS and file not in _OTHER_FORMATS:
+            raise Sn17Error(f"`{file}` is not a format: use {', '.join([*_MESH_FORMATS, *_OTHER_FORMATS])}")
+        if not task.get("ended_at"):
+            task = yield from fetch(api, task["id"])
+        if not task.get("ended_at"):
+            raise Sn17Error(f"the task is still {task['status']}: call `wait` first")
+        results = succeeded(task)["results"]
+        if not 0 <= result < len(results):
+            raise Sn17Error(f"`result` must be from 0 to {len(results) - 1}")
+        if file in _MESH_FORMATS:
+            has_source = yield from _has_source_mesh(api, task, results[result]["hotkey"])
+            file = f"original.{file}" if has_source else f"mesh.{file}"
+        number = results[result]["pictures"]["front"].split("/")[-2]
+        path = f"{task_path(task['id'])}/results/{number}/{quote(_OTHER_FORMATS.get(file, file), safe='')}"
+        query = {name: int(value) if isinstance(value, bool) else value for name, value in options.items()}
+        return (yield from _content(api, path, query))
+
+
+def format_of(path: Path) -> str:
+    return path.suffix.removeprefix(".").lower()
+
+
+def write(path: Path, content: bytes, task_id: str) -> None:
+    """Replaces the file in one step, so that a failure leaves an earlier file whole."""
+    partial = path.parent / f".{uuid.uuid4().hex}.partial"
+    try:
+        path.parent.mkdir(parents=True, exist_ok=True)
+        partial.write_bytes(content)
+        os.replace(partial, path)
+    except OSError as error:
+        with naming_task(task_id):
+            raise Sn17Error(f"cannot write {path}: {error.strerror}") from error
+    finally:
+        with contextlib.suppress(OSError):
+            partial.unlink()
+
+
+def _has_source_mesh(api: Api, task: TaskBody, hotkey: str) -> Flow[bool]:
+    """A generator's own mesh arrives after its result, and may still be rejected."""
+    deadline = time.monotonic() + _SOURCE_MESH_WAIT_SECS
+    while (original := task.get("originals", {}).get(hotkey)) and not original["ready"]:
+        if time.monotonic() > deadline:
+            raise WaitTimeoutError("the source mesh has not arrived: try later, or download the file `mesh.glb`")
+        yield _SOURCE_MESH_POLL_SECS
+        task = yield from fetch(api, task["id"])
+    return original is not None
+
+
+def _content(api: Api, path: str, query: dict[str, Any]) -> Flow[bytes]:
+    response = yield from api.call("GET", path, params={**query, "link": 1})
+    for warning in response.headers.get_list("x-sn17-warning"):
+        logger.warning("%s", warning)
+    if not response.headers.get("content-type", "").startswith(_LINK_MEDIA_TYPE):
+        return response.content
+    link = json_of(response)
+    # The link leads to another host, so this request has no API key.
+    linked = yield new_request("GET", link["url"])
+    if isinstance(linked, httpx.Response) and linked.is_success and _matches(linked.content, link):
+        return linked.content
+    return (yield from api.call("GET", path, params={**query, "direct": 1})).content
+
+
+def _matches(content: bytes, link: dict[str, Any]) -> bool:
+    return len(content) == link["bytes"] and link.get("crc32") in (None, zlib.crc32(content))

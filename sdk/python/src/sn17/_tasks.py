@@ -1,0 +1,142 @@
+"""Creates tasks, and waits for tasks."""
+
+import base64
+import contextlib
+import os
+import time
+import uuid
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any, cast
+from urllib.parse import quote
+
+import httpx
+
+from ._errors import NetworkError, Sn17Error, TaskFailedError, WaitTimeoutError
+from ._requests import NO_DEADLINE, Api, Flow, json_of, logger
+from ._types import TaskBody
+
+Image = bytes | str | os.PathLike[str]
+OnProgress = Callable[[TaskBody], object]
+
+# Below the idle timeouts of common proxies.
+_POLL_SECS_MAX = 25
+_PROGRESS_SECS_MIN = 2
+# Serverless hosts may respond before the requested wait is over.
+_PAUSE_SECS = 1.0
+
+
+@contextlib.contextmanager
+def naming_task(task_id: str) -> Iterator[None]:
+    """Adds the task's id to errors, so that the caller can resume."""
+    try:
+        yield
+    except Sn17Error as error:
+        error.task_id = task_id
+        raise
+
+
+@contextlib.contextmanager
+def logging_interruption(task_id: str) -> Iterator[None]:
+    """Other exceptions, such as Ctrl+C, cannot carry the id of a task that may cost money."""
+    try:
+        yield
+    except Sn17Error:
+        raise
+    except BaseException:
+        logger.warning("the wait was interrupted, and task %s was not cancelled", task_id)
+        raise
+
+
+def task_path(task_id: str) -> str:
+    return f"/v1/tasks/{quote(task_id, safe='')}"
+
+
+def submit(
+    api: Api,
+    prompt: str | None,
+    image: Image | None,
+    idempotency_key: str | None,
+    fields: dict[str, Any],
+    deadline: float,
+) -> Flow[TaskBody]:
+    body = dict(fields)
+    if prompt is not None:
+        body["prompt"] = prompt
+    if image is not None:
+        body["image"] = _encoded(image)
+    idempotency_key = idempotency_key or str(uuid.uuid4())
+    response = yield from api.call("POST", "/v1/tasks", body=body, idempotency_key=idempotency_key, deadline=deadline)
+    try:
+        return _task_of(response)
+    except NetworkError as error:
+        error.idempotency_key = idempotency_key
+        raise
+
+
+def fetch(api: Api, task_id: str, wait_secs: int = 0, deadline: float = NO_DEADLINE) -> Flow[TaskBody]:
+    with naming_task(task_id):
+        response = yield from api.call("GET", task_path(task_id), params={"wait": wait_secs}, deadline=deadline)
+        return _task_of(response)
+
+
+def cancel(api: Api, task_id: str) -> Flow[TaskBody]:
+    with naming_task(task_id):
+        return _task_of((yield from api.call("POST", f"{task_path(task_id)}/cancel")))
+
+
+def wait(api: Api, task: TaskBody, on_progress: OnProgress | None, deadline: float) -> Flow[TaskBody]:
+    """Returns the task once the task has succeeded."""
+    start = time.monotonic()
+    previous = None
+    while True:
+        if task != previous:
+            _report(task, previous, on_progress)
+        if task.get("ended_at"):
+            return succeeded(task)
+        previous = task
+        asked = time.monotonic()
+        if asked >= deadline:
+            with naming_task(task["id"]):
+                raise WaitTimeoutError(f"the task is still {task['status']} at the timeout: wait again, or cancel")
+        # Progress is polled less often as a task grows older, because a queue may take a week.
+        poll_secs = max(_PROGRESS_SECS_MIN, (asked - start) / 10) if on_progress else _POLL_SECS_MAX
+        task = yield from fetch(api, task["id"], int(min(poll_secs, _POLL_SECS_MAX, deadline - asked)), deadline)
+        if not task.get("ended_at"):
+            yield max(0.0, min(asked + _PAUSE_SECS, deadline) - time.monotonic())
+
+
+def succeeded(task: TaskBody) -> TaskBody:
+    if task["status"] == "succeeded":
+        return task
+    outcome = "was cancelled" if task["status"] == "cancelled" else f"failed: {task.get('failure')}"
+    error = TaskFailedError(f"the task {outcome}")
+    error.task = task
+    error.task_id = task["id"]
+    raise error
+
+
+def _report(task: TaskBody, previous: TaskBody | None, on_progress: OnProgress | None) -> None:
+    waiting = task.get("waiting")
+    was_waiting = previous and previous.get("waiting")
+    if waiting and waiting["blocked"] and not (was_waiting and was_waiting["blocked"]):
+        logger.warning("task %s is waiting: %s", task["id"], waiting["reason"])
+    if on_progress:
+        on_progress(task)
+
+
+def _task_of(response: httpx.Response) -> TaskBody:
+    body = json_of(response)
+    if "id" not in body or "status" not in body:
+        raise NetworkError("the response is not a task: check the network's URL")
+    return cast(TaskBody, body)
+
+
+def _encoded(image: Image) -> str:
+    if isinstance(image, str) and image.startswith(("https://", "http://", "data:")):
+        return image
+    try:
+        content = Path(image).read_bytes() if isinstance(image, str | os.PathLike) else image
+    except OSError as error:
+        raise Sn17Error(f"cannot read the image {str(image)[:200]!r}: {error.strerror}") from None
+    return base64.b64encode(content).decode()

@@ -1,0 +1,46 @@
+// The TypeScript client on a network with a miner. run.py starts this file.
+
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import { test } from "node:test";
+import { crc32 } from "node:zlib";
+import { Client } from "sn17";
+import { first, loseResponse } from "./faults.js";
+
+const BUCKET = "http://bucket.invalid/file";
+
+const statuses = [];
+const onProgress = (task) => statuses.push(task.status);
+const task = await new Client({ fetch: first(loseResponse) }).generate("a red ball", { onProgress });
+
+test("a task survives a dropped connection, and is saved as a mesh", async () => {
+    await task.save("saved/ball.glb");
+    const mesh = await readFile("saved/ball.glb");
+    assert.ok(mesh.indexOf("glTF") === 0 && !mesh.includes("KHR_gaussian_splatting"));
+    assert.equal(statuses.at(-1), "succeeded");
+});
+
+test("a link gets no key, and is verified", async () => {
+    const file = await task.download("spz");
+    for (const [stored, directRequests] of [
+        [file, 0],
+        [file.toReversed(), 1],
+    ]) {
+        const requests = [];
+        const client = new Client({ fetch: linking(file, stored, requests) });
+        assert.deepEqual(await (await client.task(task.id)).download("spz"), file);
+        assert.equal(requests.find(({ url }) => url === BUCKET).headers, undefined);
+        assert.equal(requests.filter(({ url }) => url.includes("direct=1")).length, directRequests);
+    }
+});
+
+function linking(file, stored, requests) {
+    return async (url, init) => {
+        requests.push({ url, headers: init.headers });
+        if (url.includes("link=1")) {
+            const headers = { "content-type": "application/vnd.sn17.link+json" };
+            return Response.json({ url: BUCKET, bytes: file.length, crc32: crc32(file) }, { headers });
+        }
+        return url === BUCKET ? new Response(stored) : fetch(url, init);
+    };
+}

@@ -1,0 +1,238 @@
+// Requests and their retries.
+
+import { AbortedError, ApiError, NetworkError, Sn17Error } from "./errors.js";
+import { variable } from "./node.js";
+import type { Problem, TaskBody } from "./types.js";
+
+export interface ClientOptions {
+    /** Defaults to the variable `SN17_URL`. */
+    url?: string;
+    /** Defaults to the variable `SN17_KEY`. Every visitor of a web page can read a key in that page. */
+    key?: string;
+    /** How long a failed request is retried. Defaults to 300. */
+    retrySecs?: number;
+    /** Receives retries, the reasons why a task is blocked, and the warnings of exports. Defaults to `console.warn`. */
+    onWarning?: (message: string) => void;
+    fetch?: (url: string, init: RequestInit) => Promise<Response>;
+}
+
+interface Call {
+    query?: Record<string, string | number | undefined>;
+    body?: object;
+    idempotencyKey?: string;
+    signal?: AbortSignal;
+}
+
+/** A response whose body has arrived. */
+export interface Received {
+    response: Response;
+    content: Uint8Array<ArrayBuffer>;
+}
+
+const RETRIED_STATUSES = [408, 429, 500, 502, 503, 504];
+const FIRST_DELAY_SECS = 0.5;
+const DELAY_SECS_MAX = 30;
+/** A network that has never responded probably has a wrong URL, and status 500 rarely goes away. */
+const FEW_ATTEMPTS = 3;
+/** `fetch` has no timeout of its own. This limit leaves time for a large file on a slow connection. */
+const REQUEST_TIMEOUT_MS = 900_000;
+
+/** Sends the API key only to the network's own URL. */
+export class Api {
+    readonly warn: (message: string) => void;
+    readonly #url: string;
+    readonly #key: string;
+    readonly #retrySecs: number;
+    readonly #fetch: NonNullable<ClientOptions["fetch"]>;
+    #hasResponded = false;
+
+    constructor(options: ClientOptions) {
+        this.#url = setting(options.url, "SN17_URL", "url").replace(/\/+$/, "");
+        this.#key = setting(options.key, "SN17_KEY", "key");
+        if (!isBaseUrl(this.#url)) {
+            throw new Sn17Error(
+                "the network's URL must look like https://HOST[:PORT], without a password or a query",
+            );
+        }
+        if (!/^[ -~]+$/.test(this.#key)) {
+            throw new Sn17Error("the API key has invalid characters: copy the key again");
+        }
+        this.#retrySecs = options.retrySecs ?? 300;
+        this.#fetch = options.fetch ?? fetch;
+        this.warn = options.onWarning ?? ((message) => console.warn(`sn17: ${message}`));
+    }
+
+    async task(method: string, path: string, call: Call): Promise<TaskBody> {
+        const task = jsonOf<TaskBody>(await this.call(method, path, call));
+        if (!task.id || !task.status) {
+            const error = new NetworkError("the response is not a task: check the network's URL");
+            error.idempotencyKey = call.idempotencyKey;
+            throw error;
+        }
+        return task as TaskBody;
+    }
+
+    /** Returns a successful response. Every request of this package is safe to repeat. */
+    async call(method: string, path: string, call: Call): Promise<Received> {
+        const given = Object.entries(call.query ?? {}).filter(([, value]) => value !== undefined);
+        const query = new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString();
+        const url = `${this.#url}${path}${query && `?${query}`}`;
+        const init = { method, headers: this.#headers(call), body: call.body && JSON.stringify(call.body) };
+        const deadline = performance.now() + 1000 * this.#retrySecs;
+        let mayHaveArrived = false;
+        try {
+            for (let attempts = 1; ; attempts++) {
+                const outcome = await this.send(url, init, call.signal);
+                this.#hasResponded ||= !(outcome instanceof Sn17Error);
+                const error = outcome instanceof Sn17Error ? outcome : errorOf(outcome);
+                if (!error) {
+                    return outcome as Received;
+                }
+                mayHaveArrived ||= !(error instanceof ApiError) || error.status >= 500;
+                const delay = this.#retryDelay(error, attempts);
+                if (delay === undefined || performance.now() + 1000 * delay > deadline) {
+                    throw error;
+                }
+                this.warn(`${error.message}; retrying in ${Math.round(delay)} s`);
+                await sleep(delay, call.signal);
+            }
+        } catch (error) {
+            if (error instanceof Sn17Error && mayHaveArrived && call.idempotencyKey) {
+                error.idempotencyKey = call.idempotencyKey;
+            }
+            throw error;
+        }
+    }
+
+    /** Sends one request as it is. Workers would forward the API key in a redirect, so no redirect is followed. */
+    async send(url: string, init: RequestInit, signal?: AbortSignal): Promise<Received | Sn17Error> {
+        // Browsers and Workers refuse a `fetch` that is called as another object's method.
+        const send = this.#fetch;
+        const timeout = new AbortController();
+        const timer = setTimeout(() => timeout.abort(), REQUEST_TIMEOUT_MS);
+        try {
+            const signals = signal ? [signal, timeout.signal] : [timeout.signal];
+            const response = await send(url, {
+                ...init,
+                redirect: "manual",
+                signal: AbortSignal.any(signals),
+            });
+            return { response, content: new Uint8Array(await response.arrayBuffer()) };
+        } catch (cause) {
+            return signal?.aborted ? aborted(signal) : noResponse(url, cause);
+        } finally {
+            clearTimeout(timer);
+        }
+    }
+
+    #headers(call: Call): Record<string, string> {
+        return {
+            authorization: `Bearer ${this.#key}`,
+            ...(call.body && { "content-type": "application/json" }),
+            ...(call.idempotencyKey && { "idempotency-key": call.idempotencyKey }),
+        };
+    }
+
+    #retryDelay(error: Sn17Error, attempts: number): number | undefined {
+        const backoff =
+            Math.min(FIRST_DELAY_SECS * 2 ** (attempts - 1), DELAY_SECS_MAX) * (1 + Math.random() / 2);
+        if (error instanceof NetworkError) {
+            return this.#hasResponded || attempts < FEW_ATTEMPTS ? backoff : undefined;
+        }
+        if (!(error instanceof ApiError) || !RETRIED_STATUSES.includes(error.status)) {
+            return undefined;
+        }
+        return error.status === 500 && attempts >= FEW_ATTEMPTS
+            ? undefined
+            : Math.max(backoff, error.retryAfter ?? 0);
+    }
+}
+
+export function taskPath(id: string): string {
+    return `/v1/tasks/${encodeURIComponent(id)}`;
+}
+
+/** The body's JSON object, or an empty object. */
+export function jsonOf<T>({ content }: Received): Partial<T> {
+    try {
+        return JSON.parse(new TextDecoder().decode(content)) ?? {};
+    } catch {
+        return {};
+    }
+}
+
+export function sleep(secs: number, signal?: AbortSignal): Promise<void> {
+    return new Promise((resolve, reject) => {
+        const timer = setTimeout(end, signal?.aborted ? 0 : 1000 * secs);
+        signal?.addEventListener("abort", end);
+        function end() {
+            clearTimeout(timer);
+            signal?.removeEventListener("abort", end);
+            if (signal?.aborted) {
+                reject(aborted(signal));
+            } else {
+                resolve();
+            }
+        }
+    });
+}
+
+function aborted(signal: AbortSignal): AbortedError {
+    return new AbortedError("the call was aborted, which cancels no task", { cause: signal.reason });
+}
+
+function setting(given: string | undefined, name: string, option: string): string {
+    const value = (given ?? variable(name))?.trim();
+    if (!value) {
+        throw new Sn17Error(
+            `set ${name}, or pass \`${option}\`; the network's operator can give you the value`,
+        );
+    }
+    return value;
+}
+
+function isBaseUrl(text: string): boolean {
+    const url = URL.canParse(text) ? new URL(text) : undefined;
+    return url !== undefined && /^https?:$/.test(url.protocol) && url.href === url.origin + url.pathname;
+}
+
+/** Node.js hides the reason, such as an untrusted certificate, two levels down. */
+function noResponse(url: string, cause: unknown): NetworkError {
+    const code = (cause as { cause?: { code?: string } } | undefined)?.cause?.code;
+    return new NetworkError(`no response from ${url.split("/")[2]}${code ? `: ${code}` : ""}`, { cause });
+}
+
+function errorOf(received: Received): Sn17Error | undefined {
+    const { ok, headers } = received.response;
+    if (!ok) {
+        return apiError(received);
+    }
+    // A Lambda function URL renames the header, so `fetch` cannot notice that a streamed response was cut off.
+    const length = headers.get("x-amzn-remapped-content-length");
+    const isCutOff = length && !headers.has("content-encoding") && Number(length) !== received.content.length;
+    return isCutOff ? new NetworkError("the response was cut off") : undefined;
+}
+
+function apiError(received: Received): ApiError {
+    const { status, headers } = received.response;
+    const problem = jsonOf<Problem>(received);
+    const code = String(problem.type).split("/problems/")[1];
+    const delay = retryAfter(headers.get("retry-after") ?? "");
+    if (code) {
+        return new ApiError(status, code, String(problem.detail), problem.errors ?? [], delay);
+    }
+    // A browser reports a redirect as status 0.
+    const remedy = status < 400 ? "use the URL that it redirects to" : "check the network's URL";
+    return new ApiError(
+        status,
+        "http-error",
+        `the server responded with status ${status}: ${remedy}`,
+        [],
+        delay,
+    );
+}
+
+function retryAfter(header: string): number | undefined {
+    const secs = /^\d+$/.test(header) ? Number(header) : (Date.parse(header) - Date.now()) / 1000;
+    return Number.isNaN(secs) ? undefined : Math.max(0, secs);
+}

@@ -1,0 +1,123 @@
+// Chooses and downloads the files of results.
+
+import { type Api, jsonOf, sleep, taskPath } from "./api.js";
+import { Sn17Error, TaskFailedError } from "./errors.js";
+import type { TaskBody } from "./types.js";
+
+export interface DownloadOptions {
+    /** The result's rank, where 0 is the best result. */
+    result?: number;
+    /** The file's query parameters, such as `{ triangles: 5000 }`. */
+    query?: Record<string, string | number | undefined>;
+    signal?: AbortSignal;
+}
+
+interface Link {
+    url: string;
+    bytes: number;
+    crc32: number | null;
+}
+
+type Content = Uint8Array<ArrayBuffer>;
+
+const MESH_FORMATS = ["glb", "obj", "stl", "3mf", "usdz", "zip"];
+const OTHER_FORMATS = new Map([
+    ["spz", "splat.v2.spz"],
+    ["ply", "splat.ply"],
+    ["sog", "splat.sog"],
+    ["splat", "splat.splat"],
+    ["png", "grid.png"],
+    ["webp", "turntable.webp"],
+]);
+const LINK_MEDIA_TYPE = "application/vnd.sn17.link+json";
+const SOURCE_MESH_WAIT_MS = 300_000;
+const SOURCE_MESH_POLL_SECS = 2;
+const CRC_POLYNOMIAL = 0xedb88320;
+
+export async function download(
+    api: Api,
+    known: TaskBody,
+    file: string,
+    options: DownloadOptions,
+): Promise<Content> {
+    const formats = [...MESH_FORMATS, ...OTHER_FORMATS.keys()];
+    if (!file.includes(".") && !formats.includes(file)) {
+        throw new Sn17Error(`\`${file}\` is not a format: use ${formats.join(", ")}`);
+    }
+    const { signal } = options;
+    const task = known.ended_at ? known : await api.task("GET", taskPath(known.id), { signal });
+    if (!task.ended_at) {
+        throw new Sn17Error(`the task is still ${task.status}: call \`wait\` first`);
+    }
+    if (task.status !== "succeeded") {
+        throw new TaskFailedError(task);
+    }
+    const result = task.results[options.result ?? 0];
+    if (!result) {
+        throw new Sn17Error(`\`result\` must be from 0 to ${task.results.length - 1}`);
+    }
+    let name = OTHER_FORMATS.get(file) ?? file;
+    if (MESH_FORMATS.includes(file)) {
+        name = (await hasSourceMesh(api, task, result.hotkey, signal)) ? `original.${file}` : `mesh.${file}`;
+    }
+    const number = result.pictures.front.split("/").at(-2);
+    return contentOf(api, `${taskPath(task.id)}/results/${number}/${encodeURIComponent(name)}`, options);
+}
+
+/** A generator's own mesh arrives after its result, and may still be rejected. */
+async function hasSourceMesh(
+    api: Api,
+    task: TaskBody,
+    hotkey: string,
+    signal?: AbortSignal,
+): Promise<boolean> {
+    const deadline = performance.now() + SOURCE_MESH_WAIT_MS;
+    let original = task.originals?.[hotkey];
+    while (original && !original.ready) {
+        if (performance.now() > deadline) {
+            throw new Sn17Error(
+                "the source mesh has not arrived: try later, or download the file `mesh.glb`",
+            );
+        }
+        await sleep(SOURCE_MESH_POLL_SECS, signal);
+        original = (await api.task("GET", taskPath(task.id), { signal })).originals?.[hotkey];
+    }
+    return original !== undefined;
+}
+
+async function contentOf(api: Api, path: string, { query, signal }: DownloadOptions): Promise<Content> {
+    const received = await api.call("GET", path, { query: { ...query, link: 1 }, signal });
+    const { headers } = received.response;
+    const warning = headers.get("x-sn17-warning");
+    if (warning) {
+        api.warn(warning);
+    }
+    if (!headers.get("content-type")?.startsWith(LINK_MEDIA_TYPE)) {
+        return received.content;
+    }
+    const link = jsonOf<Link>(received);
+    // The link leads to another host, so this request has no API key.
+    const linked = await api.send(String(link.url), {}, signal);
+    if (!(linked instanceof Sn17Error) && linked.response.ok && matches(linked.content, link)) {
+        return linked.content;
+    }
+    return (await api.call("GET", path, { query: { ...query, direct: 1 }, signal })).content;
+}
+
+function matches(content: Content, link: Partial<Link>): boolean {
+    return content.length === link.bytes && (typeof link.crc32 !== "number" || link.crc32 === crc32(content));
+}
+
+/** Browsers offer no CRC-32. */
+function crc32(content: Content): number {
+    const table = Int32Array.from({ length: 256 }, (_, byte) => crcOfByte(byte));
+    return ~content.reduce((crc, byte) => (table[(crc ^ byte) & 0xff] ?? 0) ^ (crc >>> 8), ~0) >>> 0;
+}
+
+function crcOfByte(byte: number): number {
+    let crc = byte;
+    for (let bit = 0; bit < 8; bit++) {
+        crc = crc & 1 ? CRC_POLYNOMIAL ^ (crc >>> 1) : crc >>> 1;
+    }
+    return crc;
+}

@@ -1,0 +1,39 @@
+// What only Node.js has. An import of `node:fs` would break bundles for browsers and Workers.
+
+import { Sn17Error } from "./errors.js";
+
+interface FileSystem {
+    mkdir(path: string, options: { recursive: true }): Promise<unknown>;
+    writeFile(path: string, content: Uint8Array): Promise<void>;
+    rename(from: string, to: string): Promise<void>;
+    rm(path: string, options: { force: true }): Promise<void>;
+}
+
+interface Process {
+    env?: Record<string, string | undefined>;
+    getBuiltinModule?(name: string): unknown;
+}
+
+const process = (globalThis as { process?: Process }).process;
+
+export function variable(name: string): string | undefined {
+    return process?.env?.[name];
+}
+
+/** Replaces the file in one step, so that a failure leaves an earlier file whole. */
+export async function writeFile(path: string, content: Uint8Array): Promise<void> {
+    const files = process?.getBuiltinModule?.("node:fs/promises") as FileSystem | undefined;
+    if (!files) {
+        throw new Sn17Error("`save` needs Node.js 20.16 or later: use `download` here");
+    }
+    const folder = path.replace(/[^/\\]*$/, "");
+    const partial = `${folder}.${crypto.randomUUID()}.partial`;
+    try {
+        await files.mkdir(folder || ".", { recursive: true });
+        await files.writeFile(partial, content);
+        await files.rename(partial, path);
+    } catch (cause) {
+        await Promise.allSettled([files.rm(partial, { force: true })]);
+        throw new Sn17Error(`cannot write ${path}: ${cause}`, { cause });
+    }
+}
