@@ -45,7 +45,7 @@ const LARGE_ZIP_BYTES_MAX: u64 = 50_000_000;
 /// The functions that score objects, or export or convert meshes.
 const LARGE_FUNCTIONS: [&str; 4] = [SCORER, "gateway", "sweeper", GENERATOR];
 /// A first deployment, as in docs/reference/measurements.md. Slower processors take up to twice as long.
-const FIRST_BUILD_CPU_MINUTES: usize = 55;
+const FIRST_BUILD_CPU_MINUTES: usize = 56;
 /// The last steps of a build cannot use more cores than this.
 const USABLE_CORES_MAX: usize = 8;
 const ZIP_LIMIT: Duration = Duration::from_secs(300);
