@@ -20,7 +20,7 @@ const NOBODY: &str = "http://127.0.0.1:9";
 /// The device of Mesa's Vulkan driver for CPUs.
 const SOFTWARE_DRIVER: &str = "llvmpipe";
 /// cuDNN and Vulkan are loaded by name when they are first needed. The script fails if the loader does not know them.
-/// The scorer never loads the wheel's provider for TensorRT.
+/// The scorer never loads the wheel's provider for `TensorRT`.
 const LIST_GPU_LIBRARIES: &str = r#"set -e; cd /opt/onnxruntime; ldd ./libonnxruntime.so ./*_shared.so ./*_cuda.so
 for name in libcudnn.so.9 libvulkan.so.1 libEGL.so.1; do ldd "$(/sbin/ldconfig -p | sed -n "s/.*$name .* => //p")"; done"#;
 
