@@ -50,10 +50,10 @@ async fn generated_prompts_become_duels_that_a_vision_model_judges() {
     }
     let status = status(&user, &outputs);
     for part in ["prompt_models", "image_model"] {
-        assert!(
-            status[part]["used_today"].as_u64() > Some(0) && status[part]["problems"] == json!([]),
-            "{status}"
-        );
+        assert!(status[part]["used_today"].as_u64() > Some(0), "{status}");
+        // From 21:00 UTC, the pace allows the whole day's budget, which the emulator's models spend within a minute.
+        let mut problems = status[part]["problems"].as_array().unwrap().iter();
+        assert!(problems.all(|problem| problem.as_str().unwrap().ends_with("are used up")), "{status}");
     }
 }
 
