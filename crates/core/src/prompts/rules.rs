@@ -33,8 +33,8 @@ pub struct PromptRules {
 }
 
 impl PromptRules {
-    /// Exactly the original generator's filters, with two additions: the limit on raw lines, and the network's own
-    /// check.
+    /// Exactly the original generator's filters, with three additions: the limit on raw lines, the removal of words
+    /// such as "3D", and the network's own check.
     pub const UPSTREAM: Self = Self {
         line_bytes_max: 1024,
         words_min: 4,
