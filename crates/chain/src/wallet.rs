@@ -140,6 +140,10 @@ mod tests {
         let remedy = error.source().unwrap().to_string();
         assert!(remedy.contains("btcli wallet regen-hotkey"), "{remedy}");
 
+        std::fs::write(&file, ss58::encode(&sn17_core::Hotkey([1; 32])) + "\n").unwrap();
+        let remedy = hotkey(&file).unwrap_err().source().unwrap().to_string();
+        assert!(remedy.contains("only a public address"), "{remedy}");
+
         let too_large = "it has more than 65536 bytes";
         for (bytes, is_too_large) in [(FILE_BYTES_MAX, false), (FILE_BYTES_MAX + 1, true), (1 << 36, true)] {
             File::create(&file).unwrap().set_len(bytes).unwrap();

@@ -14,6 +14,9 @@ const MAKE: &str = "to generate an object, run: sn17 make 'a red wooden robot'";
 const DOWNLOAD: &str = "to download an object, run `sn17 make --task NAME` with its name or task ID";
 const SEARCH: &str = "to list or search your objects, run: sn17 objects list [WORDS]";
 const USAGE: &str = "`GET /v1/usage` shows your API key's limits and cost; an operator sees every key's cost with `sn17 keys list`";
+const DEPLOY: &str = "to deploy to AWS, run `sn17-aws deploy`, or `cargo xtask aws deploy` in a clone; `sn17 serve` runs a network on this machine";
+const LEADERBOARD: &str = "an operator lists the miners by rank with `sn17 miners list`; everybody can see the page Miners of the web UI, or `GET /leaderboard`";
+const MINE: &str = "to mine, run: sn17 miner --help";
 const INPUT: &str = "give a prompt, an image or a list, such as: sn17 make 'a red wooden robot'";
 const QUOTES: &str = "put the prompt in quotes, such as: sn17 make 'a red wooden robot'";
 const IMAGES: &str = "to use several images, pass their folder; for views of one object, use --front, --left, --back and --right";
@@ -44,7 +47,10 @@ const NO_VALUE: &str = "this option takes no value: give it alone to turn it on,
 const IMAGE_EXTENSIONS: [&str; 4] = ["png", "jpg", "jpeg", "webp"];
 
 /// Commands that other programs have, and how to do the same here.
-const COMMAND_SYNONYMS: [(&[&str], &str); 4] = [
+const COMMAND_SYNONYMS: [(&[&str], &str); 7] = [
+    (&["deploy", "aws"], DEPLOY),
+    (&["leaderboard", "ranking", "rankings", "standings", "ratings"], LEADERBOARD),
+    (&["mine", "mining"], MINE),
     (&["generate", "gen", "create", "new"], MAKE),
     (&["download", "get", "save", "fetch"], DOWNLOAD),
     (&["search", "find", "list", "ls", "tasks"], SEARCH),

@@ -114,13 +114,13 @@ impl Duel {
         match (&self.left.entry, &self.right.entry) {
             (Entry::Awaited, _) | (_, Entry::Awaited) => None,
             (Entry::Missing { .. }, Entry::Missing { .. }) => {
-                Some((Outcome::Draw, "neither miner made anything"))
+                Some((Outcome::Draw, "neither miner has an accepted result"))
             }
             (Entry::Missing { .. }, Entry::Delivered { .. }) => {
-                Some((Outcome::Right, "the left miner made nothing"))
+                Some((Outcome::Right, "the left miner has no accepted result"))
             }
             (Entry::Delivered { .. }, Entry::Missing { .. }) => {
-                Some((Outcome::Left, "the right miner made nothing"))
+                Some((Outcome::Left, "the right miner has no accepted result"))
             }
             (Entry::Delivered { sha256: left, .. }, Entry::Delivered { sha256: right, .. }) => {
                 (left == right).then_some((Outcome::Draw, "both miners sent the same file"))

@@ -314,7 +314,7 @@ fn v1_detail(error: &ClientError) -> String {
             format!("Missing API key: no key was recognised in `{name}`; {SEND_KEY}")
         }
         ClientError::MalformedApiKey => format!(
-            "{}: a key has 36 characters, with four hyphens; copy the whole key again, or in a shell, put the variable in double quotes",
+            "{}: a key has 36 characters, with four hyphens; copy the whole key again, or in a shell, put the variable in double quotes. The admin key is not an API key: the operator creates API keys with `sn17 keys add`",
             error.detail()
         ),
         ClientError::UnknownApiKey => format!(

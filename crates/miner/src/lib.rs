@@ -180,7 +180,7 @@ impl Identity {
         let file = self.wallet.file(self.hotkey.as_deref())?;
         // Before the password of the hotkey is asked for.
         let (mut validators, mut urls) = (Vec::new(), Vec::new());
-        for text in &self.validators {
+        for text in self.validators.iter().flat_map(|list| validator_option::split_list(list)) {
             let NamedValidator { axon, url } = NamedValidator::parse(text)?;
             urls.extend(url.map(|url| (axon.clone(), url)));
             validators.push(axon);

@@ -47,6 +47,20 @@ impl NamedValidator {
     }
 }
 
+/// Splits `A@HOST,B@HOST` into its validators. A comma that no `HOTKEY@` follows belongs to a URL.
+pub(crate) fn split_list(list: &str) -> Vec<&str> {
+    let (mut validators, mut start) = (Vec::new(), 0);
+    for (comma, _) in list.match_indices(',') {
+        let next_hotkey = list[comma + 1..].split_once('@').map(|(hotkey, _)| hotkey.trim());
+        if next_hotkey.is_some_and(|hotkey| !hotkey.contains([',', '/'])) {
+            validators.push(list[start..comma].trim());
+            start = comma + 1;
+        }
+    }
+    validators.push(list[start..].trim());
+    validators
+}
+
 /// Says which half a value without `@` lacks.
 fn missing_part(text: &str) -> String {
     if ss58::decode(text).is_ok() {
@@ -69,6 +83,14 @@ mod tests {
 
     fn parse(address: &str) -> anyhow::Result<NamedValidator> {
         NamedValidator::parse(&format!("{}@{address}", ss58::encode(&Hotkey([1; 32]))))
+    }
+
+    #[test]
+    fn a_list_is_split_only_before_a_hotkey() {
+        assert_eq!(
+            split_list("A@http://one/a,b, B@two:2,C@three:3"),
+            ["A@http://one/a,b", "B@two:2", "C@three:3"]
+        );
     }
 
     #[test]

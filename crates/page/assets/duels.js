@@ -129,7 +129,8 @@ function plate(duel, side, kind) {
     const { uid, score } = duel[side];
     const src = `/duels/${duel.timestamp_nonce}/${side}.png`;
     const alt = kind ? "" : `Four views of what miner ${uid} made`;
-    const made = score === null ? span("label", "no result") : element("img", { src, alt, loading: "lazy" });
+    const made =
+        score === null ? span("label", "no accepted result") : element("img", { src, alt, loading: "lazy" });
     const hasWon = duel.winner === (side === "left" ? 1 : 2);
     return span(`plate ${kind ?? ""}`, made, hasWon && span("label best", "won"));
 }

@@ -386,7 +386,7 @@ async fn a_picture_is_shown_before_it_is_published_and_none_of_a_side_without_a_
     world.awaiting([delivered(0.8, 1), refused]).await;
     world.deliver(1, &Reader::new(by_good)).await;
     let explanation = world.published().await.unwrap().explanation;
-    assert_eq!(explanation, "the right miner made nothing (below the threshold)");
+    assert_eq!(explanation, "the right miner has no accepted result (below the threshold)");
     let left = format!("duels/{NONCE}/left.png");
     assert_eq!(world.pictures().await, [Some((left.clone(), "good barn".to_owned())), None]);
     let right = BlobKey(format!("duels/{NONCE}/right.png"));

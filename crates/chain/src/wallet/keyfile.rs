@@ -65,6 +65,11 @@ pub enum KeyfileError {
          or secretPhrase field"
     )]
     NotJson { line: usize, column: usize },
+    /// It holds nothing but an SS58 address.
+    #[error(
+        "it contains only a public address; pass the hotkey file with the secret, which `sn17 miner new-key` or btcli has created"
+    )]
+    OnlyAddress,
     /// An export of polkadot-js or of a browser wallet.
     #[error(
         "it is an export of a browser wallet; create a hotkey file from its mnemonic with: BT_WALLET=WALLET btcli wallet \
@@ -126,6 +131,9 @@ type KeysOf = fn(&str) -> Result<Vec<Keypair>, String>;
 pub(crate) fn parse(content: &[u8]) -> Result<Keypair, KeyfileError> {
     let text = text::decode(content).map_err(|_broken| KeyfileError::NotText)?;
     let text = text.trim();
+    if ss58::decode(text).is_ok() {
+        return Err(KeyfileError::OnlyAddress);
+    }
     if let Some((_, format)) = OLD_FORMATS.iter().find(|(start, _)| text.starts_with(start)) {
         return Err(KeyfileError::OldFormat(format));
     }
