@@ -1446,6 +1446,30 @@ Resources:
       AlarmActions: [!Ref Alarms]
       OKActions: [!Ref Alarms]
 
+  # The sweeper logs this every ten minutes while tasks wait, and for an hour after a competition's last miner has gone.
+  NoMinerLines:
+    Type: AWS::Logs::MetricFilter
+    Properties:
+      LogGroupName: !Ref SweeperLogs
+      FilterPattern: '{ $.message = "no miner is online" }'
+      MetricTransformations:
+        - { MetricNamespace: !Sub "sn17/${AWS::StackName}", MetricName: NoMinerOnline, MetricValue: "1", Unit: Count }
+
+  # It has no OKActions, because the lines also end when nobody uses the network.
+  NoMinerOnline:
+    Type: AWS::CloudWatch::Alarm
+    Properties:
+      AlarmDescription: No miner is online, so clients get no results. docs/runbooks/aws.md#no-miner-online
+      Namespace: !Sub "sn17/${AWS::StackName}"
+      MetricName: NoMinerOnline
+      Statistic: Sum
+      Period: 900
+      EvaluationPeriods: 1
+      Threshold: 1
+      ComparisonOperator: GreaterThanOrEqualToThreshold
+      TreatMissingData: notBreaching
+      AlarmActions: [!Ref Alarms]
+
   # The workers' stack scales to this number.
   WantedWorkersLines:
     Type: AWS::Logs::MetricFilter
@@ -1623,7 +1647,7 @@ Resources:
                 Resource: !GetAtt Table.Arn
                 Condition:
                   ForAllValues:StringLike:
-                    dynamodb:LeadingKeys: ["Z#counter", "Z#originals", "Z#profiles", "Z#scored-by", "Z#worker-note", "X#backlog-consumers"]
+                    dynamodb:LeadingKeys: ["Z#counter", "Z#health", "Z#originals", "Z#profiles", "Z#scored-by", "Z#worker-note", "X#backlog-consumers"]
               # Whether a task has to end after a verdict, and why.
               - Sid: RecordsOfEndings
                 Effect: Allow
@@ -2616,6 +2640,14 @@ Resources:
             FunctionAssociations:
               - { EventType: viewer-request, FunctionARN: !GetAtt BodyLimit.FunctionARN }
           - PathPattern: /SubmitImage
+            TargetOriginId: miner
+            ViewerProtocolPolicy: allow-all
+            AllowedMethods: [GET, HEAD, OPTIONS, PUT, PATCH, POST, DELETE]
+            CachePolicyId: 4135ea2d-6df8-44a3-9df3-4b5a84be39ad
+            OriginRequestPolicyId: b689b0a8-53d0-40ab-baf2-68738e2966ac
+            FunctionAssociations:
+              - { EventType: viewer-request, FunctionARN: !GetAtt BodyLimit.FunctionARN }
+          - PathPattern: /PullVerdicts
             TargetOriginId: miner
             ViewerProtocolPolicy: allow-all
             AllowedMethods: [GET, HEAD, OPTIONS, PUT, PATCH, POST, DELETE]

@@ -8,6 +8,8 @@ use sn17_http::{Observer, Served};
 
 /// The namespace of all metrics.
 const NAMESPACE: &str = "sn17";
+/// A route's four metrics cost $1.20 a month while the route is used. These routes are only logged.
+const UNMETERED_ROUTES: [&str; 2] = ["/PullVerdicts", "/v1/signed-urls"];
 
 /// Writes one line for each request, with the dimensions `stage` and `route`:
 /// `Requests`, `RequestMs`, `Refusals` (4xx) and `Faults` (5xx). The ids of request and task are properties: as dimensions,
@@ -17,7 +19,7 @@ pub fn embedded_metrics(stage: String, now_ms: impl Fn() -> u64 + Send + Sync + 
 }
 
 /// Writes one line for a roster that has been applied, with the dimension `stage`: `RosterMiners`, how many are
-/// registered, and `RosterAgeSecs`, the age of the block that says so.
+/// registered. The property `RosterAgeSecs` is the age of the block that says so.
 pub(crate) fn roster_metrics(stage: &str, now_ms: u64, miners: usize, age_secs: u64) {
     write(&roster_line(stage, now_ms, miners, age_secs));
 }
@@ -30,8 +32,7 @@ fn write(line: &Value) {
 fn request_line(stage: &str, now_ms: u64, served: &Served) -> Value {
     let metrics =
         [("Requests", "Count"), ("RequestMs", "Milliseconds"), ("Refusals", "Count"), ("Faults", "Count")];
-    json!({
-        "_aws": declaration(now_ms, &["stage", "route"], &metrics),
+    let mut line = json!({
         "stage": stage,
         "route": served.route,
         "request.id": served.request.as_str(),
@@ -45,12 +46,16 @@ fn request_line(stage: &str, now_ms: u64, served: &Served) -> Value {
         "RequestMs": served.duration_ms,
         "Refusals": u8::from((400..500).contains(&served.status)),
         "Faults": u8::from(served.status >= 500),
-    })
+    });
+    if !UNMETERED_ROUTES.contains(&served.route) {
+        line["_aws"] = declaration(now_ms, &["stage", "route"], &metrics);
+    }
+    line
 }
 
 fn roster_line(stage: &str, now_ms: u64, miners: usize, age_secs: u64) -> Value {
     json!({
-        "_aws": declaration(now_ms, &["stage"], &[("RosterMiners", "Count"), ("RosterAgeSecs", "Seconds")]),
+        "_aws": declaration(now_ms, &["stage"], &[("RosterMiners", "Count")]),
         "stage": stage,
         "RosterMiners": miners,
         "RosterAgeSecs": age_secs,
@@ -102,5 +107,6 @@ mod tests {
         assert_eq!(line["request.id"], "1000000000000000");
         assert_eq!(line["task.id"], "00000000-0000-0000-0000-000000000011");
         assert_eq!(line["_aws"]["CloudWatchMetrics"][0]["Dimensions"], json!([["stage", "route"]]));
+        assert!(request_line("prod", 0, &Served { route: "/PullVerdicts", ..served })["_aws"].is_null());
     }
 }

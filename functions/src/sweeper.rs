@@ -207,13 +207,14 @@ impl Sweeper {
             }
             return Ok(());
         }
-        let (overdue, letters, uploads, backlog, duels, standings, prompts) = tokio::join!(
+        let (overdue, letters, uploads, backlog, duels, standings, health, prompts) = tokio::join!(
             self.app.sweep(),
             Box::pin(self.settle_dead_letters()),
             self.blobs.abort_stale(UPLOAD_STALE_SECS),
             self.leave_backlog(),
             async { if mode == Mode::Running { self.app.make_duels().await } else { Ok(0) } },
             self.note_leaderboard(),
+            Box::pin(self.measure_health()),
             Box::pin(self.refresh_prompts())
         );
         match overdue {
@@ -246,6 +247,9 @@ impl Sweeper {
             Ok(None) => {}
             Err(error) => failed.push(format!("standings: {error}")),
         }
+        if let Err(error) = health {
+            failed.push(format!("the operator's history: {error}"));
+        }
         // `refresh_prompts` itself logs a new batch.
         if let Err(error) = prompts {
             failed.push(format!("prompts: {error}"));
@@ -262,6 +266,15 @@ impl Sweeper {
         let workers = self.app.wanted_workers(rules, queues.has_scoring_container().await?).await?;
         // The template's metric filter matches this message and its field.
         tracing::info!(workers, "wanted workers");
+        Ok(())
+    }
+
+    /// Once in a period, because each measurement adds to an idle stack's bill.
+    async fn measure_health(&self) -> PortResult<()> {
+        if !self.app.has_gauges().await? && self.app.measure_gauges().await? {
+            // The template's metric filter matches this message.
+            tracing::warn!("no miner is online");
+        }
         Ok(())
     }
 

@@ -79,6 +79,7 @@ Resources:
                   - "Z#entry"
                   - "Z#gallery"
                   - "Z#generator-errors"
+                  - "Z#health"
                   - "Z#key-bill"
                   - "Z#mesh-mode"
                   - "Z#miner-bill"

@@ -350,7 +350,7 @@ Resources:
                 Resource: !Ref TableArn
                 Condition:
                   ForAllValues:StringLike:
-                    dynamodb:LeadingKeys: ["Z#originals", "Z#profiles", "Z#scored-by", "Z#worker-note", "X#backlog-consumers"]
+                    dynamodb:LeadingKeys: ["Z#health", "Z#originals", "Z#profiles", "Z#scored-by", "Z#worker-note", "X#backlog-consumers"]
               # Whether a task has to end after a verdict, and why.
               - Sid: RecordsOfEndings
                 Effect: Allow

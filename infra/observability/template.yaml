@@ -321,23 +321,6 @@ Resources:
       AlarmActions: [!Ref AlarmTopic]
       OKActions: [!Ref AlarmTopic]
 
-  GetResultP95:
-    Type: AWS::CloudWatch::Alarm
-    Properties:
-      AlarmDescription: get_result is slow. docs/runbooks/aws.md#slow-routes
-      Namespace: sn17
-      MetricName: RequestMs
-      Dimensions: [{ Name: stage, Value: !Ref Stage }, { Name: route, Value: /get_result }]
-      ExtendedStatistic: p95
-      EvaluateLowSampleCountPercentile: ignore
-      Period: 60
-      EvaluationPeriods: 5
-      Threshold: 2000
-      ComparisonOperator: GreaterThanThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
-
   PullTaskP95:
     Type: AWS::CloudWatch::Alarm
     Properties:
@@ -589,8 +572,7 @@ Resources:
                 "properties": {
                   "title": "Metagraph, where the chain is asked", "region": "${AWS::Region}", "view": "timeSeries", "period": 600, "stat": "Maximum",
                   "metrics": [
-                  ["sn17", "RosterMiners", "stage", "${Stage}", { "label": "registered" }],
-                  ["sn17", "RosterAgeSecs", "stage", "${Stage}", { "label": "age of the block (s)", "yAxis": "right" }]
+                  ["sn17", "RosterMiners", "stage", "${Stage}", { "label": "registered" }]
                   ]
                 }
               },

@@ -18,13 +18,21 @@ async function servePackage(request, response) {
 async function showResult(options) {
     const { Client } = await import("/index.js");
     const task = await new Client(options).generate("a red ball");
-    const image = new Image();
-    image.src = URL.createObjectURL(new Blob([await task.download("png")]));
-    await image.decode();
-    return image.naturalWidth;
+    const widths = [];
+    for (const src of [
+        URL.createObjectURL(new Blob([await task.download("png")])),
+        await task.signedUrl("png"),
+    ]) {
+        const image = Object.assign(new Image(), { src });
+        await image.decode();
+        widths.push(image.naturalWidth);
+    }
+    // A 3D viewer fetches its mesh, which needs CORS.
+    const mesh = await (await fetch(await task.signedUrl("glb"))).text();
+    return { widths, magic: mesh.slice(0, 4) };
 }
 
-test("a page generates an object, and shows its image", async (context) => {
+test("a page generates an object, and loads its files, also from signed URLs", async (context) => {
     const server = createServer(servePackage).listen(0, "127.0.0.1");
     context.after(() => server.close());
     await once(server, "listening");
@@ -33,5 +41,7 @@ test("a page generates an object, and shows its image", async (context) => {
     const page = await browser.newPage();
     await page.goto(`http://127.0.0.1:${server.address().port}/`);
     const options = { url: process.env.SN17_URL, key: process.env.SN17_KEY };
-    assert.ok((await page.evaluate(showResult, options)) > 0);
+    const { widths, magic } = await page.evaluate(showResult, options);
+    assert.ok(widths[0] > 0 && widths[0] === widths[1]);
+    assert.equal(magic, "glTF");
 });

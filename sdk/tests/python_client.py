@@ -122,6 +122,14 @@ async def a_wait_survives_a_dropped_connection(folder):
         assert words in str(caught.exception) and caught.exception.task_id == task.id
 
 
+async def a_signed_url_needs_no_key(_):
+    task = sn17.Client().generate("a yellow ball")
+    url = task.signed_url("stl", expires_in=60, size=25)
+    assert os.environ["SN17_KEY"] not in url
+    assert httpx.get(url, follow_redirects=True, timeout=60).content == task.download("stl", size=25)
+    assert httpx.get(url.replace("size=25", "size=26")).status_code == 403
+
+
 async def a_link_gets_no_key_and_is_verified(_):
     task = sn17.Client().generate("a green ball")
     file = task.download("spz")
@@ -155,4 +163,4 @@ WITHOUT_A_MINER = [
     a_timeout_ends_the_retries,
     a_failed_task_says_why,
 ]
-WITH_A_MINER = [a_wait_survives_a_dropped_connection, a_link_gets_no_key_and_is_verified]
+WITH_A_MINER = [a_wait_survives_a_dropped_connection, a_signed_url_needs_no_key, a_link_gets_no_key_and_is_verified]

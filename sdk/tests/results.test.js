@@ -20,6 +20,12 @@ test("a task survives a dropped connection, and is saved as a mesh", async () =>
     assert.equal(statuses.at(-1), "succeeded");
 });
 
+test("a signed URL needs no key", async () => {
+    const query = { size: 25 };
+    const response = await fetch(await task.signedUrl("stl", { expiresIn: 60, query }));
+    assert.deepEqual(new Uint8Array(await response.arrayBuffer()), await task.download("stl", { query }));
+});
+
 test("a link gets no key, and is verified", async () => {
     const file = await task.download("spz");
     for (const [stored, directRequests] of [

@@ -58,6 +58,7 @@ mod incentives;
 mod judges;
 mod large_files;
 mod large_splats;
+mod late_verdicts;
 mod memory;
 mod meshes;
 mod miner;

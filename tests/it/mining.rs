@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 use sn17_wire::ss58;
+use sn17_wire::synapse::DendriteRequest;
 
 use crate::host::{Host, on_every_host};
 use crate::miner::taken;
@@ -270,6 +271,10 @@ async fn a_verdict_that_is_late_is_pending_and_can_be_asked_for_again(host: Host
         assert_eq!(again.cooldown_until(), answer.cooldown_until(), "SB-3");
         if again.message() == "Success" {
             assert!(near(&again.json()["feedback"]["task_fidelity_score"], 0.7));
+            let mut request = DendriteRequest { path: "/PullVerdicts", ..miner.pull_request(&server) };
+            request.headers.push(("x-sn17-task-id", task.id));
+            let outcome = server.synapse(request).await.json()["submissions"][0].take();
+            assert!(outcome["verdict"] == "accepted" && near(&outcome["score"], 0.7), "{outcome}");
             return;
         }
         tokio::time::sleep(std::time::Duration::from_millis(250)).await;

@@ -4,6 +4,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use sn17_splat::{Export, Limits};
 
+use crate::deployed::until;
 use crate::host::{Host, on_every_host};
 use crate::payload;
 use crate::server::{Answer, Server};
@@ -78,11 +79,38 @@ async fn a_task_of_v1_goes_through_miners_and_back(host: Host) {
     assert_eq!((part.status, &part.body[..]), (206, &splat[..4]));
     assert_eq!(server.status(&id).await["status"], "Success", "the original routes show the same task");
     assert_eq!(done["seed"], 7);
+    let signed = signed_url(&server, &result["splats"]["spz"]).await;
+    let file = without_key(&server, &signed).await;
+    assert!(file.body == splat && file.header("access-control-allow-origin") == "*", "{}", file.status);
+    is_in_the_operators_history(&server).await;
     let public = shared_and_kept(&server, &url, &splat).await;
     assert_eq!(ask(&server, Method::DELETE, &url, &[], None).await.status, 204);
+    assert_eq!(without_key(&server, &signed).await.status, 404, "AU-5");
     assert_eq!(read(&server, &public).await.status, 404);
     assert_eq!(read(&server, "/v1/usage").await.json()["storage"]["used_bytes"], 0);
     assert_eq!(server.get(&format!("/get_result?id={id}")).await.status, 404);
+}
+
+/// The path and query of a signed URL. A deployment's public URL may name another front than the test's.
+async fn signed_url(server: &Server, file: &Value) -> String {
+    let response = ask(server, Method::POST, "/v1/signed-urls", &[], Some(json!({ "file": file }))).await;
+    assert_eq!(response.status, 200, "{}", response.text());
+    let url = response.json()["url"].as_str().unwrap().to_owned();
+    url[url.find("/v1/").unwrap()..].to_owned()
+}
+
+async fn without_key(server: &Server, path: &str) -> Answer {
+    let request = server.http.get(format!("{}{path}", server.url)).header("origin", "https://shop.example");
+    Answer::read(request.send().await.unwrap()).await.unwrap()
+}
+
+/// The count is written after the task has ended.
+async fn is_in_the_operators_history(server: &Server) {
+    let has_success = async || {
+        let health = server.operate(Method::GET, "/admin/status", &Value::Null).await.json()["health"].take();
+        health["last_hour"]["succeeded"].as_u64() > Some(0) && health["miners_online"].as_u64() > Some(0)
+    };
+    until("the history has a successful task", has_success).await;
 }
 
 /// Shares and keeps a task, fetches its result in every format without a key, and returns the public path.

@@ -19,6 +19,7 @@ const PROGRAM = process.env.SN17 ?? "";
 const skip = PROGRAM === "" && "SN17, the path of the program, is not set";
 /** If this became markup anywhere, the page would say so in the console. */
 const PROMPT = `<img src=x onerror=console.error(1)> a <b>red</b> robot`;
+const STRANGER = "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY";
 /** How the network behaves: everything is accepted, and the two miners meet at once. */
 const POLICY = {
     miners: { cooldown_secs: 6, throttle_secs: 1, text_share: 1 },
@@ -121,6 +122,16 @@ describe("the page of a running network", { skip }, () => {
         assert.match(await behind("Follow them as a feed"), /<feed xmlns=/);
     });
 
+    test("a miner's page has its session, and differs from an unregistered hotkey's page", async () => {
+        const page = await open("#/miners/1");
+        await page.getByText(network.miner, { exact: true }).waitFor();
+        await page.getByText("Last pull").waitFor();
+        await page.getByRole("img", { name: /The last \d+ scores/ }).waitFor();
+        await page.evaluate((hotkey) => location.assign(`#/miners/${hotkey}`), STRANGER);
+        await page.getByText("This hotkey is not registered here.").waitFor();
+        assert.equal(await page.getByText("Last pull").count(), 0);
+    });
+
     test("words become an object, which can be turned, compared, downloaded and deleted", async () => {
         const page = await open();
         await page.getByLabel("What should it be?").fill("a blue boat");
@@ -203,7 +214,9 @@ describe("the page of a running network", { skip }, () => {
         await page.goto(`${network.page}/#/operator`);
         await page.getByLabel("Admin key").fill(`${network.adminKey}\u2060`);
         await page.keyboard.press("Enter");
-        await page.getByText("Open tasks").waitFor();
+        await page.getByText("Open tasks", { exact: true }).waitFor();
+        await page.getByText("of 2 registered").waitFor();
+        await page.getByRole("img", { name: "Miners online, at most 2" }).waitFor();
         await page.getByText("Accepted").first().waitFor();
         await expectNoBarriers(page, "#/operator");
         await page.reload();

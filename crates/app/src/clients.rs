@@ -11,6 +11,7 @@ pub(crate) mod removal;
 pub(crate) mod requests;
 pub(crate) mod search;
 pub(crate) mod sharing;
+pub(crate) mod signed_files;
 pub(crate) mod takedown;
 pub(crate) mod trash;
 mod warnings;

@@ -47,6 +47,7 @@ pub use clients::removal::{RemovalCounts, RemovalCursor, RemovedTasks, TaskRemov
 pub use clients::requests::{AddTask, AddTaskError};
 pub use clients::search::FoundTasks;
 pub use clients::sharing::SharedResult;
+pub use clients::signed_files::{SignatureError, SignedFile};
 pub use clients::takedown::{NO_SUCH_TASK, TakenDown, TaskOrPage};
 pub use clients::webhooks::{Upload, WebhookMessage, WebhookOutcome, Webhooks};
 pub use competition::duels::{DUELS_PAGE_MAX, DuelPicture, DuelSide};
@@ -80,6 +81,7 @@ pub use operations::status::{FullStatus, ScoringBehind, StatusScope};
 pub use operations::switches::{Mode, Switches};
 pub use operations::upkeep::Upkeep;
 pub use ports::Disposition;
+pub use process::tally::Counting;
 pub use prompts::collector::{PromptsForValidator, SubmitPromptsError};
 pub use prompts::loaded_prompt::LoadedPrompt;
 pub use prompts::prompt_check::{PromptCheck, PromptRefusal};
@@ -171,6 +173,9 @@ pub struct App {
     lending: gateways::lending::Cursors,
     cluster: gateways::cluster::Cluster,
     memory: process::memory::Memory,
+    /// `None` in simulations and tools, which keep no history.
+    tally: Option<process::tally::Tally>,
+    any_online: queue::online::Cache,
     has_vision_judge: bool,
     has_built_in_judge: bool,
     staggers_miners: bool,
@@ -224,6 +229,8 @@ impl App {
             lending: gateways::lending::Cursors::default(),
             cluster: gateways::cluster::Cluster::default(),
             memory: process::memory::Memory::new(started),
+            tally: None,
+            any_online: queue::online::Cache::default(),
             outbox: clients::webhooks::Outbox::default(),
             has_vision_judge: false,
             has_built_in_judge: false,

@@ -1,5 +1,6 @@
 //! Who the miners are, and what they pull and hand in.
 
+mod feedback;
 mod images;
 pub(crate) mod members;
 pub(crate) mod pull;

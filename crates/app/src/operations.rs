@@ -4,6 +4,7 @@ mod backlog;
 mod fleet;
 pub(crate) mod generated_images;
 pub(crate) mod generated_texts;
+mod health;
 pub(crate) mod network_info;
 mod pending;
 pub(crate) mod policy_kind;

@@ -4,3 +4,4 @@ pub(crate) mod freshness;
 pub(crate) mod leaving;
 pub(crate) mod memory;
 pub(crate) mod pace;
+pub(crate) mod tally;

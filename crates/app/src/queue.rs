@@ -1,10 +1,11 @@
-//! The queue of an on-demand network: which miners are online, which tasks they get, and when a task ends.
+//! Which miners are online, and the queue of an on-demand network: which tasks the miners get, and when a task ends.
 
 pub(crate) mod allowed_miners;
 pub(crate) mod arrivals;
 pub(crate) mod follow_up;
 mod handover;
 pub(crate) mod miners;
+pub(crate) mod online;
 pub(crate) mod open_tasks;
 pub(crate) mod pull;
 pub(crate) mod review;

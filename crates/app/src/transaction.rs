@@ -11,11 +11,13 @@ use sn17_core::ledger::{LoadSpec, Step, View};
 use sn17_core::state::{Key, Task};
 use sn17_core::{TaskId, UnixMs};
 use sn17_domain::model::event::Event;
+use sn17_domain::model::health::Counts;
 use sn17_domain::model::record::{Record, RecordKey};
 use sn17_domain::transaction::{Decision, Transaction};
 
 use crate::App;
 use crate::ports::PortResult;
+use crate::process::tally::count_endings;
 use crate::retry::{self, ATTEMPTS_MAX};
 use attempt::Decider;
 
@@ -114,6 +116,7 @@ async fn run(app: &App, decider: Arc<Decider>) -> PortResult<Vec<Event>> {
     let events =
         retry::until_done("a task or a record", ATTEMPTS_MAX, pause, || attempt::run(app, &decider)).await?;
     trace::log_stages(app, &events);
+    count_endings(app, Counts::of_events(&events)).await;
     Ok(events)
 }
 

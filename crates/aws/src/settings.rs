@@ -135,6 +135,7 @@ impl Deployment {
             .with_built_in_judge(self.judge == JudgeChoice::BuiltIn)
             .with_switches()
             .with_slowdown()
+            .with_counting(sn17_app::Counting::Immediate)
             .with_staggering()
             .with_prompt_check(PromptCheck::new(self.refused_words.clone()))
             .with_gateways_in_ledger()

@@ -333,7 +333,11 @@ pub(super) fn blocked(task: &TaskReply) -> Option<&Waiting> {
 pub(super) fn progress(task: &TaskReply) -> String {
     let stage = stage(task);
     // A place in line already says that the task waits for its turn.
-    match task.waiting.as_ref().filter(|waiting| waiting.blocked || task.position.is_none()) {
+    match task
+        .waiting
+        .as_ref()
+        .filter(|waiting| waiting.blocked || waiting.no_miner_online || task.position.is_none())
+    {
         Some(waiting) => format!("{stage}; {}", obstacle::explain(waiting)),
         None => stage,
     }

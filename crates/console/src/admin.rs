@@ -3,6 +3,7 @@
 //! For a network on this machine they use the server that runs over the data folder or, if none runs, open its store
 //! directly. For a network elsewhere they use its URL and admin key.
 
+mod health;
 mod metagraph;
 pub mod server;
 mod smoke;

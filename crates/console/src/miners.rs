@@ -7,10 +7,11 @@ use std::path::PathBuf;
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use hex::FromHex;
-use sn17_app::{MinerCost, MinerList, PaidJobs, PublicUrl, RankedMiner, Ranking};
+use sn17_app::{MinerCost, MinerList, PaidJobs, PublicUrl, RankedMiner, Ranking, WorkFigures};
 use sn17_client::ratings::{Rated, Ratings, with_margin};
 use sn17_core::spending::MicroUsd;
 use sn17_core::{Hotkey, TaskId};
+use sn17_domain::model::activity::MinerActivity;
 use sn17_domain::model::cost::lower_bound_prefix;
 use sn17_program::network_url::network_url;
 use sn17_program::runtime;
@@ -279,7 +280,7 @@ pub fn run(args: MinersArgs) -> anyhow::Result<()> {
 }
 
 /// A table, and below it what keeps miners from working. A cause is too long for a column.
-fn list_lines(MinerList { ranking, invited, states, costs }: &MinerList) -> Vec<String> {
+fn list_lines(MinerList { ranking, invited, states, activity, costs }: &MinerList) -> Vec<String> {
     let ratings = ratings_of(ranking);
     // Scripts read these columns by position, so later additions go into tables of their own.
     let columns = [
@@ -294,9 +295,12 @@ fn list_lines(MinerList { ranking, invited, states, costs }: &MinerList) -> Vec<
     let mut causes = Vec::new();
     for RankedMiner { row, name, work } in &ranking.rows {
         let work = work.as_ref();
-        let accepted =
-            work.and_then(|work| Some(format!("{:.0} % of {}", 100.0 * work.accepted_share?, work.tasks)));
-        let median = work.and_then(|work| Some(format!("{:.1} s", work.median_secs?)));
+        let [presence, accepted, time] = match (work, activity.get(&row.hotkey)) {
+            (Some(work), _) => work_cells(work),
+            (None, Some(activity)) => activity_cells(activity, row.accepted),
+            (None, None) => [None, None, None],
+        }
+        .map(|cell| cell.unwrap_or_else(|| "-".to_owned()));
         let state = states.get(&row.hotkey);
         causes.extend(state.filter(|state| state.detail().is_some()).map(MinerState::words));
         if let Some(FailedAttempts { failed, of }) = work.and_then(|work| work.attempts) {
@@ -304,11 +308,11 @@ fn list_lines(MinerList { ranking, invited, states, costs }: &MinerList) -> Vec<
             causes.push(format!("{name} returned no object in {failed} of its last {of} attempts"));
         }
         rows.push([
-            work.map_or("-", |work| if work.present { "present" } else { "absent" }).to_owned(),
+            presence,
             with_margin(row.rating, Some(row.deviation)),
             row.duels.to_string(),
-            accepted.unwrap_or_else(|| "-".to_owned()),
-            median.unwrap_or_else(|| "-".to_owned()),
+            accepted,
+            time,
             name.as_ref().unwrap_or(&row.hotkey).clone(),
         ]);
     }
@@ -331,6 +335,25 @@ fn list_lines(MinerList { ranking, invited, states, costs }: &MinerList) -> Vec<
         lines.push("SYNTHETIC models have scored, so the ratings mean nothing.".to_owned());
     }
     lines.iter().map(|line| printable(line).into_owned()).collect()
+}
+
+/// The columns `STATE`, `ACCEPTED` and `MEDIAN` on an on-demand network.
+fn work_cells(work: &WorkFigures) -> [Option<String>; 3] {
+    [
+        Some(presence(work.present)),
+        work.accepted_share.map(|share| format!("{:.0} % of {}", 100.0 * share, work.tasks)),
+        work.median_secs.map(|secs| format!("{secs:.1} s")),
+    ]
+}
+
+/// The same columns in a competition. Each has always been one word there, and scripts count the words.
+fn activity_cells(activity: &MinerActivity, accepted: u32) -> [Option<String>; 3] {
+    let time = activity.generation_secs.map(|secs| format!("{secs:.1}s"));
+    [Some(presence(activity.state.is_online())), Some(accepted.to_string()), time]
+}
+
+fn presence(is_online: bool) -> String {
+    if is_online { "present" } else { "absent" }.to_owned()
 }
 
 /// A table of what each miner is doing, and of its ratings with their margins of error.

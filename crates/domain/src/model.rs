@@ -1,12 +1,15 @@
 //! The types of the domain, and the rules that need no store. Start with [`task`]. [`stored`] has the storage format.
 
+pub mod activity;
 pub mod backlog;
 pub mod cost;
 pub mod disk;
 pub mod event;
 pub mod failure_reason;
+pub mod feedback;
 pub mod fleet;
 pub mod generated_images;
+pub mod health;
 pub mod id;
 pub mod intake;
 pub mod pull;

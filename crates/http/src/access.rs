@@ -14,7 +14,8 @@ use crate::body::check_announced;
 use crate::endpoint::{Access, Endpoint};
 use crate::limiter::Rule;
 use crate::refusal::{Refusal, Words};
-use crate::reply::parameter_names;
+use crate::reply::{parameter, parameter_names};
+use crate::signed_url::{IsSigned, SIGNATURE};
 use crate::upstream::ARRIVED_AT_EDGE;
 use crate::{InClear, Server, pasted_key, remote_network};
 
@@ -55,7 +56,12 @@ pub(crate) async fn check(server: &Server, access: Access, parts: &mut Parts) ->
                 parts.extensions.insert(caller);
             }
         }
-        Access::Client => {
+        Access::File if is_signed_instead_of_keyed(parts) => {
+            let caller = Box::pin(server.signer(parts)).await?;
+            parts.extensions.insert(caller);
+            parts.extensions.insert(IsSigned);
+        }
+        Access::Client | Access::File => {
             let caller = server.caller(parts).await?;
             parts.extensions.insert(caller);
         }
@@ -70,6 +76,14 @@ pub(crate) async fn check(server: &Server, access: Access, parts: &mut Parts) ->
         }
     }
     Ok(())
+}
+
+fn is_signed_instead_of_keyed(parts: &Parts) -> bool {
+    // A browser behind a proxy's basic authentication sends that `Authorization` header with every request.
+    let authorization = parts.headers.get(AUTHORIZATION).map(|value| pasted_key::trimmed(value.as_bytes()));
+    let has_key = parts.headers.contains_key(API_KEY)
+        || authorization.is_some_and(|value| pasted_key::bearer(&value).is_some());
+    !has_key && parameter(parts, SIGNATURE).is_some()
 }
 
 /// A redirector also writes a dendrite's headers into the URL, because some hosts on the way drop them.

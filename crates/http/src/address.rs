@@ -7,6 +7,7 @@ use axum::http::{HeaderMap, HeaderValue};
 use sn17_app::PublicUrl;
 
 use crate::Server;
+use crate::refusal::Refusal;
 
 /// `Vary` of an answer with links that caches may keep. A proxy may pass on what a client has written into these headers, which
 /// must not reach other clients.
@@ -28,6 +29,12 @@ impl Server {
     /// no host.
     pub(crate) fn public_url(&self, parts: &Parts) -> Option<PublicUrl> {
         self.options.public_url.clone().or_else(|| PublicUrl::new(is_https(parts), &authority(parts)?))
+    }
+
+    /// Like [`Self::public_url`], for a response that is useless without an absolute URL.
+    pub(crate) fn required_public_url(&self, parts: &Parts) -> Result<PublicUrl, Refusal> {
+        let message = "this host does not know its public URL: send the `host` header, or ask the operator to set SN17_PUBLIC_URL";
+        self.public_url(parts).ok_or_else(|| Refusal::bad_request("host", message))
     }
 }
 

@@ -37,6 +37,8 @@ pub(crate) enum Access {
     Public,
     /// A client, known by its API key: a `Caller`.
     Client,
+    /// Like `Client`, but a signed URL may stand in for the key.
+    File,
     /// Like `Client`, but an address may send only so many requests without a good key.
     ClientWithTask,
     /// A generator of prompts, known by its API key: a `Caller`.
@@ -56,7 +58,7 @@ impl Access {
     pub(crate) const fn cache_control(self) -> Option<HeaderValue> {
         match self {
             Self::Anyone | Self::Public | Self::Hotkey | Self::Forwarded => None,
-            Self::Client | Self::ClientWithTask | Self::Generator => {
+            Self::Client | Self::File | Self::ClientWithTask | Self::Generator => {
                 Some(HeaderValue::from_static("private"))
             }
             Self::Operator => Some(SECRET),

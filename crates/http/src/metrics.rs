@@ -4,7 +4,7 @@ use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, OnceLock};
 
 use prometheus_client::encoding::EncodeLabelSet;
-use prometheus_client::encoding::text::encode;
+use prometheus_client::encoding::text::{encode, encode_registry};
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
@@ -173,7 +173,7 @@ impl Metrics {
     }
 
     /// Everything as text, with its media type.
-    pub(crate) fn render(&self, gauges: Gauges) -> (&'static str, String) {
+    pub(crate) fn render(&self, gauges: Gauges, health: &Registry) -> (&'static str, String) {
         self.open_tasks.set(gauges.open_tasks);
         self.upload_bytes.set(gauges.upload_bytes);
         self.judge_backlog.set(gauges.judge_backlog);
@@ -182,6 +182,7 @@ impl Metrics {
         } else {
             (PROMETHEUS_TEXT, NOT_COUNTED.to_owned())
         };
+        encode_registry(&mut text, health).expect("writing to a string cannot fail");
         encode(&mut text, &self.registry).expect("writing to a string cannot fail");
         (media_type, text)
     }

@@ -10,11 +10,12 @@ use sn17_app::ports::BlobKey;
 
 use crate::refusal::Refusal;
 use crate::reply::{json, parameter};
+use crate::signed_url::IsSigned;
 use crate::{Holder, Server};
 
 /// How long a link is valid, in seconds: long enough to follow it at once, too short to pass it on.
 pub(crate) const LINK_VALID_SECS: u32 = 300;
-/// The same for a shared page's files. It bounds how long they can be downloaded after the page is taken down.
+/// The same for shared pages and signed URLs. It bounds how long a file can be downloaded after its permission has ended.
 const PUBLIC_LINK_VALID_SECS: u32 = 60;
 /// The size above which `link=1` gets a link from a host that does not redirect. Smaller files are not worth a second request.
 const LINK_ABOVE_BYTES: u64 = 6 << 20;
@@ -48,8 +49,9 @@ pub(crate) fn accepts_link(parts: &Parts) -> bool {
     parts.method == Method::GET && parameter(parts, "link").is_some_and(|link| link == "1")
 }
 
-const fn valid_secs(holder: Holder) -> u32 {
-    if matches!(holder, Holder::Key(_)) { LINK_VALID_SECS } else { PUBLIC_LINK_VALID_SECS }
+fn valid_secs(parts: &Parts, holder: Holder) -> u32 {
+    let has_key = matches!(holder, Holder::Key(_)) && parts.extensions.get::<IsSigned>().is_none();
+    if has_key { LINK_VALID_SECS } else { PUBLIC_LINK_VALID_SECS }
 }
 
 impl Server {
@@ -79,7 +81,7 @@ impl Server {
             return Ok(None);
         }
         let blobs = &self.app.ports().blobs;
-        let valid_secs = valid_secs(holder);
+        let valid_secs = valid_secs(parts, holder);
         let Some(url) = blobs.presign(key, valid_secs, filename).await? else { return Ok(None) };
         let crc32 = blobs.crc32(key).await?;
         let mut response = json(&FileLink { url, valid_secs, filename, bytes, crc32 });
@@ -108,7 +110,7 @@ impl Server {
         if !is_large || is_direct || parts.method != Method::GET {
             return Ok(None);
         }
-        let link = self.app.ports().blobs.presign(file.key, valid_secs(holder), file.filename).await?;
+        let link = self.app.ports().blobs.presign(file.key, valid_secs(parts, holder), file.filename).await?;
         Ok(link.map(header).transpose()?.map(|link| redirect(StatusCode::FOUND, link, NOT_KEPT)))
     }
 

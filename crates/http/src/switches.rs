@@ -20,9 +20,12 @@ impl Server {
         let stopped_from = match access {
             Access::Forwarded => return Ok(()),
             Access::ClientWithTask => Mode::Draining,
-            Access::Anyone | Access::Public | Access::Client | Access::Generator | Access::Hotkey => {
-                Mode::Paused
-            }
+            Access::Anyone
+            | Access::Public
+            | Access::Client
+            | Access::File
+            | Access::Generator
+            | Access::Hotkey => Mode::Paused,
             Access::Operator => Mode::Restoring,
         };
         let Switches { mode, moderated } = self.app.switches().await?;

@@ -1,11 +1,14 @@
 //! What happens in a miner's loop, and its line in the log.
 
+use std::cmp::Ordering;
 use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use sn17_domain::model::feedback::SubmissionOutcome;
 use sn17_generator::words_for_clients;
 use sn17_program::terminal::printable;
+use sn17_wire::leaderboard::HistoryRow;
 use sn17_wire::ss58;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
@@ -22,6 +25,10 @@ pub enum Event<'a> {
     Pulled(&'a ProtocolTask),
     /// The validator answered a submission.
     Answered(&'a ProtocolTask, &'a MinerFeedback),
+    /// A verdict that was pending has arrived.
+    LateVerdict(&'a SubmissionOutcome),
+    /// One of the miner's duels was judged.
+    Duel(&'a HistoryRow),
     /// The miner waits this long before it continues.
     Waiting(Duration),
     /// A check, a request or the generator failed. The miner tries again, or submits an empty result in place of the
@@ -41,11 +48,30 @@ pub fn log(link: &Link, event: Event<'_>) {
         Event::Answered(task, verdict) if link.is_on_demand() => {
             tracing::info!(task.id, answer = verdict.message, "submitted");
         }
+        Event::Answered(task, verdict) if verdict.is_pending() => {
+            tracing::info!(validator, task.id, "submitted; verdict pending");
+        }
         Event::Answered(task, verdict) => {
             let feedback = verdict.feedback.unwrap_or_default();
-            let (score, failed) = (feedback.task_fidelity_score, feedback.validation_failed);
+            let (score, failed) = (verdict.score(), feedback.validation_failed);
             let reward = feedback.current_miner_reward;
             tracing::info!(validator, task.id, score, failed, reward, message = verdict.message, "answered");
+        }
+        Event::LateVerdict(SubmissionOutcome { task_id, verdict, score, models, reason }) => {
+            tracing::info!(validator, task.id = task_id, verdict, score, models, reason, "late verdict");
+        }
+        Event::Duel(duel) => {
+            let (rating, change) = (duel.rating.round(), duel.moved.round());
+            let url = format!("{}/#/duels/{}", link.base, duel.nonce);
+            tracing::info!(
+                validator,
+                opponent = duel.opponent,
+                rating,
+                change,
+                url,
+                "duel {}",
+                outcome_of(duel)
+            );
         }
         Event::Waiting(wait) => {
             tracing::info!(validator, seconds = wait.as_secs(), "waiting before the next pull");
@@ -79,5 +105,13 @@ fn prompt_for_log(task: &ProtocolTask) -> String {
     match task.kind {
         PromptKind::Text => task.prompt.clone(),
         PromptKind::Image => "(picture)".to_owned(),
+    }
+}
+
+fn outcome_of(duel: &HistoryRow) -> &'static str {
+    match duel.score.total_cmp(&0.5) {
+        Ordering::Greater => "won",
+        Ordering::Equal => "drawn",
+        Ordering::Less => "lost",
     }
 }

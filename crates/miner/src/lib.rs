@@ -9,6 +9,7 @@ mod doctor;
 mod ending;
 pub mod events;
 mod facing;
+mod feedback;
 mod guest;
 pub mod link;
 mod moment;

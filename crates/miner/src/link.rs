@@ -10,6 +10,7 @@ mod staging;
 mod submit;
 #[cfg(test)]
 mod tests;
+mod verdicts;
 
 use sn17_program::host::SystemClock;
 

@@ -19,6 +19,8 @@ pub enum Trouble {
     Alert(Alert),
     /// No pull or submission gets through, for this reason.
     ValidatorAway(String),
+    /// So many duels in a row were lost, which has led to this rating.
+    LostDuels { count: u32, rating: f64 },
 }
 
 impl Trouble {
@@ -27,6 +29,7 @@ impl Trouble {
         match self {
             Self::Alert(alert) => alert.kind(),
             Self::ValidatorAway(_) => "validator_away",
+            Self::LostDuels { .. } => "lost_duels",
         }
     }
 
@@ -36,6 +39,9 @@ impl Trouble {
             Self::ValidatorAway(reason) => {
                 format!("No work has been possible for a minute or more: {reason}.")
             }
+            Self::LostDuels { count, rating } => format!(
+                "{count} duels in a row were lost, and the rating is now {rating:.0}. The miner's page links to both results of each duel."
+            ),
         }
     }
 }

@@ -22,6 +22,7 @@ use super::wanted::{Gone, until_gone};
 use super::{doctor, original, troubles};
 use crate::ending::Ending;
 use crate::events::{Event, Observer};
+use crate::feedback::Follower;
 
 /// Pause after a final refusal, or after an answer without a cooldown. The subnet's own miner waits as long.
 const BACK_OFF: Duration = Duration::from_secs(300);
@@ -153,6 +154,7 @@ struct Course {
     rules: Rules,
     rules_due: Instant,
     watch: Watch,
+    follower: Follower,
     refused_pulls: Outage,
     on_demand: Memory,
 }
@@ -171,6 +173,7 @@ async fn take_tasks(place: &Place, shift: &Shift<'_>, submissions_max: Option<us
         rules: Rules::default(),
         rules_due: Instant::now(),
         watch: Watch::default(),
+        follower: Follower::new(),
         refused_pulls: Outage::default(),
         on_demand: Memory::default(),
     };
@@ -194,13 +197,26 @@ async fn take_tasks(place: &Place, shift: &Shift<'_>, submissions_max: Option<us
         let Some(next) = next else { return };
         answered += usize::from(next.has_submitted);
         if goes_on(answered) {
-            let watches = link.is_on_demand() && course.on_demand.jobs.has_running() && !next.is_turned_away;
             tokio::select! {
-                () = shift.watch_jobs(&mut course.on_demand, next.pause), if watches => {}
-                () = rest(link, next.pause, next.is_turned_away, report), if !watches => {}
+                () = Box::pin(wait_for_next_pull(shift, &mut course, &next)) => {}
                 () = place.left() => return,
             }
         }
+    }
+    Box::pin(course.follower.finish(link, &mut course.watch, report)).await;
+}
+
+async fn wait_for_next_pull(shift: &Shift<'_>, course: &mut Course, next: &Next) {
+    let (link, report) = (shift.link, &shift.report);
+    if !next.is_turned_away && !link.is_on_demand() {
+        if !next.pause.is_zero() {
+            report(Event::Waiting(next.pause));
+        }
+        course.follower.wait(link, next.pause, &mut course.watch, report).await;
+    } else if !next.is_turned_away && course.on_demand.jobs.has_running() {
+        shift.watch_jobs(&mut course.on_demand, next.pause).await;
+    } else {
+        rest(link, next.pause, next.is_turned_away, report).await;
     }
 }
 
@@ -289,6 +305,9 @@ async fn round_of_competition(place: &Place, shift: &Shift<'_>, course: &mut Cou
     // Only now, since until here a restart or a refusal would bring the same task again.
     generator.release(prefix, None).await;
     let pause = pause(answer.cooldown_until, now_secs());
+    if answer.is_pending() {
+        course.follower.note_pending(&task.id);
+    }
     tell(troubles::note(&mut course.watch, &ending, &answer), report);
     tell(course.watch.note_cooldown(pause.as_secs()), report);
     match original {

@@ -32,7 +32,7 @@ import { reworded } from "./network.js";
  *     kept: boolean, share: { url: string, result: number } | null, miner_names?: Record<string, string>,
  *     originals?: Record<string, Original>, refused?: Refused[], ended_at: string | null, seed: number | null,
  *     name?: string, tags?: string[], asked_by?: string, miners?: string[], seeds?: Record<string, number>, cost?: Cost,
- *     waiting?: { reason: string, blocked: boolean, fails_at: string | null },
+ *     waiting?: { reason: string, blocked: boolean, no_miner_online?: boolean, fails_at: string | null },
  *     choices?: Choice[], preferred?: string, judges_best?: string, too_close?: boolean,
  *     warnings?: { code: string, message: string, hotkey?: string }[], wanted_results: number,
  *     asset?: string, version?: number, batch?: string, trashed_at?: string, trashed_by?: string, purge_at?: string,

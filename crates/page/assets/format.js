@@ -10,6 +10,7 @@ const UNITS = [
 ];
 const relative = new Intl.RelativeTimeFormat("en", { numeric: "auto" });
 const moment = new Intl.DateTimeFormat("en", { dateStyle: "medium", timeStyle: "short" });
+const weekday = new Intl.DateTimeFormat("en", { weekday: "short", hour: "numeric", minute: "2-digit" });
 const whole = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 
 /**
@@ -27,6 +28,9 @@ export function ago(time) {
           : "just now";
     return element("time", { datetime: date.toISOString(), title: moment.format(date) }, words);
 }
+
+/** A weekday with its time of day. @param {number} secs Unix seconds */
+export const clock = (secs) => weekday.format(secs * 1000);
 
 /** The local date and time, such as `2027-01-31 14:05:09`. Swedish writes them as ISO 8601 does. */
 export const localTime = () => new Date().toLocaleString("sv");

@@ -11,7 +11,12 @@ import { attempts, modelsLabel, table, verdictCell, verdictTable } from "./parts
  *     task: string, prompt: string | null, picture: string | null, cooldown_secs: number
  * }} Past
  */
-/** @typedef {{ verdicts: Past[], next: number | null, alerts: { time: number, message: string }[] }} History */
+/**
+ * @typedef {{
+ *     verdicts: Past[], next: number | null, alerts: { time: number, message: string }[],
+ *     status?: import("./activity.js").Activity
+ * }} History
+ */
 
 /** @type {Record<string, string>} What stands for a prompt that is not shown. */
 const UNSAID = { client: "A client's task", open_duel: "A duel that has not ended" };

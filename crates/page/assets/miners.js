@@ -1,5 +1,6 @@
 // The miners: their standings, and a page for each.
 
+import { activityOf, scoreTrend } from "./activity.js";
 import { json } from "./api.js";
 import { outcomeOf, ratingChart } from "./chart.js";
 import { aside, bar, block, element, fill, heading, link, paragraph, rename, section, span } from "./dom.js";
@@ -25,6 +26,7 @@ import { facts, loading, miner, minerNames, note, syntheticLabel, table } from "
  */
 /** @typedef {{ taken: number | null, synthetic: boolean, rows: Row[], people?: People }} Standings */
 /** @typedef {import("./chart.js").Past} Past */
+/** @typedef {import("./history.js").History} History */
 
 const COLUMNS = ["Place", "Miner", "Rating", "Accepted", "Reward share", "Duels won"];
 /** A miner's last duels are shown down to here at first. */
@@ -32,6 +34,9 @@ const ROWS_SHOWN = 10;
 const CONTESTS = IS_ON_DEMAND ? "comparisons" : "duels";
 /** A duel's nonce is a time. Smaller ones number the comparisons of clients' results, which are private. */
 const DUEL_NONCE_MIN = 1e9;
+const UID = /^\d{1,5}$/;
+/** The most verdicts of one request. With `before`, the server does not search them for alerts again. */
+const TREND_QUERY = `before=${Number.MAX_SAFE_INTEGER}&limit=200`;
 
 /** @param {AbortSignal} signal */
 export async function loadStandings(signal) {
@@ -45,6 +50,9 @@ export async function loadStandings(signal) {
 
 /** @type {import("./app.js").View} */
 export async function show(place, signal, hotkey) {
+    if (UID.test(hotkey)) {
+        return showByUid(place, signal, Number(hotkey));
+    }
     if (hotkey) {
         return showMiner(place, signal, hotkey);
     }
@@ -99,6 +107,16 @@ export async function show(place, signal, hotkey) {
     );
 }
 
+/** @type {(place: HTMLElement, signal: AbortSignal, uid: number) => Promise<void>} */
+async function showByUid(place, signal, uid) {
+    const row = (await loadStandings(signal)).rows.find((one) => one.uid === uid);
+    if (row) {
+        return showMiner(place, signal, row.hotkey);
+    }
+    const all = link(`#/${MAKER}s`, `All ${MAKER}s`);
+    fill(place, heading(MAKER_TITLE), note(`No ${MAKER} has the uid ${uid}.`, all));
+}
+
 /** @type {import("./app.js").View} */
 async function showMiner(place, signal, hotkey) {
     const back = paragraph(link(`#/${MAKER}s`, `← All ${MAKER}s`));
@@ -106,11 +124,12 @@ async function showMiner(place, signal, hotkey) {
     const address = !IS_ON_DEMAND && element("p", { class: "hotkey" }, hotkey);
     fill(place, back, title, address, loading());
     const path = encodeURIComponent(hotkey);
-    /** @type {[Standings, { duels: Past[] }, import("./history.js").History]} */
-    const [standings, { duels }, history] = await Promise.all([
+    /** @type {[Standings, { duels: Past[] }, History, History | null]} */
+    const [standings, { duels }, history, longer] = await Promise.all([
         loadStandings(signal),
         json(`/leaderboard/${path}/history`, { signal }),
         json(`/v1/miners/${path}`, { signal }),
+        IS_ON_DEMAND ? null : json(`/v1/miners/${path}?${TREND_QUERY}`, { signal }),
     ]);
     const row = standings.rows.find((one) => one.hotkey === hotkey);
     if (row) {
@@ -125,11 +144,11 @@ async function showMiner(place, signal, hotkey) {
         back,
         title,
         address,
-        row
-            ? figures(row, standings)
-            : note(`This ${IS_ON_DEMAND ? "generator" : "hotkey"} is not registered here.`),
+        history.status ? activityOf(history.status) : !row && note("This generator is not registered here."),
+        row && figures(row, standings),
         // They tell strangers of their cooldowns and registration. A generator's trouble is in the form.
         !IS_ON_DEMAND && alertsOf(`/v1/miners/${path}`, history),
+        longer && scoreTrend(longer.verdicts),
         section(
             IS_ON_DEMAND ? "The judge's rating" : "Rating",
             duels.length > 1

@@ -3,19 +3,20 @@
 import { secretForm } from "./access.js";
 import { json, Problem, repeat } from "./api.js";
 import { aside, block, button, element, fill, heading, section, span } from "./dom.js";
-import { ago, count, duration } from "./format.js";
+import { ago, count, duration, sentence } from "./format.js";
+import { healthCharts, healthFigures } from "./health.js";
 import { loadStandings } from "./miners.js";
-import { IS_ON_DEMAND, MAKER, MAKER_TITLE } from "./network.js";
-import { facts, loading, miner, note, table, verdictTable, wordsOf } from "./parts.js";
+import { IS_ON_DEMAND, MAKER, MAKER_TITLE, reworded } from "./network.js";
+import { alarm, facts, loading, miner, note, table, verdictTable, wordsOf } from "./parts.js";
 
 /**
  * The network's figures. A host leaves out those that it cannot know.
  * @typedef {{
  *     version: string, uptime_secs?: number, open_tasks: number, scoring?: number, judging?: number,
- *     dead_letters?: number, miners: number, active_miners?: number, scoring_ms?: number,
+ *     dead_letters?: number, miners: number, scoring_ms?: number,
  *     verdicts?: import("./parts.js").Verdict[], judge_trouble?: { kind: string, message: string },
  *     miner_states?: { name: string, state: string, cause: string | null, until: string | null }[],
- *     mode?: string,
+ *     mode?: string, health?: import("./health.js").Health, warnings?: string[], scoring_behind?: { message: string },
  *     weights?: { set_at: number, expire_at: number, applied_at?: number | null, problem?: string | null },
  *     errors?: { route: string, reason: string, status: number, count: number, last: number }[]
  * }} Status
@@ -62,7 +63,13 @@ export async function show(place, signal) {
             const uptime = status.uptime_secs === undefined ? "" : `, up for ${duration(status.uptime_secs)}`;
             state.textContent = `Version ${status.version}${uptime}.${notices(status)} Refreshed every few seconds.`;
             const lists = [states(status), refused(status), deadLetters(letters), verdicts(status)];
-            fill(content, trouble(status), figures(status), ...lists);
+            const { health, miners } = status;
+            const overview = [
+                health && healthFigures(health, miners),
+                figures(status),
+                health && healthCharts(health),
+            ];
+            fill(content, problems(status), overview, lists);
         } catch (error) {
             if (error instanceof Problem && error.status === 401) {
                 forget();
@@ -91,20 +98,29 @@ function notices({ mode, weights }) {
 }
 
 /** @param {Status} status */
-function trouble({ judge_trouble }) {
-    if (!judge_trouble) {
-        return null;
+function problems({ warnings = [], scoring_behind, judge_trouble }) {
+    const notes = warnings.map(warningNote);
+    if (scoring_behind) {
+        notes.push(alarm("Scoring is behind", sentence(scoring_behind.message)));
     }
-    const { message } = judge_trouble;
-    const made = note("Problems with the judge", `${message.charAt(0).toUpperCase()}${message.slice(1)}.`);
-    made.classList.add("failure");
-    return made;
+    if (judge_trouble) {
+        notes.push(alarm("Problems with the judge", sentence(judge_trouble.message)));
+    }
+    return notes;
+}
+
+/** A warning has its remedy after the first colon. @param {string} warning */
+function warningNote(warning) {
+    const [problem = "", ...remedy] = reworded(warning).split(": ");
+    const parts = sentence(remedy.join(": ")).split("`");
+    return alarm(
+        sentence(problem),
+        parts.map((part, index) => (index % 2 ? element("code", {}, part) : part)),
+    );
 }
 
 /** @param {Status} status */
-function figures({ open_tasks, scoring, judging, miners, active_miners, dead_letters, scoring_ms }) {
-    const active =
-        active_miners === undefined ? "registered" : `${count(active_miners)} got a task in the last hour`;
+function figures({ open_tasks, scoring, judging, dead_letters, scoring_ms }) {
     const pace =
         scoring_ms === undefined ? "" : `; the worker takes ${(scoring_ms / 1000).toFixed(1)} s for one`;
     return facts("figures", [
@@ -115,7 +131,6 @@ function figures({ open_tasks, scoring, judging, miners, active_miners, dead_let
             count(judging),
             "comparisons, including queued comparisons",
         ],
-        [`${MAKER_TITLE}s`, count(miners), active],
         dead_letters !== undefined && [
             "Dead letters",
             count(dead_letters),

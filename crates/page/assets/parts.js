@@ -49,6 +49,13 @@ export function note(title, ...parts) {
     return block("note", element("strong", {}, title), paragraph(...parts));
 }
 
+/** A note about something that its reader must act on. @type {typeof note} */
+export function alarm(title, ...parts) {
+    const made = note(title, ...parts);
+    made.classList.add("failure");
+    return made;
+}
+
 /**
  * Says what went wrong, and offers another attempt.
  * @param {unknown} error

@@ -2,23 +2,24 @@
 
 import { aside, block, span } from "./dom.js";
 import { ago, sentence } from "./format.js";
-import { reworded } from "./network.js";
+import { MAKER, reworded } from "./network.js";
 
 /** @typedef {import("./api.js").Task} Task */
 
 /** Whether nothing happens until a miner comes back or its pause ends. @param {Task} task */
-export const isBlocked = (task) => task.waiting?.blocked === true;
+export const isBlocked = (task) => Boolean(task.waiting?.blocked || task.waiting?.no_miner_online);
 
 /** For the task's page. @param {Task} task */
-export function whyItWaits({ waiting }) {
+export function whyItWaits(task) {
+    const { waiting } = task;
     if (!waiting) {
         return null;
     }
-    if (!waiting.blocked) {
+    if (!isBlocked(task)) {
         return aside(span("cause", reworded(waiting.reason)));
     }
     const end = waiting.fails_at && [" If none has made it, it fails ", ago(waiting.fails_at), "."];
-    const next = aside("The task continues automatically when a generator is available.", end);
+    const next = aside(`The task continues automatically when a ${MAKER} is available.`, end);
     return block("note stack", span("cause", reworded(waiting.reason)), next);
 }
 

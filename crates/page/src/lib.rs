@@ -54,11 +54,13 @@ macro_rules! assets {
 const ASSETS: &[Asset] = assets![
     "access.js",
     "account.js",
+    "activity.js",
     "again.js",
     "api.js",
     "app.js",
     "archive.js",
     "ask.js",
+    "bar-chart.js",
     "batch-actions.js",
     "batch-api.js",
     "batch-assets.js",
@@ -88,6 +90,7 @@ const ASSETS: &[Asset] = assets![
     "full-queue.js",
     "gallery.js",
     "generator-choice.js",
+    "health.js",
     "history.js",
     "icon.svg",
     "key.js",
@@ -224,7 +227,7 @@ mod tests {
 
     /// The page stays small enough for a slow connection. It is sent in gzip, at about 40 % of this size, and a view loads only
     /// its own modules.
-    const BYTES_MAX: usize = 560_000;
+    const BYTES_MAX: usize = 575_000;
 
     #[test]
     fn every_file_is_sent() {

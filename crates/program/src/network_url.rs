@@ -4,9 +4,10 @@ use sn17_core::typed::bare;
 use sn17_environment::trimmed;
 
 /// Routes whose paths have one part.
-const ROUTES: [&str; 27] = [
+const ROUTES: [&str; 28] = [
     "GetVersion",
     "PullTask",
+    "PullVerdicts",
     "PullView",
     "SubmitImage",
     "SubmitResults",

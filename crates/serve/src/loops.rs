@@ -36,6 +36,8 @@ const LEADERBOARD_EVERY: Duration = Duration::from_secs(60);
 const PROMPTS_EVERY: Duration = Duration::from_secs(5);
 /// How often the scoring backlog is measured.
 const BACKLOG_EVERY: Duration = Duration::from_secs(5);
+/// How often the operator's history is updated.
+const HEALTH_EVERY: Duration = Duration::from_secs(10);
 /// Pause of a loop after the store has failed.
 const PAUSE: Duration = Duration::from_millis(500);
 
@@ -159,6 +161,24 @@ pub(crate) async fn backlog(app: Arc<App>, response: OverloadResponse) {
 
 async fn publish_backlog(app: &App, response: OverloadResponse) -> PortResult<()> {
     app.publish_backlog(app.ports().queue.backlog(QueueName::Scoring).await?, response).await
+}
+
+/// Keeps the operator's history, and logs when the last miner has gone. Miners get time to connect before the first measurement.
+pub(crate) async fn health(app: Arc<App>) {
+    let mut was_alarming = false;
+    loop {
+        tokio::time::sleep(HEALTH_EVERY).await;
+        app.write_counts().await;
+        match app.measure_gauges().await {
+            Ok(is_alarming) => {
+                if is_alarming && !was_alarming {
+                    tracing::warn!("no miner is online");
+                }
+                was_alarming = is_alarming;
+            }
+            Err(error) => tracing::warn!(%error, "cannot measure the network's health"),
+        }
+    }
 }
 
 /// Makes batches of submitted and fetched prompts. This is a loop of its own, since a large batch takes seconds.

@@ -213,6 +213,7 @@ impl Server {
             tokio::spawn(certificate.follow()),
             tokio::spawn(clock_watch.run()),
             tokio::spawn(loops::timers(Arc::clone(&app))),
+            tokio::spawn(loops::health(Arc::clone(&app))),
             tokio::spawn(loops::competition(Arc::clone(&app))),
             tokio::spawn(loops::prompts(Arc::clone(&app), config.cluster.followed_collector()?)),
             tokio::spawn(loops::sweeps(Arc::clone(&app), store.clone())),
@@ -316,6 +317,7 @@ impl Server {
             // A task that is still running when the runtime ends would log its cancelled file work as a failure.
             let _ = task.await;
         }
+        self.app.write_counts().await;
     }
 }
 
@@ -375,6 +377,7 @@ async fn app(
         .with_on_demand(on_demand)
         .with_generated_images()
         .with_slowdown()
+        .with_counting(sn17_app::Counting::Buffered)
         .with_staggering()
         .with_held_pulls()
         .with_webhooks(Arc::new(webhooks?)))

@@ -67,7 +67,11 @@ class Miner:
                 log.exception("the generator failed; skipping task %s", task.id)
                 splat = b""
             reply = self.submit(task, splat)
-            log.info("task %s: %s %s", task.id, reply["axon"]["status_message"], reply["feedback"])
+            message = reply["axon"]["status_message"]
+            if message.endswith("verdict pending"):
+                log.info("task %s: verdict pending; the miner's page will show the verdict", task.id)
+            else:
+                log.info("task %s: %s %s", task.id, message, reply["feedback"])
         return float(reply["cooldown_until"])
 
     def submit(self, task: Task, splat: bytes) -> dict[str, Any]:

@@ -74,9 +74,7 @@ export class Api {
 
     /** Returns a successful response. Every request of this package is safe to repeat. */
     async call(method: string, path: string, call: Call): Promise<Received> {
-        const given = Object.entries(call.query ?? {}).filter(([, value]) => value !== undefined);
-        const query = new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString();
-        const url = `${this.#url}${path}${query && `?${query}`}`;
+        const url = `${this.#url}${withQuery(path, call.query)}`;
         const init = { method, headers: this.#headers(call), body: call.body && JSON.stringify(call.body) };
         const deadline = performance.now() + 1000 * this.#retrySecs;
         let mayHaveArrived = false;
@@ -235,4 +233,10 @@ function apiError(received: Received): ApiError {
 function retryAfter(header: string): number | undefined {
     const secs = /^\d+$/.test(header) ? Number(header) : (Date.parse(header) - Date.now()) / 1000;
     return Number.isNaN(secs) ? undefined : Math.max(0, secs);
+}
+
+export function withQuery(path: string, parameters: Call["query"] = {}): string {
+    const given = Object.entries(parameters).filter(([, value]) => value !== undefined);
+    const query = new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString();
+    return query ? `${path}?${query}` : path;
 }

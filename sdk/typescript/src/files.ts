@@ -1,7 +1,7 @@
-// Chooses and downloads the files of results.
+// Chooses, downloads and signs for the files of results.
 
-import { type Api, jsonOf, sleep, taskPath } from "./api.js";
-import { Sn17Error, TaskFailedError } from "./errors.js";
+import { type Api, jsonOf, sleep, taskPath, withQuery } from "./api.js";
+import { NetworkError, Sn17Error, TaskFailedError } from "./errors.js";
 import type { TaskBody } from "./types.js";
 
 export interface DownloadOptions {
@@ -10,6 +10,11 @@ export interface DownloadOptions {
     /** The file's query parameters, such as `{ triangles: 5000 }`. */
     query?: Record<string, string | number | undefined>;
     signal?: AbortSignal;
+}
+
+export interface SignedUrlOptions extends DownloadOptions {
+    /** The URL's lifetime in seconds. Defaults to one hour. */
+    expiresIn?: number;
 }
 
 interface Link {
@@ -36,10 +41,31 @@ const CRC_POLYNOMIAL = 0xedb88320;
 
 export async function download(
     api: Api,
-    known: TaskBody,
+    task: TaskBody,
     file: string,
     options: DownloadOptions,
 ): Promise<Content> {
+    return contentOf(api, await pathOf(api, task, file, options), options);
+}
+
+export async function signedUrl(
+    api: Api,
+    task: TaskBody,
+    file: string,
+    options: SignedUrlOptions,
+): Promise<string> {
+    const path = withQuery(await pathOf(api, task, file, options), options.query);
+    const body = { file: path, expires_in: options.expiresIn };
+    const { url } = jsonOf<{ url: string }>(
+        await api.call("POST", "/v1/signed-urls", { body, signal: options.signal }),
+    );
+    if (!url) {
+        throw new NetworkError("the response has no signed URL: check the network's URL");
+    }
+    return url;
+}
+
+async function pathOf(api: Api, known: TaskBody, file: string, options: DownloadOptions): Promise<string> {
     const formats = [...MESH_FORMATS, ...OTHER_FORMATS.keys()];
     if (!file.includes(".") && !formats.includes(file)) {
         throw new Sn17Error(`\`${file}\` is not a format: use ${formats.join(", ")}`);
@@ -61,7 +87,7 @@ export async function download(
         name = (await hasSourceMesh(api, task, result.hotkey, signal)) ? `original.${file}` : `mesh.${file}`;
     }
     const number = result.pictures.front.split("/").at(-2);
-    return contentOf(api, `${taskPath(task.id)}/results/${number}/${encodeURIComponent(name)}`, options);
+    return `${taskPath(task.id)}/results/${number}/${encodeURIComponent(name)}`;
 }
 
 /** A generator's own mesh arrives after its result, and may still be rejected. */

@@ -1,6 +1,6 @@
 import { type Api, sleep, taskPath } from "./api.js";
 import { namingTask, TaskFailedError } from "./errors.js";
-import { type DownloadOptions, download } from "./files.js";
+import { type DownloadOptions, download, type SignedUrlOptions, signedUrl } from "./files.js";
 import { writeFile } from "./node.js";
 import type { TaskBody } from "./types.js";
 
@@ -66,6 +66,11 @@ export class Task {
         await namingTask(this.id, writeFile(path, await this.download(file ?? extension, options)));
     }
 
+    /** Creates a URL that opens one file without the API key, until the URL expires. See `download`. */
+    signedUrl(file = "glb", options: SignedUrlOptions = {}): Promise<string> {
+        return namingTask(this.id, signedUrl(this.#api, this.data, file, options));
+    }
+
     async #pollUntilEnded({ onProgress, signal }: WaitOptions): Promise<void> {
         const start = performance.now();
         this.#report(undefined, onProgress);
@@ -84,11 +89,15 @@ export class Task {
     }
 
     #report(previous: TaskBody | undefined, onProgress: WaitOptions["onProgress"]): void {
-        if (this.data.waiting?.blocked && !previous?.waiting?.blocked) {
-            this.#api.warn(`task ${this.id} is waiting: ${this.data.waiting.reason}`);
+        if (isHindered(this.data) && !isHindered(previous)) {
+            this.#api.warn(`task ${this.id} is waiting: ${this.data.waiting?.reason}`);
         }
         if (JSON.stringify(this.data) !== JSON.stringify(previous)) {
             onProgress?.(this.data);
         }
     }
+}
+
+function isHindered(task: TaskBody | undefined): boolean {
+    return Boolean(task?.waiting?.blocked || task?.waiting?.no_miner_online);
 }

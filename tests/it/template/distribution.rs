@@ -78,7 +78,10 @@ fn requests_reach_the_function_that_answers_them() {
         .filter(|behaviour| behaviour["TargetOriginId"] == "miner")
         .map(|behaviour| behaviour["PathPattern"].as_str().unwrap())
         .collect();
-    assert_eq!(miners, ["/PullTask", "/SubmitResults", "/GetVersion", "/PullView", "/SubmitImage"]);
+    assert_eq!(
+        miners,
+        ["/PullTask", "/SubmitResults", "/GetVersion", "/PullView", "/SubmitImage", "/PullVerdicts"]
+    );
     assert_eq!(distribution["DefaultCacheBehavior"]["TargetOriginId"], "gateway");
     for behaviour in behaviours.iter().chain([&distribution["DefaultCacheBehavior"]]) {
         // Miners speak plain HTTP.

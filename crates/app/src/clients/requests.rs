@@ -29,6 +29,7 @@ use crate::files::input_images::prompt_key;
 use crate::library::metadata::metadata_of;
 use crate::library::quota::library_for_new_task;
 use crate::ports::{BlobKey, PortError, PortResult};
+use crate::process::tally::count_refusal;
 use crate::prompts::synthetic::sha256;
 use crate::queue::miners::miner_statuses;
 use crate::queue::review::review_new_task;
@@ -145,6 +146,25 @@ pub enum AddTaskError {
     Port(#[from] PortError),
 }
 
+impl AddTaskError {
+    /// The label in the operator's history. `None` for a malformed request, or a failure of the store.
+    const fn refusal_cause(&self) -> Option<&'static str> {
+        match self {
+            Self::QueueFull { .. } | Self::ScoringBehind { .. } => Some("overload"),
+            Self::QuotaExceeded { .. } => Some("quota"),
+            Self::LibraryFull(_) | Self::DiskFull => Some("storage"),
+            Self::Prompt(_) => Some("moderation"),
+            Self::HasClock
+            | Self::OnlyOnDemand(_)
+            | Self::WrongMiners(_)
+            | Self::Unsupported(_)
+            | Self::OtherRequest
+            | Self::InFormerTeam
+            | Self::Port(_) => None,
+        }
+    }
+}
+
 impl App {
     /// Creates a task. The task is durable when this function returns (TK-1).
     ///
@@ -258,8 +278,23 @@ pub(crate) async fn accept_request(
     admit(app, caller, new_task(app, caller, &request, now), request, now).await
 }
 
-/// Checks the queue, the quotas and the operator's rules, and stores the input images.
+/// Like [`check_and_store`], and counts a refusal for the operator.
 async fn admit(
+    app: &App,
+    caller: &Caller,
+    new: NewTask,
+    request: AddTask,
+    now: UnixMs,
+) -> Result<AcceptedRequest, AddTaskError> {
+    let admitted = Box::pin(check_and_store(app, caller, new, request, now)).await;
+    if let Some(cause) = admitted.as_ref().err().and_then(AddTaskError::refusal_cause) {
+        count_refusal(app, cause).await;
+    }
+    admitted
+}
+
+/// Checks the queue, the quotas and the operator's rules, and stores the input images.
+async fn check_and_store(
     app: &App,
     caller: &Caller,
     new: NewTask,

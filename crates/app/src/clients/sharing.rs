@@ -36,9 +36,7 @@ impl App {
     /// The public result of this name. `None` while its task is in the trash.
     pub async fn shared(&self, name: ShareName) -> PortResult<Option<SharedResult>> {
         let Some(shared) = self.shared_or_trashed(name).await? else { return Ok(None) };
-        let is_trashed = Retention::of(&shared.task).is_library()
-            && metadata_of(self, shared.id, &shared.task).await?.trashed.is_some();
-        Ok((!is_trashed).then_some(shared))
+        Ok((!is_trashed(self, shared.id, &shared.task).await?).then_some(shared))
     }
 
     pub(super) async fn shared_or_trashed(&self, name: ShareName) -> PortResult<Option<SharedResult>> {
@@ -52,4 +50,8 @@ impl App {
             Some(SharedResult { id, task: task.clone(), result, expires })
         }))
     }
+}
+
+pub(super) async fn is_trashed(app: &App, id: TaskId, task: &Task) -> PortResult<bool> {
+    Ok(Retention::of(task).is_library() && metadata_of(app, id, task).await?.trashed.is_some())
 }

@@ -5,13 +5,19 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use sn17_core::leaderboard::Leaderboard;
+use sn17_core::ledger::LoadSpec;
 use sn17_core::on_demand::Performance;
 use sn17_core::on_demand::precedence::Precedence;
+use sn17_core::state::{Key, Neuron};
+use sn17_domain::model::activity::MinerActivity;
+use sn17_domain::model::stored::keys;
+use sn17_domain::model::track_record::TrackRecord;
 use sn17_teams::model::audience::Audience;
 use sn17_teams::model::miner::attempts::FailedAttempts;
 use sn17_teams::model::miner::member::Member;
 use sn17_teams::model::miner::status::MinerStatus;
 use sn17_wire::leaderboard::{LeaderboardReply, LeaderboardRow};
+use sn17_wire::ss58;
 use sn17_wire::v1::{MinerState, PeoplesChoices, PeoplesRating};
 
 use crate::App;
@@ -83,6 +89,9 @@ pub struct MinerList {
     /// What each miner is doing, by hotkey. Only on demand. It may quote generators, so the public leaderboard does not have it.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub states: BTreeMap<String, MinerState>,
+    /// What each miner is doing, by hotkey. Only in a competition.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub activity: BTreeMap<String, MinerActivity>,
     /// Prices and estimated costs, by hotkey.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub costs: BTreeMap<String, MinerCost>,
@@ -114,9 +123,32 @@ impl App {
             ranking: ranking_of(self, current_leaderboard(self).await?).await?,
             invited,
             states,
+            activity: activity_of_all(self).await?,
             costs,
         })
     }
+}
+
+async fn activity_of_all(app: &App) -> PortResult<BTreeMap<String, MinerActivity>> {
+    let mut all = BTreeMap::new();
+    if app.regime.presence_rules().is_some() {
+        return Ok(all);
+    }
+    let now = app.now();
+    let tracks = records::list::<TrackRecord>(&*app.ports.ledger, now).await?;
+    let neurons = app.roster().await?;
+    let view = app
+        .ports
+        .ledger
+        .read(now, LoadSpec::keys(neurons.iter().map(|neuron| Key::Session(neuron.hotkey))))
+        .await?;
+    for Neuron { hotkey, .. } in &neurons {
+        let session = view.session(hotkey).map(|(_, session)| session);
+        let activity =
+            MinerActivity::of(session, tracks.get(&keys::track_record(*hotkey).id), now, &app.policy);
+        all.insert(ss58::encode(hotkey), activity);
+    }
+    Ok(all)
 }
 
 async fn ranking_of(app: &App, mut leaderboard: Leaderboard) -> PortResult<Ranking> {

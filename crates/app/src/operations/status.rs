@@ -13,6 +13,7 @@ use sn17_core::ledger::{LoadSpec, QueueName};
 use sn17_core::state::{Key, Neuron, PastVerdict};
 use sn17_core::verdicts::PAGE_VERDICTS;
 use sn17_domain::model::fleet::Fleet;
+use sn17_domain::model::health::Health;
 use sn17_domain::model::slowdown::Slowdown;
 use sn17_teams::model::audience::Audience;
 use sn17_wire::history::verdict_of;
@@ -22,6 +23,7 @@ use sn17_wire::v1::{LibraryState, MinerState};
 
 use crate::App;
 use crate::operations::generated_texts::uses_grammar;
+use crate::operations::health::needs_own_miners;
 use crate::operations::status::notes::{noted_scoring_ms, noted_trouble};
 use crate::operations::switches::Mode;
 use crate::ports::{DiskSpace, PortResult};
@@ -51,6 +53,9 @@ pub enum StatusScope {
 pub struct FullStatus {
     #[serde(flatten)]
     pub figures: Status,
+    /// None from an earlier release.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub health: Option<Health>,
     /// None while the network runs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mode: Option<Mode>,
@@ -137,8 +142,10 @@ impl App {
         let mode = Some(self.switches().await?.mode).filter(|mode| *mode != Mode::Running);
         let states =
             load_lineup(self).await?.map(|lineup| lineup.states(Audience::Operator)).unwrap_or_default();
+        self.write_counts().await;
         Ok(FullStatus {
             figures,
+            health: Some(self.health().await?),
             mode,
             disk: self.ports.blobs.disk_space(),
             weights: self.record(ONLY).await?.map(|note: weights::WeightsNote| note.shown),
@@ -153,6 +160,9 @@ impl App {
 
     /// Adds the warnings, which depend on the options that the running network was started with.
     pub async fn with_warnings(&self, mut status: FullStatus) -> PortResult<FullStatus> {
+        if let Some(health) = &status.health {
+            status.warnings.extend(health.warnings(status.figures.miners, needs_own_miners(self)));
+        }
         // The weights are recorded only for a validator that is registered on a chain.
         let pays_on_chain = status.weights.is_some() && self.regime.makes_duels();
         // An unreadable bucket must not hide the rest of the status.

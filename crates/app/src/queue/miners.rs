@@ -22,6 +22,7 @@ use sn17_wire::v1::{MinerState, Waiting};
 
 use crate::App;
 use crate::ports::PortResult;
+use crate::queue::online::lack_of_miners;
 use crate::records::{self, ONLY};
 use crate::votes::load_tally;
 
@@ -85,7 +86,7 @@ pub(super) async fn with_vote_ratings(
     Ok(crowd.with_peoples_ratings(&Ratings::fit(&load_tally(app).await?, &app.policy.glicko)))
 }
 
-/// Returns `None` in a competition, which does not track whether miners are online.
+/// Returns `None` in a competition, whose miners send no heartbeats.
 pub(crate) async fn load_lineup(app: &App) -> PortResult<Option<Lineup>> {
     if app.regime.presence_rules().is_none() {
         return Ok(None);
@@ -94,7 +95,7 @@ pub(crate) async fn load_lineup(app: &App) -> PortResult<Option<Lineup>> {
     Ok(Some(Lineup { miners, names, now: app.now() }))
 }
 
-/// Explains what the open tasks are waiting for. A competition explains only queued tasks. The reader must own all the tasks.
+/// Explains what the open tasks are waiting for. The reader must own all the tasks.
 pub(crate) async fn waiting_of(
     app: &App,
     tasks: &[(TaskId, &Task, &TaskMetadata)],
@@ -107,8 +108,7 @@ pub(crate) async fn waiting_of(
     }
     let lineup = if open.is_empty() { None } else { load_lineup(app).await? };
     let Some((lineup, rules)) = lineup.zip(app.regime.presence_rules()) else {
-        open.retain(|(_, task)| Schedule::of(task).is_queued());
-        return Ok(open.into_iter().map(|(id, _)| (id, Waiting::for_competition())).collect());
+        return Ok(Box::pin(waiting_in_competition(app, open)).await);
     };
     let mut allowed = ChosenMiners::default();
     for (id, _, metadata) in tasks.iter().filter(|(_, task, _)| task.state == TaskState::Open) {
@@ -129,6 +129,19 @@ pub(crate) async fn waiting_of(
         waiting.insert(id, explainer.explain(id, task, &errors));
     }
     Ok(waiting)
+}
+
+/// Explains only the tasks from the network's time on demand, and the tasks that wait while no miner is online.
+async fn waiting_in_competition(app: &App, open: Vec<(TaskId, &Task)>) -> BTreeMap<TaskId, Waiting> {
+    let mut waiting = BTreeMap::new();
+    for (id, task) in open {
+        if Schedule::of(task).is_queued() {
+            waiting.insert(id, Waiting::for_competition());
+        } else if let Some(lack) = lack_of_miners(app, task).await {
+            waiting.insert(id, lack);
+        }
+    }
+    waiting
 }
 
 /// Reads nothing unless a miner may have failed on the task, or has parked the task.

@@ -131,6 +131,16 @@ impl KeyCache {
         format!("whsec_{}", STANDARD.encode(hasher.finalize().as_bytes()))
     }
 
+    /// Authenticates the parts of a signed URL. Only the last part may vary in length. The result compares in constant time.
+    pub(crate) fn url_mac(&self, parts: &[&[u8]]) -> blake3::Hash {
+        let mut hasher = blake3::Hasher::new_derive_key("sn17 signed file URL");
+        hasher.update(&self.secret.0);
+        for part in parts {
+            hasher.update(part);
+        }
+        hasher.finalize()
+    }
+
     /// A UUID whose first 32 bits are the stored prefix. The other bits are derived from the prefix and the secret.
     fn recoverable_text(&self, prefix: u32) -> String {
         let mut hasher = blake3::Hasher::new_derive_key("sn17 recoverable API key");
@@ -255,7 +265,7 @@ pub(crate) async fn check_not_moved(app: &App, caller: &Caller) -> PortResult<()
     Ok(())
 }
 
-async fn valid_key(app: &App, hash: KeyHash, now: UnixMs) -> PortResult<Option<CheckedCaller>> {
+pub(crate) async fn valid_key(app: &App, hash: KeyHash, now: UnixMs) -> PortResult<Option<CheckedCaller>> {
     if let Some(known) = app.keys.get(&hash, now) {
         return Ok(Some(known));
     }

@@ -53,6 +53,7 @@ pub(super) async fn run(args: StatusArgs, data: &Path) -> anyhow::Result<()> {
     print!("{}", miner_text(&status.miner_states, status.figures.open_tasks > 0));
     print!("{}", status.library.as_ref().map(library_text).unwrap_or_default());
     print!("{}", status.disk.as_ref().map(disk_text).unwrap_or_default());
+    print!("{}", status.health.as_ref().map(super::health::health_text).unwrap_or_default());
     print!("{}", text(&status.figures, now));
     Ok(())
 }
@@ -224,7 +225,7 @@ fn age(weights: &ChainWeights, now: u64) -> String {
 }
 
 /// A time in its two largest units.
-fn span(secs: u64) -> String {
+pub(super) fn span(secs: u64) -> String {
     let [days, hours, minutes] = [secs / 86_400, secs / 3600 % 24, secs / 60 % 60];
     match secs {
         0..60 => format!("{secs}s"),

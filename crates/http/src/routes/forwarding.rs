@@ -74,10 +74,13 @@ pub(super) fn arrange(
     }
     match access {
         Access::ClientWithTask if method == MethodFilter::POST => (access, wrap(local, create_task)),
-        Access::Client | Access::Public if method == MethodFilter::GET => (access, wrap(local, download)),
+        Access::Client | Access::File | Access::Public if method == MethodFilter::GET => {
+            (access, wrap(local, download))
+        }
         Access::Anyone
         | Access::Public
         | Access::Client
+        | Access::File
         | Access::ClientWithTask
         | Access::Generator
         | Access::Hotkey

@@ -15,10 +15,10 @@ use sn17_core::state::Key;
 
 use super::methods::get;
 use super::{Route, page};
-use crate::Server;
 use crate::gzip::add_vary;
 use crate::metrics::Gauges;
 use crate::refusal::{Refusal, TEXT};
+use crate::{Server, health_metrics};
 
 /// Seconds after which to ask again whether results can be stored.
 const DISK_RETRY_SECS: u64 = 60;
@@ -97,7 +97,9 @@ async fn metrics(State(server): State<Arc<Server>>) -> Result<Response, Refusal>
         upload_bytes: server.uploads.used() as u64,
         judge_backlog,
     };
-    let (media_type, text) = server.metrics.render(gauges);
+    let (last_hour, measured) = server.app.last_hour().await?;
+    let (media_type, text) =
+        server.metrics.render(gauges, &health_metrics::registry_of(&last_hour, measured));
     let mut response = Response::new(Body::from(text));
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
     Ok(response)

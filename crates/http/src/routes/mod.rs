@@ -70,6 +70,10 @@ impl Route {
         Self { path, handlers: methods.handlers, access: Access::Client, body_bytes_max: 0 }
     }
 
+    fn file(path: &'static str, methods: Methods<Caller>) -> Self {
+        Self { path, handlers: methods.handlers, access: Access::File, body_bytes_max: 0 }
+    }
+
     fn client_with_task(path: &'static str, methods: Methods<Caller>) -> Self {
         Self { path, handlers: methods.handlers, access: Access::ClientWithTask, body_bytes_max: 0 }
     }

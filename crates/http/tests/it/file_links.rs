@@ -13,6 +13,7 @@ use sn17_http::{HttpOptions, PlatformLimit, Routes};
 use sn17_store::MemoryBlobs;
 
 use crate::exports::{task_with_source, with_pipeline};
+use crate::signed_urls::{open, sign};
 use crate::world::{Answer, World, options, validator, world_of_app, world_with};
 
 const STORE: &str = "https://store.example/bucket/";
@@ -183,4 +184,12 @@ async fn the_web_ui_is_told_the_largest_image_that_its_host_accepts() {
         assert!(response.text().contains(r#"name="image-side" content="1024""#));
         assert!(response.header("content-security-policy").contains("connect-src 'self';"));
     }
+}
+
+#[tokio::test]
+async fn a_signed_url_redirects_to_a_link_that_lasts_a_minute() {
+    let (world, id) = task_in(Bucket::default(), linking_above(4)).await;
+    let url = sign(&world, &format!("/v1/tasks/{id}/results/1/original.glb")).await;
+    let response = open(&world, &url).await;
+    assert!(response.status == 302 && response.header("location").ends_with("?valid=60"), "{response:?}");
 }

@@ -56,7 +56,13 @@ async fn a_verdict_has_its_score_prompt_and_picture() {
         "prompt": "a synthetic prompt", "picture": path("/pictures/0"), "cooldown_secs": 300,
         "rules": RulesReply::of(world.app.policy()).version,
     });
-    let expected = json!({ "since": now - 28 * 86_400, "verdicts": [verdict], "next": null, "alerts": [] });
+    let status = json!({
+        "state": "cooldown", "last_pull": now, "cooldown_until": now + 300, "violations": 0, "violations_allowed": 100,
+        "generation_secs": null,
+    });
+    let since = now - 28 * 86_400;
+    let expected =
+        json!({ "since": since, "verdicts": [verdict], "next": null, "alerts": [], "status": status });
     assert_eq!(look(&world, "").await.json(), expected);
     let picture = look(&world, "/pictures/0").await;
     assert_eq!((picture.header("content-type"), &picture.body[..]), ("image/webp", WEBP));

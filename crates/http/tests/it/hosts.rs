@@ -31,7 +31,7 @@ async fn a_host_has_its_own_routes_and_knows_no_others() {
     ];
     let clients = [&only_clients[..], &collector].concat();
     let letters = ["/admin/dead-letters", "/admin/dead-letters/redrive"];
-    let miners = ["/PullTask", "/SubmitResults", "/GetVersion", "/PullView", "/SubmitImage"];
+    let miners = ["/PullTask", "/SubmitResults", "/GetVersion", "/PullView", "/SubmitImage", "/PullVerdicts"];
     let everyone = ["/", "/healthz", "/readyz"];
     for (routes, present, absent) in [
         (Routes::All, [&clients[..], &letters, &miners, &everyone].concat(), vec![]),
@@ -157,7 +157,8 @@ async fn an_observer_is_told_of_every_request_once_and_counts_instead() {
         "{text}"
     );
     let values: Vec<&str> = text.lines().filter(|line| !line.starts_with('#')).collect();
-    assert_eq!(values, ["sn17_open_tasks 1"]);
+    let others: Vec<&str> = values.into_iter().filter(|line| !line.starts_with("sn17_last_hour_")).collect();
+    assert_eq!(others, ["sn17_open_tasks 1"]);
 }
 
 #[tokio::test]

@@ -16,7 +16,10 @@ async fn status(world: &World) -> Value {
     let request = Request::get("/admin/status").header("x-admin-key", ADMIN_KEY).body(Body::empty());
     let answer = world.send(request.unwrap()).await;
     assert!(!answer.text().contains("robot"), "a client's prompt is nobody else's business");
-    answer.json()
+    // health.rs tests these fields.
+    let mut status = answer.json();
+    status.as_object_mut().unwrap().retain(|name, _| !["health", "warnings"].contains(&name.as_str()));
+    status
 }
 
 #[tokio::test]

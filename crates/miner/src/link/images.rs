@@ -47,6 +47,6 @@ impl Link {
     }
 }
 
-fn refused(status: u16, body: &[u8]) -> LinkError {
+pub(super) fn refused(status: u16, body: &[u8]) -> LinkError {
     AnswerError::Refused { status, message: excerpt(body) }.into()
 }

@@ -3,6 +3,7 @@
 use reqwest::header::HeaderValue;
 use sn17_core::TaskId;
 use sn17_core::spending::Spent;
+use sn17_domain::model::feedback::VERDICT_PENDING;
 use sn17_domain::model::staged_splat::{NO_UPLOAD, STAGED_SPLAT_HEADER, UPLOAD_HEADER};
 use sn17_program::host;
 use sn17_teams::model::report::Report;
@@ -41,6 +42,16 @@ pub struct MinerFeedback {
 }
 
 impl MinerFeedback {
+    pub(crate) fn is_pending(&self) -> bool {
+        self.message == VERDICT_PENDING
+    }
+
+    /// `None` unless the result was scored. The protocol sends 0 then, which is a score only in upstream's plain success.
+    pub(crate) fn score(&self) -> Option<f64> {
+        let score = self.feedback?.task_fidelity_score;
+        (score > 0.0 || self.message == synapse::SUCCESS).then_some(score)
+    }
+
     /// Whether the validator ignored the submission.
     pub(crate) fn is_ignored(&self) -> bool {
         self.message.starts_with("Unchanged")

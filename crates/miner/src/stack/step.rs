@@ -468,7 +468,7 @@ impl StepLog<'_> {
                 }
                 tracing::warn!(generator, "{}", printable(&reason));
             }
-            Event::Waiting(_) | Event::Alert(_) => {}
+            Event::LateVerdict(_) | Event::Duel(_) | Event::Waiting(_) | Event::Alert(_) => {}
         }
     }
 }

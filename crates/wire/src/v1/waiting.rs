@@ -23,6 +23,9 @@ pub struct Waiting {
     pub fails_at: Option<String>,
     /// Up to eight miners that have the task or could take it.
     pub miners: Vec<MinerState>,
+    /// True if no miner of a competition is online. `blocked` stays false then, because a miner may pull at any moment.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub no_miner_online: bool,
 }
 
 /// What a miner is doing.
@@ -102,7 +105,7 @@ impl Waiting {
         } else {
             "it waits for its turn".to_owned()
         };
-        Self { reason, blocked, fails_at: fails_at.map(timestamp), miners }
+        Self { reason, blocked, fails_at: fails_at.map(timestamp), miners, no_miner_online: false }
     }
 
     /// That of a task which was accepted on demand, by a network that is a competition now.
@@ -111,7 +114,20 @@ impl Waiting {
     pub fn for_competition() -> Self {
         let reason =
             "the network has become a competition, whose miners get the earlier tasks one by one".to_owned();
-        Self { reason, blocked: false, fails_at: None, miners: Vec::new() }
+        Self { reason, blocked: false, fails_at: None, miners: Vec::new(), no_miner_online: false }
+    }
+
+    /// That of a competition's task while no miner is online. Released clients cancel a blocked task, so it is not blocked.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_miners(fails_at: UnixMs) -> Self {
+        Self {
+            reason: "no miner is online: the task fails unless a miner returns soon, so tell the network's operator".to_owned(),
+            blocked: false,
+            fails_at: Some(timestamp(fails_at)),
+            miners: Vec::new(),
+            no_miner_online: true,
+        }
     }
 }
 

@@ -124,5 +124,9 @@ class AsyncTask:
         await asyncio.to_thread(_files.write, path, content, self.id)
         return path
 
+    async def signed_url(self, file: str = "glb", *, expires_in: int = 3600, result: int = 0, **options: Any) -> str:
+        flow = _files.signed_url(self._client._api, self.data, file, result, expires_in, options)
+        return await self._client._run(flow)
+
     def __repr__(self) -> str:
         return f"AsyncTask(id={self.id!r}, status={self.status!r})"

@@ -139,5 +139,9 @@ class Task:
         _files.write(path, content, self.id)
         return path
 
+    def signed_url(self, file: str = "glb", *, expires_in: int = 3600, result: int = 0, **options: Any) -> str:
+        """Creates a URL that opens one file without the API key, for `expires_in` seconds. See `download`."""
+        return self._client._run(_files.signed_url(self._client._api, self.data, file, result, expires_in, options))
+
     def __repr__(self) -> str:
         return f"Task(id={self.id!r}, status={self.status!r})"

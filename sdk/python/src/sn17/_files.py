@@ -1,4 +1,4 @@
-"""Chooses and downloads the files of results."""
+"""Chooses, downloads and signs for the files of results."""
 
 import contextlib
 import os
@@ -11,7 +11,7 @@ from urllib.parse import quote
 
 import httpx
 
-from ._errors import Sn17Error, WaitTimeoutError
+from ._errors import NetworkError, Sn17Error, WaitTimeoutError
 from ._requests import Api, Flow, json_of, logger, new_request
 from ._tasks import fetch, naming_task, succeeded, task_path
 from ._types import TaskBody
@@ -31,24 +31,41 @@ _SOURCE_MESH_POLL_SECS = 2.0
 
 
 def download(api: Api, task: TaskBody, file: str, result: int, options: dict[str, Any]) -> Flow[bytes]:
-    """`file` is a format such as `glb`, or a file name of the API such as `splat.glb`."""
     with naming_task(task["id"]):
-        if "." not in file and file not in _MESH_FORMATS and file not in _OTHER_FORMATS:
-            raise Sn17Error(f"`{file}` is not a format: use {', '.join([*_MESH_FORMATS, *_OTHER_FORMATS])}")
-        if not task.get("ended_at"):
-            task = yield from fetch(api, task["id"])
-        if not task.get("ended_at"):
-            raise Sn17Error(f"the task is still {task['status']}: call `wait` first")
-        results = succeeded(task)["results"]
-        if not 0 <= result < len(results):
-            raise Sn17Error(f"`result` must be from 0 to {len(results) - 1}")
-        if file in _MESH_FORMATS:
-            has_source = yield from _has_source_mesh(api, task, results[result]["hotkey"])
-            file = f"original.{file}" if has_source else f"mesh.{file}"
-        number = results[result]["pictures"]["front"].split("/")[-2]
-        path = f"{task_path(task['id'])}/results/{number}/{quote(_OTHER_FORMATS.get(file, file), safe='')}"
-        query = {name: int(value) if isinstance(value, bool) else value for name, value in options.items()}
-        return (yield from _content(api, path, query))
+        path = yield from _path_of(api, task, file, result)
+        return (yield from _content(api, path, _query_of(options)))
+
+
+def signed_url(api: Api, task: TaskBody, file: str, result: int, expires_in: int, options: dict[str, Any]) -> Flow[str]:
+    with naming_task(task["id"]):
+        path = yield from _path_of(api, task, file, result)
+        body = {"file": str(httpx.URL(path, params=_query_of(options))), "expires_in": expires_in}
+        url = json_of((yield from api.call("POST", "/v1/signed-urls", body=body))).get("url")
+        if not isinstance(url, str):
+            raise NetworkError("the response has no signed URL: check the network's URL")
+        return url
+
+
+def _path_of(api: Api, task: TaskBody, file: str, result: int) -> Flow[str]:
+    """`file` is a format such as `glb`, or a file name of the API such as `splat.glb`."""
+    if "." not in file and file not in _MESH_FORMATS and file not in _OTHER_FORMATS:
+        raise Sn17Error(f"`{file}` is not a format: use {', '.join([*_MESH_FORMATS, *_OTHER_FORMATS])}")
+    if not task.get("ended_at"):
+        task = yield from fetch(api, task["id"])
+    if not task.get("ended_at"):
+        raise Sn17Error(f"the task is still {task['status']}: call `wait` first")
+    results = succeeded(task)["results"]
+    if not 0 <= result < len(results):
+        raise Sn17Error(f"`result` must be from 0 to {len(results) - 1}")
+    if file in _MESH_FORMATS:
+        has_source = yield from _has_source_mesh(api, task, results[result]["hotkey"])
+        file = f"original.{file}" if has_source else f"mesh.{file}"
+    number = results[result]["pictures"]["front"].split("/")[-2]
+    return f"{task_path(task['id'])}/results/{number}/{quote(_OTHER_FORMATS.get(file, file), safe='')}"
+
+
+def _query_of(options: dict[str, Any]) -> dict[str, Any]:
+    return {name: int(value) if isinstance(value, bool) else value for name, value in options.items()}
 
 
 def format_of(path: Path) -> str:

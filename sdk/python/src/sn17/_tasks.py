@@ -117,12 +117,16 @@ def succeeded(task: TaskBody) -> TaskBody:
 
 
 def _report(task: TaskBody, previous: TaskBody | None, on_progress: OnProgress | None) -> None:
-    waiting = task.get("waiting")
-    was_waiting = previous and previous.get("waiting")
-    if waiting and waiting["blocked"] and not (was_waiting and was_waiting["blocked"]):
-        logger.warning("task %s is waiting: %s", task["id"], waiting["reason"])
+    obstacle = _obstacle(task)
+    if obstacle and not (previous and _obstacle(previous)):
+        logger.warning("task %s is waiting: %s", task["id"], obstacle)
     if on_progress:
         on_progress(task)
+
+
+def _obstacle(task: TaskBody) -> str | None:
+    waiting = task.get("waiting")
+    return waiting["reason"] if waiting and (waiting["blocked"] or waiting.get("no_miner_online")) else None
 
 
 def _task_of(response: httpx.Response) -> TaskBody:

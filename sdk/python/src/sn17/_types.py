@@ -302,6 +302,10 @@ class Waiting(TypedDict):
     """
     Up to eight miners that have the task or could take it.
     """
+    no_miner_online: NotRequired[bool]
+    """
+    True if no miner of a competition is online. `blocked` stays false then, because a miner may pull at any moment.
+    """
     reason: str
     """
     A description for users.

@@ -420,6 +420,8 @@ export interface components {
             fails_at?: string | null;
             /** @description Up to eight miners that have the task or could take it. */
             miners: components["schemas"]["MinerState"][];
+            /** @description True if no miner of a competition is online. `blocked` stays false then, because a miner may pull at any moment. */
+            no_miner_online?: boolean;
             /** @description A description for users. */
             reason: string;
         };

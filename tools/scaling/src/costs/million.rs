@@ -3,7 +3,7 @@
 use super::stack::Stack;
 use super::{Operation, VERDICT_MS, per_million, row, seconds};
 use crate::load::{ADD_MS, PULL_MS, STATUS_MS};
-use crate::prices::SQS_REQUEST;
+use crate::prices::{READ_UNIT, SQS_REQUEST, WRITE_UNIT};
 
 /// Miners of a task.
 pub(super) const COPIES: f64 = 4.0;
@@ -47,6 +47,11 @@ pub(super) fn effects(stack: &Stack) -> f64 {
     SQS_REQUEST.of(3e6) + 1e6 * stack.function("Dispatch").invoked(seconds(DISPATCH_MS))
 }
 
+/// Dollars for adding a million ended tasks or duels to the operator's history.
+pub(super) fn counting() -> f64 {
+    READ_UNIT.of(1e6) + WRITE_UNIT.of(1e6)
+}
+
 fn lines(operations: &[Operation], stack: &Stack) -> Vec<Line> {
     let line = |what, times, per_million| Line { what, times, per_million };
     let table = |name, times| line(name, times, per_million(operations, name));
@@ -64,6 +69,7 @@ fn lines(operations: &[Operation], stack: &Stack) -> Vec<Line> {
         table("review a client's results", 1.0),
         table("status", STATUSES),
         table("result", 1.0),
+        line("count the task in the operator's history", 1.0, counting()),
         // A timer of the deadline, one of the first result, and a score for each copy; sent, received, deleted.
         line("SQS: six messages, each sent, received and deleted singly", 18.0, SQS_REQUEST.of(1e6)),
         line("Lambda `gateway`: add_task", 1.0, function("Gateway", ADD_MS)),

@@ -1,6 +1,7 @@
 //! The whole bill of a month. Its assumptions are named in `page.txt`.
 
 use sn17_core::policy::{OnDemandRules, Policy};
+use sn17_domain::model::health::PERIOD_SECS;
 
 use super::million::{COPIES, STATUSES, million_tasks};
 use super::stack::{Machine, Stack};
@@ -47,6 +48,9 @@ const WORKER_REQUEST_MS: f64 = 10.0;
 
 /// What a sweep reads for three hosted generators: their records, and one empty page of each queue's four shards.
 const GENERATORS_READ_UNITS: f64 = 2.0 + 12.0 * 0.5;
+
+/// A miner's session, its last 48 duels and one submission.
+const FEEDBACK_READ_UNITS: f64 = 4.0;
 
 /// Requests in a minute: of Lambda's five pollers, which wait 20 s each; of a container's two loops, which wait 1 s.
 const FUNCTION_POLLS: f64 = 15.0;
@@ -95,8 +99,9 @@ impl Traffic {
         self.results * submission_secs + self.pairs() * PAIR_SECS
     }
 
+    /// A result takes a pull, a submission, and a request for verdicts and duels.
     fn requests(self) -> f64 {
-        2.0 * self.results + (STATUSES + 2.0) * self.tasks
+        3.0 * self.results + (STATUSES + 2.0) * self.tasks
     }
 
     /// How many executions of the scoring function the submissions keep busy on average.
@@ -138,6 +143,7 @@ pub(super) fn lines(operations: &[Operation], stack: &Stack, traffic: Traffic) -
         ("[client tasks](#a-million-tasks) and comparisons of their results".to_owned(), tasks),
         ("synthetic tasks".to_owned(), synthetic),
         ("duels".to_owned(), duels),
+        ("miners' requests for late verdicts and duels".to_owned(), feedback(operations, stack, traffic)),
         ("duplicate detection".to_owned(), repeats(operations, traffic)),
         ("scoring and judging".to_owned(), scoring(stack, traffic) + machines(stack, traffic)),
     ]
@@ -193,8 +199,24 @@ fn schedules(operations: &[Operation], stack: &Stack, traffic: Traffic) -> f64 {
         + weights
         + switches
         + slowdown
+        + gauges(operations, sweeper.scheduled, traffic)
         + chain
         + prices::SCHEDULED.of(scheduled(stack))
+}
+
+/// Each sweep looks for the current period's gauges. A measurement counts the open tasks and four queues, and reads every session.
+fn gauges(operations: &[Operation], sweeps: f64, traffic: Traffic) -> f64 {
+    let open_tasks = per_million(operations, "refresh the hints, 4 shards") / 1e6;
+    let measurement =
+        open_tasks + SQS_REQUEST.of(4.0) + READ_UNIT.of(3.0 + traffic.miners) + WRITE_UNIT.of(1.0);
+    READ_UNIT.of(sweeps) + SECS / seconds(PERIOD_SECS * 1000) * measurement
+}
+
+/// `PullVerdicts` costs as much as a pull that changes nothing, and also reads the miner's duels.
+fn feedback(operations: &[Operation], stack: &Stack, traffic: Traffic) -> f64 {
+    let [pulls, _] = million::miner(stack);
+    let request = (pulls + per_million(operations, "pull again with a task in hand")) / 1e6;
+    traffic.results * (request + READ_UNIT.of(FEEDBACK_READ_UNITS))
 }
 
 fn scheduled(stack: &Stack) -> f64 {
@@ -204,7 +226,7 @@ fn scheduled(stack: &Stack) -> f64 {
 /// A metric costs only in the hours in which it gets values.
 fn metrics(stack: &Stack, traffic: Traffic) -> f64 {
     let routes = if traffic.results > 0.0 { ROUTE_METRICS } else { 0.0 };
-    let roster = if stack.functions.contains_key("Chain") { 2.0 } else { 0.0 };
+    let roster = if stack.functions.contains_key("Chain") { 1.0 } else { 0.0 };
     let services = crate::meter::float(stack.services.len());
     let wanted_workers = if stack.services.contains_key("scorer") { 1.0 } else { 0.0 };
     prices::METRIC.of(routes
@@ -271,7 +293,8 @@ fn requests(operations: &[Operation], stack: &Stack, traffic: Traffic) -> [f64; 
         "score and settle, a duel's first side",
         "score and settle, a duel's second side",
     ]) + 2.0 * (of(&["pull, a duel's task", "submit, a duel's task"]) + a_result)
-        + a_pair;
+        + a_pair
+        + million::counting();
     [traffic.tasks * a_task, traffic.synthetic() * (synthetic + a_result), traffic.duels * a_duel]
         .map(|dollars| dollars / 1e6)
 }

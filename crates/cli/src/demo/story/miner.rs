@@ -57,7 +57,12 @@ impl Miner {
                 Event::Refused(reason) => reason,
                 // The miner tries again, or passes on the task.
                 Event::Failed(reason) => return eprintln!("   {name:<10} {}", printable(&reason)),
-                Event::Pulled(_) | Event::Answered(..) | Event::Waiting(_) | Event::Alert(_) => return,
+                Event::Pulled(_)
+                | Event::Answered(..)
+                | Event::LateVerdict(_)
+                | Event::Duel(_)
+                | Event::Waiting(_)
+                | Event::Alert(_) => return,
             };
             // It fails if the demo has given up already.
             let _ = give_up.send(reason);

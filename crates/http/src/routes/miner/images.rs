@@ -74,7 +74,7 @@ fn task_id(headers: &HeaderMap) -> Result<TaskId, Refusal> {
     id.ok_or_else(|| Refusal::bad_request("task_id", format!("{TASK_ID_HEADER} must be the id of a task")))
 }
 
-fn registered(identity: Option<Hotkey>) -> Result<Hotkey, Refusal> {
+pub(super) fn registered(identity: Option<Hotkey>) -> Result<Hotkey, Refusal> {
     identity
         .ok_or_else(|| Refusal::new(StatusCode::FORBIDDEN, "unregistered", "the hotkey is not registered"))
 }

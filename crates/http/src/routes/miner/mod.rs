@@ -2,6 +2,7 @@
 
 mod images;
 mod submit;
+mod verdicts;
 
 use std::sync::Arc;
 
@@ -14,6 +15,7 @@ use sn17_app::{PullAnswer, PullOptions, Sender};
 use sn17_core::Hotkey;
 use sn17_core::TaskId;
 use sn17_core::policy::Policy;
+use sn17_domain::model::feedback::PULL_VERDICTS_PATH;
 use sn17_domain::model::task::inputs::{INPUTS_HEADER, PULL_VIEW_PATH};
 use sn17_teams::decisions::generated_image::SUBMIT_IMAGE_PATH;
 use sn17_teams::model::concurrency::{OPEN_JOBS_HEADER, OPEN_JOBS_MAX, WITHDRAWN_JOBS_HEADER};
@@ -52,6 +54,7 @@ pub(super) fn routes(policy: &Policy) -> Vec<Route> {
         Route::hotkey(PULL_VIEW_PATH, post(images::pull_view)).with_body(SMALL_BODY_BYTES_MAX),
         Route::hotkey(SUBMIT_IMAGE_PATH, post(images::submit_image))
             .with_body(policy.tasks.image_bytes_max as u64),
+        Route::hotkey(PULL_VERDICTS_PATH, post(verdicts::pull_verdicts)).with_body(SMALL_BODY_BYTES_MAX),
     ]
 }
 

@@ -11,6 +11,7 @@ use axum::response::{IntoResponse as _, Response};
 use sn17_app::{SubmitAnswer, SubmitError, SubmitNotes, SubmitOutcome, TakenSubmission};
 use sn17_core::Hotkey;
 use sn17_core::state::{SubmissionState, Verdict};
+use sn17_domain::model::feedback::VERDICT_PENDING;
 use sn17_domain::model::staged_splat::{NO_UPLOAD, STAGED_SPLAT_HEADER, StagedSplat, UPLOAD_HEADER};
 use sn17_teams::model::miner::IDENTITY_HEADER;
 use sn17_wire::dendrite::{HeaderError, VerifiedDendrite};
@@ -229,7 +230,7 @@ const fn verdict_label(outcome: &SubmitOutcome) -> &'static str {
 fn status_message(outcome: &SubmitOutcome) -> String {
     match outcome {
         SubmitOutcome::Taken(SubmissionState::Accepted(_)) => SUCCESS.to_owned(),
-        SubmitOutcome::Taken(SubmissionState::Submitted { .. }) => format!("{SUCCESS}; verdict pending"),
+        SubmitOutcome::Taken(SubmissionState::Submitted { .. }) => VERDICT_PENDING.to_owned(),
         SubmitOutcome::Taken(SubmissionState::Empty) => format!("{SUCCESS}; empty result"),
         SubmitOutcome::Taken(SubmissionState::Rejected { reason, .. }) => format!("Rejected: {reason}"),
         SubmitOutcome::Taken(SubmissionState::Failed { .. }) => {

@@ -37,10 +37,7 @@ pub(super) async fn share(
 ) -> Result<Response, Refusal> {
     let id = owned(&server, &caller, &id).await?;
     let (parts, body) = request.into_parts();
-    let origin = server.public_url(&parts).ok_or_else(|| {
-        let message = "this host does not know its public URL: send the `host` header, or ask the operator to set SN17_PUBLIC_URL";
-        Refusal::bad_request("host", message)
-    })?;
+    let origin = server.required_public_url(&parts)?;
     let body = body::read(&parts, body, &server.prompts, Holder::Key(caller.hash)).await?.bytes;
     let wanted: Option<ShareRequest> = if body.is_empty() { None } else { body::parse(&body)? };
     let index = wanted.and_then(|wanted| wanted.result).map(|number| number.wrapping_sub(1));

@@ -72,6 +72,29 @@ struct OfUsage {
     image_bytes_max: usize,
 }
 
+#[derive(ToSchema)]
+struct OfMiner {
+    #[schema(inline)]
+    status: MinerStatus,
+}
+
+/// What the miner is doing. Only in a competition, and only on the first page. Times are in Unix seconds.
+#[derive(ToSchema)]
+struct MinerStatus {
+    /// `unregistered`, `never_pulled`, `working`, `cooldown`, `suspended` (for violations) or `offline`.
+    state: String,
+    /// When a pull last brought the miner a new task.
+    last_pull: Option<u64>,
+    /// Null unless a cooldown is running.
+    cooldown_until: Option<u64>,
+    /// The pulls during cooldowns. Each submission removes one violation.
+    violations: u32,
+    /// Each violation beyond this number extends the cooldown.
+    violations_allowed: u32,
+    /// The moving average of the time from a pull to the submission, over the miner's judged duels.
+    generation_secs: Option<f64>,
+}
+
 /// Adds them to the schemas of their bodies, where none of them is required.
 pub(super) fn add_to(schemas: &mut BTreeMap<String, RefOr<Schema>>) {
     let additions = [
@@ -79,6 +102,7 @@ pub(super) fn add_to(schemas: &mut BTreeMap<String, RefOr<Schema>>) {
         ("CreateTaskForm", OfRequest::schema()),
         ("CreateTaskBody", OfBody::schema()),
         ("CreateTaskForm", OfForm::schema()),
+        ("MinerReply", OfMiner::schema()),
         ("TaskPage", OfPage::schema()),
         ("Usage", OfUsage::schema()),
     ];

@@ -29,6 +29,7 @@ mod openapi;
 mod paths;
 pub(super) mod results;
 mod rules;
+mod signed_urls;
 mod task_response;
 mod trash;
 
@@ -70,11 +71,12 @@ pub(super) fn routes(policy: &Policy) -> Vec<Route> {
         Route::client(paths::RESTORE, post(trash::restore)),
         Route::client(paths::PURGE, post(trash::purge)),
         Route::client(paths::EVENTS, get(events::events)),
-        Route::client(paths::IMAGE, get(results::image)),
-        Route::client(paths::VIEW, get(images::view)),
-        Route::client(paths::GENERATED_IMAGE, get(images::generated_image)),
-        Route::client(paths::FILE, get(results::file)),
-        Route::client(paths::REFUSED, get(results::refused)),
+        Route::file(paths::IMAGE, get(results::image)),
+        Route::file(paths::VIEW, get(images::view)),
+        Route::file(paths::GENERATED_IMAGE, get(images::generated_image)),
+        Route::file(paths::FILE, get(results::file)),
+        Route::file(paths::REFUSED, get(results::refused)),
+        Route::client(paths::SIGNED_URLS, post(signed_urls::create)).with_body(SMALL_BODY_BYTES),
         Route::client(paths::CHOICE, post(choices::choose).and_delete(choices::withdraw))
             .with_body(SMALL_BODY_BYTES),
         Route::client(paths::SHARE, post(ended::share).and_delete(ended::unshare))
@@ -192,7 +194,7 @@ pub(super) fn right_method(method: &Method, path: &str) -> Option<&'static str> 
             "v1",
             ..,
             "batch" | "again" | "cancel" | "trash" | "restore" | "purge" | "keep" | "webhook" | "lists"
-            | "retry" | "login",
+            | "retry" | "login" | "signed-urls",
         ] if method == Method::GET => "Method not allowed: this path takes POST; with curl, add `-X POST`",
         ["v1", "tasks", _] => {
             "Method not allowed: GET reads a task, PATCH changes its name and tags, and DELETE deletes it; to cancel it, use `POST /v1/tasks/{id}/cancel`"

@@ -14,6 +14,7 @@ pub(super) const VIEW: &str = "/v1/tasks/{id}/views/{view}";
 pub(super) const GENERATED_IMAGE: &str = "/v1/tasks/{id}/generated-images/{hotkey}";
 pub(super) const FILE: &str = "/v1/tasks/{id}/results/{number}/{file}";
 pub(super) const REFUSED: &str = "/v1/tasks/{id}/refused/{number}/{file}";
+pub(super) const SIGNED_URLS: &str = "/v1/signed-urls";
 pub(super) const CHOICE: &str = "/v1/tasks/{id}/choice";
 pub(super) const SHARE: &str = "/v1/tasks/{id}/share";
 pub(super) const KEEP: &str = "/v1/tasks/{id}/keep";

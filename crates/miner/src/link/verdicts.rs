@@ -1,0 +1,30 @@
+//! Fetches late verdicts and duels.
+
+use sn17_domain::model::feedback::{Feedback, PULL_VERDICTS_PATH};
+use sn17_domain::model::task::inputs::TASK_ID_HEADER;
+use sn17_wire::synapse::{self, AnswerError, DendriteRequest, Signing};
+
+use super::connection::{Link, PULL_TIMEOUT};
+use super::error::LinkError;
+use super::images::refused;
+
+impl Link {
+    /// `None` if the validator has no such route, as upstream's validators and earlier releases.
+    pub(crate) async fn pull_verdicts(&self, tasks: &[String]) -> Result<Option<Feedback>, LinkError> {
+        let build = |signing: &Signing<'_>| {
+            let mut request =
+                DendriteRequest { path: PULL_VERDICTS_PATH, ..synapse::pull_task(&self.axon, signing) };
+            request.headers.extend((!tasks.is_empty()).then(|| (TASK_ID_HEADER, tasks.join(","))));
+            request
+        };
+        match self.send_signed(build, PULL_TIMEOUT).await {
+            Ok((200, _, body)) => match serde_json::from_slice(&body) {
+                Ok(feedback) => Ok(Some(feedback)),
+                Err(error) => Err(AnswerError::Malformed(error.to_string()).into()),
+            },
+            Ok((404, ..)) | Err(LinkError::Foreign { status: 404, .. }) => Ok(None),
+            Ok((status, _, body)) => Err(refused(status, &body)),
+            Err(error) => Err(error),
+        }
+    }
+}
