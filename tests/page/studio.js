@@ -21,15 +21,21 @@ export async function startStudio(
     policy = { submissions: { threshold: 0 } },
     scoring = ["--models", "synthetic"],
 ) {
+    const named = Object.entries(generators).flatMap(([name, one]) => ["--generator", one, "--name", name]);
+    return startServer(folder, policy, [...scoring, ...named]);
+}
+
+/**
+ * Starts `sn17 serve` on a free port.
+ * @param {string} folder for its data, and as its home
+ * @param {object} policy
+ * @param {string[]} options
+ */
+export async function startServer(folder, policy, options) {
     const program = process.env.SN17 ?? "sn17";
     const env = { ...process.env, HOME: folder, XDG_CONFIG_HOME: folder, XDG_STATE_HOME: folder };
     await writeFile(join(folder, "policy.json"), JSON.stringify(policy));
-    const options = ["--listen", "127.0.0.1:0", ...scoring, "--policy", "policy.json"];
-    const words = [
-        "serve",
-        ...options,
-        ...Object.entries(generators).flatMap(([name, one]) => ["--generator", one, "--name", name]),
-    ];
+    const words = ["serve", "--listen", "127.0.0.1:0", "--policy", "policy.json", ...options];
     const server = spawn(program, words, { cwd: folder, env });
     const exit = once(server, "exit");
     /** @type {string} */
@@ -38,7 +44,7 @@ export async function startStudio(
         for (const stream of [server.stdout, server.stderr]) {
             stream.on("data", (text) => {
                 output += text;
-                const found = /page +(http\S+)\s/.exec(output)?.[1];
+                const found = /(?:page|http) +(http\S+)\s/.exec(output)?.[1];
                 if (found) {
                     resolve(found);
                 }
@@ -52,6 +58,8 @@ export async function startStudio(
         /** @param {string[]} words */
         run: (...words) =>
             execFileSync(program, words, { cwd: folder, env, encoding: "utf8", stdio: "pipe" }).trim(),
+        /** Starts a program that runs until it is killed. @param {string[]} words */
+        start: (...words) => spawn(program, words, { cwd: folder, env, stdio: "ignore" }),
         /** A GET, or with a body a POST. @type {(key: string, path: string, body?: object) => Promise<any>} */
         async call(key, path, body) {
             const headers = {

@@ -10,7 +10,7 @@ use crate::test::page;
 use crate::workspace::Workspace;
 
 const FOLDER: &str = "docs/pictures";
-const PICTURES: [&str; 3] = ["duel.jpg", "objects.jpg", "page.jpg"];
+const PICTURES: [&str; 3] = ["competition.jpg", "objects.jpg", "page.jpg"];
 /// Every version of a picture stays in the repository's history.
 const PICTURE_BYTES_MAX: u64 = 100_000;
 
