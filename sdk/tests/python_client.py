@@ -58,6 +58,29 @@ async def the_error_after_a_lost_response_has_the_key_to_resume(network):
     sn17.Client(key=key).submit("a red ball", idempotency_key=caught.exception.idempotency_key).cancel()
 
 
+async def an_interrupted_request_logs_the_key_to_resume(network):
+    def interrupt(_, send):
+        send()
+        raise KeyboardInterrupt
+
+    key = network.new_key(daily=1)
+    with TestCase().assertLogs("sn17") as logs, raises(KeyboardInterrupt):
+        Relay(interrupt).client(key=key).submit("a red ball")
+    sn17.Client(key=key).submit("a red ball", idempotency_key=logs.records[0].args[0]).cancel()
+
+
+async def a_slow_failure_of_a_proxy_is_retried(_):
+    def time_out(*_):
+        time.sleep(1.5)
+        return httpx.Response(524)
+
+    task = Relay(first(time_out)).client(retry_secs=1).submit("a red ball")
+    sn17.Client().task(task.id).cancel()
+    with raises(sn17.TaskFailedError):
+        task.wait()
+    assert task.status == "cancelled"
+
+
 async def a_retry_waits_for_retry_after(_):
     start = time.monotonic()
     busy = first(lambda *_: httpx.Response(503, headers={"retry-after": "2"}))
@@ -116,6 +139,10 @@ async def a_wait_survives_a_dropped_connection(folder):
     assert (statuses[0], statuses[-1]) == ("queued", "succeeded")
     assert b"KHR_gaussian_splatting" not in path.read_bytes() and path.read_bytes().startswith(b"glTF")
     assert b"KHR_gaussian_splatting" in task.download("splat.glb")
+    path.chmod(0o600)
+    (folder / "link.glb").symlink_to(path)
+    task.save(folder / "link.glb", file="splat.glb")
+    assert b"KHR_gaussian_splatting" in path.read_bytes() and path.stat().st_mode & 0o777 == 0o600
     for wrong_path, words in [(folder / "ball.fbx", "usdz"), (path / "ball.spz", "cannot write")]:
         with raises(sn17.Sn17Error) as caught:
             task.save(wrong_path)
@@ -156,6 +183,8 @@ def linking(file, stored):
 WITHOUT_A_MINER = [
     a_lost_response_creates_one_task,
     the_error_after_a_lost_response_has_the_key_to_resume,
+    an_interrupted_request_logs_the_key_to_resume,
+    a_slow_failure_of_a_proxy_is_retried,
     a_retry_waits_for_retry_after,
     a_refusal_has_the_servers_code_and_remedy,
     a_redirect_is_not_followed,

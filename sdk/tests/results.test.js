@@ -1,7 +1,7 @@
 // The TypeScript client on a network with a miner. run.py starts this file.
 
 import assert from "node:assert/strict";
-import { readFile } from "node:fs/promises";
+import { readFile, stat, symlink, writeFile } from "node:fs/promises";
 import { test } from "node:test";
 import { crc32 } from "node:zlib";
 import { Client } from "sn17";
@@ -18,6 +18,14 @@ test("a task survives a dropped connection, and is saved as a mesh", async () =>
     const mesh = await readFile("saved/ball.glb");
     assert.ok(mesh.indexOf("glTF") === 0 && !mesh.includes("KHR_gaussian_splatting"));
     assert.equal(statuses.at(-1), "succeeded");
+});
+
+test("saving keeps a symbolic link and a file's mode", async () => {
+    await writeFile("private.spz", "", { mode: 0o600 });
+    await symlink("private.spz", "link.spz");
+    await task.save("link.spz");
+    const { size, mode } = await stat("private.spz");
+    assert.ok(size > 0 && (mode & 0o777) === 0o600);
 });
 
 test("a signed URL needs no key", async () => {

@@ -5,6 +5,7 @@
 """
 
 import contextlib
+import http.client
 import os
 import re
 import shutil
@@ -12,6 +13,8 @@ import subprocess
 import sys
 import tempfile
 from pathlib import Path
+
+import httpx
 
 ROOT = Path(__file__).parents[2]
 sys.path.insert(0, str(ROOT / "tests/python"))
@@ -67,6 +70,37 @@ async def the_miners_tutorial_mines_a_task(folder):
     commands = "trap 'kill $(jobs -p) 2>/dev/null || true' EXIT\n" + blocks(MINER_PAGE, "text")[0]
     printed = run("env", "-u", "SN17_URL", "bash", "-ec", commands, cwd=tutorial, SN17_LISTEN="127.0.0.1:0")
     assert "Success" in printed, printed
+
+
+async def the_clients_tutorial_runs_on_its_own_network(folder):
+    tutorial = folder / "own-network"
+    tutorial.mkdir()
+    examples = [example for example in blocks(CLIENT_PAGE, "python") if "image=" not in example]
+    (tutorial / "examples.py").write_text("\n".join(examples))
+    start = blocks(CLIENT_PAGE, "text")[1].replace("http://127.0.0.1:4443", "$(grep -om1 'http://127[^ ]*' serve.log)")
+    commands = f"trap 'kill $(jobs -p); wait' EXIT\n{start}python examples.py"
+    run("env", "-u", "SN17_URL", "bash", "-ec", commands, cwd=tutorial, SN17_LISTEN="127.0.0.1:0")
+    assert "signature=" in (tutorial / "ball.html").read_text()
+
+
+async def a_hung_function_fails_its_health_check():
+    from sn17._function_server import FunctionServer
+
+    statuses = []
+
+    def hang(_):
+        statuses.append(httpx.get(url).status_code)
+        caller.close()
+        statuses.append(httpx.get(url).status_code)
+        return b""
+
+    with FunctionServer({"text": hang}) as server:
+        url = server.preset()["url"]
+        caller = http.client.HTTPConnection(*server.server_address)
+        caller.request("POST", "/text", '{"prompt": "a ball", "seed": 1}', {"x-function-key": server.key})
+        while not statuses:
+            server.run_next_call()
+        assert [*statuses, httpx.get(url).status_code] == [200, 503, 200]
 
 
 async def typescript_without_a_miner(network, folder):
@@ -146,6 +180,8 @@ def main():
                 runner.run(test, network, server=network)
             runner.run(typescript_without_a_miner, network, folder, server=network)
         if not outputs:
+            runner.run(the_clients_tutorial_runs_on_its_own_network, folder)
+            runner.run(a_hung_function_fails_its_health_check)
             runner.run(the_miners_tutorial_mines_a_task, folder)
             runner.run(python_installs_from_a_git_url, folder)
     return runner.finish()

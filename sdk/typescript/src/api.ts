@@ -21,6 +21,7 @@ interface Call {
     body?: object;
     idempotencyKey?: string;
     signal?: AbortSignal;
+    timeoutMs?: number;
 }
 
 /** A response whose body has arrived. */
@@ -29,13 +30,16 @@ export interface Received {
     content: Uint8Array<ArrayBuffer>;
 }
 
-const RETRIED_STATUSES = [408, 429, 500, 502, 503, 504];
+/** Cloudflare reports an unreachable origin as 520 to 524. */
+const RETRIED_STATUSES = [408, 429, 500, 502, 503, 504, 520, 521, 522, 523, 524];
 const FIRST_DELAY_SECS = 0.5;
 const DELAY_SECS_MAX = 30;
 /** A network that has never responded probably has a wrong URL, and status 500 rarely goes away. */
 const FEW_ATTEMPTS = 3;
 /** `fetch` has no timeout of its own. This limit leaves time for a large file on a slow connection. */
 const REQUEST_TIMEOUT_MS = 900_000;
+/** A task's response is small, and a long poll ends sooner. */
+const POLL_TIMEOUT_MS = 60_000;
 
 /** Sends the API key only to the network's own URL. */
 export class Api {
@@ -63,7 +67,8 @@ export class Api {
     }
 
     async task(method: string, path: string, call: Call): Promise<TaskBody> {
-        const task = jsonOf<TaskBody>(await this.call(method, path, call));
+        const timeoutMs = call.body ? REQUEST_TIMEOUT_MS : POLL_TIMEOUT_MS;
+        const task = jsonOf<TaskBody>(await this.call(method, path, { ...call, timeoutMs }));
         if (!task.id || !task.status) {
             const error = new NetworkError("the response is not a task: check the network's URL");
             error.idempotencyKey = call.idempotencyKey;
@@ -76,16 +81,18 @@ export class Api {
     async call(method: string, path: string, call: Call): Promise<Received> {
         const url = `${this.#url}${withQuery(path, call.query)}`;
         const init = { method, headers: this.#headers(call), body: call.body && JSON.stringify(call.body) };
-        const deadline = performance.now() + 1000 * this.#retrySecs;
+        let deadline = Number.POSITIVE_INFINITY;
         let mayHaveArrived = false;
         try {
             for (let attempts = 1; ; attempts++) {
-                const outcome = await this.send(url, init, call.signal);
+                const outcome = await this.send(url, init, call.signal, call.timeoutMs);
                 this.#hasResponded ||= !(outcome instanceof Sn17Error);
                 const error = outcome instanceof Sn17Error ? outcome : errorOf(outcome);
                 if (!error) {
                     return outcome as Received;
                 }
+                // The time for retries starts at the first failure, which may itself have taken minutes.
+                deadline = Math.min(deadline, performance.now() + 1000 * this.#retrySecs);
                 mayHaveArrived ||= !(error instanceof ApiError) || error.status >= 500;
                 const delay = this.#retryDelay(error, attempts);
                 if (delay === undefined || performance.now() + 1000 * delay > deadline) {
@@ -103,11 +110,16 @@ export class Api {
     }
 
     /** Sends one request as it is. Workers would forward the API key in a redirect, so no redirect is followed. */
-    async send(url: string, init: RequestInit, signal?: AbortSignal): Promise<Received | Sn17Error> {
+    async send(
+        url: string,
+        init: RequestInit,
+        signal?: AbortSignal,
+        timeoutMs = REQUEST_TIMEOUT_MS,
+    ): Promise<Received | Sn17Error> {
         // Browsers and Workers refuse a `fetch` that is called as another object's method.
         const send = this.#fetch;
         const timeout = new AbortController();
-        const timer = setTimeout(() => timeout.abort(), REQUEST_TIMEOUT_MS);
+        const timer = setTimeout(() => timeout.abort(), timeoutMs);
         try {
             const signals = signal ? [signal, timeout.signal] : [timeout.signal];
             const response = await send(url, {
@@ -124,6 +136,9 @@ export class Api {
     }
 
     #headers(call: Call): Record<string, string> {
+        if (call.idempotencyKey && !/^[!-~]([ -~]*[!-~])?$/.test(call.idempotencyKey)) {
+            throw new Sn17Error("the idempotency key must be printable ASCII, without a space at either end");
+        }
         return {
             authorization: `Bearer ${this.#key}`,
             ...(call.body && { "content-type": "application/json" }),
@@ -219,15 +234,21 @@ function apiError(received: Received): ApiError {
     if (code) {
         return new ApiError(status, code, String(problem.detail), problem.errors ?? [], delay);
     }
-    // A browser reports a redirect as status 0.
-    const remedy = status < 400 ? "use the URL that it redirects to" : "check the network's URL";
     return new ApiError(
         status,
         "http-error",
-        `the server responded with status ${status}: ${remedy}`,
+        `the server responded with status ${status}: ${remedy(status)}`,
         [],
         delay,
     );
+}
+
+function remedy(status: number): string {
+    if (status >= 500) {
+        return "the network is unavailable, so try again later";
+    }
+    // A browser reports a redirect as status 0.
+    return status < 400 ? "use the URL that it redirects to" : "check the network's URL";
 }
 
 function retryAfter(header: string): number | undefined {

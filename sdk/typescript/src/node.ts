@@ -5,6 +5,9 @@ import { Sn17Error } from "./errors.js";
 interface FileSystem {
     mkdir(path: string, options: { recursive: true }): Promise<unknown>;
     writeFile(path: string, content: Uint8Array): Promise<void>;
+    realpath(path: string): Promise<string>;
+    stat(path: string): Promise<{ mode: number; isFile(): boolean }>;
+    chmod(path: string, mode: number): Promise<void>;
     rename(from: string, to: string): Promise<void>;
     rm(path: string, options: { force: true }): Promise<void>;
 }
@@ -20,18 +23,27 @@ export function variable(name: string): string | undefined {
     return process?.env?.[name];
 }
 
-/** Replaces the file in one step, so that a failure leaves an earlier file whole. */
+/** Replaces the file in one step, so that a failure leaves an earlier file whole. A pipe is written directly. */
 export async function writeFile(path: string, content: Uint8Array): Promise<void> {
     const files = process?.getBuiltinModule?.("node:fs/promises") as FileSystem | undefined;
     if (!files) {
         throw new Sn17Error("`save` needs Node.js 20.16 or later: use `download` here");
     }
-    const folder = path.replace(/[^/\\]*$/, "");
+    const [existing, target] = await Promise.all([files.stat(path), files.realpath(path)]).catch(
+        () => [undefined, path] as const,
+    );
+    const folder = target.replace(/[^/\\]*$/, "");
     const partial = `${folder}.${crypto.randomUUID()}.partial`;
     try {
+        if (existing && !existing.isFile()) {
+            return await files.writeFile(path, content);
+        }
         await files.mkdir(folder || ".", { recursive: true });
         await files.writeFile(partial, content);
-        await files.rename(partial, path);
+        if (existing) {
+            await files.chmod(partial, existing.mode);
+        }
+        await files.rename(partial, target);
     } catch (cause) {
         await Promise.allSettled([files.rm(partial, { force: true })]);
         throw new Sn17Error(`cannot write ${path}: ${cause}`, { cause });

@@ -1,6 +1,8 @@
 """The client for asyncio."""
 
 import asyncio
+import contextlib
+import inspect
 import os
 from pathlib import Path
 from typing import Any
@@ -8,6 +10,7 @@ from typing import Any
 import httpx
 
 from . import _files, _tasks
+from ._errors import Sn17Error
 from ._requests import NO_DEADLINE, Api, Flow, T, deadline_after
 from ._tasks import Image, OnProgress
 from ._types import Status, TaskBody
@@ -38,6 +41,7 @@ class AsyncClient:
         idempotency_key: str | None = None,
         **fields: Any,
     ) -> "AsyncTask":
+        _refuse_coroutine(on_progress)
         deadline = deadline_after(timeout)
         created = await self._run(_tasks.submit(self._api, prompt, image, idempotency_key, fields, deadline))
         return await AsyncTask(self, created)._wait(on_progress, deadline)
@@ -69,12 +73,14 @@ class AsyncClient:
 
     async def _run(self, flow: Flow[T]) -> T:
         outcome = None
-        while True:
-            try:
-                step = flow.send(outcome)
-            except StopIteration as stop:
-                return stop.value  # type: ignore[no-any-return]
-            outcome = await self._perform(step)
+        # Closing an interrupted flow lets the flow log how to resume.
+        with contextlib.closing(flow):
+            while True:
+                try:
+                    step = flow.send(outcome)
+                except StopIteration as stop:
+                    return stop.value  # type: ignore[no-any-return]
+                outcome = await self._perform(step)
 
     async def _perform(self, step: httpx.Request | float) -> httpx.Response | httpx.RequestError | None:
         if not isinstance(step, httpx.Request):
@@ -102,11 +108,11 @@ class AsyncTask:
         return self.data["status"]
 
     async def wait(self, *, on_progress: OnProgress | None = None, timeout: float | None = None) -> "AsyncTask":
+        _refuse_coroutine(on_progress)
         return await self._wait(on_progress, deadline_after(timeout))
 
     async def _wait(self, on_progress: OnProgress | None, deadline: float) -> "AsyncTask":
-        with _tasks.logging_interruption(self.id):
-            self.data = await self._client._run(_tasks.wait(self._client._api, self.data, on_progress, deadline))
+        await self._client._run(_tasks.wait(self._client._api, self, on_progress, deadline))
         return self
 
     async def cancel(self) -> "AsyncTask":
@@ -130,3 +136,8 @@ class AsyncTask:
 
     def __repr__(self) -> str:
         return f"AsyncTask(id={self.id!r}, status={self.status!r})"
+
+
+def _refuse_coroutine(on_progress: OnProgress | None) -> None:
+    if inspect.iscoroutinefunction(on_progress):
+        raise Sn17Error("`on_progress` is not awaited: pass a plain function, which can call `asyncio.create_task`")

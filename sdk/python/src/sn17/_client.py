@@ -1,5 +1,6 @@
 """The synchronous client."""
 
+import contextlib
 import os
 import time
 from pathlib import Path
@@ -76,12 +77,14 @@ class Client:
 
     def _run(self, flow: Flow[T]) -> T:
         outcome = None
-        while True:
-            try:
-                step = flow.send(outcome)
-            except StopIteration as stop:
-                return stop.value  # type: ignore[no-any-return]
-            outcome = self._perform(step)
+        # Closing an interrupted flow lets the flow log how to resume.
+        with contextlib.closing(flow):
+            while True:
+                try:
+                    step = flow.send(outcome)
+                except StopIteration as stop:
+                    return stop.value  # type: ignore[no-any-return]
+                outcome = self._perform(step)
 
     def _perform(self, step: httpx.Request | float) -> httpx.Response | httpx.RequestError | None:
         if not isinstance(step, httpx.Request):
@@ -116,8 +119,7 @@ class Task:
         return self._wait(on_progress, deadline_after(timeout))
 
     def _wait(self, on_progress: OnProgress | None, deadline: float) -> "Task":
-        with _tasks.logging_interruption(self.id):
-            self.data = self._client._run(_tasks.wait(self._client._api, self.data, on_progress, deadline))
+        self._client._run(_tasks.wait(self._client._api, self, on_progress, deadline))
         return self
 
     def cancel(self) -> "Task":

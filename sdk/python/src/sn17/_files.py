@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import shutil
 import time
 import uuid
 import zlib
@@ -73,12 +74,18 @@ def format_of(path: Path) -> str:
 
 
 def write(path: Path, content: bytes, task_id: str) -> None:
-    """Replaces the file in one step, so that a failure leaves an earlier file whole."""
-    partial = path.parent / f".{uuid.uuid4().hex}.partial"
+    """Replaces the file in one step, so that a failure leaves an earlier file whole. A pipe is written directly."""
+    target = Path(os.path.realpath(path))
+    partial = target.parent / f".{uuid.uuid4().hex}.partial"
     try:
-        path.parent.mkdir(parents=True, exist_ok=True)
+        if path.exists() and not path.is_file():
+            path.write_bytes(content)
+            return
+        target.parent.mkdir(parents=True, exist_ok=True)
         partial.write_bytes(content)
-        os.replace(partial, path)
+        if target.exists():
+            shutil.copymode(target, partial)
+        os.replace(partial, target)
     except OSError as error:
         with naming_task(task_id):
             raise Sn17Error(f"cannot write {path}: {error.strerror}") from error

@@ -44,6 +44,7 @@ class FunctionServer(ThreadingHTTPServer):
         self.functions = functions
         self.key = secrets.token_hex(16)
         self.calls: queue.SimpleQueue[_Call] = queue.SimpleQueue()
+        self._running: _Call | None = None
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def server_close(self) -> None:
@@ -72,11 +73,23 @@ class FunctionServer(ThreadingHTTPServer):
         if _is_closed(call.connection):
             call.file.set_exception(TimeoutError("the miner no longer waits"))
             return
+        self._running = call
         try:
             call.file.set_result(_generate(self.functions[call.kind], call))
         except Exception as error:
             logger.exception("the generator function failed")
             call.file.set_exception(error)
+        finally:
+            self._running = None
+
+    def is_stuck(self) -> bool:
+        """Whether the function still runs a call that the miner has abandoned."""
+        call = self._running
+        try:
+            return call is not None and not call.file.done() and _is_closed(call.connection)
+        except ValueError:
+            # The call has just ended, and its connection has been closed.
+            return False
 
 
 def _is_closed(connection: socket.socket) -> bool:
@@ -101,7 +114,11 @@ class _Handler(BaseHTTPRequestHandler):
     server: FunctionServer
 
     def do_GET(self) -> None:
-        self._respond(200, b"{}")
+        if self.server.is_stuck():
+            problem = "the function has not returned from a call that timed out: if it hangs, restart the program"
+            self._respond(503, json.dumps({"error": problem}).encode())
+        else:
+            self._respond(200, b"{}")
 
     def do_POST(self) -> None:
         if not hmac.compare_digest(self.headers.get(_KEY_HEADER, "").encode(), self.server.key.encode()):

@@ -25,7 +25,8 @@ _SILENCE_SECS_MAX = 120
 _CONNECT_SECS_MAX = 10
 # A long poll that ends at the caller's deadline needs this much more time for its response.
 _GRACE_SECS = 2
-_RETRIED_STATUSES = {408, 429, 500, 502, 503, 504}
+# Cloudflare reports an unreachable origin as 520 to 524.
+_RETRIED_STATUSES = {408, 429, 500, 502, 503, 504, 520, 521, 522, 523, 524}
 _FIRST_DELAY_SECS = 0.5
 _DELAY_SECS_MAX = 30
 # A network that has never responded probably has a wrong URL, and status 500 rarely goes away.
@@ -69,7 +70,7 @@ class Api:
         headers = {"authorization": f"Bearer {self._key}"}
         if idempotency_key:
             headers["idempotency-key"] = idempotency_key
-        retry_until = deadline_after(self._retry_secs)
+        retry_until = NO_DEADLINE
         attempts = 0
         may_have_arrived = False
         while True:
@@ -79,6 +80,8 @@ class Api:
             error = self._error_of(outcome)
             if error is None:
                 return outcome  # type: ignore[no-any-return]
+            # The time for retries starts at the first failure, which may itself have taken minutes.
+            retry_until = min(retry_until, deadline_after(self._retry_secs))
             may_have_arrived |= _may_have_had_an_effect(outcome)
             delay = self._retry_delay(error, attempts)
             resume_with = idempotency_key if may_have_arrived else None
@@ -152,8 +155,7 @@ def _api_error(response: httpx.Response) -> ApiError:
         detail = str(problem.get("detail"))
     else:
         code = "http-error"
-        remedy = "use the URL that it redirects to" if response.is_redirect else "check the network's URL"
-        detail = f"the server responded with status {response.status_code}: {remedy}"
+        detail = f"the server responded with status {response.status_code}: {_remedy(response)}"
     error = ApiError(f"{code}: {detail}")
     error.status = response.status_code
     error.code = code
@@ -161,6 +163,12 @@ def _api_error(response: httpx.Response) -> ApiError:
     error.errors = problem.get("errors", []) if is_ours else []
     error.retry_after = _retry_after(response.headers.get("retry-after", ""))
     return error
+
+
+def _remedy(response: httpx.Response) -> str:
+    if response.is_server_error:
+        return "the network is unavailable, so try again later"
+    return "use the URL that it redirects to" if response.is_redirect else "check the network's URL"
 
 
 def _retry_after(header: str) -> float | None:

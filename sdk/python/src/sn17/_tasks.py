@@ -3,11 +3,12 @@
 import base64
 import contextlib
 import os
+import re
 import time
 import uuid
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import Any, cast
+from typing import Any, Protocol, cast
 from urllib.parse import quote
 
 import httpx
@@ -37,14 +38,14 @@ def naming_task(task_id: str) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def logging_interruption(task_id: str) -> Iterator[None]:
+def _logging_interruption(message: str, *arguments: str) -> Iterator[None]:
     """Other exceptions, such as Ctrl+C, cannot carry the id of a task that may cost money."""
     try:
         yield
     except Sn17Error:
         raise
     except BaseException:
-        logger.warning("the wait was interrupted, and task %s was not cancelled", task_id)
+        logger.warning(message, *arguments)
         raise
 
 
@@ -66,7 +67,12 @@ def submit(
     if image is not None:
         body["image"] = _encoded(image)
     idempotency_key = idempotency_key or str(uuid.uuid4())
-    response = yield from api.call("POST", "/v1/tasks", body=body, idempotency_key=idempotency_key, deadline=deadline)
+    if not re.fullmatch(r"[!-~]([ -~]*[!-~])?", idempotency_key):
+        raise Sn17Error("the idempotency key must be printable ASCII, without a space at either end")
+    message = "the request was interrupted, and its task may exist: repeat the request with idempotency_key=%r"
+    with _logging_interruption(message, idempotency_key):
+        call = api.call("POST", "/v1/tasks", body=body, idempotency_key=idempotency_key, deadline=deadline)
+        response = yield from call
     try:
         return _task_of(response)
     except NetworkError as error:
@@ -85,15 +91,26 @@ def cancel(api: Api, task_id: str) -> Flow[TaskBody]:
         return _task_of((yield from api.call("POST", f"{task_path(task_id)}/cancel")))
 
 
-def wait(api: Api, task: TaskBody, on_progress: OnProgress | None, deadline: float) -> Flow[TaskBody]:
-    """Returns the task once the task has succeeded."""
+class HasData(Protocol):
+    data: TaskBody
+
+
+def wait(api: Api, owner: HasData, on_progress: OnProgress | None, deadline: float) -> Flow[None]:
+    """Updates `owner.data` until the task has succeeded."""
+    with _logging_interruption("the wait was interrupted, and task %s was not cancelled", owner.data["id"]):
+        yield from _poll(api, owner, on_progress, deadline)
+    succeeded(owner.data)
+
+
+def _poll(api: Api, owner: HasData, on_progress: OnProgress | None, deadline: float) -> Flow[None]:
+    task = owner.data
     start = time.monotonic()
     previous = None
     while True:
         if task != previous:
             _report(task, previous, on_progress)
         if task.get("ended_at"):
-            return succeeded(task)
+            return
         previous = task
         asked = time.monotonic()
         if asked >= deadline:
@@ -102,6 +119,7 @@ def wait(api: Api, task: TaskBody, on_progress: OnProgress | None, deadline: flo
         # Progress is polled less often as a task grows older, because a queue may take a week.
         poll_secs = max(_PROGRESS_SECS_MIN, (asked - start) / 10) if on_progress else _POLL_SECS_MAX
         task = yield from fetch(api, task["id"], int(min(poll_secs, _POLL_SECS_MAX, deadline - asked)), deadline)
+        owner.data = task
         if not task.get("ended_at"):
             yield max(0.0, min(asked + _PAUSE_SECS, deadline) - time.monotonic())
 
