@@ -43,4 +43,5 @@ fn every_environment_is_unscheduled_and_built_for_size() {
     }
     assert_eq!(manifest["build"]["command"].as_str(), Some("worker-build --profile edge"));
     assert_eq!(manifest["observability"]["enabled"].as_bool(), Some(true));
+    assert_eq!(manifest["observability"]["logs"]["invocation_logs"].as_bool(), Some(false));
 }

@@ -19,7 +19,7 @@ const PENDING_MAX: Duration = Duration::from_secs(120);
 const DUELS_BEFORE_PULL: Duration = Duration::from_secs(15);
 /// With short cooldowns, duels are requested only this often.
 const DUELS_EVERY: Duration = Duration::from_secs(30);
-/// A request ends with the cooldown, but gets at least this much time.
+/// A request ends with the cooldown, but gets at least this much time. The last request for a pending verdict is this long before the pull.
 const REQUEST_TIME_MIN: Duration = Duration::from_secs(2);
 const UNSUPPORTED_AGAIN_AFTER: Duration = Duration::from_secs(3600);
 /// How long a miner that has done its submissions still waits for their verdicts.
@@ -35,6 +35,7 @@ pub(crate) struct Follower {
     pending_due: Instant,
     backoff: Duration,
     duels_due: Instant,
+    last_request: Instant,
     /// The nonces of the last response's duels.
     known_duels: Vec<u64>,
     /// Earlier duels belong to the log of an earlier run. In Unix seconds.
@@ -49,6 +50,7 @@ impl Follower {
             pending_due: Instant::now(),
             backoff: PENDING_FIRST,
             duels_due: Instant::now(),
+            last_request: Instant::now(),
             known_duels: Vec::new(),
             started_secs: Duration::from_secs(now_secs()).as_secs_f64(),
             lost_in_a_row: 0,
@@ -84,9 +86,12 @@ impl Follower {
         sleep_until(end).await;
     }
 
-    /// Gives the pending verdicts some time before the miner exits.
+    /// Requests the last duels, and gives the pending verdicts some time, before the miner exits.
     pub(crate) async fn finish(&mut self, link: &Link, watch: &mut Watch, report: &impl Fn(Event<'_>)) {
         let end = Instant::now() + LAST_VERDICTS_WITHIN;
+        if self.pending.is_empty() {
+            self.request(link, Instant::now(), watch, report).await;
+        }
         while !self.pending.is_empty() && Instant::now() < end {
             tokio::time::sleep(PENDING_FIRST).await;
             self.request(link, end, watch, report).await;
@@ -96,7 +101,10 @@ impl Follower {
 
     fn next_request(&self, end: Instant) -> Option<Instant> {
         let for_duels = self.duels_due.max(end.checked_sub(DUELS_BEFORE_PULL).unwrap_or(end));
-        let due = if self.pending.is_empty() { for_duels } else { for_duels.min(self.pending_due) };
+        let last_chance = end.checked_sub(REQUEST_TIME_MIN).filter(|last| *last > self.last_request);
+        let for_verdicts = last_chance.map_or(self.pending_due, |last| last.min(self.pending_due));
+        // A request for verdicts brings the duels too.
+        let due = if self.pending.is_empty() { for_duels } else { for_verdicts };
         (due <= end).then_some(due)
     }
 
@@ -110,6 +118,7 @@ impl Follower {
     ) -> Option<u64> {
         let asked = self.pending[..self.pending.len().min(TASKS_MAX)].to_vec();
         let time = end.duration_since(Instant::now()).max(REQUEST_TIME_MIN);
+        self.last_request = Instant::now();
         let response = timeout(time, link.pull_verdicts(&asked)).await;
         self.backoff = (3 * self.backoff).min(PENDING_MAX);
         (self.pending_due, self.duels_due) = (Instant::now() + self.backoff, Instant::now() + DUELS_EVERY);
@@ -229,6 +238,8 @@ mod tests {
         assert_eq!(due_after(&follower, 300), Some(285));
         follower.duels_due = now + DUELS_EVERY;
         follower.note_pending("task");
-        assert_eq!([300, 3, 2].map(|secs| due_after(&follower, secs)), [Some(3), Some(3), None]);
+        assert_eq!([300, 4, 2].map(|secs| due_after(&follower, secs)), [Some(3), Some(2), None]);
+        (follower.last_request, follower.pending_due) = (now + Duration::from_secs(12), now + PENDING_MAX);
+        assert_eq!([30, 14].map(|secs| due_after(&follower, secs)), [Some(28), None]);
     }
 }

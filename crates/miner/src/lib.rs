@@ -432,7 +432,12 @@ async fn mine_for_all(
     let mut crew = Crew::new(|axon, left| {
         let link = opened.link(axon)?;
         let unregistered = Arc::clone(&unregistered);
-        let place = work::Place { attempts: attempts.clone(), turns: Arc::clone(&turns), left };
+        let place = work::Place {
+            attempts: attempts.clone(),
+            turns: Arc::clone(&turns),
+            left,
+            awaits_verdicts: true,
+        };
         let notifier = notifier.clone();
         let report = move |link: &Link, event: events::Event<'_>| {
             if let events::Event::Alert(alert) = event {

@@ -31,6 +31,7 @@ async fn a_miner_works_for_the_validators_on_the_chain_and_the_named_ones() {
     for validator in [on_chain, named] {
         let lines: Vec<String> = validator.asked().into_iter().map(|asked| asked.line).collect();
         let pulls = lines.iter().filter(|line| *line == "POST /PullTask").count();
-        assert_eq!((pulls, lines.last().unwrap().as_str()), (1, "POST /SubmitResults"), "{lines:?}");
+        assert_eq!(pulls, 1, "{lines:?}");
+        assert_eq!(lines[lines.len() - 2..], ["POST /SubmitResults", "POST /PullVerdicts"]);
     }
 }

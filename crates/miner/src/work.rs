@@ -57,6 +57,8 @@ pub(super) struct Place {
     pub(super) turns: Arc<Semaphore>,
     /// Its sender is dropped when the miner leaves the validator.
     pub(super) left: watch::Receiver<()>,
+    /// Whether the last submission's verdict is awaited. A program that embeds a miner has other ways to learn the verdict.
+    pub(super) awaits_verdicts: bool,
 }
 
 impl Place {
@@ -85,7 +87,8 @@ pub async fn mine_after(
     let (_stays, left) = watch::channel(());
     let turns = Arc::new(Semaphore::new(1));
     let attempts = Attempts::of(&generator);
-    mine_at(&Place { attempts, turns, left }, start, &link, &generator, &options).await;
+    mine_at(&Place { attempts, turns, left, awaits_verdicts: false }, start, &link, &generator, &options)
+        .await;
 }
 
 /// The tasks whose paid jobs are open at a service, for the miner and the network of `link`.
@@ -203,20 +206,28 @@ async fn take_tasks(place: &Place, shift: &Shift<'_>, submissions_max: Option<us
             }
         }
     }
-    Box::pin(course.follower.finish(link, &mut course.watch, report)).await;
+    if place.awaits_verdicts && !link.is_on_demand() {
+        Box::pin(course.follower.finish(link, &mut course.watch, report)).await;
+    }
 }
 
+/// A miner that was turned away because it is not registered waits only until it is.
 async fn wait_for_next_pull(shift: &Shift<'_>, course: &mut Course, next: &Next) {
     let (link, report) = (shift.link, &shift.report);
-    if !next.is_turned_away && !link.is_on_demand() {
+    if next.is_turned_away && doctor::check(link).await.is_err_and(|error| error.is::<Unregistered>()) {
+        until_checked(link, report).await;
+    } else if !link.is_on_demand() {
         if !next.pause.is_zero() {
             report(Event::Waiting(next.pause));
         }
         course.follower.wait(link, next.pause, &mut course.watch, report).await;
     } else if !next.is_turned_away && course.on_demand.jobs.has_running() {
         shift.watch_jobs(&mut course.on_demand, next.pause).await;
-    } else {
-        rest(link, next.pause, next.is_turned_away, report).await;
+    } else if !next.pause.is_zero() {
+        if next.pause > EMPTY_PULL_PAUSE {
+            report(Event::Waiting(next.pause));
+        }
+        tokio::time::sleep(next.pause).await;
     }
 }
 
@@ -370,18 +381,6 @@ async fn follow_rules(link: &Link, rules: &mut Rules, due: &mut Instant, report:
         Ok(None) => *due = Instant::now() + RULES_AGAIN_AFTER,
         // The pull that follows says what is wrong.
         Err(_) => {}
-    }
-}
-
-/// Waits until the next pull. A miner that was turned away since it is not registered waits only until it is.
-async fn rest(link: &Link, pause: Duration, is_turned_away: bool, report: &impl Fn(Event<'_>)) {
-    if is_turned_away && doctor::check(link).await.is_err_and(|error| error.is::<Unregistered>()) {
-        until_checked(link, report).await;
-    } else if !pause.is_zero() {
-        if !link.is_on_demand() || pause > EMPTY_PULL_PAUSE {
-            report(Event::Waiting(pause));
-        }
-        tokio::time::sleep(pause).await;
     }
 }
 

@@ -36,7 +36,7 @@ export function activityOf({
     generation_secs,
 }) {
     const figures = facts("figures", [
-        ["State", STATES[state] ?? state],
+        ["State", state === "cooldown" && !cooldown_until ? "Due to pull" : (STATES[state] ?? state)],
         ["Last pull", last_pull ? ago(last_pull) : "Never", "that brought a task"],
         [
             "Cooldown",
@@ -73,7 +73,7 @@ function problemOf(state) {
             );
         case "offline":
             return alarm(
-                "This miner has stopped pulling, and earns nothing.",
+                "This miner has stopped pulling, so its reward is running out.",
                 "Start it again, or check it with ",
                 doctor,
                 ".",

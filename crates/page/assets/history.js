@@ -39,7 +39,10 @@ export function alertsOf(path, { alerts }) {
     return section(
         "Alerts",
         rows.length > 0 && table("Alerts", ["What happened", "Last result then"], rows, 3),
-        aside(rows.length === 0 && "None. ", link(`${path}/feed`, "Follow them as a feed")),
+        aside(
+            rows.length === 0 && "No alerts about results. ",
+            link(`${path}/feed`, "Follow them as a feed"),
+        ),
     );
 }
 

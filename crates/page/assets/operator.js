@@ -23,6 +23,8 @@ import { alarm, facts, loading, miner, note, table, verdictTable, wordsOf } from
  */
 
 const REFRESH_MS = 4_000;
+/** A stack pays for each refresh, which reads every miner's session and a day's history. */
+const SERVERLESS_PAUSE_MS = 26_000;
 
 /** The admin key. It is kept in memory only. */
 let adminKey = "";
@@ -61,7 +63,7 @@ export async function show(place, signal) {
             /** @type {{ task: string, hotkey: string }[]} */
             const letters = status.dead_letters ? await ask("/admin/dead-letters") : [];
             const uptime = status.uptime_secs === undefined ? "" : `, up for ${duration(status.uptime_secs)}`;
-            state.textContent = `Version ${status.version}${uptime}.${notices(status)} Refreshed every few seconds.`;
+            state.textContent = `Version ${status.version}${uptime}.${notices(status)} Refreshed automatically.`;
             const lists = [states(status), refused(status), deadLetters(letters), verdicts(status)];
             const { health, miners } = status;
             const overview = [
@@ -70,6 +72,9 @@ export async function show(place, signal) {
                 health && healthCharts(health),
             ];
             fill(content, problems(status), overview, lists);
+            if (status.uptime_secs === undefined) {
+                await new Promise((wake) => setTimeout(wake, SERVERLESS_PAUSE_MS));
+            }
         } catch (error) {
             if (error instanceof Problem && error.status === 401) {
                 forget();

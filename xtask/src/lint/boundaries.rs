@@ -48,6 +48,8 @@ const BOUNDARIES: [Boundary; 6] = [
             "crates/app/src/competition/gallery.rs",
             "crates/app/src/library/archive_round.rs",
             "crates/app/src/miners/submissions/waiting.rs",
+            // It counts what transactions have ended, and must give up after a few conflicts (ADR 71).
+            "crates/app/src/process/tally.rs",
         ],
         advice: "write a decision, and run it with `transaction::transact`",
     },

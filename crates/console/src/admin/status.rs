@@ -7,6 +7,7 @@ use bytesize::ByteSize;
 use clap::Args;
 use sn17_app::ports::DiskSpace;
 use sn17_app::{ChainWeights, FullStatus, ModelUsage, StatusScope};
+use sn17_domain::model::health::Health;
 use sn17_program::host::SystemClock;
 use sn17_program::table::{Column, table_lines};
 use sn17_program::terminal::{print_json, printable};
@@ -62,10 +63,14 @@ impl Admin {
     async fn status(&self) -> anyhow::Result<FullStatus> {
         match self {
             Self::Server(server) => server.status().await,
-            // No server runs, so nobody has been up or has settled anything.
+            // No server runs, so nobody has been up, has settled anything or is online.
             Self::Store(app) => {
                 let status = app.network_status(StatusScope::Process).await?;
-                Ok(app.full_status(Status { uptime_secs: None, verdicts: None, ..status }).await?)
+                let full = app.full_status(Status { uptime_secs: None, verdicts: None, ..status }).await?;
+                Ok(FullStatus {
+                    health: full.health.map(|health| Health { miners_online: 0, ..health }),
+                    ..full
+                })
             }
         }
     }

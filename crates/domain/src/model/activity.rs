@@ -9,6 +9,8 @@ use crate::model::track_record::TrackRecord;
 
 /// A miner may pull this long after its cooldown, for example because it works for another validator first.
 const LATENESS_SECS_MAX: u64 = 120;
+/// A small network's long deadline is for its queue, and generators are no slower there.
+const WORK_SECS_MAX: u64 = 600;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -25,8 +27,10 @@ pub enum Activity {
 impl Activity {
     pub fn of(session: &Session, now: UnixMs, policy: &Policy) -> Self {
         let deadline_secs = policy.tasks.deadline_secs;
-        let has_task =
-            session.assignment.as_ref().is_some_and(|held| now < held.assigned_at.plus_secs(deadline_secs));
+        let has_task = session
+            .assignment
+            .as_ref()
+            .is_some_and(|held| now < held.assigned_at.plus_secs(deadline_secs.min(WORK_SECS_MAX)));
         let is_suspended = session.violations > policy.miners.violations_allowed
             && session.cooldown_until > now.plus_secs(deadline_secs).secs();
         if has_task {
@@ -100,7 +104,9 @@ mod tests {
         let prompt = Prompt::Text(String::new());
         let task = Assignment { task: TaskId(1), assigned_at: now, kind: TaskKind::Synthetic, prompt };
         assert_eq!(after(&fresh(), [0]), [NeverPulled]);
-        assert_eq!(after(&fresh().holding(task, None, now), [599, 600]), [Working, Offline]);
+        let working = fresh().holding(task, None, now);
+        assert_eq!(after(&working, [599, 600]), [Working, Offline]);
+        assert_eq!(Activity::of(&working, now.plus_secs(600), &Policy::small()), Offline);
         let resting = Session { last_pull: now, cooldown_until: START_SECS + 300, ..fresh() };
         assert_eq!(after(&resting, [419, 420]), [Cooldown, Offline]);
     }

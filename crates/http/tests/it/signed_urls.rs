@@ -113,6 +113,8 @@ async fn only_a_file_of_the_callers_task_is_signed() {
         (json!({ "file": file, "expires_in": 604_801 }), 422, "from 1 to 604800"),
         (json!({ "file": format!("/v1/tasks/{id}") }), 422, "a file's path"),
         (json!({ "file": file.replace("splat.spz", "mesh.fbx") }), 422, "mesh.glb"),
+        (json!({ "file": file.replace("splat.spz", "mesh.glb?faces=500") }), 422, "`triangles`"),
+        (json!({ "file": format!("{file}?expiresIn=5") }), 422, "no parameter `expiresIn`"),
         (json!({ "file": file.replace("/1/", "/2/") }), 404, "no such task or result"),
     ] {
         let response = request_url(&world, &body).await;

@@ -106,7 +106,12 @@ async fn a_task_is_finished_before_a_validator_is_left() {
         }
     };
     let options = Options { submissions_max: None, report: Arc::new(leave_when_pulled) };
-    let place = Place { attempts: Attempts::default(), turns: Arc::new(Semaphore::new(1)), left };
+    let place = Place {
+        attempts: Attempts::default(),
+        turns: Arc::new(Semaphore::new(1)),
+        left,
+        awaits_verdicts: false,
+    };
     let link = link(&validator);
     let generator = Generator::procedural(procedural::Quality::Intact, link.keypair.hotkey(), None);
     mine_at(&place, std::future::ready(()), &link, &generator, &options).await;

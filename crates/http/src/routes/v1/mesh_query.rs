@@ -5,12 +5,14 @@ use std::ops::RangeInclusive;
 use std::str::FromStr;
 
 use axum::http::request::Parts;
+use sn17_app::FileKind;
 use sn17_splat::MeshOptions;
 use sn17_teams::model::mesh_export::{ExportOptions, Scale, TEXTURE_SIZES, TRIANGLES};
 use sn17_wire::v1::WrongField;
 
 use crate::refusal::Refusal;
 use crate::reply::{parameter, parameter_names};
+use crate::signed_url::EXPIRES;
 
 const EXPORT_PARAMETERS: [&str; 7] =
     ["triangles", "size", "height", "origin", "texture_size", "texture_format", "rebuild"];
@@ -65,6 +67,21 @@ pub(super) fn export_options(parts: &Parts) -> Result<ExportOptions, Refusal> {
             Some(_) => return Err(wrong("rebuild", "rebuild must be 1 or 0")),
         },
     })
+}
+
+/// Checks a URL that will be signed. Its visitors cannot correct a mistake, so an unknown parameter is an error too.
+pub(super) fn check_query(parts: &Parts) -> Result<(), Refusal> {
+    match parts.uri.path().rsplit('/').next().map(FileKind::named) {
+        Some(Ok(FileKind::Mesh(_))) => rebuild_options(parts).map(drop)?,
+        Some(Ok(FileKind::SourceMesh(_))) => export_options(parts).map(drop)?,
+        _ => {}
+    }
+    let is_known =
+        |name: &str| EXPORT_PARAMETERS.contains(&name) || ["direct", "link", EXPIRES].contains(&name);
+    match parameter_names(parts).into_iter().find(|name| !is_known(name)) {
+        Some(name) => Err(wrong("file", &format!("a file has no parameter `{name}`"))),
+        None => Ok(()),
+    }
 }
 
 fn reject_synonyms(parts: &Parts) -> Result<(), Refusal> {

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use sn17_app::Caller;
 use sn17_wire::v1::{WrongField, timestamp};
 
+use super::mesh_query::check_query;
 use crate::access::Known;
 use crate::endpoint::SECRET;
 use crate::refusal::Refusal;
@@ -55,7 +56,7 @@ pub(super) async fn create(
     Known(caller): Known<Caller>,
     request: Request,
 ) -> Result<Response, Refusal> {
-    let (parts, body) = request.into_parts();
+    let (mut parts, body) = request.into_parts();
     let origin = server.required_public_url(&parts)?;
     let body = body::read(&parts, body, &server.prompts, Holder::Key(caller.hash)).await?.bytes;
     let SignedUrlRequest { file, expires_in } = body::parse_with_whole_floats(&body)?;
@@ -67,6 +68,8 @@ pub(super) async fn create(
     let (path, query) = file.split_once('?').unwrap_or((&file, ""));
     let file = signed_file(path, query, server.app.now().0.div_ceil(1000) + secs)
         .map_err(|rule| Refusal::field(WrongField::new("file", rule)))?;
+    parts.uri = file.resource.parse().map_err(|_invalid| no_such_file())?;
+    check_query(&parts)?;
     let signature = server.app.sign_file(&caller, &file).await?.ok_or_else(no_such_file)?;
     let url = format!("{origin}{}&{SIGNATURE}={signature}", file.resource);
     let mut response = json(&SignedUrl { url, expires_at: timestamp(file.expires) });
