@@ -26,6 +26,9 @@ test("saving keeps a symbolic link and a file's mode", async () => {
     await task.save("link.spz");
     const { size, mode } = await stat("private.spz");
     assert.ok(size > 0 && (mode & 0o777) === 0o600);
+    await symlink("new.spz", "dangling.spz");
+    await task.save("dangling.spz");
+    assert.equal((await stat("new.spz")).size, size);
 });
 
 test("a signed URL needs no key", async () => {

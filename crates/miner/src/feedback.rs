@@ -64,6 +64,11 @@ impl Follower {
         self.pending.push(task_id.to_owned());
     }
 
+    /// A pull that came too early suggests that a pending verdict has become a rejection.
+    pub(crate) fn note_violation(&mut self) {
+        self.pending_due = Instant::now();
+    }
+
     /// Waits out a cooldown. A late rejection extends the cooldown, and a pull at the earlier time would be a violation.
     pub(crate) async fn wait(
         &mut self,
@@ -132,9 +137,7 @@ impl Follower {
                 self.duels_due = Instant::now() + UNSUPPORTED_AGAIN_AFTER;
                 self.give_up("this validator does not report late verdicts", report);
             }
-            Ok(Err(error)) => {
-                report(Event::Failed(format!("late verdicts and duels are requested again later: {error}")))
-            }
+            Ok(Err(error)) => report(Event::Failed(format!("cannot fetch late verdicts and duels: {error}"))),
             Err(_elapsed) => {}
         }
         None

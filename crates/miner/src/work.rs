@@ -286,6 +286,7 @@ async fn round_of_competition(place: &Place, shift: &Shift<'_>, course: &mut Cou
         generator.release(prefix, None).await;
         let pause = pause(cooldown_until, now_secs()).max(EMPTY_PULL_PAUSE);
         if cooldown_violations > 0 && pause > EMPTY_PULL_PAUSE {
+            course.follower.note_violation();
             tell(course.watch.note_cooldown(pause.as_secs()), report);
         }
         // Validators send a stranger away with a long cooldown, and count no violation.

@@ -7,6 +7,7 @@ interface FileSystem {
     writeFile(path: string, content: Uint8Array): Promise<void>;
     realpath(path: string): Promise<string>;
     stat(path: string): Promise<{ mode: number; isFile(): boolean }>;
+    lstat(path: string): Promise<{ isSymbolicLink(): boolean }>;
     chmod(path: string, mode: number): Promise<void>;
     rename(from: string, to: string): Promise<void>;
     rm(path: string, options: { force: true }): Promise<void>;
@@ -29,13 +30,13 @@ export async function writeFile(path: string, content: Uint8Array): Promise<void
     if (!files) {
         throw new Sn17Error("`save` needs Node.js 20.16 or later: use `download` here");
     }
-    const [existing, target] = await Promise.all([files.stat(path), files.realpath(path)]).catch(
-        () => [undefined, path] as const,
-    );
+    const existing = await files.stat(path).catch(() => undefined);
+    const target = await files.realpath(path).catch(() => path);
+    const isUnresolvedLink = (await files.lstat(target).catch(() => undefined))?.isSymbolicLink();
     const folder = target.replace(/[^/\\]*$/, "");
     const partial = `${folder}.${crypto.randomUUID()}.partial`;
     try {
-        if (existing && !existing.isFile()) {
+        if (isUnresolvedLink || (existing && !existing.isFile())) {
             return await files.writeFile(path, content);
         }
         await files.mkdir(folder || ".", { recursive: true });

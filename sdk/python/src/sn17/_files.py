@@ -14,7 +14,7 @@ import httpx
 
 from ._errors import NetworkError, Sn17Error, WaitTimeoutError
 from ._requests import Api, Flow, json_of, logger, new_request
-from ._tasks import fetch, naming_task, succeeded, task_path
+from ._tasks import fetch, logging_interruption, naming_task, succeeded, task_path
 from ._types import TaskBody
 
 _MESH_FORMATS = ["glb", "obj", "stl", "3mf", "usdz", "zip"]
@@ -32,7 +32,7 @@ _SOURCE_MESH_POLL_SECS = 2.0
 
 
 def download(api: Api, task: TaskBody, file: str, result: int, options: dict[str, Any]) -> Flow[bytes]:
-    with naming_task(task["id"]):
+    with naming_task(task["id"]), logging_interruption("the download from task %s was interrupted", task["id"]):
         path = yield from _path_of(api, task, file, result)
         return (yield from _content(api, path, _query_of(options)))
 

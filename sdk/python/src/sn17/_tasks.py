@@ -38,7 +38,7 @@ def naming_task(task_id: str) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def _logging_interruption(message: str, *arguments: str) -> Iterator[None]:
+def logging_interruption(message: str, *arguments: str) -> Iterator[None]:
     """Other exceptions, such as Ctrl+C, cannot carry the id of a task that may cost money."""
     try:
         yield
@@ -66,11 +66,11 @@ def submit(
         body["prompt"] = prompt
     if image is not None:
         body["image"] = _encoded(image)
-    idempotency_key = idempotency_key or str(uuid.uuid4())
+    idempotency_key = str(idempotency_key or uuid.uuid4())
     if not re.fullmatch(r"[!-~]([ -~]*[!-~])?", idempotency_key):
         raise Sn17Error("the idempotency key must be printable ASCII, without a space at either end")
     message = "the request was interrupted, and its task may exist: repeat the request with idempotency_key=%r"
-    with _logging_interruption(message, idempotency_key):
+    with logging_interruption(message, idempotency_key):
         call = api.call("POST", "/v1/tasks", body=body, idempotency_key=idempotency_key, deadline=deadline)
         response = yield from call
     try:
@@ -97,7 +97,7 @@ class HasData(Protocol):
 
 def wait(api: Api, owner: HasData, on_progress: OnProgress | None, deadline: float) -> Flow[None]:
     """Updates `owner.data` until the task has succeeded."""
-    with _logging_interruption("the wait was interrupted, and task %s was not cancelled", owner.data["id"]):
+    with logging_interruption("the wait was interrupted, and task %s was not cancelled", owner.data["id"]):
         yield from _poll(api, owner, on_progress, deadline)
     succeeded(owner.data)
 
