@@ -150,7 +150,7 @@ async def a_wait_survives_a_dropped_connection(folder):
 
 
 async def a_signed_url_needs_no_key(_):
-    task = sn17.Client().generate("a yellow ball")
+    task = sn17.Client().generate("a blue ball")
     url = task.signed_url("stl", expires_in=60, size=25)
     assert os.environ["SN17_KEY"] not in url
     assert httpx.get(url, follow_redirects=True, timeout=60).content == task.download("stl", size=25)

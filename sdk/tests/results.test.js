@@ -34,7 +34,11 @@ test("saving keeps a symbolic link and a file's mode", async () => {
 test("a signed URL needs no key", async () => {
     const query = { size: 25 };
     const response = await fetch(await task.signedUrl("stl", { expiresIn: 60, query }));
-    assert.deepEqual(new Uint8Array(await response.arrayBuffer()), await task.download("stl", { query }));
+    assert.equal(response.status, 200);
+    assert.equal(
+        crc32(new Uint8Array(await response.arrayBuffer())),
+        crc32(await task.download("stl", { query })),
+    );
 });
 
 test("a link gets no key, and is verified", async () => {

@@ -1,4 +1,4 @@
-//! The format of signed URLs: a file's own URL with the parameters `expires` and `signature`.
+//! The format of signed URLs: a file's own URL with the parameters `sn17_expires` and `sn17_signature`.
 
 use axum::http::StatusCode;
 use axum::http::request::Parts;
@@ -9,8 +9,9 @@ use crate::Server;
 use crate::refusal::Refusal;
 use crate::reply::parameter;
 
-pub(crate) const EXPIRES: &str = "expires";
-pub(crate) const SIGNATURE: &str = "signature";
+// AWS gives `Expires` and `Signature` a meaning of its own, and its emulator intercepts such a request.
+pub(crate) const EXPIRES: &str = "sn17_expires";
+pub(crate) const SIGNATURE: &str = "sn17_signature";
 const NO_FILE: &str = "must be a file's path as the task lists it, such as /v1/tasks/ID/results/1/mesh.glb";
 
 /// Marks a request that a signature has authorised.

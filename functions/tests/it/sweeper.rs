@@ -78,6 +78,8 @@ fn sweeper_of(service: &Service, now: UnixMs, policy: &str) -> Sweeper {
 fn idle(asked: &Asked) -> Answer {
     let body = match asked.operation.as_str() {
         "Query" => r#"{"Items":[],"Count":0,"ScannedCount":0}"#,
+        // An earlier sweep has measured this period's gauges.
+        "GetItem" if asked.body.contains("Z#health") => r#"{"Item":{"v":{"S":"{}"},"rev":{"N":"1"}}}"#,
         "BatchGetItem" => r#"{"Responses":{"sn17":[]},"UnprocessedKeys":{}}"#,
         operation if operation.contains("uploads") => {
             "<ListMultipartUploadsResult><IsTruncated>false</IsTruncated></ListMultipartUploadsResult>"
@@ -213,6 +215,24 @@ async fn the_schedule_leaves_the_backlog_for_hosts_that_cannot_ask_the_queue() {
     assert_eq!((&item["n"]["N"], &item["at"]["N"]), (&json!("23"), &json!(NOW.0.to_string())));
 }
 
+#[tokio::test]
+async fn the_schedule_measures_the_gauges_only_if_the_period_has_none() {
+    let measured = Service::new(idle);
+    sweeper(&measured).handle(schedule()).await.unwrap();
+    assert_eq!(put(&measured, "Z#health"), None);
+
+    let is_lookup = |asked: &Asked| asked.operation == "GetItem" && asked.body.contains("Z#health");
+    let service =
+        Service::new(move |asked| if is_lookup(asked) { (200, "{}".to_owned()) } else { idle(asked) });
+    sweeper(&service).handle(schedule()).await.unwrap();
+    let item = put(&service, "Z#health").expect("the gauges are stored");
+    let record: Value = serde_json::from_str(item["v"]["S"].as_str().unwrap()).unwrap();
+    assert_eq!(
+        record["gauges"],
+        json!({ "miners_online": 0, "open_tasks": 0, "scoring": 23, "judging": 23 })
+    );
+}
+
 /// What was written of this partition.
 fn put(service: &Service, partition: &str) -> Option<Value> {
     let item = |asked: &Asked| {
@@ -267,6 +287,7 @@ async fn a_duty_that_fails_keeps_no_other_from_its_turn() {
         ("uploads", "stale uploads", NOW),
         ("1/scoring\"", "backlog", NOW),
         ("X#backlog", "backlog", NOW),
+        ("Z#health", "the operator's history", NOW),
         ("1/judging\"", "duels", NOW),
         ("X#matchmaker", "duels", NOW),
         ("X#leaderboard", "standings", at_standings),
