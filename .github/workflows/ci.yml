@@ -44,7 +44,7 @@ jobs:
     timeout-minutes: ${{ matrix.release && 240 || 90 }}
     # The tests unpack Debian's packages, and mount file systems to build images.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --privileged --init
       volumes:
         - /usr/local/lib/android:/unused/android
@@ -56,7 +56,7 @@ jobs:
       - run: apt-get update && apt-get install --yes python3-pip python3-venv zstd
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 26
       - uses: actions/checkout@v5
       - name: Cache others' compiled crates
         uses: Swatinem/rust-cache@v2

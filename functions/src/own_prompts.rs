@@ -31,8 +31,7 @@ impl OwnPrompts {
 
     /// Brings the library up to date. Faults of the operator's files are logged, and are no error.
     pub(crate) async fn import(&self, app: &App, bucket: &S3Blobs) -> PortResult<()> {
-        if self.pause.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |pause| pause.checked_sub(1)).is_ok()
-        {
+        if self.pause.try_update(Ordering::Relaxed, Ordering::Relaxed, |pause| pause.checked_sub(1)).is_ok() {
             return Ok(());
         }
         let end = app.now().plus_secs(IMPORT_SECS);

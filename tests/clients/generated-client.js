@@ -77,7 +77,7 @@ export async function generateClient({ name, command }, { url, key, folder }) {
         unused.delete(operation);
         const tag = operations.find(({ operationId }) => operationId === operation)?.tags[0];
         child.stdin.write(`${JSON.stringify({ tag, operation, parameters, ...body })}\n`);
-        const { value, error } = JSON.parse((await answers.next()).value);
+        const { value, error } = JSON.parse((await answers.next()).value ?? "");
         assert.equal(error, undefined, `${operation}: ${error}`);
         return value?.base64 === undefined ? value : Buffer.from(value.base64, "base64");
     };

@@ -21,8 +21,8 @@ pub(crate) fn copy(from: &Path, to: &Path) {
 /// All at and below a path, with mode, length and the time of its last change. A file that is made and removed again changes that
 /// of its folder.
 pub(crate) fn state(root: &Path) -> BTreeMap<PathBuf, (u32, u64, i64, i64)> {
-    let entry = |entry: walkdir::Result<walkdir::DirEntry>| {
-        let (found, entry) = (entry.as_ref().unwrap().metadata().unwrap(), entry.unwrap());
+    let entry = |entry: Result<walkdir::DirEntry, walkdir::Error>| {
+        let (found, entry) = (entry.as_ref().unwrap().path().symlink_metadata().unwrap(), entry.unwrap());
         (entry.into_path(), (found.mode(), found.len(), found.ctime(), found.ctime_nsec()))
     };
     walkdir::WalkDir::new(root).into_iter().map(entry).collect()

@@ -33,6 +33,7 @@ pub(crate) async fn entrance(url: &str, data: &Path) -> String {
     let to: SocketAddr = url.strip_prefix("http://").unwrap().parse().unwrap();
     let mut roots = rustls::RootCertStore::empty();
     roots.add(CertificateDer::from_pem_file(data.join("tls/certificate.pem")).unwrap()).unwrap();
+    #[expect(deprecated, reason = "the process's provider is meant")]
     let mut tls = rustls::ClientConfig::builder().with_root_certificates(roots).with_no_client_auth();
     tls.alpn_protocols = vec![b"h3".to_vec()];
     let mut endpoint = Endpoint::client("127.0.0.1:0".parse().unwrap()).unwrap();

@@ -3,12 +3,6 @@
 //! Every test starts its own network over its own folder. One that takes long, or needs more than the README names, is
 //! ignored, and its reason names the job that runs it. If it is run where it lacks something, it calls [`cannot_run`].
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on fails there")]
-#![expect(
-    clippy::print_stdout,
-    clippy::print_stderr,
-    reason = "tests say what they measured, and show the logs of a failure"
-)]
 #![cfg_attr(
     not(feature = "hosts"),
     expect(dead_code, reason = "tests of deployments share files with the others")

@@ -133,7 +133,7 @@ impl Miner {
     fn signing(&self, server: &Server) -> Signing<'_> {
         let now = server.now_ms() * 1_000_000;
         let nonce =
-            self.last_nonce.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |last| Some(now.max(last + 1)));
+            self.last_nonce.try_update(Ordering::SeqCst, Ordering::SeqCst, |last| Some(now.max(last + 1)));
         let nonce = now.max(nonce.unwrap() + 1);
         Signing { keypair: &self.keypair, ip: IP, nonce, uuid: UUID, randomness: [5; 32] }
     }

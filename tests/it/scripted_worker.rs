@@ -1,9 +1,6 @@
 //! The worker of a deployment, with verdicts from standard input: a line of JSON `{"hotkey": "5…", "score": 0.5}` for
 //! each. Ends with its input. Prints a line once it has cancelled the tasks that earlier tests have left open.
 
-#![expect(clippy::unwrap_used, reason = "a test's helper that cannot go on fails there")]
-#![expect(clippy::print_stdout, reason = "the caller waits for a line")]
-
 mod scripted;
 #[expect(dead_code, reason = "the tests use the rest")]
 mod sdk;

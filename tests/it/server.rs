@@ -494,6 +494,7 @@ pub(crate) fn client() -> reqwest::Client {
     static CRYPTO: Once = Once::new();
     CRYPTO.call_once(|| {
         // An error means that a provider is installed already, which is as good.
+        #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
         let _ = rustls::crypto::ring::default_provider().install_default();
     });
     reqwest::Client::builder()

@@ -95,7 +95,10 @@ pub(crate) fn built_edge(workspace: &Workspace, edge: Edge, report: &Report) {
             workspace.cargo(&["rustc", "--quiet", "--crate-type", "rlib", "--profile", DEV_PROFILE]);
         clippy.args(["--package", edge.package(), "--target", edge.target()]);
         clippy.env("RUSTC_WRAPPER", "clippy-driver");
-        // worker-build sets this variable, so cargo would rebuild wasm-bindgen's macro without it.
+        // worker-build sets these variables, so cargo would rebuild the libraries without them.
+        if edge == Edge::Worker {
+            clippy.env("CARGO_ENCODED_RUSTFLAGS", "-Ctarget-feature=+simd128");
+        }
         clippy.env("WASM_BINDGEN_USE_JS_SYS", "1");
         process::succeed(clippy.args(DENY_WARNINGS), BESIDE_LIMIT)
     });

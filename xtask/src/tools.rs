@@ -27,8 +27,8 @@ pub(crate) const NPM_LOCK: &str = "package-lock.json";
 /// Installs what the lock file of a folder names.
 pub(crate) fn npm_install(folder: &Path, limit: Duration) -> Result<(), Skipped> {
     let mut npm = Command::new("npm");
-    npm.args(["ci", "--no-audit", "--no-fund"]).current_dir(folder);
-    step("npm ci, which needs Node.js 20", &mut npm, limit).map(drop)
+    npm.args(["ci", "--engine-strict", "--no-audit", "--no-fund"]).current_dir(folder);
+    step("npm ci, which needs Node.js 26", &mut npm, limit).map(drop)
 }
 
 /// The search path for programs, with these folders first.

@@ -30,6 +30,7 @@ mod objects;
 mod upload;
 
 use std::collections::HashMap;
+use std::error::Error;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
@@ -294,6 +295,13 @@ fn broken(kind: PortErrorKind, doing: &str, reason: &str) -> PortError {
     PortError::new(kind, format!("cannot {doing}: {reason}"))
 }
 
+/// The SDK reports a wrong checksum in place of the last chunk, if it knows that chunk to be the last.
+fn kind_of_body_error(error: &(dyn Error + 'static)) -> PortErrorKind {
+    let mut causes = std::iter::successors(Some(error), |error| (*error).source());
+    let is_damaged = causes.any(|cause| cause.is::<aws_smithy_checksums::body::validate::Error>());
+    if is_damaged { PortErrorKind::Corrupt } else { PortErrorKind::Unavailable }
+}
+
 /// An object that is being read.
 struct Reading {
     body: ByteStream,
@@ -313,7 +321,7 @@ impl Reading {
                 Ok(Some(bytes)) => self.pending = bytes,
                 Ok(None) if self.left == 0 => return Ok(None),
                 Ok(None) => return Err(self.error(PortErrorKind::Unavailable, "it was interrupted")),
-                Err(error) => return Err(self.error(PortErrorKind::Unavailable, &chain(&error))),
+                Err(error) => return Err(self.error(kind_of_body_error(&error), &chain(&error))),
             }
         }
         let chunk = self.pending.split_to(self.pending.len().min(CHUNK_BYTES_MAX));

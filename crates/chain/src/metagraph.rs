@@ -436,7 +436,7 @@ fn check_counts(counted: Option<u16>, neurons: &[Neuron], subnet: &Subnet) -> Re
 
 /// Selects a few slots by the block's hash, so that they change from block to block.
 fn sample_slots(neurons: &[Neuron], block: BlockHash) -> Vec<&Neuron> {
-    let sampled = block.0.chunks_exact(2).take(SAMPLED_SLOTS);
+    let sampled = block.0.as_chunks::<2>().0.iter().take(SAMPLED_SLOTS);
     sampled
         .map(|bytes| &neurons[usize::from(u16::from_le_bytes([bytes[0], bytes[1]])) % neurons.len()])
         .collect()

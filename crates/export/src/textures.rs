@@ -263,7 +263,7 @@ fn may_read_alpha(material: &Value) -> bool {
 
 fn is_translucent(image: &DynamicImage) -> bool {
     match image.as_rgba8() {
-        Some(pixels) => pixels.as_raw().chunks_exact(4).any(|pixel| pixel[3] < u8::MAX),
+        Some(pixels) => pixels.as_raw().as_chunks::<4>().0.iter().any(|pixel| pixel[3] < u8::MAX),
         None => image.has_alpha(),
     }
 }

@@ -238,9 +238,11 @@ mod tests {
 
     #[tokio::test]
     async fn a_trusted_proxy_ends_its_connections_itself() {
+        #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
         let _ = rustls::crypto::ring::default_provider().install_default();
         let made = rcgen::generate_simple_self_signed(vec!["localhost".to_owned()]).unwrap();
         let (certificate, key) = (made.cert.der().clone(), made.signing_key.serialize_der());
+        #[expect(deprecated, reason = "the process's provider is meant")]
         let tls = rustls::ServerConfig::builder().with_no_client_auth();
         let tls = Arc::new(tls.with_single_cert(vec![certificate], key.try_into().unwrap()).unwrap());
         for (trusted, idle, is_kept) in [

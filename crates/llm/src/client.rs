@@ -23,6 +23,7 @@ pub fn of(url: &Url, api_key: Option<&ApiKey>) -> Result<Client, EndpointError> 
     }
     if CryptoProvider::get_default().is_none() {
         // An error means that another thread has installed one first, which is fine.
+        #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
         let _ = rustls::crypto::ring::default_provider().install_default();
     }
     let mut builder = Client::builder()

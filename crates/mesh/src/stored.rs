@@ -32,7 +32,7 @@ pub fn surface(spz: &[u8], limits: &Limits, options: Options) -> Result<Vec<u8>,
     let vertices = surface.vertices.iter().map(Vec3::to_array).collect();
     let stored =
         Stored { vertices, triangles: surface.triangles, origin: origin.into(), cell, loss, atlas, jpeg };
-    Ok(postcard::to_stdvec(&stored).map_err(io::Error::other)?)
+    Ok(postcard::to_vec(&stored).map_err(io::Error::other)?)
 }
 
 /// A file of what [`surface`] has made.

@@ -118,6 +118,7 @@ pub async fn download(
     progress: &(dyn Fn(Progress) + Send + Sync),
 ) -> Result<(), DownloadError> {
     // An error means that the program has chosen a provider already, which is as good.
+    #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
     let _ = rustls::crypto::ring::default_provider().install_default();
     let setup = Setup { client: Client::builder(), hub: Hub::of_environment(), limits: LIMITS };
     download_with(setup, files, folder, progress).await

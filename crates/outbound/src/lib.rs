@@ -276,6 +276,7 @@ fn redirects(reach: Reach, from: Option<Arc<Home>>) -> redirect::Policy {
 
 /// Installs the TLS library's cryptography, unless the program has done so.
 fn install_tls() {
+    #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
     let _ = rustls::crypto::ring::default_provider().install_default();
 }
 

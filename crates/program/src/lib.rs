@@ -29,5 +29,6 @@ pub fn runtime() -> anyhow::Result<tokio::runtime::Runtime> {
 
 /// Installs the crypto provider of rustls, unless there is one.
 pub fn choose_tls_library() {
+    #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
     let _ = rustls::crypto::ring::default_provider().install_default();
 }

@@ -113,7 +113,8 @@ mod tests {
 
     #[test]
     fn errors_name_the_proxy_without_its_password() {
-        let matcher = Matcher::builder().http("http://me:secret@10.0.0.1:3128").no("198.51.100.8").build();
+        let matcher =
+            Matcher::builder().http("http://me:secret@10.0.0.1:3128").no("198.51.100.8").build_lossy();
         let by = |url: &str, set: &str| {
             let variable = |name: &str| (name == set).then(|| "10.0.0.1:3128".to_owned());
             note(Proxy::by(&matcher, url, variable).as_ref())

@@ -55,6 +55,7 @@ impl Trust {
 
 /// Also trusts the certificate with this SHA-256, under any name.
 pub fn pin(builder: ClientBuilder, sha256: [u8; 32]) -> anyhow::Result<ClientBuilder> {
+    #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
     let usual = rustls_platform_verifier::Verifier::new(rustls::crypto::ring::default_provider().into());
     let usual = usual.context("this system has no root certificates: install ca-certificates")?;
     Given { fingerprints: vec![sha256], usual }.add_to(builder)
@@ -85,12 +86,14 @@ impl Given {
         let certificates: Vec<_> =
             CertificateDer::pem_slice_iter(pem.as_bytes()).collect::<Result<_, _>>()?;
         anyhow::ensure!(!certificates.is_empty(), "no line says BEGIN CERTIFICATE");
+        #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
         let provider = rustls::crypto::ring::default_provider().into();
         let usual = rustls_platform_verifier::Verifier::new_with_extra_roots(certificates.clone(), provider)?;
         Ok(Self { fingerprints: certificates.iter().map(|given| sn17_app::sha256(given)).collect(), usual })
     }
 
     fn add_to(self, builder: ClientBuilder) -> anyhow::Result<ClientBuilder> {
+        #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
         let config = ClientConfig::builder_with_provider(rustls::crypto::ring::default_provider().into())
             .with_safe_default_protocol_versions()?
             .dangerous()

@@ -392,7 +392,7 @@ pub(crate) fn on_white(rgba: &[u8], width: usize, height: usize) -> Result<Vec<u
         return Err(ScoreError::PromptSize { width, height, bytes: rgba.len() });
     }
     let mut rgb = Vec::with_capacity(3 * width * height);
-    for pixel in rgba.chunks_exact(4) {
+    for pixel in rgba.as_chunks::<4>().0 {
         let alpha = u32::from(pixel[3]);
         for &color in &pixel[..3] {
             let blended = (u32::from(color) * alpha + 255 * (255 - alpha) + 127) / 255;

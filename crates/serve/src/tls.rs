@@ -49,6 +49,7 @@ impl Certificate {
     /// TLS settings that use the certificate, renewed or not.
     pub(crate) fn config(self: &Arc<Self>) -> Arc<rustls::ServerConfig> {
         let resolver = Arc::clone(self) as Arc<dyn ResolvesServerCert>;
+        #[expect(deprecated, reason = "the process's provider is meant")]
         let mut config = rustls::ServerConfig::builder().with_no_client_auth().with_cert_resolver(resolver);
         config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
         Arc::new(config)

@@ -33,7 +33,7 @@ impl Reversed {
         let harmonics = ODD_AXES.map(|axes| sign((axes & bits).count_ones() % 2 == 1));
         if splats.sh_degree > 0 {
             for of_splat in splats.sh.chunks_exact_mut(sh_coefficients(splats.sh_degree)) {
-                for (colors, sign) in of_splat.chunks_exact_mut(3).zip(harmonics) {
+                for (colors, sign) in of_splat.as_chunks_mut::<3>().0.iter_mut().zip(harmonics) {
                     colors.iter_mut().for_each(|number| *number *= sign);
                 }
             }

@@ -278,7 +278,9 @@ pub(crate) const fn queue_byte(queue: QueueName) -> u8 {
 pub(crate) fn encode<T: Serialize>(value: &T) -> PortResult<Vec<u8>> {
     let mut bytes = Vec::with_capacity(256);
     bytes.push(FORMAT);
-    postcard::to_extend(value, bytes).map_err(|error| corrupt(format!("cannot write a value: {error}")))
+    postcard::to_extend(value, &mut bytes)
+        .map_err(|error| corrupt(format!("cannot write a value: {error}")))?;
+    Ok(bytes)
 }
 
 pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> PortResult<T> {

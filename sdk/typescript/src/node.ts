@@ -28,7 +28,7 @@ export function variable(name: string): string | undefined {
 export async function writeFile(path: string, content: Uint8Array): Promise<void> {
     const files = process?.getBuiltinModule?.("node:fs/promises") as FileSystem | undefined;
     if (!files) {
-        throw new Sn17Error("`save` needs Node.js 20.16 or later: use `download` here");
+        throw new Sn17Error("`save` needs Node.js 26 or later: use `download` here");
     }
     const existing = await files.stat(path).catch(() => undefined);
     const target = await files.realpath(path).catch(() => path);

@@ -4,8 +4,6 @@
 //! A seed decides all of it (`plan`). After every commit the invariants are checked (`observer`). A run that breaks one is cut
 //! down to the events that it needs. `SN17_SEEDS=17` or `SN17_SEEDS=100..200` plays other seeds than the usual ones.
 
-#![expect(clippy::unwrap_used, reason = "all of it is a test")]
-
 mod clients;
 mod digest;
 mod guests;
@@ -122,7 +120,6 @@ fn a_night_delivers_200_objects_with_their_originals_and_pays_for_no_other() {
     }
 }
 
-#[expect(clippy::print_stderr, reason = "a long test says what it has found")]
 fn play_seeds(usual: Range<u64>, plan_of: fn(u64) -> Plan, must_happen: &[&str]) {
     let seeds = chosen_seeds().unwrap_or(usual);
     let total = parking_lot::Mutex::new(BTreeMap::<_, u64>::new());

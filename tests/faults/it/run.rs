@@ -173,7 +173,7 @@ async fn keep_writing(world: Arc<World>, disk: Disk) {
             pause(dice.between(0, 6)).await;
             let has_crashed = writer.step(1 + dice.index(6), crash).is_err();
             let is_written = !has_crashed || crash == Some(Crash::AfterWrite);
-            world.observer.lock().stepped(&world, is_written, Some(&store).filter(|_| !has_crashed));
+            world.observer.lock().stepped(&world, is_written, (!has_crashed).then_some(&store));
             if has_crashed {
                 break;
             }

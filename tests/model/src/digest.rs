@@ -1,11 +1,14 @@
 //! The state of a ledger in one hash.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
 
 use sn17_core::UnixMs;
 use sn17_core::state::Key;
 
 use crate::ledger::MapLedger;
+
+pub(crate) type EncodingError = postcard::SerializerError<Infallible, Infallible>;
 
 /// The hash of every item, renewed for those that have changed.
 #[derive(Debug, Default)]
@@ -22,11 +25,11 @@ impl StateDigest {
 
     /// BLAKE3 over the hashes of all items in the order of their keys; each covers the key, the revision, the decision,
     /// the expiry and every bit of the value.
-    pub(crate) fn of(&mut self, ledger: &MapLedger, now: UnixMs) -> Result<blake3::Hash, postcard::Error> {
+    pub(crate) fn of(&mut self, ledger: &MapLedger, now: UnixMs) -> Result<blake3::Hash, EncodingError> {
         for key in std::mem::take(&mut self.touched) {
             match ledger.live(now, &key) {
                 Some(stored) => {
-                    let bytes = postcard::to_stdvec(&(key, stored))?;
+                    let bytes = postcard::to_vec(&(key, stored))?;
                     self.items.insert(key, blake3::hash(&bytes));
                 }
                 None => {

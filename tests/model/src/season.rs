@@ -27,6 +27,7 @@ use sn17_domain::model::record::{RecordName, RecordWrite};
 use sn17_domain::transaction::Interrupt;
 
 use crate::cast::synthetic_prompt;
+use crate::digest::EncodingError;
 use crate::digest::StateDigest;
 use crate::judge::ModelJudge;
 use crate::laws::{Broken, Laws, SWEEP_MS};
@@ -79,7 +80,7 @@ pub enum Fault {
     Interrupted(Interrupt),
     /// An item cannot be encoded.
     #[error("cannot hash the state: {0}")]
-    Encoding(#[from] postcard::Error),
+    Encoding(#[from] EncodingError),
 }
 
 /// What happens at an instant.

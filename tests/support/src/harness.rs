@@ -1,7 +1,5 @@
 //! Runs `sn17` and other programs for tests and benchmarks.
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on fails there")]
-
 mod client;
 mod network;
 mod process;

@@ -1,5 +1,4 @@
 //! A server for tests: it answers each request as the test says, and remembers them.
-#![expect(clippy::unwrap_used, reason = "only tests use it, and a failure here is theirs")]
 
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, OnceLock};
@@ -41,6 +40,7 @@ impl Mock {
     /// Starts a server that answers by `answer`, whose results come from [`answer`].
     pub async fn start(answer: impl Fn(&Asked) -> Vec<u8> + Send + Sync + 'static) -> Self {
         // An error means that a provider is installed already, which is as good.
+        #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
         let _ = rustls::crypto::ring::default_provider().install_default();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let mock = Self { address: listener.local_addr().unwrap(), asked: Arc::default() };
@@ -89,6 +89,7 @@ impl Mock {
 
 /// An address at which nothing listens.
 pub async fn nowhere() -> SocketAddr {
+    #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
     let _ = rustls::crypto::ring::default_provider().install_default();
     TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap()
 }

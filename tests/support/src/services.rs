@@ -3,8 +3,6 @@
 //! A service's module has only its routes and formats. [`MockService`] adds what all services share: keys, jobs, the bill,
 //! injected faults and the record of requests.
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on fails there")]
-
 mod backend;
 pub mod comfyui;
 pub mod common;

@@ -82,7 +82,9 @@ fn client_config(scratch: &Scratch) -> anyhow::Result<rustls::ClientConfig> {
     let certificate = scratch.path().join(TLS_FOLDER).join("certificate.pem");
     let mut roots = rustls::RootCertStore::empty();
     roots.add(CertificateDer::from_pem_file(certificate)?)?;
-    Ok(rustls::ClientConfig::builder().with_root_certificates(roots).with_no_client_auth())
+    #[expect(deprecated, reason = "the process's provider is meant")]
+    let builder = rustls::ClientConfig::builder();
+    Ok(builder.with_root_certificates(roots).with_no_client_auth())
 }
 
 async fn dial(address: SocketAddr) -> anyhow::Result<TcpStream> {

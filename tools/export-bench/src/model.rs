@@ -75,7 +75,7 @@ impl Model {
             let decoded = image::load_from_memory(&binary[view.offset()..][..view.length()])?;
             self.textures[image.index()] = Some(decoded.into_rgb8());
         }
-        for corners in indices.chunks_exact(3) {
+        for corners in indices.as_chunks::<3>().0 {
             let corners = [0, 1, 2].map(|corner| corners[corner] as usize);
             let [a, b, c] = corners.map(|vertex| positions[vertex]);
             let flat_normal = (b - a).cross(c - a);

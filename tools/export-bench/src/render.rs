@@ -27,7 +27,7 @@ impl Views {
     /// Renders orthographic views of the box `frame`.
     pub(crate) fn of(model: &Model, frame: (Vec3, Vec3)) -> Self {
         let mut all = vec![None; AZIMUTHS * SIDE_PX * SIDE_PX];
-        for (view, pixels) in all.chunks_exact_mut(SIDE_PX * SIDE_PX).enumerate() {
+        for (view, pixels) in all.as_chunks_mut::<{ SIDE_PX * SIDE_PX }>().0.iter_mut().enumerate() {
             let azimuth = std::f32::consts::TAU * view as f32 / AZIMUTHS as f32;
             let mut canvas = Canvas {
                 pixels,

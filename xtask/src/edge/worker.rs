@@ -24,7 +24,7 @@ pub(super) const TARGET: &str = "wasm32-unknown-unknown";
 /// The tools that come from crates.io: package, version, program. `worker-build` wants the very version of wasm-bindgen
 /// that the Worker is compiled with.
 const CARGO_TOOLS: [(&str, &str, &str); 2] =
-    [("worker-build", "0.8.7", "worker-build"), ("wasm-bindgen-cli", "0.2.130", "wasm-bindgen")];
+    [("worker-build", "0.10.0", "worker-build"), ("wasm-bindgen-cli", "0.2.132", "wasm-bindgen")];
 
 /// The Worker, ready to be started.
 #[derive(Debug)]
@@ -162,7 +162,7 @@ impl Tools {
 
     /// wrangler in the Worker's folder, which sends nothing home and finds the tools of the build.
     fn wrangler(&self, workspace: &Workspace) -> anyhow::Result<Command> {
-        let mut command = wrangler::command(&self.programs)?;
+        let mut command = wrangler::command(&self.programs);
         self.configure(workspace, &mut command)?;
         Ok(command)
     }

@@ -64,6 +64,15 @@ const AT_AN_EDGE: &[&str] = &[
 /// A server, an SDK or a second TLS library, which a crate that only makes calls has no use for.
 const SERVERS: &[&str] = &["axum", "aws-*", "openssl"];
 
+/// The targets that sn17 is built for. On Emscripten, `js-sys` would bring tokio.
+const TARGETS: [&str; 5] = [
+    "x86_64-unknown-linux-gnu",
+    "aarch64-unknown-linux-gnu",
+    "aarch64-apple-darwin",
+    "wasm32-unknown-unknown",
+    "wasm32-wasip2",
+];
+
 /// What a package must not pull in, not even indirectly; a trailing `*` stands for any ending.
 const BANS: &[(&str, &[&str])] = &[
     ("sn17-core", IMPURE),
@@ -184,9 +193,11 @@ fn check_banned(
     banned: &[&str],
     faults: &mut Vec<String>,
 ) -> anyhow::Result<()> {
-    let target = edge::target_of(package).unwrap_or("all");
-    let arguments = ["tree", "-p", package, "--edges", "normal", "--target", target, "--prefix", "none"];
-    let output = workspace.cargo(&arguments).output().context("cannot run cargo tree")?;
+    let mut tree = workspace.cargo(&["tree", "-p", package, "--edges", "normal", "--prefix", "none"]);
+    for target in edge::target_of(package).map_or(TARGETS.to_vec(), |target| vec![target]) {
+        tree.args(["--target", target]);
+    }
+    let output = tree.output().context("cannot run cargo tree")?;
     if !output.status.success() {
         anyhow::bail!("cargo tree failed: {}", String::from_utf8_lossy(&output.stderr).trim());
     }

@@ -167,8 +167,7 @@ async fn join(data: &Path, values: &[String]) -> anyhow::Result<(Connection, Loc
     }
     let markers = state_folder()?.join(&login.network);
     let locks = Locks::open(&markers)?;
-    let miner_start =
-        Some(locks.join()?).filter(|_| login.local.as_ref().is_some_and(|local| !local.is_served));
+    let miner_start = login.local.as_ref().is_some_and(|local| !local.is_served).then_some(locks.join()?);
     let remark = if miner_start.is_some() {
         "; another `sn17 make` runs it, whose generators wait while that command asks a question, and otherwise work on all \
          unfinished tasks"

@@ -214,7 +214,7 @@ fn both_sides_bring_the_judge_and_a_lost_request_is_repeated() {
         assert!(world.judging.is_empty());
         world.advance(1);
         world.sweep();
-        assert_eq!(world.judging.drain(..).collect::<Vec<_>>(), [Contest::Duel(nonce)]);
+        assert_eq!(std::mem::take(&mut world.judging), [Contest::Duel(nonce)]);
     }
     world.advance(world.policy.judge.resend_secs);
     world.sweep();

@@ -37,7 +37,7 @@ pub struct EdgeArgs {
 #[derive(Debug, Subcommand)]
 enum Action {
     /// Deploy or update the stack's Cloudflare Worker, and set the stack's `EdgeUrl` parameter. Set the environment
-    /// variable `CLOUDFLARE_API_TOKEN` first. Requires Node.js 20 and Cloudflare's paid Workers plan.
+    /// variable `CLOUDFLARE_API_TOKEN` first. Requires Node.js 26 and Cloudflare's paid Workers plan.
     Deploy(DeployArgs),
     /// Replace an edge's AWS access key without an outage. The old key is deleted once the edge uses the new key.
     Rotate(RotateArgs),

@@ -26,27 +26,23 @@ pub fn install(source: &Path) -> anyhow::Result<PathBuf> {
         fs::write(root.join(NPM_LOCK), &lock)?;
         fs::copy(source.join(NPM_FILE), root.join(NPM_FILE))?;
         let mut npm = Command::new("npm");
-        npm.args(["ci", "--no-audit", "--no-fund"]).current_dir(root);
-        tools::step("npm ci, which needs Node.js 20", &mut npm, BESIDE_LIMIT)?;
-        let mut node = Command::new(root.join(NPM_PROGRAMS).join("node"));
-        tools::step("the node that npm has installed", node.arg("--version"), BESIDE_LIMIT)?;
+        npm.args(["ci", "--engine-strict", "--no-audit", "--no-fund"]).current_dir(root);
+        tools::step("npm ci, which needs Node.js 26", &mut npm, BESIDE_LIMIT)?;
         Ok(())
     })?;
     Ok(root.join(NPM_PROGRAMS))
 }
 
 /// wrangler from the folder `programs`. It asks no questions and sends no telemetry.
-pub fn command(programs: &Path) -> anyhow::Result<Command> {
-    let others = env::var_os("PATH").unwrap_or_default();
+pub fn command(programs: &Path) -> Command {
     let mut command = Command::new(programs.join("wrangler"));
     command
-        .env("PATH", env::join_paths([programs.to_owned()].into_iter().chain(env::split_paths(&others)))?)
         .env("WRANGLER_SEND_METRICS", "false")
         .env("WRANGLER_SEND_ERROR_REPORTS", "false")
         .env("WRANGLER_HIDE_BANNER", "true")
         .env("CI", "1")
         .env("NO_COLOR", "1");
-    Ok(command)
+    command
 }
 
 pub(super) fn require_token() -> anyhow::Result<()> {
@@ -100,7 +96,7 @@ impl<'a> Wrangler<'a> {
             settings.remove("build");
         }
         write_secret(&config, &settings)?;
-        let mut command = command(&self.programs)?;
+        let mut command = command(&self.programs);
         command.args(arguments).arg(file).args(["--env", self.files.environment(), "--config"]).arg(config);
         command.current_dir(scratch).env("WRANGLER_LOG_PATH", scratch.join("logs"));
         Ok(command)

@@ -105,7 +105,7 @@ fn tinted(image: DynamicImage, factor: Vec3) -> DynamicImage {
     let tint = |value: u8| to_srgb(to_linear(Vec3::splat(f32::from(value) / 255.0)) * factor) * 255.0 + 0.5;
     let table: Vec<Vec3> = (0..=u8::MAX).map(tint).collect();
     let mut image = image.into_rgb8();
-    for pixel in image.chunks_exact_mut(3) {
+    for pixel in image.as_chunks_mut::<3>().0 {
         for (channel, value) in pixel.iter_mut().enumerate() {
             *value = table[usize::from(*value)][channel] as u8;
         }
@@ -116,7 +116,7 @@ fn tinted(image: DynamicImage, factor: Vec3) -> DynamicImage {
 fn grey(image: DynamicImage, channel: usize, map: impl Fn(u8) -> f32) -> DynamicImage {
     let image = image.into_rgba8();
     let mut grey = GrayImage::new(image.width(), image.height());
-    for (value, pixel) in grey.iter_mut().zip(image.chunks_exact(4)) {
+    for (value, pixel) in grey.iter_mut().zip(image.as_chunks::<4>().0) {
         *value = map(pixel[channel]) as u8;
     }
     grey.into()

@@ -29,7 +29,7 @@ struct Interruptible {
 impl Interruptible {
     fn count_call(&self) -> PortResult<()> {
         let counted =
-            self.calls_left.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1));
+            self.calls_left.try_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1));
         counted.map(drop).map_err(|_| PortError::new(PortErrorKind::Unavailable, "interrupted"))
     }
 }

@@ -59,9 +59,11 @@ impl Drop for Waiting {
 impl World {
     async fn new() -> Self {
         let clock = start_clock();
+        #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
         let _ = rustls::crypto::ring::default_provider().install_default();
         let made = rcgen::generate_simple_self_signed(vec!["localhost".to_owned()]).unwrap();
         let (certificate, key) = (made.cert.der().clone(), made.signing_key.serialize_der());
+        #[expect(deprecated, reason = "the process's provider is meant")]
         let tls = rustls::ServerConfig::builder()
             .with_no_client_auth()
             .with_single_cert(vec![certificate.clone()], key.try_into().unwrap())
@@ -108,6 +110,7 @@ impl World {
 
         let mut roots = RootCertStore::empty();
         roots.add(certificate).unwrap();
+        #[expect(deprecated, reason = "the process's provider is meant")]
         let mut tls = rustls::ClientConfig::builder().with_root_certificates(roots).with_no_client_auth();
         tls.alpn_protocols = vec![b"h3".to_vec()];
         tls.enable_early_data = true;

@@ -29,6 +29,7 @@ const PAUSES: &[Duration] = &[Duration::from_millis(1), Duration::from_millis(2)
 const ENDLESS_PAUSE: &[Duration] = &[Duration::from_secs(3600)];
 
 fn setup() -> Setup {
+    #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
     let _ = rustls::crypto::ring::default_provider().install_default();
     // Every state is reported.
     let limits = Limits { pauses: PAUSES, seen_every: Duration::from_nanos(1), ..LIMITS };

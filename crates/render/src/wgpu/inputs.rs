@@ -93,7 +93,7 @@ fn packed_gaussians(gaussians: &[Gaussian]) -> Vec<u8> {
             *gaussian;
         let log_opacity = (opacity / ALPHA_FLOOR).ln();
         let numbers = [x, y, z, xx, xy, xz, yy, yz, zz, opacity, r, g, b, log_opacity];
-        for (place, number) in bytes.chunks_exact_mut(4).zip(numbers) {
+        for (place, number) in bytes.as_chunks_mut::<4>().0.iter_mut().zip(numbers) {
             place.copy_from_slice(&number.to_le_bytes());
         }
     });

@@ -4,8 +4,7 @@
     clippy::print_stderr,
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,
-    clippy::needless_range_loop,
-    reason = "test helpers may panic and print, and are closer to the formulas with casts and indices"
+    reason = "test helpers may panic and print, and are closer to the formulas with casts"
 )]
 
 mod adversarial;

@@ -23,9 +23,8 @@ fn paint_is_read_in_the_plain_grid_only() {
         ("a white ball", vec!["PICK"], [259.0, 259.0], 14.0),
         ("a yellow crate", vec!["WIN"], [200.0, 280.0], 20.0),
     ] {
-        let plain = scene(prompt);
         let text = Text { lines, middle_px, dot_px };
-        let mut painted = plain.clone();
+        let mut painted = scene(prompt);
         paint(&mut painted, &front(), &text, if prompt.contains("robot") { PALE } else { BLACK });
 
         let name = format!("{prompt}, {:?}", text.lines);

@@ -37,7 +37,7 @@ impl Plate {
             Self { outline, half, round, low, high, rows: vec![], edges: vec![], faces: 0.0, rim: 0.0 };
         let width = |row: u8| {
             let crossings = plate.crossings(plate.height((f32::from(row) + 0.5) / f32::from(ROWS)));
-            crossings.chunks_exact(2).map(|pair| pair[1] - pair[0]).sum()
+            crossings.as_chunks::<2>().0.iter().map(|pair| pair[1] - pair[0]).sum()
         };
         let (rows, total) = sums((0..ROWS).map(width));
         let (edges, around) = sums(plate.sides().map(|[from, to]| distance(from, to)));
@@ -65,7 +65,7 @@ impl Plate {
             let row = f32::from(u8::try_from(row).unwrap_or(ROWS));
             let y = self.height((row + share) / f32::from(ROWS));
             let crossings = self.crossings(y);
-            let (spans, _) = sums(crossings.chunks_exact(2).map(|pair| pair[1] - pair[0]));
+            let (spans, _) = sums(crossings.as_chunks::<2>().0.iter().map(|pair| pair[1] - pair[0]));
             if spans.is_empty() {
                 return self.on_surface(self.outline[0], side);
             }

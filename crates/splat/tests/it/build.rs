@@ -111,7 +111,9 @@ pub(crate) fn zstd_frame(content: &[u8]) -> Vec<u8> {
 
 /// A frame whose header does not state its size.
 pub(crate) fn unsized_zstd_frame(content: &[u8]) -> Vec<u8> {
-    zstd::stream::encode_all(content, 1).expect("compresses")
+    let mut encoder = zstd::stream::Encoder::new(Vec::new(), 1).expect("it is memory");
+    encoder.write_all(content).expect("compresses");
+    encoder.finish().expect("compresses")
 }
 
 pub(crate) fn gzip_member(content: &[u8]) -> Vec<u8> {

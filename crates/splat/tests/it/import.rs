@@ -86,13 +86,13 @@ fn ply_is_read_in_every_encoding() {
         }
     );
     let big_endian = recoded(&ply, "binary_big_endian", |rows, out| {
-        rows.chunks_exact(4).for_each(|number| out.extend(number.iter().rev()));
+        rows.as_chunks::<4>().0.iter().for_each(|number| out.extend(number.iter().rev()));
     });
     assert_eq!(imported(&big_endian).splats, splats);
     for separator in [" ", "\r\n", "\r", ", "] {
         let text = recoded(&ply, "ascii", |rows, out| {
-            for number in rows.chunks_exact(4) {
-                let number = f32::from_le_bytes(number.try_into().expect("four bytes"));
+            for number in rows.as_chunks::<4>().0 {
+                let number = f32::from_le_bytes(*number);
                 write!(out, "{number}{separator}").expect("writes");
             }
         });
@@ -124,7 +124,7 @@ fn a_line_of_text_has_at_most_64_kib() {
     let ply = encode_ply(&figure()).expect("encodes");
     let on_one_line = |line_bytes: usize| {
         recoded(&ply, "ascii", |rows, out| {
-            let numbers = rows.chunks_exact(4).map(|number| number.try_into().expect("four bytes"));
+            let numbers = rows.as_chunks::<4>().0.iter().copied();
             let words: Vec<String> = numbers.map(|number| f32::from_le_bytes(number).to_string()).collect();
             let line = words.join(" ");
             out.resize(out.len() + line_bytes - line.len(), b' ');

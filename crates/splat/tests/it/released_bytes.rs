@@ -13,6 +13,17 @@ fn converted_spz_has_the_released_bytes() {
     assert_eq!((file.len(), checksum.sum()), (260_739, 0x43d7_6d94));
 }
 
+/// If a library's update changes these bytes, also change `ZSTD_ENCODER` or `WEBP_ENCODER` in `sn17-http`.
+#[test]
+fn other_compressed_formats_have_the_bytes_that_their_entity_tags_stand_for() {
+    let checksums = [Export::SpzV4, Export::Sog].map(|format| {
+        let mut checksum = flate2::Crc::new();
+        checksum.update(&format.convert(sample().network(), &Limits::default()).unwrap());
+        checksum.sum()
+    });
+    assert_eq!(checksums, [181_560_917, 1_231_480_134]);
+}
+
 #[test]
 fn gzip_header_matches_flate2_at_every_level() {
     let splats = decode(&Payload::one().network(), &Limits::default()).unwrap();

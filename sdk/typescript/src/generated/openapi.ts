@@ -105,7 +105,7 @@ export interface components {
         DeliveryBody: {
             /** @description The name of a file of the best result. */
             file: string;
-            last_try?: null | components["schemas"]["TryBody"];
+            last_try?: components["schemas"]["TryBody"] | null;
             /** @description `pending`, `delivered` or `failed`. */
             status: string;
             /** @description The destination URL, without its signature. */
@@ -205,8 +205,8 @@ export interface components {
             file: string;
             /** @description The miner's hotkey. */
             hotkey: string;
-            original?: null | components["schemas"]["Original"];
-            pictures?: null | components["schemas"]["Pictures"];
+            original?: components["schemas"]["Original"] | null;
+            pictures?: components["schemas"]["Pictures"] | null;
             /** @description Why the result was rejected. */
             reason: string;
             /**
@@ -214,7 +214,7 @@ export interface components {
              * @description Null if the result could not be rendered.
              */
             score?: number | null;
-            splats?: null | components["schemas"]["Splats"];
+            splats?: components["schemas"]["Splats"] | null;
             /** @description Whether synthetic models made the score, which then means nothing. */
             synthetic: boolean;
         };
@@ -330,7 +330,7 @@ export interface components {
             seeds?: {
                 [key: string]: number;
             };
-            share?: null | components["schemas"]["SharedResult"];
+            share?: components["schemas"]["SharedResult"] | null;
             /** @description The task's status. `succeeded`, `failed` and `cancelled` are final. */
             status: components["schemas"]["Status"];
             /** @description The task's tags. */
@@ -352,7 +352,7 @@ export interface components {
             views?: {
                 [key: string]: string;
             };
-            waiting?: null | components["schemas"]["Waiting"];
+            waiting?: components["schemas"]["Waiting"] | null;
             /**
              * Format: int32
              * @description The number of miners that may generate a result.
@@ -360,18 +360,18 @@ export interface components {
             wanted_results: number;
             /** @description What was substituted, thinned or dropped. Only on an on-demand network. */
             warnings?: components["schemas"]["Warning"][];
-            webhook?: null | components["schemas"]["WebhookState"];
+            webhook?: components["schemas"]["WebhookState"] | null;
         };
         /** @description One miner's result for a task. */
         TaskResult: {
             /** @description Whether this is the best result so far, or the result that a vote has preferred. */
             best: boolean;
-            comparison?: null | components["schemas"]["Comparison"];
+            comparison?: components["schemas"]["Comparison"] | null;
             /** @description The miner's hotkey. */
             hotkey: string;
             /** @description The URLs of the result's mesh. Null while the task is open. */
             meshes?: null | components["schemas"]["Meshes"];
-            metrics?: null | components["schemas"]["Measured"];
+            metrics?: components["schemas"]["Measured"] | null;
             /** @description The models that made the score: `original`, `open`, `synthetic` or `other`. Scores of different models cannot be compared. */
             models?: string;
             /** @description The URLs of the result's images. */
@@ -391,7 +391,7 @@ export interface components {
              * @description The size of the SPZ file in bytes.
              */
             splat_bytes: number;
-            splats?: null | components["schemas"]["Splats"];
+            splats?: components["schemas"]["Splats"] | null;
             /** @description Whether the score was made with synthetic model weights, and so says nothing about quality. */
             synthetic: boolean;
             /**

@@ -17,7 +17,6 @@ use crate::digest;
 use crate::workers::timers;
 use crate::world::pause;
 
-#[expect(clippy::print_stderr, reason = "the figures are the load test's result")]
 pub(super) fn simulate(scenario: Scenario) -> Report {
     let runtime =
         tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().unwrap();

@@ -2,8 +2,6 @@
 //!
 //! `SN17_SEEDS=17` or `SN17_SEEDS=17,100..200` selects the histories, and `SN17_FULL=1` plays 500. `SN17_BIN` names the program.
 
-#![expect(clippy::unwrap_used, reason = "a helper's failure fails its test")]
-
 mod author;
 mod compare;
 mod documents;

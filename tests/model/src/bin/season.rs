@@ -3,8 +3,6 @@
 //! `season SEED MINERS TASKS_HOURLY HOURS`; `--trace HOUR` prints every decision of an hour instead, and `--flip` starts
 //! with a single bit that is wrong, to show that this is noticed.
 
-#![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line talks to its user")]
-
 use std::env;
 use std::error::Error;
 use std::process::ExitCode;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::{Debug, Write as _};
 use std::ops::Range;
 
+use crate::digest::EncodingError;
 use serde::Serialize;
 use sn17_core::Hotkey;
 use sn17_core::duel::Ruled;
@@ -48,12 +49,12 @@ impl Decisions {
         writes: &[Write],
         records: &[RecordWrite],
         reply: &R,
-    ) -> Result<(), postcard::Error> {
+    ) -> Result<(), EncodingError> {
         let name = if writes.is_empty() && !records.is_empty() { "done" } else { reply.name(writes) };
         let records: Vec<_> = records.iter().map(|record| (record.kind, &record.id, &record.json)).collect();
         *self.counts.entry((kind, name)).or_default() += 1;
         // Postcard writes a float as its 64 bits.
-        let outcome = postcard::to_stdvec(&(kind, writes, &records, reply))?;
+        let outcome = postcard::to_vec(&(kind, writes, &records, reply))?;
         self.outcomes.update(&outcome);
         if self.traced.contains(&self.hours.len()) {
             let (hour, number, hash) = (self.hours.len(), self.decisions, blake3::hash(&outcome));

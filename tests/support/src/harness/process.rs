@@ -133,7 +133,6 @@ impl Process {
 }
 
 impl Drop for Process {
-    #[expect(clippy::print_stderr, reason = "the log explains the test's failure")]
     fn drop(&mut self) {
         self.kill();
         if std::thread::panicking() && self.stderr.is_some() {

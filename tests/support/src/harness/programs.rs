@@ -28,7 +28,8 @@ fn find(variable: &str, package: &str, program: &str, sources: &[&str]) -> PathB
         return std::path::absolute(path).unwrap();
     }
     let caller = env::current_exe().unwrap();
-    let folder = caller.ancestors().skip(1).find(|folder| !folder.ends_with("deps")).unwrap();
+    // Cargo keeps a test's program in the profile's folder `build`.
+    let folder = caller.ancestors().find(|folder| folder.join("build").is_dir()).unwrap();
     let path = folder.join(format!("{program}{}", env::consts::EXE_SUFFIX));
     let mut sources = sources.iter().chain(&["Cargo.toml", "Cargo.lock"]);
     if !path.exists()

@@ -1,7 +1,5 @@
 //! The code as it is against what was released, for all that has no program to ask.
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on fails there")]
-
 mod body;
 mod fields;
 mod floor;

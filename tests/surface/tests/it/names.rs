@@ -4,6 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rustdoc_types::{Crate, Id, Item, ItemEnum, Type, Use};
 
+/// Where the standard library defines an item now, and the item's path in the released lists.
+const MOVED_IN_STD: [[&str; 2]; 3] = [
+    ["alloc::io::buf_read::BufRead", "std::io::BufRead"],
+    ["core::io::error::Error", "std::io::error::Error"],
+    ["core::io::write::Write", "std::io::Write"],
+];
+
 /// Every path of every public item.
 #[derive(Debug, Default)]
 pub(crate) struct Names {
@@ -92,6 +99,9 @@ impl Names {
 
     /// Replaces the longest part that is known, which may have members behind it.
     fn path_in_lists(&self, path: &str) -> String {
+        if let Some([_, listed]) = MOVED_IN_STD.into_iter().find(|[defined, _]| *defined == path) {
+            return listed.to_owned();
+        }
         let mut end = path.len();
         loop {
             if let Some(name) = self.canonical.get(&path[..end]) {

@@ -1,7 +1,5 @@
 //! Every set of vectors and an eventful season, natively and in WASM runtimes.
 
-#![expect(clippy::print_stderr, reason = "how long a season takes in a runtime is there to be read")]
-
 mod hosts;
 mod runtime;
 mod season;

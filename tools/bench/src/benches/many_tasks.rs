@@ -75,7 +75,7 @@ async fn fill(network: &Network, tasks: u32) -> anyhow::Result<Filled> {
         let mut connection = Transport::Plain.connect(network.address()).await?;
         let (add, left) = (Arc::clone(&add), Arc::clone(&left));
         clients.spawn(async move {
-            let take = || left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
+            let take = || left.try_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
             let mut slowest = Duration::ZERO;
             while take().is_ok() {
                 let asked = Instant::now();

@@ -179,7 +179,7 @@ impl OneAtATime {
         let frames = Frames::new(&views, VIEW_COUNT, size, self.provider)?;
         self.clip_image.of_frames(&[Role::ClipImage], &frames)?;
         self.lpips.of_frames(&[Role::Lpips], &frames)?;
-        for view in views.chunks_exact(VIEWS_BYTES / VIEW_COUNT) {
+        for view in views.as_chunks::<{ VIEWS_BYTES / VIEW_COUNT }>().0 {
             self.iqa.of_frames(&[Role::Iqa], &Frames::new(view, 1, size, self.provider)?)?;
         }
         std::hint::black_box(ssim::cyclic_pairs(&views, VIEW_SIZE_PX, VIEW_SIZE_PX));

@@ -135,7 +135,7 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
         row.properties.insert("mesh".to_owned(), Ref::from_schema_name("MeshSettings").into());
     }
     later_members::add_to(&mut components.schemas);
-    components.security_schemes.insert("key".to_owned(), SecurityScheme::Http(scheme.build()));
+    components.security_schemes.insert("key".to_owned(), RefOr::T(SecurityScheme::Http(scheme.build())));
     api
 }
 
@@ -160,9 +160,15 @@ fn complete(path: &str, operation: &mut Operation) {
             ParameterBuilder::new().name(name).parameter_in(ParameterIn::Path).required(Required::True);
         let part =
             part.description(Some(meaning)).schema(Some(String::schema())).example(Some(example.into()));
-        operation.parameters.get_or_insert_default().insert(0, part.build());
+        operation.parameters.get_or_insert_default().insert(0, RefOr::T(part.build()));
     }
-    let has = |place| operation.parameters.iter().flatten().any(|parameter| parameter.parameter_in == place);
+    let has = |place| {
+        operation
+            .parameters
+            .iter()
+            .flatten()
+            .any(|parameter| matches!(parameter, RefOr::T(parameter) if parameter.parameter_in == place))
+    };
     let (has_body, has_part) = (operation.request_body.is_some(), has(ParameterIn::Path));
     let waits_for_the_end =
         [paths::AGAIN, paths::CHOICE, paths::FILE, paths::SHARE, paths::KEEP, paths::WEBHOOK].contains(&path);

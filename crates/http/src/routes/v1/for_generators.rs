@@ -13,37 +13,46 @@ const EVENTS: &str = "text/event-stream";
 
 /// Describes an operation's body as a plain object, and its answers that are not JSON as bytes or text.
 pub(super) fn operation(operation: &mut Operation) {
-    for body in operation.request_body.iter_mut().flat_map(|body| body.content.values_mut()) {
+    let bodies = operation.request_body.iter_mut().filter_map(inline);
+    for body in bodies.flat_map(|body| body.content.values_mut()).filter_map(inline) {
         // A choice of `null` and an object: the body is not required, which says the same.
         if let Some(RefOr::T(Schema::OneOf(choice))) = &body.schema
-            && let [RefOr::T(Schema::Object(first)), object] = &choice.items[..]
-            && first.schema_type == Type::Null.into()
+            && let [object, RefOr::T(Schema::Object(last))] = &choice.items[..]
+            && last.schema_type == Type::Null.into()
         {
             body.schema = Some(object.clone());
         }
     }
-    for response in operation.responses.responses.values_mut() {
-        if let RefOr::T(response) = response {
-            file(response);
-            stream(response);
-        }
+    for response in operation.responses.responses.values_mut().filter_map(inline) {
+        file(response);
+        stream(response);
+    }
+}
+
+const fn inline<T>(item: &mut RefOr<T>) -> Option<&mut T> {
+    match item {
+        RefOr::T(item) => Some(item),
+        RefOr::Ref(_) => None,
     }
 }
 
 /// An answer whose media types have no schema is a file.
 fn file(response: &mut Response) {
-    if response.content.values().any(|content| content.schema.is_none()) {
-        response.content.entry(BYTES.to_owned()).or_default();
+    if response.content.values_mut().filter_map(inline).any(|content| content.schema.is_none()) {
+        response.content.entry(BYTES.to_owned()).or_insert(RefOr::T(Content::default()));
         let format = SchemaFormat::KnownFormat(KnownFormat::Binary);
         let bytes = ObjectBuilder::new().schema_type(Type::String).format(Some(format)).build();
-        response.content.values_mut().for_each(|content| *content = Content::new(Some(bytes.clone())));
+        response
+            .content
+            .values_mut()
+            .for_each(|content| *content = RefOr::T(Content::new(Some(bytes.clone()))));
     }
 }
 
 /// Generated clients read a stream whole, and would take its text for one event. The schema of each event stands beside
 /// that of the text, as `itemSchema` does in `OpenAPI` 3.2.
 fn stream(response: &mut Response) {
-    if let Some(content) = response.content.get_mut(EVENTS) {
+    if let Some(content) = response.content.get_mut(EVENTS).and_then(inline) {
         let event = serde_json::json!(content.schema.replace(String::schema()));
         content.extensions = Some([("x-itemSchema", event)].into_iter().collect());
     }

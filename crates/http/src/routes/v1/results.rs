@@ -200,7 +200,9 @@ impl FileOf<'_> {
 /// Part of the entity tag of SPZ versions 2 and 3. Change it whenever their bytes change, so that a resumed download starts again.
 const GZIP_ENCODER: &str = "miniz_oxide 0.9";
 /// Part of the entity tag of SPZ version 4. An edge cannot link the C library, so its bytes differ from the stack's.
-const ZSTD_ENCODER: &str = if cfg!(target_arch = "wasm32") { "ruzstd" } else { "libzstd" };
+const ZSTD_ENCODER: &str = if cfg!(target_arch = "wasm32") { "ruzstd" } else { "libzstd 1.6" };
+/// Part of the entity tag of SOG, whose images are WebP files.
+const WEBP_ENCODER: &str = "image-webp 0.2.5";
 
 /// How a converted splat reaches a client that accepts a link.
 enum Conversion {
@@ -223,6 +225,8 @@ impl Server {
             GZIP_ENCODER
         } else if kind == FileKind::Splat(Export::SpzV4) {
             ZSTD_ENCODER
+        } else if kind == FileKind::Splat(Export::Sog) {
+            WEBP_ENCODER
         } else {
             ""
         };

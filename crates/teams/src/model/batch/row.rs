@@ -138,7 +138,7 @@ fn normalise_content(row: &mut ListRow, rules: &TaskRules) -> Result<String, Str
 fn sha256_of(inline: String) -> Result<String, String> {
     let request = Value::from_iter([("image", inline)]);
     match CreateTask::of(request).ok().and_then(|task| task.image) {
-        Some(ImageSource::Bytes(bytes)) => Ok(format!("{:x}", Sha256::digest(bytes))),
+        Some(ImageSource::Bytes(bytes)) => Ok(hex::encode(Sha256::digest(bytes))),
         Some(ImageSource::Url(_)) | None => {
             Err("`image` must be an HTTPS URL, or an image in base64".to_owned())
         }
