@@ -187,6 +187,9 @@ async function checkEndedTask(call, id) {
     assert.equal((await call("share", { id }, { model: "ShareRequest", fields: { result: 1 } })).url, url);
     await call("unshare", { id });
     assert.equal((await fetch(url)).status, 404);
+    const file = `/v1/tasks/${id}/results/1/splat.spz`;
+    const signed = await call("signed_url", {}, { model: "SignedUrlRequest", fields: { file } });
+    assert.equal((await fetch(signed.url)).status, 200);
     assert.equal((await call("keep", { id })).kept, true);
     await until(async () => (await call("task", { id })).webhook.tries.length > 0);
     assert.equal((await call("resend", { id })).id, id);
