@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::Write as _;
+use std::net::TcpListener;
 use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 use std::path::Path;
@@ -12,7 +13,7 @@ use std::process::Stdio;
 
 use serde_json::{Value, json};
 use sn17_app::sha256;
-use sn17_test_support::harness::{Network, Process, User, closed_url, until};
+use sn17_test_support::harness::{Network, Process, User, until};
 use sn17_wire::{sr25519, ss58};
 
 use crate::user::{new_user, write_mesh};
@@ -64,6 +65,12 @@ fn add_released_miner(operator: &User, name: &str, label: &str) -> String {
     let hotkey = ss58::encode(&sr25519::Keypair::from_mini_secret(&sha256(&material)).hotkey());
     operator.is_told(&format!("miners add {name} {hotkey}"), 0, &["added"]);
     hotkey
+}
+
+/// The ports are held together, because the system may hand out a released port again.
+fn distinct_closed_urls<const N: usize>() -> [String; N] {
+    let listeners = [(); N].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
+    listeners.map(|listener| format!("http://{}", listener.local_addr().unwrap()))
 }
 
 #[test]
@@ -179,7 +186,7 @@ fn a_revoked_key_stays_so_and_its_return_with_a_backup_is_told() {
 #[test]
 fn a_generator_keeps_its_miner_however_it_is_written_or_named() {
     let operator = new_user();
-    let [one, two, three] = [(); 3].map(|()| closed_url());
+    let [one, two, three] = distinct_closed_urls();
     let first = miners_with(&operator, &format!("--generator {one} --generator {two}"));
     let hotkey_of = |url: &str| &first[&format!("server-{}", url.rsplit(':').next().unwrap())];
     let [of_one, of_two] = [hotkey_of(&one), hotkey_of(&two)];
@@ -202,7 +209,7 @@ fn a_generator_keeps_its_miner_however_it_is_written_or_named() {
 #[test]
 fn the_miners_of_release_0_5_are_found_and_renamed() {
     let operator = new_user();
-    let [one, two] = [(); 2].map(|()| closed_url());
+    let [one, two] = distinct_closed_urls();
     start_once(&operator, "");
     let of_one = add_released_miner(&operator, "server", &one);
     let of_two = add_released_miner(&operator, "server-2", &format!("{two}/"));
