@@ -40,6 +40,7 @@ RIGHTLY_REFUSED = [
     "different words: search for at most",
     "of the names that `GET /v1/generators` lists",
     "no result of this task is by that generator",
+    "must be a file's path as the task lists it",  # a signed URL needs a real task's file
 ]
 
 
