@@ -39,9 +39,7 @@ const READERS = [
 for (const [reader, read, formats] of READERS) {
     for (const format of formats) {
         test(`${reader} reads ${format}`, { skip }, async () => {
-            // splat-transform turns SPZ as it reads it, since y points down in its tables.
-            const isDown =
-                ["sog", "splat"].includes(format) || (read === splatTransform && format[0] === "v");
+            const isDown = ["sog", "splat"].includes(format);
             const found = await read(converted(format));
             assert.equal(found.length, OBJECT.length);
             for (const wanted of OBJECT.map((row) => splat(row, isDown ? Y_DOWN : Y_UP))) {
