@@ -35,10 +35,8 @@ test("a signed URL needs no key", async () => {
     const query = { size: 25 };
     const response = await fetch(await task.signedUrl("stl", { expiresIn: 60, query }));
     assert.equal(response.status, 200);
-    assert.equal(
-        crc32(new Uint8Array(await response.arrayBuffer())),
-        crc32(await task.download("stl", { query })),
-    );
+    const file = Buffer.from(await response.arrayBuffer());
+    assert.ok(file.equals(await task.download("stl", { query })));
 });
 
 test("a link gets no key, and is verified", async () => {
