@@ -27,6 +27,21 @@ test("a retry waits for Retry-After", async () => {
     assert.ok(performance.now() - start > 1990);
 });
 
+test("a poll without a response ends after a minute", async (t) => {
+    t.mock.timers.enable({ apis: ["setTimeout"] });
+    let request;
+    const hang = (_url, init) => {
+        request = init;
+        return new Promise((_resolve, reject) => init.signal.addEventListener("abort", reject));
+    };
+    const poll = failure(new Client({ fetch: hang, retrySecs: 0 }).task("any"));
+    t.mock.timers.tick(59_999);
+    assert.ok(!request.signal.aborted);
+    t.mock.timers.tick(1);
+    assert.ok(request.signal.aborted);
+    assert.ok((await poll) instanceof NetworkError);
+});
+
 test("an aborted wait leaves the task open", async () => {
     const client = new Client();
     const task = await client.submit("a red ball");
