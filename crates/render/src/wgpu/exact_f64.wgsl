@@ -1,5 +1,7 @@
 // What must be exact, by way of f64, as the reference has it.
 
+enable wgpu_f64;
+
 // a * b + c rounded once.
 fn fused(a: f32, b: f32, c: f32) -> f32 {
     return f32(f64(a) * f64(b) + f64(c));

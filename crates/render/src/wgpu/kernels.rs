@@ -27,11 +27,8 @@ pub(super) struct Kernels {
 impl Kernels {
     pub(super) fn compile(device: &wgpu::Device) -> Self {
         let has_f64 = device.features().contains(wgpu::Features::SHADER_F64);
-        let exact = if has_f64 { EXACT_F64 } else { EXACT_F32 };
-        let project = module(device, "project", &[PROJECTED, exact, PROJECT]);
-        let sort = module(device, "sort", &[BLOCKS, SORT]);
-        let tiles = module(device, "tiles", &[BLOCKS, TILES]);
-        let blend = module(device, "blend", &[PROJECTED, BLEND]);
+        let [project, sort, tiles, blend] =
+            sources(has_f64).map(|(label, source)| module(device, label, source));
         Self {
             project: pipeline(device, &project, "project", &[]),
             count_digits: pipeline(device, &sort, "count_digits", &[]),
@@ -45,10 +42,22 @@ impl Kernels {
     }
 }
 
-fn module(device: &wgpu::Device, label: &str, texts: &[&str]) -> wgpu::ShaderModule {
+/// The label and the source code of each shader module.
+fn sources(has_f64: bool) -> [(&'static str, String); 4] {
+    let exact = if has_f64 { EXACT_F64 } else { EXACT_F32 };
+    [
+        // `exact` comes first, because an `enable` directive must precede every declaration.
+        ("project", [exact, PROJECTED, PROJECT].concat()),
+        ("sort", [BLOCKS, SORT].concat()),
+        ("tiles", [BLOCKS, TILES].concat()),
+        ("blend", [PROJECTED, BLEND].concat()),
+    ]
+}
+
+fn module(device: &wgpu::Device, label: &str, source: String) -> wgpu::ShaderModule {
     device.create_shader_module(wgpu::ShaderModuleDescriptor {
         label: Some(label),
-        source: wgpu::ShaderSource::Wgsl(texts.concat().into()),
+        source: wgpu::ShaderSource::Wgsl(source.into()),
     })
 }
 
@@ -70,4 +79,26 @@ fn pipeline(
         },
         cache: None,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use wgpu::naga::front::wgsl;
+    use wgpu::naga::valid::{Capabilities, ValidationFlags, Validator};
+
+    use super::*;
+
+    /// Needs no device, so plain `cargo test` notices when a new version of wgpu rejects a shader.
+    #[test]
+    fn every_shader_is_valid_with_and_without_f64() {
+        for (has_f64, capabilities) in [(true, Capabilities::FLOAT64), (false, Capabilities::empty())] {
+            for (label, source) in sources(has_f64) {
+                let module = wgsl::parse_str(&source)
+                    .unwrap_or_else(|error| panic!("{label}: {}", error.emit_to_string(&source)));
+                if let Err(error) = Validator::new(ValidationFlags::all(), capabilities).validate(&module) {
+                    panic!("{label}: {error:?}");
+                }
+            }
+        }
+    }
 }
