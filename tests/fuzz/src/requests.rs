@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::thread::LocalKey;
 
 use axum::body::Body;
-use axum::http::{HeaderName, HeaderValue, Request};
+use axum::http::{HeaderName, HeaderValue, Request, Uri};
 use serde_json::json;
 use sn17_app::LoadedPrompt;
 use sn17_core::policy::{FullPolicy, OrganicRoute, Policy};
@@ -88,6 +88,7 @@ impl Target {
             ("$assets", sn17_page::hash().to_owned()),
             ("$miner", ss58::encode(&miner.hotkey())),
             ("$held", json_of("task_id")),
+            ("$assigned", text_of(&submission["task_id"])),
             ("$submit_time", json_of("submit_time")),
             ("$consent", json_of("signature")),
             ("$validator", ss58::encode(&validator.hotkey())),
@@ -96,7 +97,10 @@ impl Target {
             ("$nonce", reader.nonce.to_string()),
             ("$reader", reader.signature),
         ];
-        Self { network, words }
+        let mut target = Self { network, words };
+        let signed_path = target.sign(&format!("/v1/tasks/{ended}/results/1/splat.spz")).await;
+        target.words.push(("$signed", signed_path));
+        target
     }
 
     /// An on-demand network with a batch. One row has an object, one row's task is in the trash, and one row is waiting.
@@ -138,6 +142,13 @@ impl Target {
         let (status, response) = self.network.respond(request).await;
         assert!(status.is_success(), "{path}: {}", String::from_utf8_lossy(&response));
         serde_json::from_slice(&response).expect("the response is JSON")
+    }
+
+    /// Returns the path and the query of a file's signed URL.
+    async fn sign(&self, file: &str) -> String {
+        let response = self.post("/v1/signed-urls", &json!({ "file": file })).await;
+        let url: Uri = text_of(&response["url"]).parse().expect("the URL is well formed");
+        url.path_and_query().expect("the URL has a path").to_string()
     }
 
     /// The request of an input, with a client's, an operator's and a miner's credentials. A header without a value is left out.
