@@ -6,5 +6,10 @@ import { WASI } from "node:wasi";
 const [, , program, ...rest] = process.argv;
 const wasi = new WASI({ version: "preview1", args: [program, ...rest], returnOnExit: true });
 const module = await WebAssembly.compile(await readFile(program));
-const instance = await WebAssembly.instantiate(module, wasi.getImportObject());
+const imports = wasi.getImportObject();
+// Every program imports the clock for its locks, but a program that read the clock could decide differently on another host.
+imports.wasi_snapshot_preview1.clock_time_get = () => {
+    throw new Error("the program has read the clock");
+};
+const instance = await WebAssembly.instantiate(module, imports);
 process.exitCode = wasi.start(instance);

@@ -11,6 +11,12 @@ use sn17_wasm_vectors::Tally;
 /// environment as well.
 const CONSOLE: [&str; 6] =
     ["args_get", "args_sizes_get", "environ_get", "environ_sizes_get", "fd_write", "proc_exit"];
+/// Every program imports this function, because the C library's locks can wait with a timeout.
+const LOCK_CLOCK: &str = "clock_time_get";
+/// Parts of the mangled names of `Instant::now` and `SystemTime::now`, which are linked only into a program that calls them.
+const CLOCK_SYMBOLS: [&str; 2] = ["7Instant3now", "10SystemTime3now"];
+/// Part of a mangled name that every Rust program has.
+const START_SYMBOL: &str = "3std2rt10lang_start";
 
 #[track_caller]
 fn check_native(tally: &Tally) {
@@ -36,10 +42,15 @@ fn check_wasm(name: &str) {
 fn programs_ask_their_host_for_a_console_alone() {
     for name in ["glicko", "cooldown", "spz", "sr25519", "season"] {
         let program = runtime::program(name);
-        let imports = runtime::imports(&program);
+        let mut imports = runtime::imports(&program);
+        imports.remove(LOCK_CLOCK);
         assert!(imports.contains("fd_write"), "{name}: {imports:?}");
         let more: Vec<_> = imports.iter().filter(|import| !CONSOLE.contains(&import.as_str())).collect();
         assert!(more.is_empty(), "{name} asks for {more:?}");
+        assert!(runtime::has_symbol(&program, START_SYMBOL), "{name} has no symbol names");
+        for symbol in CLOCK_SYMBOLS {
+            assert!(!runtime::has_symbol(&program, symbol), "{name} reads a clock with {symbol}");
+        }
     }
 }
 

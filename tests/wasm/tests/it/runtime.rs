@@ -28,14 +28,22 @@ pub(crate) fn program(name: &str) -> PathBuf {
 /// The functions of its host that a program needs. In the import section each stands behind the name of what it is part of,
 /// with its length in front (WebAssembly Core Specification, section 5.5.5).
 pub(crate) fn imports(program: &Path) -> BTreeSet<String> {
-    let module =
-        fs::read(program).unwrap_or_else(|error| panic!("cannot read {}: {error}", program.display()));
+    let module = read(program);
     let after_wasi = module.windows(WASI.len()).enumerate().filter(|(_, bytes)| *bytes == WASI);
     let names = after_wasi.map(|(at, _)| {
         let (&length, rest) = module[at + WASI.len()..].split_first().expect("a name follows");
         String::from_utf8_lossy(&rest[..usize::from(length)]).into_owned()
     });
     names.collect()
+}
+
+/// Whether one of a program's symbol names contains `part`.
+pub(crate) fn has_symbol(program: &Path, part: &str) -> bool {
+    String::from_utf8_lossy(&read(program)).contains(part)
+}
+
+fn read(program: &Path) -> Vec<u8> {
+    fs::read(program).unwrap_or_else(|error| panic!("cannot read {}: {error}", program.display()))
 }
 
 impl Runtime {
