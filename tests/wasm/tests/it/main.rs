@@ -7,8 +7,8 @@ mod season;
 use runtime::Runtime;
 use sn17_wasm_vectors::Tally;
 
-/// All that a program has of its host: arguments, standard output and an exit status. Rust's standard library asks for the
-/// environment as well.
+/// All that a program may import besides `LOCK_CLOCK`: arguments, standard output and an exit status. Rust's standard library
+/// asks for the environment as well.
 const CONSOLE: [&str; 6] =
     ["args_get", "args_sizes_get", "environ_get", "environ_sizes_get", "fd_write", "proc_exit"];
 /// Every program imports this function, because the C library's locks can wait with a timeout.
@@ -34,9 +34,11 @@ fn check_native(tally: &Tally) {
 fn check_wasm(name: &str) {
     let program = runtime::program(name);
     Runtime::wasmtime().run(&program, &[]);
+    // Only this runtime fails a read of the clock, which C code can make without any of `CLOCK_SYMBOLS`.
+    Runtime::node().run(&program, &[]);
 }
 
-/// A program that asked for a clock, for randomness or for a mathematical function could decide otherwise elsewhere.
+/// A program that read a clock, or imported randomness or a mathematical function, could decide differently on another host.
 #[test]
 #[ignore = "needs the WASM programs; `cargo xtask ci tools` runs it"]
 fn programs_ask_their_host_for_a_console_alone() {
@@ -60,7 +62,7 @@ fn glicko_native() {
 }
 
 #[test]
-#[ignore = "needs the WASM programs and Wasmtime; `cargo xtask ci tools` runs it"]
+#[ignore = "needs the WASM programs, Wasmtime and Node.js; `cargo xtask ci tools` runs it"]
 fn glicko_wasm() {
     check_wasm("glicko");
 }
@@ -71,7 +73,7 @@ fn cooldown_native() {
 }
 
 #[test]
-#[ignore = "needs the WASM programs and Wasmtime; `cargo xtask ci tools` runs it"]
+#[ignore = "needs the WASM programs, Wasmtime and Node.js; `cargo xtask ci tools` runs it"]
 fn cooldown_wasm() {
     check_wasm("cooldown");
 }
@@ -82,7 +84,7 @@ fn spz_native() {
 }
 
 #[test]
-#[ignore = "needs the WASM programs and Wasmtime; `cargo xtask ci tools` runs it"]
+#[ignore = "needs the WASM programs, Wasmtime and Node.js; `cargo xtask ci tools` runs it"]
 fn spz_wasm() {
     check_wasm("spz");
 }
@@ -93,7 +95,7 @@ fn sr25519_native() {
 }
 
 #[test]
-#[ignore = "needs the WASM programs and Wasmtime; `cargo xtask ci tools` runs it"]
+#[ignore = "needs the WASM programs, Wasmtime and Node.js; `cargo xtask ci tools` runs it"]
 fn sr25519_wasm() {
     check_wasm("sr25519");
 }
