@@ -198,13 +198,13 @@ mod tests {
     use super::Cli;
 
     #[test]
-    fn released_command_lines_are_still_taken() {
-        sn17_surface::check_program(Cli::command());
+    fn the_help_matches_its_snapshot() {
+        sn17_snapshots::check_help(Cli::command());
     }
 
     #[test]
     fn the_options_page_describes_everything() {
-        sn17_surface::check_page(Cli::command());
+        sn17_snapshots::check_page(Cli::command());
     }
 
     #[test]

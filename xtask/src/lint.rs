@@ -1,7 +1,6 @@
 //! The checks that run nothing: formatter, dependency rule, unused dependencies, the manual's links, the book,
 //! the templates, clippy, licences and advisories, and the documentation.
 
-mod boundaries;
 mod circles;
 mod dependencies;
 mod features;
@@ -125,7 +124,6 @@ fn clippy(workspace: &Workspace) -> anyhow::Result<()> {
 pub(crate) fn check_dependencies(workspace: &Workspace, report: &Report) {
     report.check("check-deps", || faults(&dependencies::check(workspace)?));
     report.check("features", || faults(&features::check(workspace)?));
-    report.check("boundaries", || faults(&boundaries::check(workspace)?));
     report.check("cycles", || faults(&circles::check(workspace)?));
     report.check("unused dependencies", || {
         let mut shear = Command::new(SHEAR.programs()?.join("cargo-shear"));

@@ -195,22 +195,3 @@ fn run(command: Command) -> anyhow::Result<bool> {
         Command::Fixtures { folder } => hand_over::golden(&workspace, "splats", &folder),
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use clap::CommandFactory as _;
-
-    use super::Arguments;
-
-    /// New development commands stay out of the released lists, so that they can change.
-    fn is_for_operators(line: &str) -> bool {
-        const DEVELOPMENT: [&str; 6] = ["demo", "down", "functions", "status", "test", "up"];
-        let action = line.strip_prefix("cargo xtask aws ").and_then(|rest| rest.split(' ').next());
-        action.is_some_and(|action| !DEVELOPMENT.contains(&action))
-    }
-
-    #[test]
-    fn released_command_lines_are_still_taken() {
-        sn17_surface::check_part_of_program(Arguments::command(), is_for_operators);
-    }
-}

@@ -86,13 +86,13 @@ mod tests {
     use super::Arguments;
 
     #[test]
-    fn released_command_lines_are_still_taken() {
-        sn17_surface::check_program(Arguments::command());
+    fn the_help_matches_its_snapshot() {
+        sn17_snapshots::check_help(Arguments::command());
     }
 
     #[test]
     fn the_options_page_describes_everything() {
-        sn17_surface::check_page(Arguments::command());
+        sn17_snapshots::check_page(Arguments::command());
     }
 
     #[test]

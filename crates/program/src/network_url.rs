@@ -74,9 +74,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_released_route_stands_for_its_network() {
+    fn every_route_stands_for_its_network() {
         let name = sn17_core::state::ShareName::new(17).to_string();
-        let routes = include_str!("../../../tests/surface/released/routes.txt").lines();
+        let routes = include_str!("../../../tests/snapshots/expected/routes.txt").lines();
         // Nobody copies the address of a script.
         for path in
             routes.filter_map(|line| line.rsplit(' ').next()).filter(|path| !path.starts_with("/assets/"))

@@ -8,7 +8,7 @@ pub(crate) enum Job {
     Product,
     /// As `cargo xtask lint`.
     Lint,
-    /// Paid jobs, some seeds of the fault simulation, a short tournament, released interfaces and scripts, and the web UI's types
+    /// Paid jobs, some seeds of the fault simulation, a short tournament, the `OpenAPI` description, and the web UI's types
     /// and smoke test.
     Guards,
     /// The functions and their adapters, on the emulator.
@@ -29,7 +29,7 @@ pub(crate) enum Job {
     Long,
     /// Python miners, the page in a browser, others' clients and generators' servers.
     Clients,
-    /// Simulations, fuzzing, the released surface, vectors in WASM, the tools and xtask.
+    /// Simulations, fuzzing, the `OpenAPI` description, vectors in WASM, the tools and xtask.
     Tools,
     /// The README's examples, and the commands of each reader's first page.
     Manual,

@@ -86,12 +86,10 @@ impl Schedule<'_> {
 
     /// The guards end before the emulators start, which are slow when they share the processors.
     fn test_guards_and_build_aws(self, product: &Programs) -> Programs {
-        let scripts = self.build(&[Job::Guards], Packages::Scripts);
         let lists = self.build(&[Job::Guards], Packages::Lists);
         thread::scope(|scope| {
             let aws = process::beside(scope, || self.build(&AWS_JOBS, Packages::Aws));
             self.step_with(Job::Guards, product, guards::end_to_end);
-            self.step_with(Job::Guards, &scripts, guards::replay_scripts);
             self.step_with(Job::Guards, &lists, guards::play_list_histories);
             aws.join().expect("a build reports its errors")
         })

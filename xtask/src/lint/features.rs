@@ -22,8 +22,8 @@ const SHIPPED: [&str; 9] = [
     "sn17-redirector",
     "sn17-weights",
 ];
-/// The surface tests compile `wire`, `app` and `http` again, since `openapi` would lengthen every first build.
-const SURFACE_FEATURES: [&str; 1] = ["openapi"];
+/// The snapshot tests compile `wire`, `app` and `http` again, since `openapi` would lengthen every first build.
+const SNAPSHOT_FEATURES: [&str; 1] = ["openapi"];
 const REMEDY: &str = "so it is compiled twice: enable these features in crates/workspace-hack/Cargo.toml, or for our own \
                       crates in `as-tested` in crates/cli/Cargo.toml";
 /// `cargo tree` may have to download crates.
@@ -52,13 +52,12 @@ pub(super) fn check(workspace: &Workspace) -> anyhow::Result<Vec<String>> {
         Packages::Aws,
         Packages::Faults,
         Packages::Lists,
-        Packages::Scripts,
-        Packages::Surface,
+        Packages::Snapshots,
         Packages::Tools,
     ] {
         let mut command = workspace.cargo(&["tree"]);
         packages.select(workspace, &mut command);
-        let allowed: &[&str] = if matches!(packages, Packages::Surface) { &SURFACE_FEATURES } else { &[] };
+        let allowed: &[&str] = if matches!(packages, Packages::Snapshots) { &SNAPSHOT_FEATURES } else { &[] };
         for difference in differences(&shared, &read_tree(&mut command)?, allowed) {
             problems.push(format!(
                 "{difference} between the demos and the tests of {}, {REMEDY}",

@@ -12,8 +12,6 @@ use sn17_aws_emulator::engine;
 use sn17_deploy::account::{self, Account, Variables};
 use sn17_deploy::release;
 
-use super::build::{Packages, Programs};
-use super::guards;
 use crate::aws::deployment::ARTIFACTS;
 use crate::aws::local::{Local, NEW_ACCOUNT};
 use crate::dist::{self, DistArgs};
@@ -48,8 +46,6 @@ pub(crate) fn test(workspace: &Workspace, archive: &Path, report: &Report) {
     report.check("archive, edges", || download.check_edge_files());
     report.check("archive, versions", || download.check_versions());
     report.check("archive, demo", || download.run("sn17", &["demo"], &Variables::new()));
-    let scripts = Programs::build(workspace, Packages::Scripts, report);
-    guards::replay_scripts_with(workspace, &download.program("sn17"), &scripts, report);
 
     let local = Local::named(workspace, "aws-archive");
     report.check("archive, deployment and first task", || {

@@ -34,7 +34,7 @@ const AWS_PACKAGES: [&str; 9] = [
 ];
 
 /// These have their own entries in [`Packages`]. xtask is built alone, so that its tests reuse the libraries of the running xtask.
-const BUILT_SEPARATELY: [&str; 3] = ["sn17-scripts", "sn17-surface", "xtask"];
+const BUILT_SEPARATELY: [&str; 2] = ["sn17-snapshots", "xtask"];
 
 /// Their tests make millions of decisions.
 const SIMULATIONS: [&str; 4] = ["sn17-faults", "sn17-model", "sn17-scaling", "sn17-season"];
@@ -53,10 +53,8 @@ pub(crate) enum Packages<'a> {
     Faults,
     /// The comparison of `sn17` with the model of lists.
     Lists,
-    /// The replay of the released scripts.
-    Scripts,
-    /// The tests of the released surface. Only the libraries that the feature `openapi` changes are compiled again.
-    Surface,
+    /// The test of the `OpenAPI` description. Only the libraries that the feature `openapi` changes are compiled again.
+    Snapshots,
     /// All others but the edges, so that a new package is tested without an entry in a list.
     Tools,
     Named(&'a [&'a str]),
@@ -126,8 +124,7 @@ impl Packages<'_> {
             Self::Aws => "the AWS packages".into(),
             Self::Faults => "the fault simulation and the tournament".into(),
             Self::Lists => "the histories of lists".into(),
-            Self::Scripts => "the released scripts".into(),
-            Self::Surface => "the released surface".into(),
+            Self::Snapshots => "the snapshots".into(),
             Self::Tools => "the tools".into(),
             Self::Named(names) => names.join(", "),
         }
@@ -145,7 +142,7 @@ impl Packages<'_> {
         match self {
             Self::Product | Self::Lists => &[SN17],
             Self::Aws => &[SN17, SCORER, DUELIST],
-            Self::Faults | Self::Scripts | Self::Surface | Self::Tools | Self::Named(_) => &[],
+            Self::Faults | Self::Snapshots | Self::Tools | Self::Named(_) => &[],
         }
     }
 
@@ -155,8 +152,7 @@ impl Packages<'_> {
         let arguments: &[&str] = match self {
             Self::Faults => &["--test", "faults", "--test", "tournament"],
             Self::Lists => &["--test", "product"],
-            Self::Surface => &["--test", "surface"],
-            Self::Scripts => &["--test", "scripts"],
+            Self::Snapshots => &["--test", "snapshots"],
             Self::Tools if workspace.is_full => &OPTIMISED_RULES,
             Self::Named(names) if names.iter().any(|name| SIMULATIONS.contains(name)) => &OPTIMISED_RULES,
             Self::Product | Self::Aws | Self::Tools | Self::Named(_) => &[],
@@ -176,8 +172,7 @@ impl Packages<'_> {
             // `sn17-cli` only contributes its features.
             Self::Faults => vec!["sn17-cli", "sn17-faults", "sn17-season"],
             Self::Lists => vec!["sn17-cli", "sn17-list-model"],
-            Self::Scripts => vec!["sn17-cli", "sn17-scripts"],
-            Self::Surface => vec!["sn17-cli", "sn17-surface"],
+            Self::Snapshots => vec!["sn17-cli", "sn17-snapshots"],
             Self::Tools => {
                 let others = workspace.packages.iter().filter(|package| !workspace.is_default(package));
                 let tools = others.map(|package| package.name.as_str()).filter(|name| is_tool(name));

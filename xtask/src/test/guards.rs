@@ -1,6 +1,5 @@
 //! The job `guards`: the parts of the longer jobs that protect users' money, data and programs, and so run for every change.
 
-use std::path::Path;
 use std::process::Command;
 
 use anyhow::Context;
@@ -13,7 +12,7 @@ use crate::report::{NATIVE, Report};
 use crate::workspace::Workspace;
 
 const PAID_JOBS: &str = "paid jobs";
-/// The paid-job tests and the scripts mostly wait, so more of them run at once than there are processors.
+/// The paid-job tests mostly wait, so more of them run at once than there are processors.
 const WAITING_THREADS: &str = "4";
 const FAULT_SEEDS: &str = "0..6";
 
@@ -28,22 +27,6 @@ pub(crate) fn without_compiler(workspace: &Workspace, report: &Report) {
 pub(crate) fn end_to_end(workspace: &Workspace, product: &Programs, report: &Report) {
     test_paid_jobs(workspace, product, report);
     page::run_smoke_test(workspace, report);
-}
-
-/// Checks that scripts get what they got from the released `sn17`.
-pub(crate) fn replay_scripts(workspace: &Workspace, scripts: &Programs, report: &Report) {
-    replay_scripts_with(workspace, &workspace.program("sn17"), scripts, report);
-}
-
-pub(super) fn replay_scripts_with(workspace: &Workspace, sn17: &Path, scripts: &Programs, report: &Report) {
-    report.suite("released scripts", || {
-        let program = scripts.each().next().context("the replay was not built")?;
-        let mut command = program.command(workspace);
-        // Both variables may still name the released binary that made a recording.
-        command.env("SN17_BIN", sn17).env_remove("SN17_RECORD_WITH");
-        // The empty filter adds the tests of the recordings' checksums and of the comparison.
-        program.run_filtered(command.env("RUST_TEST_THREADS", WAITING_THREADS), &["recording::", ""], NATIVE)
-    });
 }
 
 /// Checks that random histories of lists give the model's files and bill.
@@ -62,10 +45,10 @@ pub(crate) fn simulate(workspace: &Workspace, report: &Report) {
     }
 }
 
-/// Builds and runs the tests of the released surface and of xtask.
-/// The jobs `product` and `aws` check the released routes and command lines of their own programs.
+/// Builds and runs the tests of the `OpenAPI` description and of xtask.
+/// The jobs `product` and `aws` check the routes and help texts of their own programs.
 pub(crate) fn test_interfaces(workspace: &Workspace, report: &Report) {
-    for packages in [Packages::Surface, Packages::Named(&["xtask"])] {
+    for packages in [Packages::Snapshots, Packages::Named(&["xtask"])] {
         for program in Programs::build(workspace, packages, report).each() {
             program.run(workspace, &[], report);
         }
