@@ -30,7 +30,7 @@ impl Endpoint {
     }
 
     /// Whether the server is on this machine.
-    pub(crate) fn is_local(&self) -> bool {
+    pub fn is_local(&self) -> bool {
         self.0.host().is_some_and(|host| is_loopback(&host))
     }
 }

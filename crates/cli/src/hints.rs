@@ -7,6 +7,8 @@ use std::path::Path;
 
 use clap::error::{ContextKind, ContextValue, Error, ErrorKind};
 use clap::{Arg, Command, CommandFactory as _};
+use sn17_environment::HIDDEN;
+use sn17_input_file::key_file::may_hold_key;
 
 use crate::Cli;
 
@@ -87,6 +89,7 @@ struct Call<'a> {
 
 /// `typed` is the command line, beginning with the program.
 pub(crate) fn with_hint(mut error: Error, typed: &[OsString]) -> Error {
+    hide_stray_secret(&mut error);
     let program = Cli::command();
     let words: Vec<String> = typed.iter().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
     let tip = match Call::of(&program, &words).hint(&error) {
@@ -104,6 +107,24 @@ pub(crate) fn with_hint(mut error: Error, typed: &[OsString]) -> Error {
     }
     error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
     error
+}
+
+/// Replaces an unexpected argument that may be a key or a link with credentials, as in `sn17 status KEY`.
+fn hide_stray_secret(error: &mut Error) {
+    let is_secret = |word: &str| {
+        let has_credentials = word.split_once("://").is_some_and(|(_, rest)| rest.contains(['@', '?', '#']));
+        !word.contains(' ') && (has_credentials || may_hold_key(word.as_bytes()))
+    };
+    let kind = if error.kind() == ErrorKind::UnknownArgument {
+        ContextKind::InvalidArg
+    } else {
+        ContextKind::InvalidSubcommand
+    };
+    if context(error, kind).is_some_and(|word| !word.starts_with('-') && is_secret(word)) {
+        error.insert(kind, ContextValue::String(HIDDEN.to_owned()));
+        // clap's tips repeat the argument.
+        error.remove(ContextKind::Suggested);
+    }
 }
 
 impl<'a> Call<'a> {

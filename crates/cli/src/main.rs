@@ -136,7 +136,8 @@ fn main() -> ExitCode {
     } else {
         "info,fjall=warn,lsm_tree=warn,ort=warn,rmcp=warn"
     };
-    let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| EnvFilter::new(level));
+    let chosen = std::env::var(EnvFilter::DEFAULT_ENV).ok().filter(|chosen| !chosen.is_empty());
+    let filter = chosen.and_then(|chosen| chosen.parse().ok()).unwrap_or_else(|| EnvFilter::new(level));
     let has_colours =
         terminal::has_colours(std::io::stderr().is_terminal(), std::env::var_os("NO_COLOR").as_deref());
     tracing_subscriber::fmt()

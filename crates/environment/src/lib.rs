@@ -1,15 +1,11 @@
 //! Reads the command line and the environment of the programs that people start.
 //!
-//! People write variables in files that Docker, systemd and shells read in different ways, so a value may arrive with its
-//! quotes, with blanks or with a carriage return. Libraries read the environment too (proxies, `RUST_LOG`). So a program
-//! whose environment has such values starts itself again with the values that were meant.
-//!
-//! Paths, keys and addresses are also taken as they were meant, in every argument of every command.
+//! No help text or error from this crate shows the value of a variable, or of an option that may hold a secret.
 
 mod named;
 mod pasted;
 mod paths;
-mod tidy;
+mod variables;
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -17,14 +13,15 @@ use std::io;
 use std::path::PathBuf;
 use std::process::Command;
 
-use clap::Parser;
 use clap::error::ErrorKind;
+use clap::{FromArgMatches, Parser};
 
+pub use named::HIDDEN;
 pub use pasted::{trimmed, unseen_within};
 pub use paths::from_home;
 
-/// Reads the program's arguments from its command line and its variables. Call it first in `main`: it may start the program
-/// again, and it ends it if an argument is wrong. The error names the variable if the value came from one.
+/// Reads the program's arguments from its command line and its variables, and ends the program if an argument is wrong. The
+/// error names the variable if the value came from one.
 pub fn parse<P: Parser>() -> P {
     parse_with_paths_in::<P, PathBuf>(|program| program, |error, _| error)
 }
@@ -35,31 +32,41 @@ pub fn parse_with_paths_in<P: Parser, T: From<OsString> + Clone + Send + Sync + 
     arrange: fn(clap::Command) -> clap::Command,
     advise: fn(clap::Error, &[OsString]) -> clap::Error,
 ) -> P {
-    let mut program = P::command();
-    program.build();
-    let found: BTreeMap<OsString, OsString> = std::env::vars_os().collect();
-    let meant = tidy::tidy(&program, &found);
-    if meant != found {
-        let error = start_again(&meant);
-        let message = format!("cannot restart with the cleaned-up environment variables: {error}");
-        program.error(ErrorKind::Io, message).exit();
-    }
-    for (name, value) in tidy::with_comments(&found) {
-        warn(&format!("{name} is `{value}`: in files with variables, comments need a line of their own"));
-    }
-    let mut parser = as_meant::<T>(arrange(P::command()));
-    let parsed = parser.try_get_matches_from_mut(std::env::args_os()).and_then(|mut matches| {
-        P::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut parser))
-    });
-    parsed.unwrap_or_else(|error| {
-        let typed: Vec<OsString> = std::env::args_os().collect();
-        advise(named::name_variables(error, &program, &found, &typed), &typed).exit()
-    })
+    let line: Vec<OsString> = std::env::args_os().collect();
+    parse_line::<P, T>(arrange(P::command()), &line, advise).unwrap_or_else(|error| error.exit())
 }
 
-fn as_meant<T: From<OsString> + Clone + Send + Sync + 'static>(command: clap::Command) -> clap::Command {
+/// Reads a command line and the variables in the same way, but returns the error.
+pub fn parse_line<A: FromArgMatches, T: From<OsString> + Clone + Send + Sync + 'static>(
+    mut program: clap::Command,
+    line: &[OsString],
+    advise: fn(clap::Error, &[OsString]) -> clap::Error,
+) -> Result<A, clap::Error> {
+    let found: BTreeMap<OsString, OsString> = std::env::vars_os().collect();
+    let mistakes = variables::mistakes(&program, &found);
+    let mut parser = configured::<T>(program.clone());
+    let parsed = parser.try_get_matches_from_mut(line).and_then(|mut matches| {
+        A::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut parser))
+    });
+    match parsed {
+        // `--help` and `--version` work in any environment.
+        Err(error) if !error.use_stderr() => Err(error),
+        _ if !mistakes.is_empty() => {
+            Err(clap::Error::raw(ErrorKind::InvalidValue, mistakes.join("\n") + "\n").with_cmd(&parser))
+        }
+        Ok(arguments) => Ok(arguments),
+        Err(error) => {
+            program.build();
+            let is_private = named::has_private_value(&error, &program, &found, line);
+            let error = advise(named::name_variables(error, &program, &found, line), line);
+            Err(if is_private { named::without_value(error) } else { error })
+        }
+    }
+}
+
+fn configured<T: From<OsString> + Clone + Send + Sync + 'static>(command: clap::Command) -> clap::Command {
     let command = command.mut_args(paths::as_path::<PathBuf>).mut_args(paths::as_path::<T>);
-    command.mut_args(pasted::as_pasted).mut_subcommands(as_meant::<T>)
+    command.mut_args(pasted::as_pasted).mut_args(variables::configure).mut_subcommands(configured::<T>)
 }
 
 /// The program's log starts only after its arguments are read. A warning that cannot be written does not keep it from starting.
@@ -68,16 +75,9 @@ fn warn(words: &str) {
     let _ = writeln!(io::stderr(), "warning: {words}");
 }
 
-/// Starts the program again in place, with the same arguments and further variables. Returns only if that fails.
+/// Starts the program again with the same arguments and further variables. Returns only if that fails. On Unix the process
+/// stays the same one, so that a service manager does not lose it.
 pub fn start_again_with(further: &[(&str, &str)]) -> io::Error {
-    let mut variables: BTreeMap<OsString, OsString> = std::env::vars_os().collect();
-    variables.extend(further.iter().map(|(name, value)| (name.into(), value.into())));
-    start_again(&variables)
-}
-
-/// Starts the program again with exactly these variables. Returns only if that fails. On Unix the process stays the same
-/// one, so that a service manager does not lose it.
-fn start_again(variables: &BTreeMap<OsString, OsString>) -> io::Error {
     let program = match std::env::current_exe() {
         Ok(program) => program,
         Err(error) => return error,
@@ -85,7 +85,7 @@ fn start_again(variables: &BTreeMap<OsString, OsString>) -> io::Error {
     let mut again = Command::new(program);
     let mut arguments = std::env::args_os();
     let name = arguments.next();
-    again.args(arguments).env_clear().envs(variables);
+    again.args(arguments).envs(further.iter().copied());
     take_over(again, name)
 }
 

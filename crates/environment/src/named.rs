@@ -1,10 +1,17 @@
-//! Errors that name the variable that a value came from, and not an option that nobody has typed.
+//! Errors that name the variable that a value came from, and do not show a value that may be a secret.
 
 use std::collections::BTreeMap;
-use std::ffi::{OsStr, OsString};
+use std::ffi::OsString;
 
 use clap::error::{ContextKind, ContextValue, Error, ErrorKind};
 use clap::{Arg, Command};
+
+use crate::paths;
+
+/// What an error shows instead of a value that may be a secret.
+pub const HIDDEN: &str = "***";
+/// A shorter value, such as `0`, is no key, and may occur in a parser's message by chance.
+const SECRET_BYTES_MIN: usize = 8;
 
 /// Replaces the options that an error names by the variables that their values came from. Missing options get their
 /// variables beside them.
@@ -17,11 +24,12 @@ pub(crate) fn name_variables(
     let is_missing = error.kind() == ErrorKind::MissingRequiredArgument;
     let command = command(program, typed);
     let named = |shown: &String| {
-        let Some((argument, name)) = argument(command, shown) else { return shown.clone() };
+        let Some(argument) = argument(command, shown) else { return shown.clone() };
+        let Some(name) = argument.get_env().map(|name| name.display()) else { return shown.clone() };
         if is_missing {
             format!("{shown} (or the variable {name})")
-        } else if variables.contains_key(OsStr::new(name)) && !is_typed(argument, typed) {
-            name.to_owned()
+        } else if is_from_variable(argument, variables, typed) {
+            name.to_string()
         } else {
             shown.clone()
         }
@@ -37,15 +45,53 @@ pub(crate) fn name_variables(
     error
 }
 
+/// Whether the value in an error is a variable's, a secret option's, a URL with credentials, or a file's content.
+/// An option counts as secret if it has `hide_env_values`.
+pub(crate) fn has_private_value(
+    error: &Error,
+    program: &Command,
+    variables: &BTreeMap<OsString, OsString>,
+    typed: &[OsString],
+) -> bool {
+    let Some(value) = context(error, ContextKind::InvalidValue) else { return false };
+    let shown = context(error, ContextKind::InvalidArg);
+    let Some(argument) = shown.and_then(|shown| argument(command(program, typed), shown)) else { return true };
+    argument.is_hide_env_values_set()
+        || is_from_variable(argument, variables, typed)
+        || value.split_once("://").is_some_and(|(_, rest)| rest.contains(['@', '?']))
+        || paths::is_content(argument, value)
+}
+
+pub(crate) fn without_value(mut error: Error) -> Error {
+    // An empty value selects the message "a value is required".
+    let value = context(&error, ContextKind::InvalidValue).filter(|value| !value.is_empty());
+    let Some(value) = value.map(str::to_owned) else { return error };
+    error.insert(ContextKind::InvalidValue, ContextValue::String(HIDDEN.to_owned()));
+    // The value parser's own message may repeat the value.
+    let message = error.to_string();
+    if value.len() < SECRET_BYTES_MIN || !message.contains(&value) {
+        return error;
+    }
+    Error::raw(error.kind(), message.trim_start_matches("error: ").replace(&value, HIDDEN))
+}
+
+fn context(error: &Error, kind: ContextKind) -> Option<&str> {
+    if let Some(ContextValue::String(text)) = error.get(kind) { Some(text) } else { None }
+}
+
 /// The command that the person has typed, below the program's own.
 fn command<'a>(program: &'a Command, typed: &[OsString]) -> &'a Command {
     typed.iter().fold(program, |command, typed| command.find_subcommand(typed).unwrap_or(command))
 }
 
-/// The argument of a command that errors show like this, and its variable.
-fn argument<'a>(command: &'a Command, shown: &str) -> Option<(&'a Arg, &'a str)> {
-    let argument = command.get_arguments().find(|argument| argument.to_string() == shown)?;
-    Some((argument, argument.get_env()?.to_str()?))
+/// The argument of a command that errors show like this.
+fn argument<'a>(command: &'a Command, shown: &str) -> Option<&'a Arg> {
+    command.get_arguments().find(|argument| argument.to_string() == shown)
+}
+
+fn is_from_variable(argument: &Arg, variables: &BTreeMap<OsString, OsString>, typed: &[OsString]) -> bool {
+    let value = argument.get_env().and_then(|name| variables.get(name));
+    value.is_some_and(|value| !value.is_empty()) && !is_typed(argument, typed)
 }
 
 /// Whether the option is on the command line.
@@ -71,7 +117,9 @@ mod tests {
         let error = program.clone().try_get_matches_from(line).unwrap_err();
         let variables = set.iter().map(|name| (name.into(), "many".into())).collect();
         let typed: Vec<OsString> = typed.iter().map(OsString::from).collect();
-        name_variables(error, &program, &variables, &typed).to_string()
+        let is_private = has_private_value(&error, &program, &variables, &typed);
+        let error = name_variables(error, &program, &variables, &typed);
+        if is_private { without_value(error) } else { error }.to_string()
     }
 
     #[test]
@@ -81,12 +129,19 @@ mod tests {
             (&line[..], &["SN17_PORT"][..], "invalid value 'many' for '--port <PORT>'"),
             (&["sn17", "serve", "--port=many"], &["SN17_PORT"], "for '--port <PORT>'"),
             (&line[..2], &[], "for '--port <PORT>'"),
-            (&line[..2], &["SN17_PORT"], "invalid value 'many' for 'SN17_PORT'"),
+            (&line[..2], &["SN17_PORT"], "invalid value '***' for 'SN17_PORT'"),
         ] {
             let said = said(&line, typed, set);
             assert!(said.contains(words), "{said}");
         }
         let missing = said(&line[..2], &line[..2], &[]);
         assert!(missing.contains("--key <KEY> (or the variable SN17_KEY)"), "{missing}");
+    }
+
+    #[test]
+    fn a_parser_does_not_repeat_the_value_of_a_variable() {
+        let line = ["sn17", "serve", "--port", "17171717", "--key", "k"];
+        let said = said(&line, &line[..2], &["SN17_PORT"]);
+        assert!(said.starts_with("error: invalid value '***' for 'SN17_PORT': *** is not in 0..=65535"), "{said}");
     }
 }

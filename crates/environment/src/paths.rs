@@ -9,6 +9,8 @@ use clap::builder::{PathBufValueParser, TypedValueParser as _};
 
 /// What stands for the home folder at the beginning of a path.
 const HOME: [&str; 3] = ["~", "$HOME", "${HOME}"];
+const SEED_DIGITS: usize = 64;
+const MNEMONIC_WORDS_MIN: usize = 12;
 
 /// Replaces a leading `~` or `$HOME` by the home folder.
 ///
@@ -18,8 +20,22 @@ pub fn from_home(path: &Path) -> Result<PathBuf, String> {
     below(std::env::home_dir().as_deref(), path)
 }
 
-pub(crate) fn below(home: Option<&Path>, path: &Path) -> Result<PathBuf, String> {
-    if let Some(rest) = HOME.iter().find_map(|name| path.strip_prefix(name).ok()) {
+/// The rest of a path that begins with `~` or `$HOME`.
+pub(crate) fn after_home(path: &Path) -> Option<&Path> {
+    HOME.iter().find_map(|name| path.strip_prefix(name).ok())
+}
+
+/// Whether an argument's value is a file's content instead of its path: PEM, JSON such as a wallet, or a hotkey's seed or mnemonic.
+pub(crate) fn is_content(argument: &Arg, value: &str) -> bool {
+    let is_json = value.strip_prefix('{').is_some_and(|rest| rest.trim_start().starts_with('"'));
+    let digits = value.trim_start_matches("0x");
+    let is_seed = digits.len() >= SEED_DIGITS && digits.bytes().all(|digit| digit.is_ascii_hexdigit());
+    let is_mnemonic = value.split_whitespace().count() >= MNEMONIC_WORDS_MIN;
+    value.contains("-----BEGIN ") || is_json || (argument.get_id().as_str().contains("key") && (is_seed || is_mnemonic))
+}
+
+fn below(home: Option<&Path>, path: &Path) -> Result<PathBuf, String> {
+    if let Some(rest) = after_home(path) {
         let home = home.filter(|home| home.is_absolute());
         let home = home.ok_or("there is no home folder: set HOME, or write the whole path")?;
         // A last slash says that a folder is meant.
@@ -42,13 +58,16 @@ pub(crate) fn as_path<T: From<OsString> + Clone + Send + Sync + 'static>(argumen
     if argument.get_value_parser().type_id() != TypeId::of::<T>() {
         return argument;
     }
-    let parser = PathBufValueParser::new().try_map(meant);
+    let described = argument.clone();
+    let parser = PathBufValueParser::new().try_map(move |typed| meant(&described, typed));
     argument.value_parser(parser.map(|path| T::from(path.into_os_string())))
 }
 
-fn meant(typed: PathBuf) -> Result<PathBuf, String> {
+fn meant(argument: &Arg, typed: PathBuf) -> Result<PathBuf, String> {
     let meant = if typed.as_os_str() == "-" {
         Err("standard input and output cannot be used here: name a file or folder".to_owned())
+    } else if typed.to_str().is_some_and(|value| is_content(argument, value)) {
+        Err("this is a file's content, or a key: give the path of its file instead".to_owned())
     } else {
         from_home(&typed)
     };

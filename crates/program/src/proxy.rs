@@ -4,7 +4,7 @@ use std::fmt;
 use std::net::{IpAddr, SocketAddr, ToSocketAddrs as _, UdpSocket};
 
 use hyper_util::client::proxy::matcher::Matcher;
-use reqwest::{Client, ClientBuilder};
+use reqwest::{Client, ClientBuilder, Url};
 
 /// The variables that may name the proxy for URLs that begin with `http://` or `https://`, the first one that is set
 /// counts.
@@ -79,6 +79,12 @@ pub fn client_for(host: &str, proxy: Option<&Proxy>) -> ClientBuilder {
     let addresses: Vec<SocketAddr> =
         (proxy.name.as_str(), 0).to_socket_addrs().into_iter().flatten().collect();
     if addresses.is_empty() { builder } else { builder.resolve_to_addrs(&proxy.name, &addresses) }
+}
+
+/// Options for a client of this URL. The client uses the environment's proxy, unless the URL's host is this machine.
+pub fn client_for_url(url: &str) -> ClientBuilder {
+    let is_direct = Url::parse(url).is_ok_and(|url| url.host_str().is_some_and(is_here));
+    if is_direct { Client::builder().no_proxy() } else { Client::builder() }
 }
 
 /// Whether a host is this machine, by its name `localhost` or by any of its addresses.

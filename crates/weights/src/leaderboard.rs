@@ -77,7 +77,9 @@ async fn fetch(base: &Endpoint) -> anyhow::Result<Vec<u8>> {
     // An error means that a crypto provider is already installed, which is fine.
     #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
     let _ = rustls::crypto::ring::default_provider().install_default();
-    let client = reqwest::Client::builder()
+    let builder = reqwest::Client::builder();
+    // A proxy on another machine would look for this machine's network there.
+    let client = if base.is_local() { builder.no_proxy() } else { builder }
         .redirect(reqwest::redirect::Policy::none())
         .timeout(ANSWER_WITHIN)
         .build()?;

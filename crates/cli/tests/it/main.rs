@@ -99,24 +99,40 @@ fn without_a_network_scores_are_synthetic_and_the_program_says_so() {
     assert!(result.contains(r#""synthetic":true"#), "{result}");
 }
 
-/// As `docker run --env-file` sets them: with quotes, blanks and the carriage returns of Windows.
+/// `docker run --env-file` passes on quotes, comments and the carriage returns of Windows.
+#[cfg(unix)]
 #[test]
-fn variables_are_taken_as_people_meant_them() {
-    let refused = |action: &[&str], name: &str, value: &str| {
-        let output = Command::new(env!("CARGO_BIN_EXE_sn17")).args(action).env(name, value).output().unwrap();
-        assert!(!output.status.success(), "{name}={value}");
-        String::from_utf8(output.stderr).unwrap()
-    };
-    let said = refused(&["keys", "list"], "SN17_DATA", "\"nowhere\"\r");
-    assert!(said.starts_with("error: nowhere contains no network"), "{said}");
-    for (name, value) in [
-        ("SN17_VALIDATOR_HOTKEY", "5Grw"),
-        ("SN17_TRUSTED_PROXIES", "here"),
-        ("SN17_PRIVATE_WEBHOOKS", "perhaps"),
+fn a_mistaken_variable_is_refused_by_its_name() {
+    for (name, value, words) in [
+        ("SN17_DATA", "\"data\"", "SN17_DATA has quotes"),
+        ("SN17_DATA", "data\r", "SN17_DATA has whitespace"),
+        ("SN17_DATA", "data # mine", "SN17_DATA has a comment"),
+        ("export SN17_DATA", "data", "SN17_DATA has other characters"),
+        ("SN17_PRIVATE_WEBHOOKS", "perhaps", "invalid value '***' for 'SN17_PRIVATE_WEBHOOKS'"),
     ] {
-        let said = refused(&["serve"], name, &format!("'{value}' "));
-        assert!(said.contains(&format!("invalid value '{value}' for '{name}'")), "{said}");
+        let mut user = user::new_user();
+        user.set_variable(name, value);
+        user.is_told("serve --listen 127.0.0.1:0 --simulate", 2, &[words]);
+        user.is_told("--version", 0, &[]);
+        assert!(user.files("").is_empty(), "{name}={value}");
     }
+}
+
+/// `SN17_NO_WORKER` conflicts with `--simulate`.
+#[cfg(unix)]
+#[test]
+fn an_empty_variable_and_a_switch_that_is_off_count_as_unset() {
+    let mut user = user::new_user();
+    for name in ["SN17_DATA", "SN17_POLICY", "SN17_JUDGE_URL", "SN17_PEERS", "SN17_COMPETITION", "RUST_LOG"] {
+        user.set_variable(name, "");
+    }
+    user.set_variable("SN17_NO_WORKER", "0");
+    user.set_variable("SN17_SIMULATE", "yes");
+    let mut network = user.serve("");
+    network.process.wait_for(" INFO ");
+    // The user's proxy cannot be reached, so these commands must bypass it for this machine.
+    user.set_variable("SN17_ADMIN_KEY", user.admin_key() + "\n");
+    user.stdout(&format!("keys list --url {}", network.url));
 }
 
 #[cfg(unix)]

@@ -14,6 +14,7 @@ use sn17_app::{
 };
 use sn17_core::standings::Snapshot;
 use sn17_outbound::address;
+use sn17_program::proxy;
 use sn17_program::trust::{Trust, with_advice};
 use sn17_wire::metagraph::{Metagraph, NeuronEntry};
 use sn17_wire::standings::{RestoreReply, RestoreRow, Standings};
@@ -66,7 +67,7 @@ impl AdminClient {
     /// A client for a network elsewhere. It uses the proxy that the environment names, if any.
     pub(super) fn remote(url: &str, admin_key: String, trust: &Trust) -> anyhow::Result<Self> {
         sn17_outbound::check_secrecy(url)?;
-        Self::new(trust.add_to(reqwest::Client::builder())?, url, admin_key)
+        Self::new(trust.add_to(proxy::client_for_url(url))?, url, admin_key)
     }
 
     /// A client for a network on this machine, which is reached over plain HTTP. It uses no proxy, and no certificates:

@@ -145,7 +145,7 @@ impl Smoke {
         // Redirects are followed by hand, so that the API key is not sent to their target.
         let no_redirects = reqwest::redirect::Policy::none();
         let client = trust
-            .add_to(reqwest::Client::builder())?
+            .add_to(sn17_program::proxy::client_for_url(&url))?
             .redirect(no_redirects)
             .timeout(ANSWER_WITHIN)
             .build()?;
