@@ -9,7 +9,7 @@ use axum::http::header::HOST;
 use axum::http::{HeaderName, StatusCode};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse as _, Response};
-use sn17_aws::settings::Secret;
+use secrecy::{ExposeSecret as _, SecretString};
 use subtle::ConstantTimeEq as _;
 
 /// The header that the distribution adds to each request.
@@ -19,7 +19,7 @@ const FRONT: HeaderName = HeaderName::from_static("x-sn17-front");
 const VIEWERS_HOST: HeaderName = HeaderName::from_static("x-sn17-host");
 
 /// Refuses every request without the distribution's `secret`. If `secret` is `None`, all requests are served.
-pub fn behind_front(router: Router, secret: Option<Secret>) -> Router {
+pub fn behind_front(router: Router, secret: Option<SecretString>) -> Router {
     let Some(secret) = secret else { return router };
     router.layer(middleware::from_fn(move |mut request: Request, next: Next| {
         let secret = secret.clone();
@@ -35,9 +35,9 @@ pub fn behind_front(router: Router, secret: Option<Secret>) -> Router {
     }))
 }
 
-fn is_from_front(request: &Request, secret: &Secret) -> bool {
+fn is_from_front(request: &Request, secret: &SecretString) -> bool {
     let offered = request.headers().get(FRONT);
-    offered.is_some_and(|offered| offered.as_bytes().ct_eq(secret.reveal().as_bytes()).into())
+    offered.is_some_and(|offered| offered.as_bytes().ct_eq(secret.expose_secret().as_bytes()).into())
 }
 
 fn refusal() -> Response {
@@ -56,7 +56,7 @@ mod tests {
     const SECRET: &str = "what the distribution of the tests adds";
 
     /// The secret, read from the settings as in a function.
-    fn secret() -> Option<Secret> {
+    fn secret() -> Option<SecretString> {
         let lookup = |name: &str| {
             let value = match name {
                 "SN17_TABLE" => "sn17-test",
@@ -71,7 +71,7 @@ mod tests {
         Settings::from_lookup(Role::Miner, lookup).unwrap().front_secret
     }
 
-    async fn status(secret: Option<Secret>, offered: Option<&str>) -> StatusCode {
+    async fn status(secret: Option<SecretString>, offered: Option<&str>) -> StatusCode {
         let router = behind_front(Router::new().fallback(|| async { "reached" }), secret);
         let mut request = Request::new(Body::empty());
         if let Some(offered) = offered {

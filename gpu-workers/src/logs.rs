@@ -8,7 +8,8 @@ use tracing_subscriber::EnvFilter;
 /// Standard output is not used, since the child process sends its answers there.
 pub fn init() {
     let chosen = std::env::var(EnvFilter::DEFAULT_ENV).ok().filter(|chosen| !chosen.is_empty());
-    let filter = chosen.and_then(|chosen| chosen.parse().ok()).unwrap_or_else(|| EnvFilter::new("info,ort=warn"));
+    let filter =
+        chosen.and_then(|chosen| chosen.parse().ok()).unwrap_or_else(|| EnvFilter::new("info,ort=warn"));
     tracing_subscriber::fmt()
         .json()
         .flatten_event(true)

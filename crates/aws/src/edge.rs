@@ -19,13 +19,14 @@ use aws_smithy_async::rt::sleep::SharedAsyncSleep;
 use aws_smithy_async::time::SharedTimeSource;
 use aws_smithy_runtime_api::client::http::SharedHttpClient;
 use aws_types::SdkConfig;
+use secrecy::ExposeSecret;
 use sn17_app::{App, Host, Ports};
 
 use crate::backlog::{SnapshotQueue, Snapshots};
 use crate::blobs::{BlobOptions, S3Blobs};
 use crate::clients::{Clients, retries};
 use crate::ledger::{DynamoLedger, LedgerOptions};
-use crate::settings::{Access, Role, Secret, Settings, SettingsError};
+use crate::settings::{Access, Role, Settings, SettingsError};
 
 /// Maximum number of concurrent uploads in one process. They use at most 60 MiB of the 128 MB that a Cloudflare
 /// isolate has.
@@ -86,7 +87,7 @@ impl Edge {
     /// Empty unless the edge serves admin requests itself.
     pub fn admin_key(&self) -> &str {
         let key = self.settings.access.as_ref().and_then(|access| access.admin_key.as_ref());
-        key.map_or("", Secret::reveal)
+        key.map_or("", ExposeSecret::expose_secret)
     }
 
     /// The last characters of the access key id, as AWS's own tools show them.

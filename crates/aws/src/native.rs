@@ -7,6 +7,7 @@ use aws_config::BehaviorVersion;
 use aws_smithy_http_client::Builder;
 use aws_smithy_http_client::tls::Provider;
 use aws_smithy_http_client::tls::rustls_provider::CryptoMode;
+use secrecy::{ExposeSecret as _, SecretString};
 use sn17_app::ports::{PortError, PortErrorKind, PortResult, Queue};
 use sn17_app::{App, Host, KeySecret, Ports};
 use sn17_core::UnixMs;
@@ -38,13 +39,13 @@ impl Clients {
     ///
     /// # Errors
     /// When it cannot be fetched, or is no such text.
-    pub async fn secret(&self, id: &str) -> PortResult<String> {
+    pub async fn secret(&self, id: &str) -> PortResult<SecretString> {
         let text = self.any_secret(id).await?;
         if text.chars().count() < SECRET_CHARS_MIN {
             let message = format!("secret `{id}` must be text of at least {SECRET_CHARS_MIN} characters");
             return Err(PortError::new(PortErrorKind::Corrupt, message));
         }
-        Ok(text)
+        Ok(text.into())
     }
 
     /// Fetches a secret of any length, such as the key of somebody else's API.
@@ -59,7 +60,7 @@ impl Clients {
 
     /// Fetches the secret that API keys are hashed with.
     pub async fn key_secret(&self, id: &str) -> PortResult<KeySecret> {
-        Ok(crate::settings::key_secret(&self.secret(id).await?))
+        Ok(crate::settings::key_secret(self.secret(id).await?.expose_secret()))
     }
 }
 

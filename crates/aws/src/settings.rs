@@ -42,6 +42,7 @@ mod variables;
 use std::fmt;
 use std::num::NonZero;
 
+use secrecy::SecretString;
 use sn17_app::{App, Host, KeySecret, NetworkInfo, Ports, PromptBook, PromptCheck, PublicUrl};
 use sn17_core::Hotkey;
 use sn17_core::internal::IncentiveRules;
@@ -55,7 +56,7 @@ use parse::{
 };
 
 use access::secret;
-pub use access::{Access, Secret, key_secret, key_secret_text};
+pub use access::{Access, key_secret, key_secret_text};
 pub use parse::cleaned;
 pub use variables::{Role, Variable};
 
@@ -66,7 +67,7 @@ const STAGE_DEFAULT: &str = "local";
 /// Minimum length of a secret in characters.
 pub(crate) const SECRET_CHARS_MIN: usize = 32;
 
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug)]
 pub struct Settings {
     /// The role that it is for.
     pub role: Role,
@@ -86,7 +87,7 @@ pub struct Settings {
     /// What pages say about the network.
     pub info: NetworkInfo,
     /// The secret that the distribution adds to each request.
-    pub front_secret: Option<Secret>,
+    pub front_secret: Option<SecretString>,
     /// How AWS is reached, and the secrets themselves; only for an edge.
     pub access: Option<Access>,
     /// The name of this deployment in metrics.

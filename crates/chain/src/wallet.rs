@@ -7,6 +7,7 @@ use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
+use secrecy::{ExposeSecret as _, SecretSlice, SecretString};
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::ss58;
 
@@ -60,11 +61,13 @@ fn key_of(file: &Path, content: &[u8]) -> Result<Keypair, KeyfileError> {
     if !keyfile::is_encrypted(content) {
         return keyfile::parse(content);
     }
-    let opened = match std::env::var(PASSWORD) {
-        Ok(password) if !password.trim().is_empty() => decrypt_by_variable(content, &password)?,
+    let opened = match std::env::var(PASSWORD).map(SecretString::from) {
+        Ok(password) if !password.expose_secret().trim().is_empty() => {
+            decrypt_by_variable(content, password.expose_secret())?
+        }
         Ok(_) | Err(_) => ask_and_decrypt(file, content)?,
     };
-    keyfile::parse(&opened)
+    keyfile::parse(SecretSlice::from(opened).expose_secret())
 }
 
 fn decrypt_by_variable(content: &[u8], value: &str) -> Result<Vec<u8>, KeyfileError> {
@@ -89,18 +92,18 @@ fn passwords(value: &str) -> impl Iterator<Item = &str> {
 fn ask_and_decrypt(file: &Path, content: &[u8]) -> Result<Vec<u8>, KeyfileError> {
     let mut question = format!("{} is encrypted. Password: ", file.display());
     for _ in 1..PASSWORD_TRIES {
-        match keyfile::decrypt(content, &ask(&question)?) {
+        match keyfile::decrypt(content, ask(&question)?.expose_secret()) {
             Err(KeyfileError::WrongPassword) => {
                 "Wrong password. Password: ".clone_into(&mut question);
             }
             opened => return opened,
         }
     }
-    keyfile::decrypt(content, &ask(&question)?)
+    keyfile::decrypt(content, ask(&question)?.expose_secret())
 }
 
-fn ask(question: &str) -> Result<String, KeyfileError> {
-    rpassword::prompt_password(question).map_err(KeyfileError::NoTerminal)
+fn ask(question: &str) -> Result<SecretString, KeyfileError> {
+    rpassword::prompt_password(question).map(SecretString::from).map_err(KeyfileError::NoTerminal)
 }
 
 /// A hotkey's ss58 address.

@@ -18,6 +18,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use futures_util::StreamExt as _;
+use secrecy::SecretString;
 use serde::{Deserialize, Serialize};
 use sn17_app::{App, KeyLimits, ListedKey, NO_SUCH_TASK, Revoked, TaskOrPage, TeamList};
 use sn17_program::runtime;
@@ -255,7 +256,7 @@ impl Admin {
 }
 
 /// The URL and the admin key of the network that runs over a data folder.
-fn running(data: &Path) -> anyhow::Result<(String, String)> {
+fn running(data: &Path) -> anyhow::Result<(String, SecretString)> {
     let folder = DataFolder::open(data)?;
     let running = match Admin::open(&folder)? {
         Admin::Server(_) => folder.running(),
@@ -265,7 +266,7 @@ fn running(data: &Path) -> anyhow::Result<(String, String)> {
         let data = data.display();
         format!("no network is running in {data}: start it with `sn17 serve --data {data}`, or pass another network's URL")
     })?;
-    Ok((running.url, folder.admin_key()?))
+    Ok((running.url, folder.admin_key()?.into()))
 }
 
 /// Whether the error says that the store's folder could not be opened, as when another process has it open.

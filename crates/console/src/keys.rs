@@ -15,6 +15,7 @@ use std::path::PathBuf;
 use anyhow::Context as _;
 use clap::builder::Resettable;
 use clap::{Args, Subcommand};
+use secrecy::{ExposeSecret as _, SecretString};
 use sn17_app::{KeyLimits, LINK_ID_START, OPERATOR_OWNER, link_id, read_team_name};
 use sn17_program::runtime;
 use sn17_program::terminal::printable;
@@ -67,12 +68,12 @@ enum Action {
     /// Rotate a key: revoke it and create a key with the same owner, limits, team and objects.
     Replace {
         /// The API key to replace, or its first eight characters. A revoked key is accepted too.
-        key: String,
+        key: SecretString,
     },
     /// Revoke one API key or login link. Its tasks continue; to remove a person, use `remove`.
     Revoke {
         /// The API key or its first eight characters, or the login link or its ID.
-        key: String,
+        key: SecretString,
     },
 }
 
@@ -112,8 +113,8 @@ pub fn run(mut args: KeysArgs) -> anyhow::Result<()> {
             Action::List(args) => list::run(&admin, args, &advice).await,
             Action::Move(args) => moving::run(&admin, args, &advice).await,
             Action::Remove(args) => remove::run(&admin, args, &advice).await,
-            Action::Replace { key } => replace(&admin, &key, &advice).await,
-            Action::Revoke { key } => revoke(&admin, key, &advice).await,
+            Action::Replace { key } => replace(&admin, key.expose_secret(), &advice).await,
+            Action::Revoke { key } => revoke(&admin, key.expose_secret(), &advice).await,
         }
     })
 }
@@ -138,10 +139,10 @@ async fn replace(admin: &Admin, key: &str, advice: &Advice) -> anyhow::Result<()
     Ok(())
 }
 
-async fn revoke(admin: &Admin, key: String, advice: &Advice) -> anyhow::Result<()> {
+async fn revoke(admin: &Admin, key: &str, advice: &Advice) -> anyhow::Result<()> {
     let named = match key.split_once(invite::LOGIN_PATH) {
         Some((_, token)) => link_id(token.trim()),
-        None => key,
+        None => key.to_owned(),
     };
     let could_be_key = named.len() >= PREFIX_CHARS
         && named.chars().all(|letter| letter.is_ascii_hexdigit() || letter == '-');

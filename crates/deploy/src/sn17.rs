@@ -27,7 +27,8 @@ pub struct Sn17 {
 }
 
 /// How an operator reaches a network.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
+#[expect(missing_debug_implementations, reason = "it borrows the admin key")]
 pub struct Access<'a> {
     pub url: &'a str,
     pub admin_key: &'a str,

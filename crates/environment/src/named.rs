@@ -1,10 +1,12 @@
 //! Errors that name the variable that a value came from, and do not show a value that may be a secret.
 
+use std::any::TypeId;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 
 use clap::error::{ContextKind, ContextValue, Error, ErrorKind};
 use clap::{Arg, Command};
+use secrecy::SecretString;
 
 use crate::paths;
 
@@ -46,7 +48,7 @@ pub(crate) fn name_variables(
 }
 
 /// Whether the value in an error is a variable's, a secret option's, a URL with credentials, or a file's content.
-/// An option counts as secret if it has `hide_env_values`.
+/// An option counts as secret if it has `hide_env_values`, or the type [`SecretString`].
 pub(crate) fn has_private_value(
     error: &Error,
     program: &Command,
@@ -55,8 +57,11 @@ pub(crate) fn has_private_value(
 ) -> bool {
     let Some(value) = context(error, ContextKind::InvalidValue) else { return false };
     let shown = context(error, ContextKind::InvalidArg);
-    let Some(argument) = shown.and_then(|shown| argument(command(program, typed), shown)) else { return true };
+    let Some(argument) = shown.and_then(|shown| argument(command(program, typed), shown)) else {
+        return true;
+    };
     argument.is_hide_env_values_set()
+        || argument.get_value_parser().type_id() == TypeId::of::<SecretString>()
         || is_from_variable(argument, variables, typed)
         || value.split_once("://").is_some_and(|(_, rest)| rest.contains(['@', '?']))
         || paths::is_content(argument, value)
@@ -142,6 +147,9 @@ mod tests {
     fn a_parser_does_not_repeat_the_value_of_a_variable() {
         let line = ["sn17", "serve", "--port", "17171717", "--key", "k"];
         let said = said(&line, &line[..2], &["SN17_PORT"]);
-        assert!(said.starts_with("error: invalid value '***' for 'SN17_PORT': *** is not in 0..=65535"), "{said}");
+        assert!(
+            said.starts_with("error: invalid value '***' for 'SN17_PORT': *** is not in 0..=65535"),
+            "{said}"
+        );
     }
 }

@@ -6,6 +6,7 @@ use std::ffi::OsStr;
 use clap::builder::{StringValueParser, TypedValueParser};
 use clap::error::{Error, ErrorKind};
 use clap::{Arg, Command};
+use secrecy::SecretString;
 use unicode_general_category::{GeneralCategory, get_general_category};
 
 /// A text without white space, control characters and format characters (Unicode's `Cf`) at its ends.
@@ -31,11 +32,21 @@ fn first(key: &str, is_wrong: impl Fn(char) -> bool) -> Option<String> {
 
 /// Lets an argument whose value is called `KEY` or `URL` be taken as it was meant. Any other stays as it is.
 pub(crate) fn as_pasted(argument: Arg) -> Arg {
-    let is_text = argument.get_value_parser().type_id() == TypeId::of::<String>();
+    let parsed_type = argument.get_value_parser().type_id();
+    if parsed_type == TypeId::of::<String>() {
+        parsed_as::<String>(argument)
+    } else if parsed_type == TypeId::of::<SecretString>() {
+        parsed_as::<SecretString>(argument)
+    } else {
+        argument
+    }
+}
+
+fn parsed_as<T: From<String> + Clone + Send + Sync + 'static>(argument: Arg) -> Arg {
     match argument.get_value_names() {
-        Some([name]) if is_text && name == "KEY" => argument.value_parser(KeyParser),
-        Some([name]) if is_text && name == "URL" => {
-            argument.value_parser(StringValueParser::new().map(|url| trimmed(&url).to_owned()))
+        Some([name]) if name == "KEY" => argument.value_parser(KeyParser.map(T::from)),
+        Some([name]) if name == "URL" => {
+            argument.value_parser(StringValueParser::new().map(|url| T::from(trimmed(&url).to_owned())))
         }
         _ => argument,
     }

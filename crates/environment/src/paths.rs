@@ -31,7 +31,9 @@ pub(crate) fn is_content(argument: &Arg, value: &str) -> bool {
     let digits = value.trim_start_matches("0x");
     let is_seed = digits.len() >= SEED_DIGITS && digits.bytes().all(|digit| digit.is_ascii_hexdigit());
     let is_mnemonic = value.split_whitespace().count() >= MNEMONIC_WORDS_MIN;
-    value.contains("-----BEGIN ") || is_json || (argument.get_id().as_str().contains("key") && (is_seed || is_mnemonic))
+    value.contains("-----BEGIN ")
+        || is_json
+        || (argument.get_id().as_str().contains("key") && (is_seed || is_mnemonic))
 }
 
 fn below(home: Option<&Path>, path: &Path) -> Result<PathBuf, String> {

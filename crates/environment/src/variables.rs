@@ -40,7 +40,8 @@ const TRIMMED: [&str; 3] = ["JSON", "KEY", "URL"];
 /// The value names of options in which `#` is an ordinary character.
 const FREE_TEXT: [&str; 2] = ["JSON", "TEXT"];
 
-const NAME: &str = "has other characters around its name, such as `export` or a byte-order mark; write NAME=VALUE";
+const NAME: &str =
+    "has other characters around its name, such as `export` or a byte-order mark; write NAME=VALUE";
 const QUOTES: &str = "has quotes around its value; remove them";
 const WHITESPACE: &str =
     "has whitespace around its value; remove it, and save the file of variables with Unix line endings";
@@ -85,7 +86,8 @@ fn is_read(name: &str) -> bool {
 }
 
 fn option_of<'a>(command: &'a Command, name: &str) -> Option<&'a Arg> {
-    let own = command.get_arguments().find(|option| option.get_env().is_some_and(|variable| variable == name));
+    let own =
+        command.get_arguments().find(|option| option.get_env().is_some_and(|variable| variable == name));
     own.or_else(|| command.get_subcommands().find_map(|below| option_of(below, name)))
 }
 
@@ -117,7 +119,8 @@ mod tests {
 
     #[test]
     fn a_mistake_is_named_without_the_value() {
-        let option = |variable: &'static str, value_name| Arg::new(variable).env(variable).value_name(value_name);
+        let option =
+            |variable: &'static str, value_name| Arg::new(variable).env(variable).value_name(value_name);
         let program = Command::new("sn17").subcommand(Command::new("serve").args([
             option("SN17_DATA", "DIR"),
             option("SN17_KEY", "KEY"),

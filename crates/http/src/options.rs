@@ -4,6 +4,7 @@ use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
+use secrecy::{ExposeSecret as _, SecretString};
 use subtle::ConstantTimeEq as _;
 
 use sn17_app::{GatewayName, NetworkInfo, PublicUrl};
@@ -370,35 +371,21 @@ pub struct RateLimit {
 }
 
 /// The secret of the admin routes.
-#[derive(Clone)]
-pub struct AdminKey(String);
+#[derive(Clone, Debug)]
+pub struct AdminKey(SecretString);
 
 impl AdminKey {
     /// Minimum length of an admin key in characters.
     pub const CHARS_MIN: usize = 16;
 
     /// Takes a key of at least [`Self::CHARS_MIN`] characters; none if it is shorter.
-    pub fn new(text: impl Into<String>) -> Option<Self> {
+    pub fn new(text: impl Into<SecretString>) -> Option<Self> {
         let text = text.into();
-        (text.chars().count() >= Self::CHARS_MIN).then_some(Self(text))
+        (text.expose_secret().chars().count() >= Self::CHARS_MIN).then_some(Self(text))
     }
 
     /// Compares in constant time: the duration depends on the length alone.
     pub(crate) fn matches(&self, offered: &[u8]) -> bool {
-        self.0.as_bytes().ct_eq(offered).into()
-    }
-}
-
-impl PartialEq for AdminKey {
-    fn eq(&self, other: &Self) -> bool {
-        self.matches(other.0.as_bytes())
-    }
-}
-
-impl Eq for AdminKey {}
-
-impl std::fmt::Debug for AdminKey {
-    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.write_str("AdminKey(…)")
+        self.0.expose_secret().as_bytes().ct_eq(offered).into()
     }
 }

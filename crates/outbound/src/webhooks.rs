@@ -6,6 +6,7 @@ use std::time::{Duration, SystemTime};
 use async_trait::async_trait;
 use reqwest::header::CONTENT_TYPE;
 use reqwest::{Client, RequestBuilder, Url, redirect};
+use secrecy::ExposeSecret as _;
 use sn17_app::{Upload, WebhookMessage, WebhookOutcome, Webhooks};
 use standardwebhooks::Webhook;
 
@@ -62,7 +63,7 @@ impl WebhookSender {
     async fn post(&self, message: &WebhookMessage) -> Result<WebhookOutcome, String> {
         let url = self.checked(&message.url)?;
         let time = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs();
-        let signature = Webhook::new(&message.secret)
+        let signature = Webhook::new(message.secret.expose_secret())
             .and_then(|webhook| {
                 webhook.sign(&message.id, i64::try_from(time).unwrap_or(i64::MAX), message.body.as_bytes())
             })
@@ -128,7 +129,7 @@ mod tests {
     use super::*;
 
     fn message(url: String) -> WebhookMessage {
-        let secret = "whsec_c24xNy1leGFtcGxlLXNlY3JldC0yNGJ5dGVzIQ==".to_owned();
+        let secret = "whsec_c24xNy1leGFtcGxlLXNlY3JldC0yNGJ5dGVzIQ==".into();
         WebhookMessage {
             url,
             id: "msg_01JF".to_owned(),
@@ -168,7 +169,7 @@ mod tests {
             let line = request.lines().find_map(|line| line.strip_prefix(&format!("{name}: ")));
             line.unwrap_or_else(|| panic!("{name} is missing in {request}")).to_owned()
         };
-        let webhook = Webhook::new(&message.secret).expect("a good secret");
+        let webhook = Webhook::new(message.secret.expose_secret()).expect("a good secret");
         let time = header("webhook-timestamp").parse().expect("a number");
         let expected = webhook.sign(&message.id, time, message.body.as_bytes()).expect("it can be signed");
         assert_eq!((header("webhook-id"), header("webhook-signature")), (message.id.clone(), expected));

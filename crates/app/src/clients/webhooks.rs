@@ -8,6 +8,7 @@ use std::sync::atomic::AtomicU64;
 
 use async_trait::async_trait;
 use parking_lot::Mutex;
+use secrecy::SecretString;
 use sn17_core::TaskId;
 use sn17_core::fairness::may_take;
 use sn17_core::ledger::{Effect, LoadSpec};
@@ -29,13 +30,13 @@ const SENT_AT_ONCE: usize = 64;
 const BUSY_SECS: u64 = 5;
 
 /// A message to a client's server, to be signed and sent.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct WebhookMessage {
     pub url: String,
     /// The same for every try.
     pub id: String,
     /// The secret of the API key: `whsec_` and base64.
-    pub secret: String,
+    pub secret: SecretString,
     /// JSON.
     pub body: String,
 }
@@ -164,7 +165,10 @@ pub(crate) async fn notify(app: &App, id: TaskId, attempt: u8) -> PortResult<()>
         // Without its tries the message is the same each time.
         let body = TaskBody { webhook: None, ..TaskBody::new(id, task, stored.expires, None, &verdicts) };
         let body = to_json(WebhookBody::new(event(task), body), load_warnings(app, id, task).await?);
-        (None, sender.send(&WebhookMessage { url, id: format!("msg_{id}"), secret, body }).await)
+        (
+            None,
+            sender.send(&WebhookMessage { url, id: format!("msg_{id}"), secret: secret.into(), body }).await,
+        )
     } else {
         return Ok(());
     };

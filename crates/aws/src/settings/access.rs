@@ -1,8 +1,7 @@
 //! The settings of an edge that replace the SDK's own configuration and Secrets Manager.
 
-use std::fmt;
-
 use aws_sdk_dynamodb::config::Credentials;
+use secrecy::{ExposeSecret as _, SecretString};
 use sn17_app::{KeySecret, sha256};
 
 use super::parse::url;
@@ -15,7 +14,7 @@ const CREDENTIAL_BYTES_MAX: usize = 8192;
 const REGION_BYTES_MAX: usize = 32;
 
 /// How an edge reaches AWS, and its secrets.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug)]
 pub struct Access {
     /// Where the table and the bucket are.
     pub region: String,
@@ -26,29 +25,13 @@ pub struct Access {
     /// The secret that API keys are hashed with. It is the same on every host of the deployment.
     pub key_secret: KeySecret,
     /// Without it, admin requests go to the stack.
-    pub admin_key: Option<Secret>,
-}
-
-/// A secret text, which is not shown in logs and messages.
-#[derive(Clone, PartialEq, Eq)]
-pub struct Secret(String);
-
-impl Secret {
-    pub fn reveal(&self) -> &str {
-        &self.0
-    }
-}
-
-impl fmt::Debug for Secret {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str("Secret(…)")
-    }
+    pub admin_key: Option<SecretString>,
 }
 
 impl<F: Fn(&str) -> Option<String>> Reader<F> {
     /// Reads the settings that only an edge has.
     pub(super) fn access(&mut self) -> Access {
-        let api_key = self.required_or(Variable::ApiKeySecret, secret, Secret(String::new()));
+        let api_key = self.required_or(Variable::ApiKeySecret, secret, SecretString::default());
         let admin_key = self.optional(Variable::AdminKey, secret);
         let region = self.required(Variable::Region, region);
         let key_id = self.required(Variable::AccessKeyId, credential);
@@ -58,7 +41,7 @@ impl<F: Fn(&str) -> Option<String>> Reader<F> {
             region,
             endpoint: self.optional(Variable::EndpointUrl, url),
             credentials: Credentials::new(key_id, key, token, None, "settings"),
-            key_secret: key_secret(api_key.reveal()),
+            key_secret: key_secret(api_key.expose_secret()),
             admin_key,
         }
     }
@@ -77,9 +60,9 @@ pub fn key_secret_text(secret: &KeySecret) -> String {
     format!("{BYTES_PREFIX}{}", hex::encode(secret.0))
 }
 
-pub(super) fn secret(text: &str) -> Result<Secret, String> {
+pub(super) fn secret(text: &str) -> Result<SecretString, String> {
     if text.chars().count() >= SECRET_CHARS_MIN {
-        return Ok(Secret(text.to_owned()));
+        return Ok(text.into());
     }
     Err(format!("must be a secret of at least {SECRET_CHARS_MIN} characters"))
 }

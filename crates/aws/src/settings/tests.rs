@@ -1,5 +1,6 @@
 use std::cell::RefCell;
 
+use secrecy::ExposeSecret as _;
 use sn17_app::{KeySecret, sha256};
 use sn17_wire::ss58;
 
@@ -107,7 +108,7 @@ fn what_is_set_is_read_and_what_is_not_has_its_default() {
     let settings = Settings::from_lookup(Role::Miner, without).unwrap();
     let network = settings.deployment().unwrap();
     assert_eq!((network.shards, network.policy), (4, Policy::default()));
-    assert_eq!((settings.edge_url, settings.front_secret), (None, None));
+    assert!(settings.edge_url.is_none() && settings.front_secret.is_none());
 }
 
 #[test]
@@ -193,10 +194,21 @@ fn a_judge_that_is_named_is_one_for_every_program() {
     }
 }
 
+/// Settings have no `PartialEq`, and their `Debug` output omits the secrets.
+fn with_secrets(settings: &Settings) -> String {
+    let front = settings.front_secret.as_ref().map(|secret| secret.expose_secret().to_owned());
+    let access = settings.access.as_ref().map(|access| {
+        let admin_key = access.admin_key.as_ref().map(|key| key.expose_secret().to_owned());
+        let aws = (access.credentials.secret_access_key(), access.credentials.session_token());
+        (key_secret_text(&access.key_secret), admin_key, aws)
+    });
+    format!("{settings:?} {front:?} {access:?}")
+}
+
 #[test]
 fn quotes_and_blanks_around_a_value_are_left_out() {
     for role in Role::ALL {
-        let expected = Settings::from_lookup(role, good).unwrap();
+        let expected = with_secrets(&Settings::from_lookup(role, good).unwrap());
         for (before, after) in [("\"", "\""), ("'", "'"), (" ", "\r"), ("", "\n"), (" \" ", " \"\r\n")] {
             let quoted = |name: &str| {
                 let value = good(name)?;
@@ -204,7 +216,11 @@ fn quotes_and_blanks_around_a_value_are_left_out() {
                 let is_clear = !(value.contains('"') && before.contains('"'));
                 Some(if is_clear { format!("{before}{value}{after}") } else { format!("'{value}'") })
             };
-            assert_eq!(Settings::from_lookup(role, quoted).unwrap(), expected, "{role:?} {before}…{after}");
+            assert_eq!(
+                with_secrets(&Settings::from_lookup(role, quoted).unwrap()),
+                expected,
+                "{role:?} {before}…{after}"
+            );
         }
     }
     for (text, value) in [
@@ -277,7 +293,7 @@ fn an_edge_has_its_secrets_and_shows_them_to_nobody() {
     let settings = Settings::from_lookup(Role::Edge, good).unwrap();
     let access = settings.access().unwrap();
     assert_eq!(access.key_secret, KeySecret(sha256(API_KEY_SECRET.as_bytes())), "as on the functions");
-    assert_eq!(access.admin_key.as_ref().unwrap().reveal(), ADMIN_KEY);
+    assert_eq!(access.admin_key.as_ref().unwrap().expose_secret(), ADMIN_KEY);
     assert_eq!(access.credentials.secret_access_key(), AWS_KEY);
     assert_eq!(access.credentials.session_token(), Some(AWS_TOKEN));
     assert_eq!((access.region.as_str(), settings.queues.clone()), ("eu-central-1", QueueUrls::default()));

@@ -1,5 +1,6 @@
 //! Secrets, and the wiring of the adapters, with a service that answers from a script.
 
+use secrecy::ExposeSecret as _;
 use sn17_app::ports::PortErrorKind;
 use sn17_app::{KeySecret, sha256};
 use sn17_aws::native;
@@ -23,7 +24,7 @@ async fn secrets_are_long_texts() {
         }
     });
     let clients = scripted(&service);
-    assert_eq!(clients.secret("good").await.unwrap(), SECRET);
+    assert_eq!(clients.secret("good").await.unwrap().expose_secret(), SECRET);
     assert_eq!(clients.key_secret("good").await.unwrap(), KeySecret(sha256(SECRET.as_bytes())));
     for (id, kind) in [
         ("short", PortErrorKind::Corrupt),

@@ -5,6 +5,8 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use reqwest::StatusCode;
+use reqwest::header::HeaderValue;
+use secrecy::{ExposeSecret as _, SecretString};
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde::{Deserialize, Serialize};
 use sn17_app::{
@@ -13,6 +15,7 @@ use sn17_app::{
     Replacement, RestoreMode, Revoked, TakenDown, TaskMove, TaskOrPage, TaskRemoval, TeamList,
 };
 use sn17_core::standings::Snapshot;
+use sn17_http::AdminKey;
 use sn17_outbound::address;
 use sn17_program::proxy;
 use sn17_program::trust::{Trust, with_advice};
@@ -28,11 +31,11 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(60);
 const DUMPED_WITHIN: Duration = Duration::from_secs(6 * 3600);
 
 /// A client for the admin routes of a running network.
-#[expect(missing_debug_implementations, reason = "it holds the admin key")]
+#[expect(missing_debug_implementations, reason = "its URL may have a password")]
 pub struct AdminClient {
     client: reqwest::Client,
     base: String,
-    admin_key: String,
+    admin_key: SecretString,
 }
 
 /// The registered miners and the network's validator.
@@ -65,19 +68,19 @@ struct Applied {
 
 impl AdminClient {
     /// A client for a network elsewhere. It uses the proxy that the environment names, if any.
-    pub(super) fn remote(url: &str, admin_key: String, trust: &Trust) -> anyhow::Result<Self> {
+    pub(super) fn remote(url: &str, admin_key: SecretString, trust: &Trust) -> anyhow::Result<Self> {
         sn17_outbound::check_secrecy(url)?;
         Self::new(trust.add_to(proxy::client_for_url(url))?, url, admin_key)
     }
 
     /// A client for a network on this machine, which is reached over plain HTTP. It uses no proxy, and no certificates:
     /// small systems have none, and without any the client would be refused.
-    pub fn local(url: &str, admin_key: String) -> anyhow::Result<Self> {
-        Self::new(reqwest::Client::builder().no_proxy().tls_certs_only([]), url, admin_key)
+    pub fn local(url: &str, admin_key: impl Into<SecretString>) -> anyhow::Result<Self> {
+        Self::new(reqwest::Client::builder().no_proxy().tls_certs_only([]), url, admin_key.into())
     }
 
     /// The client follows no redirects, so that the admin key goes to this URL only.
-    fn new(builder: reqwest::ClientBuilder, url: &str, admin_key: String) -> anyhow::Result<Self> {
+    fn new(builder: reqwest::ClientBuilder, url: &str, admin_key: SecretString) -> anyhow::Result<Self> {
         let client = builder.redirect(reqwest::redirect::Policy::none()).timeout(ANSWER_WITHIN).build()?;
         let base = format!("{}/admin", url.trim_end_matches('/'));
         Ok(Self { client, base, admin_key })
@@ -144,7 +147,7 @@ impl AdminClient {
             response.status() != StatusCode::METHOD_NOT_ALLOWED,
             "the network runs a release without `keys {action}`: upgrade it first"
         );
-        Self::read(response).await
+        self.read(response).await
     }
 
     /// A collector, and a network of an earlier release, have none.
@@ -153,7 +156,7 @@ impl AdminClient {
         if response.status() == StatusCode::NOT_FOUND {
             return Ok(TeamList::default());
         }
-        Self::read(response).await
+        self.read(response).await
     }
 
     pub(crate) async fn invite(&self, name: &str, valid_secs: u64) -> anyhow::Result<Invitation> {
@@ -271,8 +274,7 @@ impl AdminClient {
     }
 
     pub(super) async fn dump(&self, file: &mut impl Write) -> anyhow::Result<()> {
-        let request =
-            self.client.get(self.url("dump")).timeout(DUMPED_WITHIN).header("x-admin-key", &self.admin_key);
+        let request = self.with_key(self.client.get(self.url("dump")).timeout(DUMPED_WITHIN))?;
         let mut response = request
             .send()
             .await
@@ -290,7 +292,7 @@ impl AdminClient {
         anyhow::ensure!(
             status.is_success(),
             "the server responded with {status}: {}",
-            response.text().await?
+            self.without_key(&response.text().await?)
         );
         while let Some(piece) = response.chunk().await? {
             file.write_all(&piece)?;
@@ -303,12 +305,25 @@ impl AdminClient {
     }
 
     async fn send<T: DeserializeOwned>(&self, request: reqwest::RequestBuilder) -> anyhow::Result<T> {
-        Self::read(self.response_to(request).await?).await
+        self.read(self.response_to(request).await?).await
     }
 
     async fn response_to(&self, request: reqwest::RequestBuilder) -> anyhow::Result<reqwest::Response> {
-        let request = request.header("x-admin-key", &self.admin_key);
-        request.send().await.map_err(|error| self.cannot_reach(error))
+        self.with_key(request)?.send().await.map_err(|error| self.cannot_reach(error))
+    }
+
+    fn with_key(&self, request: reqwest::RequestBuilder) -> anyhow::Result<reqwest::RequestBuilder> {
+        let mut key = HeaderValue::from_str(self.admin_key.expose_secret())
+            .context("the admin key has a control character; copy the key again")?;
+        key.set_sensitive(true);
+        Ok(request.header("x-admin-key", key))
+    }
+
+    /// A proxy's or another service's error page may repeat the request's headers.
+    fn without_key(&self, text: &str) -> String {
+        let key = self.admin_key.expose_secret();
+        // A shorter text is no network's key, and may be a part of any word.
+        if key.len() < AdminKey::CHARS_MIN { text.to_owned() } else { text.replace(key, "***") }
     }
 
     fn cannot_reach(&self, error: reqwest::Error) -> anyhow::Error {
@@ -323,10 +338,10 @@ impl AdminClient {
         }
     }
 
-    async fn read<T: DeserializeOwned>(response: reqwest::Response) -> anyhow::Result<T> {
+    async fn read<T: DeserializeOwned>(&self, response: reqwest::Response) -> anyhow::Result<T> {
         let status = response.status();
         let body = response.bytes().await?;
-        anyhow::ensure!(status.is_success(), describe_failure(status, &body));
+        anyhow::ensure!(status.is_success(), self.without_key(&describe_failure(status, &body)));
         serde_json::from_slice(&body)
             .context("unexpected response from the server; check that the URL is that of an sn17 network")
     }

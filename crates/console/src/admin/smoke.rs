@@ -17,6 +17,7 @@ use bytes::Bytes;
 use clap::Args;
 use reqwest::Url;
 use reqwest::header::LOCATION;
+use secrecy::{ExposeSecret as _, SecretString};
 use serde::Deserialize;
 use sn17_app::KeyLimits;
 use sn17_chain::wallet::address;
@@ -71,7 +72,7 @@ pub(super) struct SmokeArgs {
     /// in the network's data folder, or run `sn17-aws env` for a network on AWS. Prefer the environment variable,
     /// because other users of this machine can see command-line arguments.
     #[arg(long, env = "SN17_ADMIN_KEY", hide_env_values = true, value_name = "KEY")]
-    admin_key: Option<String>,
+    admin_key: Option<SecretString>,
     #[command(flatten)]
     trust: TrustArgs,
     /// A folder of splat files for the test's miner. The miner submits the file that best matches the prompt [default:
@@ -97,7 +98,7 @@ struct Smoke {
     until: Instant,
     lines: Lines,
     /// The temporary API key, to be revoked at the end.
-    key: Option<String>,
+    key: Option<SecretString>,
     /// Whether the test has registered its own miner, so that the roster must be emptied again.
     has_registered: bool,
 }
@@ -149,7 +150,7 @@ impl Smoke {
             .redirect(no_redirects)
             .timeout(ANSWER_WITHIN)
             .build()?;
-        let seed = sn17_app::sha256(&[MINER_KEY_CONTEXT, admin_key.as_bytes()].concat());
+        let seed = sn17_app::sha256(&[MINER_KEY_CONTEXT, admin_key.expose_secret().as_bytes()].concat());
         let keypair = Arc::new(Keypair::from_mini_secret(&seed));
         let generator = match &args.splats {
             Some(folder) => Generator::folder(folder, None)?,
@@ -174,7 +175,7 @@ impl Smoke {
         lines.take(Step::Ready, until, self.ready()).await?;
         let roster = lines.take(Step::Roster, until, self.roster()).await?;
         let key = lines.take(Step::Key, until, self.add_key()).await?;
-        self.key = Some(key.clone());
+        self.key = Some(key.as_str().into());
         let link = lines.take(Step::Miner, until, self.choose_miner(&roster)).await?;
         let id = lines.take(Step::Task, until, self.add_task(&key)).await?;
         let handed_in = match &link {
@@ -374,7 +375,7 @@ impl Smoke {
 
     async fn revoke_key(&self) -> anyhow::Result<&'static str> {
         let Some(key) = &self.key else { return Ok("no key was made") };
-        self.server.revoke_keys(key).await?;
+        self.server.revoke_keys(key.expose_secret()).await?;
         Ok("key revoked")
     }
 

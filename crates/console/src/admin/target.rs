@@ -4,6 +4,7 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use clap::Args;
+use secrecy::SecretString;
 use sn17_program::network_url::network_url;
 use sn17_program::trust::TrustArgs;
 use sn17_serve::data::DataFolder;
@@ -21,7 +22,7 @@ pub(crate) struct Target {
     /// file `admin-key` in the network's data folder, or run `sn17-aws env` for a network on AWS. Prefer the
     /// environment variable, because other users of this machine can see command-line arguments.
     #[arg(long, env = "SN17_ADMIN_KEY", hide_env_values = true, value_name = "KEY")]
-    pub(super) admin_key: Option<String>,
+    pub(super) admin_key: Option<SecretString>,
     #[command(flatten)]
     pub(super) trust: TrustArgs,
 }

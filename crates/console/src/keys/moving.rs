@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::Args;
+use secrecy::{ExposeSecret as _, SecretString};
 use sn17_app::{KeyMove, ListedKey, TaskMove, read_team_name};
 use sn17_program::terminal::printable;
 
@@ -17,7 +18,7 @@ const PROGRESS_TASKS: usize = 500;
 #[derive(Args, Debug)]
 pub(super) struct MoveArgs {
     /// The API key to move, its first eight characters, or its owner's name.
-    key: String,
+    key: SecretString,
     /// The team to move the key to. Tasks that the key created while it had no team also move to this team,
     /// permanently.
     #[arg(long, value_parser = read_team_name, required_unless_present = "no_team")]
@@ -33,7 +34,7 @@ pub(super) struct MoveArgs {
 }
 
 pub(super) async fn run(admin: &Admin, args: MoveArgs, advice: &Advice) -> anyhow::Result<()> {
-    let key = resolve_owner(args.key, &admin.keys().await?)?;
+    let key = resolve_owner(args.key.expose_secret().to_owned(), &admin.keys().await?)?;
     let request = KeyMove { key, team: args.team, new_team: args.new_team };
     let moved = match admin {
         Admin::Server(server) => server.move_key(&request).await?,

@@ -64,7 +64,7 @@ impl Files<'_> {
     pub(super) fn saved_key(&self) -> Option<AccessKey> {
         let saved = read_json(&self.secrets());
         let text = |name| saved[self.edge.variable(name)].as_str().map(str::to_owned);
-        Some(AccessKey { id: text(KEY_ID)?, secret: text(KEY_SECRET)? })
+        Some(AccessKey { id: text(KEY_ID)?, secret: text(KEY_SECRET)?.into() })
     }
 
     /// Changes only the key, because the running edge may be of a release that needs the other variables.

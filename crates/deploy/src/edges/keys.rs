@@ -4,6 +4,7 @@ use std::path::Path;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use secrecy::{ExposeSecret as _, SecretString};
 use serde_json::json;
 
 use super::kind::Edge;
@@ -22,7 +23,7 @@ const PROPAGATION: Duration = Duration::from_secs(15);
 
 pub(super) struct AccessKey {
     pub(super) id: String,
-    pub(super) secret: String,
+    pub(super) secret: SecretString,
 }
 
 /// A key as IAM lists it.
@@ -40,7 +41,7 @@ pub(super) struct User<'a> {
 
 impl AccessKey {
     pub(super) fn variables(&self) -> [(&'static str, &str); 2] {
-        [(KEY_ID, &self.id), (KEY_SECRET, &self.secret)]
+        [(KEY_ID, &self.id), (KEY_SECRET, self.secret.expose_secret())]
     }
 
     /// Waits until AWS accepts the key. An edge that got it earlier would fail its requests.
@@ -84,7 +85,7 @@ impl<'a> User<'a> {
         let made = self.account.sdk.call("iam", "create_access_key", json!({ "UserName": self.name }))?;
         let (id, secret) =
             (sdk::text(&made, "/AccessKey/AccessKeyId")?, sdk::text(&made, "/AccessKey/SecretAccessKey")?);
-        Ok(AccessKey { id, secret })
+        Ok(AccessKey { id, secret: secret.into() })
     }
 
     pub(super) fn delete_key(&self, id: &str) -> anyhow::Result<()> {

@@ -4,6 +4,7 @@ use axum::body::Body;
 use axum::http::{Method, Request};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use secrecy::ExposeSecret as _;
 use serde_json::{Value, json};
 use sn17_app::KeyLimits;
 use sn17_splat::{Limits, decode, import};
@@ -469,10 +470,16 @@ async fn a_webhook_is_tried_until_it_is_taken() {
     }
     let messages = server.messages.lock().unwrap().clone();
     assert_eq!(messages.len(), 3, "{messages:?}");
-    assert!(messages.iter().all(|message| *message == messages[0]), "each try is the same message");
+    let parts = |message: &sn17_app::WebhookMessage| {
+        [message.url.as_str(), &message.id, message.secret.expose_secret(), &message.body].map(str::to_owned)
+    };
+    assert!(
+        messages.iter().all(|message| parts(message) == parts(&messages[0])),
+        "each try is the same message"
+    );
     let body: Value = serde_json::from_str(&messages[0].body).unwrap();
     assert_eq!((&body["type"], &body["data"]["url"]), (&json!("task.cancelled"), &json!(url)));
     let usage = world.read_v1("/v1/usage").await.json();
-    assert_eq!(usage["webhook_secret"], messages[0].secret);
-    assert!(messages[0].secret.starts_with("whsec_"));
+    assert_eq!(usage["webhook_secret"], messages[0].secret.expose_secret());
+    assert!(messages[0].secret.expose_secret().starts_with("whsec_"));
 }

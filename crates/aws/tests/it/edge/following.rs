@@ -52,7 +52,7 @@ async fn an_edge_follows_a_redeployment_within_seconds() {
     let network = settings.network.unwrap();
     assert!(network.shards == 4 && network.on_demand.is_some() && network.policy.judge.enabled);
     assert_ne!(network.refused_words, sn17_wire::prompt::RefusedWords::default());
-    assert_eq!(settings.access.unwrap().admin_key, None);
+    assert!(settings.access.unwrap().admin_key.is_none());
 
     world.clock.advance(SETTINGS_CACHE_SECS);
     edge.service(|_| panic!("the settings are unchanged")).await.unwrap();

@@ -56,7 +56,7 @@ impl Network {
             trust: TrustArgs::default(),
             url: Some(self.url.clone()),
             miner_url: None,
-            admin_key: Some(admin_key.to_owned()),
+            admin_key: Some(admin_key.into()),
             splats: None,
             within: 600,
             json: false,
@@ -205,7 +205,7 @@ fn a_link_into_the_store_is_followed_without_the_key() {
         let redirect = Redirect::temporary(&format!("{store}/submissions/1"));
         let url = serve(axum::Router::new().route("/get_result", get(async move || redirect))).await;
 
-        let (url, admin_key) = (Some(url), Some(ADMIN_KEY.to_owned()));
+        let (url, admin_key) = (Some(url), Some(ADMIN_KEY.into()));
         let args = SmokeArgs {
             url,
             miner_url: None,

@@ -1,5 +1,6 @@
 //! Copies standings between data folders, and imports files in the original validator's format.
 
+use secrecy::ExposeSecret as _;
 use serde_json::{Value, json};
 use sn17_core::state::{DuelNonce, RatingPoint};
 use sn17_core::{Hotkey, UnixMs};
@@ -153,7 +154,7 @@ fn a_network_is_named_by_its_url_and_key_or_is_here() {
     assert_eq!(parse(&[]).unwrap().network.url, None);
     let elsewhere = parse(&["--url", "https://a.example", "--admin-key", "secret"]).unwrap().network;
     assert_eq!(elsewhere.url.as_deref(), Some("https://a.example"));
-    assert_eq!(elsewhere.admin_key.as_deref(), Some("secret"));
+    assert_eq!(elsewhere.admin_key.unwrap().expose_secret(), "secret");
 }
 
 #[test]
