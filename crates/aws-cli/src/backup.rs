@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 use clap::Args;
 use fs_err as fs;
+use secrecy::ExposeSecret as _;
 use sn17_app::{Mode, sha256};
 use sn17_aws::settings::key_secret;
 use sn17_deploy::release::Release;
@@ -82,7 +83,7 @@ pub(crate) fn run(release: &Release, arguments: &BackupArgs) -> anyhow::Result<(
 
 impl<'a> Network<'a> {
     fn new(cloud: &'a Cloud, table: String, bucket: String, secret: &str) -> anyhow::Result<Self> {
-        let secret = key_secret(&cloud.account.secret(secret)?).0;
+        let secret = *key_secret(&cloud.account.secret(secret)?).expose_secret();
         // An empty list of a last start's files: no certificate is missed then.
         let small_files = [
             (SECRET, hex::encode(secret)),

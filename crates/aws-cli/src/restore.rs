@@ -236,7 +236,7 @@ fn set_secrets(cloud: &Cloud, stack: &Stack, backup: &Path) -> anyhow::Result<()
     let secret = small_file(backup, SECRET)?.and_then(|digits| hex::decode(digits).ok()?.try_into().ok());
     set(
         "ApiKeySecret",
-        &key_secret_text(&KeySecret(secret.with_context(|| format!("{SECRET} is not 64 hex digits"))?)),
+        &key_secret_text(&KeySecret::new(secret.with_context(|| format!("{SECRET} is not 64 hex digits"))?)),
     )?;
     let Some(admin_key) =
         small_file(backup, ADMIN_KEY)?.filter(|key| key.chars().count() >= ADMIN_KEY_CHARS_MIN)

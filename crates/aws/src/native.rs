@@ -73,7 +73,7 @@ pub fn host() -> Host {
 pub fn random_key_secret() -> KeySecret {
     let mut bytes = [0; 32];
     getrandom::fill(&mut bytes).expect("the operating system has randomness");
-    KeySecret(bytes)
+    KeySecret::new(bytes)
 }
 
 /// The use cases of a role that runs any. One that checks no API keys has no `key_secret`, and no key is valid there.

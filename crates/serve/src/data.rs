@@ -195,7 +195,7 @@ impl DataFolder {
         if self.secret(SECRET_HASH, || hash.clone())? != hash {
             tracing::error!("{}", self.changed_secret());
         }
-        Ok(KeySecret(secret))
+        Ok(KeySecret::new(secret))
     }
 
     /// The key of one of the operator's own miners. It follows from the folder's secret, so a backup has it too.

@@ -57,6 +57,6 @@ fn start(world: &Arc<World>, host: usize) -> Process {
         random: Arc::new(move || of_random.random.lock().wide()),
     };
     let prompts = PromptBook::new(["a chair", "a table", "a lamp"].map(str::to_owned).to_vec(), Vec::new());
-    let app = App::new(ports, host, world.plan.policy, VALIDATOR.hotkey(), KeySecret([7; 32]), prompts);
+    let app = App::new(ports, host, world.plan.policy, VALIDATOR.hotkey(), KeySecret::new([7; 32]), prompts);
     Process { app: Arc::new(app.with_on_demand(world.plan.on_demand)), link }
 }

@@ -42,7 +42,7 @@ pub(crate) fn start(
     let random = Mutex::new(Random::new(17));
     let host = Host { now: Arc::new(now), random: Arc::new(move || random.lock().wide()) };
     let prompts = PromptBook::new((0..100).map(|number| format!("chair {number}")).collect(), Vec::new());
-    (App::new(ports, host, policy, VALIDATOR.hotkey(), KeySecret([7; 32]), prompts), digest)
+    (App::new(ports, host, policy, VALIDATOR.hotkey(), KeySecret::new([7; 32]), prompts), digest)
 }
 
 async fn keep_writing(mut writer: Writer) {

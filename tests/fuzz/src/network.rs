@@ -64,7 +64,7 @@ impl Network {
         // The pair of a duel follows from its prompt, so there must be several.
         let prompts =
             PromptBook::new((2..10).map(|legs| format!("a chair with {legs} legs")).collect(), Vec::new());
-        let app = App::new(ports, host, policy, validator.hotkey(), KeySecret([7; 32]), prompts);
+        let app = App::new(ports, host, policy, validator.hotkey(), KeySecret::new([7; 32]), prompts);
         let app = Arc::new(app.with_on_demand(on_demand).with_webhooks(Arc::new(Unsent)));
         let neuron = |(uid, miner): (u16, &Keypair)| Neuron {
             uid,

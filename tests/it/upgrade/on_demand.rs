@@ -177,7 +177,7 @@ pub(super) async fn open_at(data: &Path, now: UnixMs) -> Opened {
 
     let policy = sn17_wire::policy::full_from_json(&read(&data.with_file_name("policy.json"))).unwrap();
     let secret = hex::decode(read(&data.join("api-key-secret"))).unwrap();
-    let secret = KeySecret(secret.try_into().unwrap());
+    let secret = KeySecret::new(secret.try_into().unwrap());
     let app = App::new(ports, host, policy.base, validator(data), secret, PromptBook::default())
         .with_on_demand(policy.on_demand)
         .with_slowdown();

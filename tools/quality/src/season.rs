@@ -67,7 +67,7 @@ async fn network(clock: &ManualClock, seed: u64, miners: u8, prompts: Vec<String
     let mut policy = Policy::default();
     policy.judge.enabled = true;
     let prompts = PromptBook::new(prompts, Vec::new());
-    let app = App::new(ports, host, policy, samples::VALIDATOR, KeySecret([7; 32]), prompts);
+    let app = App::new(ports, host, policy, samples::VALIDATOR, KeySecret::new([7; 32]), prompts);
     let neuron = |uid: u8| Neuron {
         uid: uid.into(),
         hotkey: samples::hotkey(uid),

@@ -227,7 +227,7 @@ impl Network {
                 queue: Arc::clone(&queue) as Arc<dyn Queue>,
             };
             let prompts = PromptBook::new(vec!["a very large red stone castle".to_owned()], Vec::new());
-            let app = App::new(ports, host.clone(), policy.base, validator, KeySecret([7; 32]), prompts);
+            let app = App::new(ports, host.clone(), policy.base, validator, KeySecret::new([7; 32]), prompts);
             Arc::new(app.with_on_demand(policy.on_demand))
         };
         let (app, elsewhere) = (app(client), app(observer.clone()));

@@ -1,10 +1,12 @@
 //! Creates and authenticates API keys, and enforces their quotas.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use parking_lot::Mutex;
+use secrecy::{ExposeSecret, SecretBox};
 use sn17_core::ledger::LoadSpec;
 use sn17_core::state::{ApiKey, Item, Key, KeyHash, RequestName};
 use sn17_core::teams::{Membership, Team};
@@ -34,12 +36,18 @@ pub(crate) fn key_of_membership(id: &str) -> Option<KeyHash> {
 }
 
 /// The secret that API keys are hashed with: 32 bytes, never a default.
-#[derive(Clone, PartialEq, Eq)]
-pub struct KeySecret(pub [u8; 32]);
+#[derive(Clone, Debug)]
+pub struct KeySecret(Arc<SecretBox<[u8; 32]>>);
 
-impl std::fmt::Debug for KeySecret {
-    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.write_str("KeySecret(…)")
+impl KeySecret {
+    pub fn new(bytes: [u8; 32]) -> Self {
+        Self(Arc::new(SecretBox::new(Box::new(bytes))))
+    }
+}
+
+impl ExposeSecret<[u8; 32]> for KeySecret {
+    fn expose_secret(&self) -> &[u8; 32] {
+        self.0.expose_secret()
     }
 }
 
@@ -112,12 +120,12 @@ impl KeyCache {
     }
 
     pub(crate) fn hash(&self, text: &str) -> KeyHash {
-        KeyHash(*blake3::keyed_hash(&self.secret.0, text.as_bytes()).as_bytes())
+        KeyHash(*blake3::keyed_hash(self.secret.expose_secret(), text.as_bytes()).as_bytes())
     }
 
     /// Derives a request's id from its account and idempotency key. The id contains no time, so it is a version 8 UUID.
     pub(crate) fn request_name(&self, owner: &KeyHash, name: &str) -> RequestName {
-        let mut hasher = blake3::Hasher::new_keyed(&self.secret.0);
+        let mut hasher = blake3::Hasher::new_keyed(self.secret.expose_secret());
         hasher.update(b"task").update(&owner.0).update(name.as_bytes());
         let mut bits = [0; 16];
         hasher.finalize_xof().fill(&mut bits);
@@ -126,7 +134,7 @@ impl KeyCache {
 
     /// The signing secret of an API key's webhooks, in the Standard Webhooks format.
     pub(crate) fn webhook_secret(&self, owner: &KeyHash) -> String {
-        let mut hasher = blake3::Hasher::new_keyed(&self.secret.0);
+        let mut hasher = blake3::Hasher::new_keyed(self.secret.expose_secret());
         hasher.update(b"webhook").update(&owner.0);
         format!("whsec_{}", STANDARD.encode(hasher.finalize().as_bytes()))
     }
@@ -134,7 +142,7 @@ impl KeyCache {
     /// Authenticates the parts of a signed URL. Only the last part may vary in length. The result compares in constant time.
     pub(crate) fn url_mac(&self, parts: &[&[u8]]) -> blake3::Hash {
         let mut hasher = blake3::Hasher::new_derive_key("sn17 signed file URL");
-        hasher.update(&self.secret.0);
+        hasher.update(self.secret.expose_secret());
         for part in parts {
             hasher.update(part);
         }
@@ -144,7 +152,7 @@ impl KeyCache {
     /// A UUID whose first 32 bits are the stored prefix. The other bits are derived from the prefix and the secret.
     fn recoverable_text(&self, prefix: u32) -> String {
         let mut hasher = blake3::Hasher::new_derive_key("sn17 recoverable API key");
-        hasher.update(&self.secret.0).update(&prefix.to_be_bytes());
+        hasher.update(self.secret.expose_secret()).update(&prefix.to_be_bytes());
         let mut bits = [0; 16];
         hasher.finalize_xof().fill(&mut bits);
         bits[..4].copy_from_slice(&prefix.to_be_bytes());

@@ -53,11 +53,11 @@ const BYTES_PREFIX: &str = "sn17-bytes:";
 /// The secret that a text of `ApiKeySecret` stands for: its SHA-256, unless it comes from [`key_secret_text`].
 pub fn key_secret(text: &str) -> KeySecret {
     let bytes = text.strip_prefix(BYTES_PREFIX).and_then(|digits| hex::decode(digits).ok()?.try_into().ok());
-    KeySecret(bytes.unwrap_or_else(|| sha256(text.as_bytes())))
+    KeySecret::new(bytes.unwrap_or_else(|| sha256(text.as_bytes())))
 }
 
 pub fn key_secret_text(secret: &KeySecret) -> String {
-    format!("{BYTES_PREFIX}{}", hex::encode(secret.0))
+    format!("{BYTES_PREFIX}{}", hex::encode(secret.expose_secret()))
 }
 
 pub(super) fn secret(text: &str) -> Result<SecretString, String> {

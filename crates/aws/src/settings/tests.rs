@@ -1,7 +1,7 @@
 use std::cell::RefCell;
 
 use secrecy::ExposeSecret as _;
-use sn17_app::{KeySecret, sha256};
+use sn17_app::sha256;
 use sn17_wire::ss58;
 
 use super::*;
@@ -292,7 +292,7 @@ fn faulty_values_are_refused() {
 fn an_edge_has_its_secrets_and_shows_them_to_nobody() {
     let settings = Settings::from_lookup(Role::Edge, good).unwrap();
     let access = settings.access().unwrap();
-    assert_eq!(access.key_secret, KeySecret(sha256(API_KEY_SECRET.as_bytes())), "as on the functions");
+    assert_eq!(*access.key_secret.expose_secret(), sha256(API_KEY_SECRET.as_bytes()), "as on the functions");
     assert_eq!(access.admin_key.as_ref().unwrap().expose_secret(), ADMIN_KEY);
     assert_eq!(access.credentials.secret_access_key(), AWS_KEY);
     assert_eq!(access.credentials.session_token(), Some(AWS_TOKEN));

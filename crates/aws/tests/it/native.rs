@@ -2,7 +2,7 @@
 
 use secrecy::ExposeSecret as _;
 use sn17_app::ports::PortErrorKind;
-use sn17_app::{KeySecret, sha256};
+use sn17_app::sha256;
 use sn17_aws::native;
 use sn17_aws::settings::{Role, Settings};
 use sn17_core::ledger::QueueName;
@@ -25,7 +25,7 @@ async fn secrets_are_long_texts() {
     });
     let clients = scripted(&service);
     assert_eq!(clients.secret("good").await.unwrap().expose_secret(), SECRET);
-    assert_eq!(clients.key_secret("good").await.unwrap(), KeySecret(sha256(SECRET.as_bytes())));
+    assert_eq!(*clients.key_secret("good").await.unwrap().expose_secret(), sha256(SECRET.as_bytes()));
     for (id, kind) in [
         ("short", PortErrorKind::Corrupt),
         ("binary", PortErrorKind::Corrupt),

@@ -124,7 +124,7 @@ async fn each_kind_has_its_status_and_no_details() {
         };
         let host = Host { now: Arc::new(move || now), random: Arc::new(|| 4) };
         let policy = Policy::default();
-        let app = App::new(ports, host, policy, validator(), KeySecret([7; 32]), PromptBook::default());
+        let app = App::new(ports, host, policy, validator(), KeySecret::new([7; 32]), PromptBook::default());
         let router = router(Arc::new(app), options());
         let get = |path| Request::get(path).header("x-api-key", &good.key).header("x-admin-key", ADMIN_KEY);
         let text = format!("{prefix}: {message}");
@@ -169,7 +169,7 @@ async fn a_host_that_can_store_nothing_is_not_ready() {
             std::fs::remove_dir(folder.path().join(".uploads")).unwrap();
         }
         let host = Host { now: Arc::new(move || now), random: Arc::new(|| 4) };
-        let (policy, secret) = (Policy::default(), KeySecret([7; 32]));
+        let (policy, secret) = (Policy::default(), KeySecret::new([7; 32]));
         let app = App::new(ports, host, policy, validator(), secret, PromptBook::default());
         let request = Request::get("/readyz").body(Body::empty()).unwrap();
         let answer = read(router(Arc::new(app), options()).oneshot(request).await.unwrap()).await;
@@ -228,7 +228,7 @@ async fn a_picture_that_cannot_be_stored_is_not_charged() {
     let random = std::sync::atomic::AtomicU64::new(1);
     let random = move || u128::from(random.fetch_add(1, Ordering::SeqCst));
     let host = Host { now: Arc::new(move || now), random: Arc::new(random) };
-    let secret = KeySecret([7; 32]);
+    let secret = KeySecret::new([7; 32]);
     let app = App::new(ports, host, Policy::default(), validator(), secret, PromptBook::default());
     let limits = KeyLimits { hourly: Some(1), daily: Some(1) };
     let key = app.add_key("poor", limits).await.unwrap();

@@ -70,7 +70,7 @@ async fn task_in(bucket: Bucket, options: HttpOptions) -> (World, String) {
     let [clock, random] = [&plain.app; 2].map(Arc::clone);
     let host = Host { now: Arc::new(move || clock.now()), random: Arc::new(move || random.random()) };
     let prompts = PromptBook::new(vec!["a synthetic prompt".into()], Vec::new());
-    let app = App::new(ports, host, Policy::default(), validator(), KeySecret([7; 32]), prompts);
+    let app = App::new(ports, host, Policy::default(), validator(), KeySecret::new([7; 32]), prompts);
     let world = World::of(with_pipeline(app), options, plain.key, plain.store, now);
     let id = task_with_source(&world, json!({ "prompt": "a robot", "results": 1 }), "robot").await;
     (world, id)

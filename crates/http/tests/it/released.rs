@@ -45,7 +45,7 @@ async fn open(release: &str, key: &str, stopped_ms: u64) -> (World, TempDir) {
     let policy = serde_json::from_str(&read("policy.json")).unwrap();
     let validator = ss58::decode(read("data/validator-hotkey").trim()).unwrap();
     let secret = hex::decode(read("data/api-key-secret").trim()).unwrap().try_into().unwrap();
-    let app = App::new(ports, host(clock), policy, validator, KeySecret(secret), PromptBook::default());
+    let app = App::new(ports, host(clock), policy, validator, KeySecret::new(secret), PromptBook::default());
     (World::of(app, options(), key.to_owned(), store, now), root)
 }
 

@@ -89,8 +89,14 @@ fn other_process(world: &World) -> World {
         random: Arc::new(move || first.random()),
     };
     let ports = world.app.ports().clone();
-    let app =
-        App::new(ports, host, *world.app.policy(), validator(), KeySecret([7; 32]), PromptBook::default());
+    let app = App::new(
+        ports,
+        host,
+        *world.app.policy(),
+        validator(),
+        KeySecret::new([7; 32]),
+        PromptBook::default(),
+    );
     World::of(app, options(), world.key.clone(), world.store.clone(), Arc::clone(&world.now))
 }
 

@@ -117,7 +117,8 @@ pub(crate) async fn world_of_app(set: impl FnOnce(App) -> App) -> World {
     let store = Embedded::memory(clock.clone(), Options::default()).unwrap();
     let blobs = Arc::new(MemoryBlobs::default());
     let ports = Ports { ledger: Arc::new(store.clone()), blobs, queue: Arc::new(store.clone()) };
-    let app = App::new(ports, host(clock), Policy::default(), validator(), KeySecret([7; 32]), prompts());
+    let app =
+        App::new(ports, host(clock), Policy::default(), validator(), KeySecret::new([7; 32]), prompts());
     register(&app).await;
     let key = app.add_key("tests", KeyLimits::default()).await.unwrap().text;
     World::of(set(app), options(), key, store, now)
@@ -142,7 +143,7 @@ pub(crate) async fn world_on_demand_over(
         blobs: Arc::new(MemoryBlobs::default()),
         queue: Arc::new(store.clone()),
     };
-    let app = set(App::new(ports, host(clock), policy.base, validator(), KeySecret([7; 32]), prompts())
+    let app = set(App::new(ports, host(clock), policy.base, validator(), KeySecret::new([7; 32]), prompts())
         .with_on_demand(policy.on_demand));
     for number in 1..=miners {
         app.add_member(&format!("m{number}"), miner(number).hotkey()).await.unwrap();
@@ -182,8 +183,8 @@ async fn build(
     let (now, clock) = clock_at(now_ms);
     let store = Embedded::memory(clock.clone(), Options::default()).unwrap();
     let ports = Ports { ledger: Arc::new(store.clone()), blobs, queue: Arc::new(store.clone()) };
-    let app =
-        App::new(ports, host(clock), policy, validator, KeySecret([7; 32]), prompts).with_prompt_check(check);
+    let app = App::new(ports, host(clock), policy, validator, KeySecret::new([7; 32]), prompts)
+        .with_prompt_check(check);
     register(&app).await;
     let key = app.add_key("tests", KeyLimits::default()).await.unwrap().text;
     World::of(app, options, key, store, now)
@@ -244,7 +245,7 @@ impl World {
             now: Arc::new(move || UnixMs(now.load(Ordering::SeqCst))),
             random: Arc::new(move || earlier.random()),
         };
-        let app = App::new(ports, host, policy.base, validator(), KeySecret([7; 32]), prompts());
+        let app = App::new(ports, host, policy.base, validator(), KeySecret::new([7; 32]), prompts());
         let world = Self::of(app.with_on_demand(policy.on_demand), options(), self.key, self.store, self.now);
         world.advance(1);
         world.app.resume().await.unwrap();

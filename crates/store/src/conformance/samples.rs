@@ -51,7 +51,7 @@ pub fn process_on(ports: Ports, clock: &ManualClock, policy: Policy) -> App {
         now: Arc::new(move || now.now()),
         random: Arc::new(move || numbers.fetch_add(1, Ordering::Relaxed).into()),
     };
-    App::new(ports, host, policy, VALIDATOR, KeySecret([7; 32]), PromptBook::default())
+    App::new(ports, host, policy, VALIDATOR, KeySecret::new([7; 32]), PromptBook::default())
 }
 
 /// The `number`th miner.

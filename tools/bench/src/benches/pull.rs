@@ -79,7 +79,7 @@ impl Bench {
         };
         let host = Host { now: Arc::new(now), random: Arc::new(random) };
         let prompts = PromptBook::new(vec!["a red wooden robot".to_owned()], Vec::new());
-        let app = App::new(ports, host, Policy::default(), VALIDATOR, KeySecret([1; 32]), prompts);
+        let app = App::new(ports, host, Policy::default(), VALIDATOR, KeySecret::new([1; 32]), prompts);
         Ok(Self { runtime, app: Arc::new(app), next_miner: AtomicU64::new(0), _folder: folder })
     }
 

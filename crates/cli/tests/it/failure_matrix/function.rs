@@ -55,7 +55,7 @@ impl Function {
             clock,
             *network.policy(),
             network.validator(),
-            KeySecret([0; 32]),
+            KeySecret::new([0; 32]),
             PromptBook::default(),
         );
         let shared = Arc::new(Shared {

@@ -38,7 +38,7 @@ impl Network {
         let validator = Keypair::from_mini_secret(&[200; 32]).hotkey();
         let prompts = PromptBook::new(vec!["something else".to_owned()], Vec::new());
         let host = host::host(&host::SystemClock::default());
-        let app = Arc::new(App::new(ports, host, policy, validator, KeySecret([7; 32]), prompts));
+        let app = Arc::new(App::new(ports, host, policy, validator, KeySecret::new([7; 32]), prompts));
         let admin_key = AdminKey::new(ADMIN_KEY);
         let options = HttpOptions { admin_key, roster_from, ..HttpOptions::default() };
         let url = serve(sn17_http::router(Arc::clone(&app), options)).await;
