@@ -200,14 +200,17 @@ pub fn retry_after(answer: &Response) -> Duration {
 /// Fails if a key sent to this URL could be read by others: the URL must be https or lead to this machine.
 pub fn check_secrecy(url: &str) -> anyhow::Result<()> {
     let parsed = Url::parse(url).map_err(|_| OutboundError::NotAUrl)?;
-    let host = parsed.host_str().unwrap_or_default().trim_start_matches('[').trim_end_matches(']');
-    let is_here = host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.to_canonical().is_loopback());
     anyhow::ensure!(
-        parsed.scheme() == "https" || is_here,
+        parsed.scheme() == "https" || parsed.host_str().is_some_and(is_loopback),
         "{} would let others read the key: use https, or a tunnel to this machine (ssh -L)",
         address::shown(url)
     );
     Ok(())
+}
+
+fn is_loopback(host: &str) -> bool {
+    let host = host.trim_matches(['[', ']']);
+    host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.to_canonical().is_loopback())
 }
 
 /// A client for one host that the user has named, by name or address. The host's redirects must lead to the public
@@ -246,6 +249,8 @@ fn client_of_with(
     reach: Reach,
     names: Arc<dyn Resolve>,
 ) -> reqwest::Result<Client> {
+    // A proxy on another machine would look for the host there.
+    let builder = if is_loopback(host) { builder.no_proxy() } else { builder };
     within(builder, reach, names, Some(Home::new(host, reach)))
 }
 
