@@ -120,7 +120,9 @@ pub async fn download(
     // An error means that the program has chosen a provider already, which is as good.
     #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
     let _ = rustls::crypto::ring::default_provider().install_default();
-    let setup = Setup { client: Client::builder(), hub: Hub::of_environment(), limits: LIMITS };
+    let hub = Hub::of_environment();
+    let client = if hub.is_loopback() { Client::builder().no_proxy() } else { Client::builder() };
+    let setup = Setup { client, hub, limits: LIMITS };
     download_with(setup, files, folder, progress).await
 }
 

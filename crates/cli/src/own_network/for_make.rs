@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use clap::{Args, FromArgMatches as _};
+use clap::Args;
 use sn17_app::{App, Caller, PolicyKind};
 use sn17_client::api::Api;
 use sn17_client::login::{self, LocalGenerator, LocalNetwork, OwnLogin};
@@ -260,8 +260,9 @@ fn network_args(
     let mut line =
         vec!["serve".into(), "--listen=127.0.0.1:0".into(), "--data".into(), data.as_os_str().to_owned()];
     line.extend(generators.iter().map(|generator| format!("--generator={generator}").into()));
-    let matches = NetworkArgs::augment_args(clap::Command::new("sn17 serve")).try_get_matches_from(line)?;
-    let mut args = NetworkArgs::from_arg_matches(&matches)?;
+    let serve = NetworkArgs::augment_args(clap::Command::new("sn17 serve"));
+    let mut args =
+        sn17_environment::parse_line::<NetworkArgs, sn17_models::Choice>(serve, &line, |error, _| error)?;
     args.price = options.price;
     if let Some(calls_per_day) = options.calls_per_day {
         args.generating.calls_per_day = calls_per_day;

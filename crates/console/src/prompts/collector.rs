@@ -37,7 +37,10 @@ impl Collector {
     pub(super) async fn submit(&self, key: &str, prompts: &[String]) -> anyhow::Result<Receipt> {
         sn17_outbound::check_secrecy(&self.base)?;
         // The client follows no redirects, so that the key goes to this URL only.
-        let client = Client::builder().redirect(redirect::Policy::none()).timeout(ANSWERED_WITHIN).build()?;
+        let client = sn17_program::proxy::client_for_url(&self.base)
+            .redirect(redirect::Policy::none())
+            .timeout(ANSWERED_WITHIN)
+            .build()?;
         let mut sum = Receipt::default();
         for some in prompts.chunks(SUBMITTED_AT_ONCE) {
             let Receipt { taken, refused, repeated, ignored } =
@@ -89,7 +92,7 @@ impl Collector {
         let nonce = host::SystemClock::default().now().0 * 1_000_000;
         let request = GetPrompts::sign(keypair, nonce, host::random_secret());
         // The client follows redirects: for a large batch, the collector redirects to its store.
-        let client = Client::builder().timeout(FETCHED_WITHIN).build()?;
+        let client = sn17_program::proxy::client_for_url(&self.base).timeout(FETCHED_WITHIN).build()?;
         fetch_batch(&client, &self.base, &request).await
     }
 }

@@ -2,6 +2,7 @@
 
 use std::env;
 use std::ffi::{OsStr, OsString};
+use std::net::IpAddr;
 
 use reqwest::Url;
 use reqwest::header::HeaderValue;
@@ -39,10 +40,17 @@ impl Hub {
         let text = |name| variable(name).map(|value| value.to_string_lossy().trim().to_owned());
         let is_yes = |word: String| matches!(&*word.to_ascii_lowercase(), "1" | "on" | "true" | "yes");
         Self {
-            endpoint: variable("HF_ENDPOINT"),
+            endpoint: variable("HF_ENDPOINT").filter(|endpoint| !endpoint.is_empty()),
             token: text("HF_TOKEN").filter(|token| !token.is_empty()).and_then(|token| bearer(&token)),
             is_offline: text("HF_HUB_OFFLINE").is_some_and(is_yes),
         }
+    }
+
+    /// Whether the endpoint is on this machine, where a proxy would not look for it.
+    pub(super) fn is_loopback(&self) -> bool {
+        let url = self.endpoint.as_ref().and_then(|endpoint| Url::parse(endpoint.to_str()?).ok());
+        let host = url.as_ref().and_then(Url::host_str).unwrap_or_default().trim_matches(['[', ']']);
+        host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
     }
 
     /// The address to download from: `url`, with the endpoint in place of Hugging Face's server.

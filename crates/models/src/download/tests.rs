@@ -524,14 +524,14 @@ fn the_endpoint_takes_the_place_of_hugging_face_only() {
         hub.address(url).map(|address| address.url.to_string())
     };
     assert_eq!(address(hub, None).unwrap(), hub);
+    assert_eq!(address(hub, Some("")).unwrap(), hub);
     for (value, expected) in [
         ("https://mirror.example", "https://mirror.example/owner/model/resolve/main/weights"),
         ("http://127.0.0.1:81/hub//", "http://127.0.0.1:81/hub/owner/model/resolve/main/weights"),
     ] {
         assert_eq!(address(hub, Some(value)).unwrap(), expected);
     }
-    for value in ["", " ", "mirror.example", "localhost:81", "ftp://mirror.example", "https://a.example/?b=c"]
-    {
+    for value in [" ", "mirror.example", "localhost:81", "ftp://mirror.example", "https://a.example/?b=c"] {
         assert_says(address(hub, Some(value)).map(drop), "HF_ENDPOINT");
         for other in ["https://huggingface.com/weights", "https://huggingface.co.example/weights"] {
             assert_eq!(address(other, Some(value)).unwrap(), other);
