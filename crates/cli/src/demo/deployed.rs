@@ -57,7 +57,7 @@ pub(super) struct DeployedArgs {
     /// Where that network listens. Its policy must let a task wait for both miners, and its prompts must be known to them.
     #[arg(long, hide = true, requires_all = ["admin_key", "log"], conflicts_with_all = ["cluster", "splats"])]
     pub(super) at: Option<SocketAddr>,
-    #[arg(long, hide = true, env = "SN17_ADMIN_KEY", hide_env_values = true)]
+    #[arg(long, hide = true, env = "SN17_ADMIN_KEY", hide_env_values = true, value_name = "KEY")]
     admin_key: Option<String>,
     /// A file that gets the network's log, as JSON.
     #[arg(long, hide = true, requires = "at")]
