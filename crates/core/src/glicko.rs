@@ -152,6 +152,11 @@ pub fn duel(left: Rating, right: Rating, outcome: Outcome, rules: &GlickoRules) 
     (new_left.clamped(rules), new_right.clamped(rules))
 }
 
+/// The chance that `player` beats `opponent`, if both ratings are exact.
+pub fn chance(player: Rating, opponent: Rating) -> f64 {
+    1.0 / (1.0 + libm::exp(internal_rating(opponent) - internal_rating(player)))
+}
+
 /// Rates one period: every game of `player` as (the opponent's pre-period rating, the score in 0..=1).
 ///
 /// The bounds of `rules` are not applied, as in the paper's example. A period without games, or one whose

@@ -10,19 +10,37 @@ use serde::{Deserialize, Serialize};
 
 use super::generator_errors::GeneratorErrors;
 use super::rating::rated;
-use crate::glicko::Outcome;
+use crate::glicko::{self, Outcome};
 use crate::ledger::{Change, LoadSpec, Step, View};
 use crate::policy::Policy;
 use crate::state::{Item, Key, SubmissionState, Task, TaskState};
 use crate::{Hotkey, TaskId, UnixMs};
+
+/// Two miners' accepted shares differ by chance if they are fewer than this many standard errors apart.
+const CHANCE_ERRORS: f64 = 2.0;
+
+/// How often a miner has delivered an accepted result lately.
+#[derive(Clone, Copy, Debug)]
+pub struct Reliability {
+    pub(super) share: f64,
+    pub(super) tasks: u32,
+}
+
+impl Reliability {
+    fn variance(self) -> f64 {
+        self.share * (1.0 - self.share) / f64::from(self.tasks.max(1))
+    }
+}
 
 /// Two miners that have finished a task, only one of them with a result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Forfeit {
     /// The task.
     pub task: TaskId,
-    winner: Hotkey,
-    loser: Hotkey,
+    /// The miner with the result.
+    pub winner: Hotkey,
+    /// The miner without a result.
+    pub loser: Hotkey,
 }
 
 impl Forfeit {
@@ -61,16 +79,36 @@ impl Forfeit {
         ])
     }
 
-    /// Changes both ratings if the loser is at fault. It commits in any case, so that the note is removed.
-    pub fn rate(&self, view: &View, errors: &GeneratorErrors, now: UnixMs, policy: &Policy) -> Step<()> {
-        let unrated = Step::Commit { writes: Vec::new(), reply: () };
-        if !self.is_losers_fault(view, errors) {
-            return unrated;
+    /// Changes both ratings for a failure that is the loser's fault. `reliability` is the winner's and the loser's, and includes
+    /// this task.
+    pub fn rate(&self, view: &View, reliability: [Reliability; 2], now: UnixMs, policy: &Policy) -> Step<()> {
+        let has_one_result = view.task(self.task).is_some_and(|(_, task)| task.copies == 1);
+        if has_one_result && !self.outweighs_ratings(view, reliability) {
+            return Step::Reply(());
         }
-        rated(view, unrated, [self.winner, self.loser], Outcome::Left, now, policy)
+        let commit = Step::Commit { writes: Vec::new(), reply: () };
+        rated(view, commit, [self.winner, self.loser], Outcome::Left, now, policy)
     }
 
-    fn is_losers_fault(&self, view: &View, errors: &GeneratorErrors) -> bool {
+    /// Whether the loser delivers so much less often than the winner that this matters more than the gap between their ratings.
+    ///
+    /// On a task with one result, a miner has an opponent only when it fails. Rating each such failure would wear down any lead,
+    /// because the successes in between are compared with nothing. The gap counts in both directions, so a miner that is already
+    /// behind does not sink for ever either.
+    fn outweighs_ratings(&self, view: &View, [winners, losers]: [Reliability; 2]) -> bool {
+        let Some(((_, winner), (_, loser))) = view.record(&self.winner).zip(view.record(&self.loser)) else {
+            return false;
+        };
+        // If both had got every task, the winner would lead by this share of them in the tasks that only one of the two delivers.
+        let margin = CHANCE_ERRORS * libm::sqrt(winners.variance() + losers.variance());
+        let delivery_lead = winners.share - losers.share - margin;
+        // The higher rating would lead by this share of the tasks that both deliver.
+        let edge = libm::fabs(2.0 * glicko::chance(winner.rating, loser.rating) - 1.0);
+        delivery_lead > edge * winners.share * losers.share
+    }
+
+    /// Whether the loser is to blame for having no result.
+    pub fn is_losers_fault(&self, view: &View, errors: &GeneratorErrors) -> bool {
         let Some((_, submission)) = view.submission(self.task, &self.loser) else {
             return errors.blames(self.loser);
         };

@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
-use super::forfeit::Forfeit;
+use super::forfeit::{Forfeit, Reliability};
 use crate::ledger::{Change, Step, View};
 use crate::policy::OnDemandRules;
 use crate::state::{Item, Key, Submission, SubmissionState, Task, TaskKind, TaskState};
@@ -100,6 +100,15 @@ impl Performance {
         self
     }
 
+    /// Adds a task that its generator failed on before it was seen to work again. That failure must not cause a backoff now.
+    #[must_use]
+    pub fn with_earlier_failure(mut self) -> Self {
+        let last_accepted = self.tasks.iter().rposition(|(is_accepted, _)| *is_accepted);
+        self.tasks.insert(last_accepted.unwrap_or_default(), (false, None));
+        self.tasks.drain(..self.tasks.len().saturating_sub(TASKS_MAX));
+        self
+    }
+
     fn push(&mut self, is_accepted: bool, took_ms: Option<u64>, at: UnixMs) {
         self.tasks.push((is_accepted, took_ms));
         self.tasks.drain(..self.tasks.len().saturating_sub(TASKS_MAX));
@@ -115,6 +124,11 @@ impl Performance {
     pub fn accepted_share(&self) -> Option<f64> {
         let accepted: f64 = self.tasks.iter().map(|(is_accepted, _)| f64::from(*is_accepted)).sum();
         (!self.tasks.is_empty()).then(|| accepted / f64::from(self.tasks()))
+    }
+
+    /// The accepted share with its number of tasks. A miner without tasks has never failed.
+    pub fn reliability(&self) -> Reliability {
+        Reliability { share: self.accepted_share().unwrap_or(1.0), tasks: self.tasks() }
     }
 
     /// The median time from getting a task to handing in an object.

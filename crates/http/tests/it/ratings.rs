@@ -152,6 +152,35 @@ async fn od_7_a_replacement_wins_a_task_with_one_result() {
 }
 
 #[tokio::test]
+async fn od_7_failures_on_tasks_with_one_result_count_once_they_outweigh_the_lead() {
+    for is_crash in [false, true] {
+        let world = present(2).await;
+        for _ in 0..4 {
+            let id = task_of_all(&world, 2).await;
+            deliver(&world, 1, &id, 0.95).await;
+            deliver(&world, 2, &id, 0.8).await;
+        }
+        let mut losses = Vec::new();
+        for _ in 0..10 {
+            world.advance(120);
+            let id = ask(&world, 1).await;
+            world.advance(10);
+            if is_crash {
+                crash(&world, 1, &id).await;
+            } else {
+                assert_eq!(pull(&world, 1).await.unwrap(), id);
+                deliver(&world, 1, &id, REFUSED).await;
+            }
+            assert_eq!(pull(&world, 2).await.unwrap(), id);
+            deliver(&world, 2, &id, 0.8).await;
+            verify(&world, 1).await;
+            losses.push(games_of(&world, 1).await[1]);
+        }
+        assert!(losses[3] == 0 && losses[9] > 0, "crash: {is_crash}, {losses:?}");
+    }
+}
+
+#[tokio::test]
 async fn od_7_the_next_pull_rates_what_a_crash_has_left() {
     let world = present(2).await;
     let id = task_of_all(&world, 2).await;

@@ -4,9 +4,9 @@
 //! before the miner's last retry. Both are listed in a record of the miner. Each commit rates one and removes it from the list,
 //! so that none is rated twice.
 
-use sn17_core::glicko::Outcome;
 use sn17_core::ledger::View;
 use sn17_core::library::filing::LATE_SECS_MAX;
+use sn17_core::on_demand::forfeit::Forfeit;
 use sn17_core::on_demand::parking::{is_unfinished_holder, takes_late_object};
 use sn17_core::on_demand::{Performance, rated};
 use sn17_core::state::{Item, Key, TaskState};
@@ -39,7 +39,7 @@ pub fn compare(
     let is_lent = view.task(id).is_some_and(|(_, task)| pair.iter().any(|hotkey| task.has_loan(hotkey)));
     let is_rated = comparison != Comparison::Same && !is_lent;
     match judging.outcome {
-        Some(outcome) if is_rated => rate(tx, view, pair, outcome),
+        Some(outcome) if is_rated => tx.apply(rated(view, empty_commit(), pair, outcome, tx.now, tx.policy)),
         Some(_) | None => Ok(()),
     }
 }
@@ -64,8 +64,12 @@ pub(crate) fn finish_attempt(
 pub fn rate_next_forfeit(tx: &mut Transaction<'_>, hotkey: Hotkey) -> Decision<bool> {
     let mut performance = tx.get(&keys::performance(hotkey))?.unwrap_or_default();
     let Some(forfeit) = performance.take_forfeit() else { return Ok(false) };
-    let errors = tx.get(&keys::generator_errors(forfeit.task))?.unwrap_or_default();
-    tx.apply(forfeit.rate(tx.load(forfeit.load())?, &errors, tx.now, tx.policy))?;
+    let errors_key = keys::generator_errors(forfeit.task);
+    let [winner, loser] = [forfeit.winner, forfeit.loser].map(|miner| keys::performance(miner).name());
+    tx.prefetch([errors_key.name(), winner, loser])?;
+    if forfeit.is_losers_fault(tx.load(forfeit.load())?, &tx.get(&errors_key)?.unwrap_or_default()) {
+        rate(tx, forfeit)?;
+    }
     tx.put(&keys::performance(hotkey), &performance)?;
     Ok(performance.has_forfeits())
 }
@@ -80,8 +84,13 @@ pub fn rate_next_loss(tx: &mut Transaction<'_>, hotkey: Hotkey) -> Decision<bool
     let Some(mut status) = tx.get(&keys::miner_status(hotkey))? else { return Ok(false) };
     let view = tx.load_keys(due_losses(&status, tx.now).map(Key::Task))?;
     let before = status.failures.clone();
-    if let Some(winner) = take_next_winner(view, &mut status, tx.now) {
-        rate(tx, view, [winner, hotkey], Outcome::Left)?;
+    if let Some((forfeit, is_first)) = take_next_loss(view, &mut status, tx.now) {
+        // The miner gave the task back, so its performance does not have this failure yet.
+        if is_first {
+            let key = keys::performance(hotkey);
+            tx.put(&key, &tx.get(&key)?.unwrap_or_default().with_earlier_failure())?;
+        }
+        rate(tx, forfeit)?;
     }
     let has_changed = status.failures != before;
     if has_changed {
@@ -90,16 +99,23 @@ pub fn rate_next_loss(tx: &mut Transaction<'_>, hotkey: Hotkey) -> Decision<bool
     Ok(has_changed)
 }
 
-fn rate(tx: &mut Transaction<'_>, view: &View, pair: [Hotkey; 2], outcome: Outcome) -> Decision<()> {
-    tx.apply(rated(view, empty_commit(), pair, outcome, tx.now, tx.policy))
+fn rate(tx: &mut Transaction<'_>, forfeit: Forfeit) -> Decision<()> {
+    let winner = tx.get_latest(&keys::performance(forfeit.winner))?.unwrap_or_default();
+    let loser = tx.get_latest(&keys::performance(forfeit.loser))?.unwrap_or_default();
+    tx.apply(forfeit.rate(
+        tx.load(forfeit.load())?,
+        [winner.reliability(), loser.reliability()],
+        tx.now,
+        tx.policy,
+    ))
 }
 
-/// Also drops the tasks that can bring no further loss.
-fn take_next_winner(view: &View, miner: &mut MinerStatus, now: UnixMs) -> Option<Hotkey> {
+/// The next loss, and whether it is the first of its task. Also drops the tasks that can bring no further loss.
+fn take_next_loss(view: &View, miner: &mut MinerStatus, now: UnixMs) -> Option<(Forfeit, bool)> {
     let loser = miner.presence.hotkey;
-    let mut winner = None;
+    let mut next = None;
     miner.failures.pending_losses.retain_mut(|loss| {
-        if winner.is_some() || now < loss.check_at {
+        if next.is_some() || now < loss.check_at {
             return true;
         }
         let Some((_, task)) = view.task(loss.task) else { return false };
@@ -115,13 +131,14 @@ fn take_next_winner(view: &View, miner: &mut MinerStatus, now: UnixMs) -> Option
         let takes_more = takes_late_object(task) && now < ended.plus_secs(LATE_SECS_MAX);
         let may_still_deliver = takes_more && is_unfinished_holder(task, loser);
         if !may_still_deliver && let Some(result) = task.results.get(loss.rated_results) {
-            loss.rated_results += 1;
+            let forfeit = Forfeit { task: loss.task, winner: result.hotkey, loser };
             // A validator's result was made by somebody else.
-            winner = Some(result.hotkey).filter(|hotkey| !task.has_loan(hotkey));
+            next = (!task.has_loan(&result.hotkey)).then_some((forfeit, loss.rated_results == 0));
+            loss.rated_results += 1;
             return true;
         }
         loss.check_at = now.plus_secs(LATE_CHECK_SECS);
         takes_more && task.holders.iter().any(|holder| !holder.finished)
     });
-    winner
+    next
 }

@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result, ensure};
 use sn17_core::choices::Ratings;
 use sn17_core::judging::by_metrics;
 use sn17_core::ledger::{DecisionId, LoadSpec, Step, View};
-use sn17_core::on_demand::{self, Abilities, Crowd, GeneratorErrors, Performance, Presence, clockless};
+use sn17_core::on_demand::{self, Abilities, Crowd, Performance, Presence, clockless};
 use sn17_core::policy::{FullPolicy, OnDemandRules, Policy, TaskRules};
 use sn17_core::scoring::Metrics;
 use sn17_core::settle::{self, Finding};
@@ -111,9 +111,9 @@ impl Network {
         let mut performance =
             self.transact(settle::load(id, hotkey), decide)?.context("a verdict has not counted")?;
         while let Some(forfeit) = performance.take_forfeit() {
-            self.transact(forfeit.load(), |view| {
-                forfeit.rate(view, &GeneratorErrors::default(), now, &policy)
-            })?;
+            let reliability = [forfeit.winner, forfeit.loser]
+                .map(|miner| self.performances.get(&miner).unwrap_or(&performance).reliability());
+            self.transact(forfeit.load(), |view| forfeit.rate(view, reliability, now, &policy))?;
         }
         self.performances.insert(hotkey, performance);
         self.judge(id)

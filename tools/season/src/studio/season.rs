@@ -75,6 +75,11 @@ impl Studio {
         Ok(counts)
     }
 
+    /// From now on, the generator with this index fails at another rate.
+    pub const fn set_failures(&mut self, index: usize, per_mille: u64) {
+        self.generators[index].failures_per_mille = per_mille;
+    }
+
     fn make(&mut self, results: u8) -> Result<Task> {
         let id = self.network.add_task(results, self.random.wide())?;
         loop {
