@@ -122,6 +122,8 @@ pub struct TaskRules {
     pub ends_early: bool,
     /// Seconds after its creation at which a task ends at the latest.
     pub deadline_secs: u64,
+    /// Whether the defaults of `assignable_secs` and `deadline_secs` are [extended for few miners](Policy::tasks_among).
+    pub fit_few_miners: bool,
     /// Seconds that an ended task and its results stay readable.
     pub lifetime_secs: u64,
     /// Maximum number of open tasks; beyond it new ones are refused, and clients are asked to retry later.
@@ -167,6 +169,7 @@ impl Default for TaskRules {
             first_result_secs: 30,
             ends_early: true,
             deadline_secs: 600,
+            fit_few_miners: true,
             lifetime_secs: 24 * 3600,
             open_max: 1_000_000,
             retry_after_secs: 30,

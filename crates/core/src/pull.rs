@@ -18,6 +18,7 @@ use crate::policy::{MinerRules, Policy};
 use crate::state::{Assignment, Item, Key, PendingDuel, Prompt, Session, Task, TaskKind};
 use crate::task;
 use crate::{Hotkey, TaskId, UnixMs};
+use rationing::is_abandoned;
 use waiting_duel::needs_first_copy;
 
 /// Number of tasks of a queue that one page holds.
@@ -152,7 +153,9 @@ impl PullRule<'_> {
             return unsampled.decide(view, pull, now, policy);
         }
         let is_timely = |task: &Task| {
-            self.rationing.is_some() && may_take(task) && !self.would_come_too_late(task, now, policy)
+            let prefers_first_copies =
+                self.rationing.is_some() || (reserved.is_none() && self.has_few_miners(policy));
+            prefers_first_copies && may_take(task) && !self.would_come_too_late(task, now, policy)
         };
         let extra_copy = next_in_turn(&is_timely).or_else(|| next_in_turn(&may_take));
         let has_first_pages = pages.is_empty() || !view.pages().is_empty();
@@ -207,8 +210,19 @@ impl PullRule<'_> {
             (None, Some(pending)) => {
                 needs_first_copy(task) && !self.yields_to_duel(task, pending, now, policy)
             }
+            // TK-2: each extra copy takes one of few turns, and the next first copy may then find no miner in time. A doubtful
+            // result still gets a rival, without which its miner could not be charged (RW-2).
+            (None, None) if self.has_few_miners(policy) => {
+                needs_first_copy(task)
+                    || is_abandoned(task, now, policy)
+                    || self.has_doubtful_first_result(task, policy)
+            }
             (None, None) => !self.would_come_too_late(task, now, policy),
         }
+    }
+
+    fn has_few_miners(self, policy: &Policy) -> bool {
+        self.owners.is_some_and(|owners| owners.miners() < policy.duels.few_miners.below)
     }
 
     /// The assignment of a client's task, and the write that records the assignment in the task.
@@ -371,10 +385,11 @@ impl PullRule<'_> {
     /// The position in a queue before which all tasks are too old to be assigned. Pages start there, so that tasks which
     /// only wait for their deadline are not loaded.
     fn too_old(self, queue: OpenQueue, now: UnixMs, policy: &Policy) -> OpenPosition {
+        let rules = self.owners.map_or(policy.tasks, |owners| policy.tasks_among(owners.miners()));
         let secs = match queue {
-            OpenQueue::Anyone if self.rationing.is_none() => policy.tasks.assignable_secs,
+            OpenQueue::Anyone if self.rationing.is_none() => rules.assignable_secs,
             // A surplus task is assignable until its deadline, and so is a task that was created while scoring was behind.
-            OpenQueue::Anyone | OpenQueue::StrongOnly | OpenQueue::Surplus => policy.tasks.deadline_secs,
+            OpenQueue::Anyone | OpenQueue::StrongOnly | OpenQueue::Surplus => rules.deadline_secs,
         };
         let oldest_ms = now.0.saturating_sub(secs.saturating_mul(1000));
         OpenPosition { created: UnixMs(oldest_ms), task: TaskId(0) }

@@ -6,7 +6,7 @@ use serde::de::value::MapAccessDeserializer;
 use serde::de::{DeserializeSeed, IgnoredAny, IntoDeserializer as _, MapAccess, Visitor};
 use serde::{Deserialize as _, Deserializer as _};
 use serde_json::Value;
-use sn17_core::policy::{DuelRules, FullPolicy, OnDemandRules, Policy};
+use sn17_core::policy::{DuelRules, FullPolicy, OnDemandRules, Policy, TaskRules};
 
 const ON_DEMAND: &str = "on_demand";
 /// No released type has a place for this part, so the programs that use the part read it themselves.
@@ -90,7 +90,7 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for FrozenParts<A> {
     }
 }
 
-/// Reads a policy. A number of the duels that it names holds with few miners too, even if it equals the default.
+/// Reads a policy. A number of the duels or a time of the tasks that it names holds with few miners too, even if it equals the default.
 ///
 /// # Errors
 /// If the text is no policy. Whether its numbers fit together is not checked.
@@ -108,6 +108,13 @@ pub fn from_json(text: &str) -> serde_json::Result<Policy> {
         few.fit_slots &= named["slots"] != defaults.slots;
         few.fit_start_delay &= named["start_delay_secs"] != defaults.start_delay_secs;
         few.fit_pace &= named["per_minute"] != defaults.per_minute;
+
+        let (named, defaults) = (&parts["tasks"], TaskRules::default());
+        let names_default = named["assignable_secs"] == defaults.assignable_secs
+            || named["deadline_secs"] == defaults.deadline_secs;
+        if names_default && named["fit_few_miners"].is_null() {
+            policy.tasks.fit_few_miners = false;
+        }
     }
     Ok(policy)
 }
@@ -127,5 +134,29 @@ mod tests {
         assert_eq!(fitted(r#"{"duels": {"start_delay_secs": 1800, "per_minute": 6}}"#), [true, false, false]);
         let printed = serde_json::to_string(&Policy::default()).unwrap();
         assert_eq!(from_json(&printed).unwrap(), Policy::default());
+    }
+
+    #[test]
+    fn tk_1_tasks_wait_longer_for_few_miners_unless_the_file_sets_their_times() {
+        let times = |text, miners| {
+            let rules = from_json(text).unwrap().tasks_among(miners);
+            [rules.assignable_secs, rules.deadline_secs]
+        };
+        assert_eq!([times("{}", 63), times("{}", 64)], [[600, 900], [300, 600]]);
+        for (text, expected) in [
+            (r#"{"tasks": {"assignable_secs": 300}}"#, [300, 600]),
+            (r#"{"tasks": {"deadline_secs": 600}}"#, [300, 600]),
+            (r#"{"tasks": {"assignable_secs": 100}}"#, [100, 600]),
+            (r#"{"tasks": {"deadline_secs": 700}}"#, [300, 700]),
+            (r#"{"tasks": {"fit_few_miners": false}}"#, [300, 600]),
+            (r#"{"tasks": {"deadline_secs": 600, "fit_few_miners": true}}"#, [600, 900]),
+            (r#"{"tasks": {"organic_route": "both"}}"#, [300, 600]),
+            (r#"{"miners": {"cooldown_secs": 150}}"#, [300, 600]),
+            (r#"{"miners": {"cooldown_secs": 200}}"#, [400, 700]),
+            (r#"{"miners": {"cooldown_secs": 3600}}"#, [600, 900]),
+            (r#"{"submissions": {"lifetime_secs": 87010}}"#, [310, 610]),
+        ] {
+            assert_eq!(times(text, 2), expected, "{text}");
+        }
     }
 }

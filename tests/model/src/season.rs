@@ -196,7 +196,7 @@ impl Season {
     /// # Errors
     /// As [`Season::play`]; among them that something never ends (TK-1).
     pub fn wind_down(&mut self) -> Result<(), Fault> {
-        let Policy { submissions, tasks, .. } = &self.setup.policy;
+        let (submissions, tasks) = (self.setup.policy.submissions, self.setup.policy.tasks_among(0));
         let scoring_secs = submissions.resend_secs * (u64::from(submissions.resends_max) + 1);
         let longest_secs = self.setup.policy.duel_secs_max().max(scoring_secs).max(tasks.deadline_secs);
         // Each time a sweep comes up to its interval late.

@@ -33,7 +33,7 @@ use crate::process::tally::count_refusal;
 use crate::prompts::synthetic::sha256;
 use crate::queue::miners::miner_statuses;
 use crate::queue::review::review_new_task;
-use crate::roster::named_miners;
+use crate::roster::{current_owners, named_miners};
 use crate::teams::api_keys::{charge_quota, check_not_moved, quota_wait, take_turn};
 use crate::transaction::{apply_rule, latest_task, transact_at};
 use crate::{App, Caller, LoadedPrompt, PromptRefusal};
@@ -334,6 +334,8 @@ async fn check_and_store(
         put(&*app.ports.blobs, &BlobKey(blob.clone()), bytes).await?;
         inputs::store_views(app, blob, views).await?;
     }
+    let has_fixed_times = app.policy.tasks_among(0) == *rules;
+    let miners = if has_fixed_times { None } else { Some(Box::pin(current_owners(app)).await.miners()) };
     // Charged after the image is stored, so that a failed upload costs no quota.
     let (charged, priority) =
         future::join(charge_quota(app, caller, now), priority_of(app, caller, is_bulk, now)).await;
@@ -351,6 +353,7 @@ async fn check_and_store(
         queue_secs: options.queue_secs,
         priority: priority?,
         is_assignable_to_deadline: is_limited,
+        miners,
         is_for_library: library.is_some(),
         seed: extras.seed,
         deliveries: extras.deliveries,

@@ -62,7 +62,7 @@ impl PullRule<'_> {
 }
 
 /// Whether the task's miners have probably vanished.
-fn is_abandoned(task: &Task, now: UnixMs, policy: &Policy) -> bool {
+pub(super) fn is_abandoned(task: &Task, now: UnixMs, policy: &Policy) -> bool {
     let silent_secs =
         working_secs(policy).saturating_mul(STALL_FACTOR).max(policy.tasks.deadline_secs / SILENT_DIVISOR);
     task.results.is_empty()

@@ -66,7 +66,7 @@ impl PullRule<'_> {
     }
 
     /// Such a task waits for a further miner (TK-3). Until a further miner has come, the task's end shows when the result came.
-    fn has_doubtful_first_result(self, task: &Task, policy: &Policy) -> bool {
+    pub(super) fn has_doubtful_first_result(self, task: &Task, policy: &Policy) -> bool {
         let Some((due, first)) = task.first_result_due.zip(task.results.first()) else { return false };
         let maker = task.holders.iter().find(|holder| holder.hotkey == first.hotkey);
         let took_ms =

@@ -29,6 +29,8 @@ pub struct AcceptedRequest {
     pub priority: Priority,
     /// Whether the task was admitted while scoring was behind. Slowed miners may then come late (LD-2).
     pub is_assignable_to_deadline: bool,
+    /// The number of registered miners, if the task's times [depend on it](Policy::tasks_among).
+    pub miners: Option<usize>,
     pub is_for_library: bool,
     pub seed: Option<u32>,
     pub deliveries: Vec<Delivery>,
@@ -40,16 +42,17 @@ pub struct AcceptedRequest {
 pub fn create(tx: &mut Transaction<'_>, request: &AcceptedRequest) -> Decision<TaskId> {
     let id = request.task.id;
     let queue_secs = request.queue_secs.or(tx.regime.queue_secs(tx.policy));
+    let usual = request.miners.map_or(tx.policy.tasks, |miners| tx.policy.tasks_among(miners));
     let rules = TaskRules {
         copies: copies_for(request.results, tx.policy),
         // The idempotency key and the records must last as long as the task may be open.
-        deadline_secs: queue_secs.map_or(tx.policy.tasks.deadline_secs, |secs| secs + OUTAGES_SECS),
+        deadline_secs: queue_secs.map_or(usual.deadline_secs, |secs| secs + OUTAGES_SECS),
         assignable_secs: if request.is_assignable_to_deadline {
-            tx.policy.tasks.deadline_secs
+            usual.deadline_secs
         } else {
-            tx.policy.tasks.assignable_secs
+            usual.assignable_secs
         },
-        ..tx.policy.tasks
+        ..usual
     };
     if let Some(existing) = find_or_claim(tx, request, &rules)? {
         return Ok(existing);

@@ -6,7 +6,7 @@ use sn17_app::KeyLimits;
 use sn17_core::policy::Policy;
 use sn17_http::{HttpOptions, RateLimit, RateLimits};
 
-use crate::world::{Answer, FORM, form, options, world, world_with};
+use crate::world::{Answer, FORM, form, miner, options, world, world_with};
 
 const UNKNOWN_ID: &str = "123e4567-e89b-12d3-a456-426614174001";
 
@@ -201,12 +201,26 @@ async fn status_takes_a_good_id() {
     assert_eq!((unknown.status, unknown.text()), (200, "{\"status\":\"NoResult\"}"));
 }
 
+#[tokio::test]
+async fn tk_1_a_task_waits_for_two_cooldowns_if_miners_are_few() {
+    for (below, waited_secs, is_taken) in [(64, 600, true), (64, 601, false), (1, 300, true), (1, 301, false)]
+    {
+        let mut policy = Policy::default();
+        policy.duels.few_miners.below = below;
+        let world = world_with(policy, options()).await;
+        let id = world.task("a robot").await;
+        world.advance(waited_secs);
+        world.fire_timers().await;
+        assert_eq!(world.pull(&miner(1)).await.0 == id.to_string(), is_taken, "{below}, {waited_secs} s");
+    }
+}
+
 /// Checks TK-1.
 #[tokio::test]
 async fn a_task_without_results_fails_at_its_deadline() {
     let world = world().await;
     let id = world.task("a robot").await;
-    world.advance(600);
+    world.advance(900);
     let status = world.get(&format!("/get_status?id={id}")).await;
     assert_eq!(status.text(), "{\"status\":\"Failure\",\"reason\":\"no miner took the task in time\"}");
     let text = format!(

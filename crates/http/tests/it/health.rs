@@ -84,7 +84,7 @@ async fn the_operator_and_a_waiting_client_are_told_while_no_miner_is_online() {
     world.advance(10);
     let waiting = world.read_v1(&url).await.json()["waiting"].take();
     assert_eq!([&waiting["no_miner_online"], &waiting["blocked"]], [true, false], "{waiting}");
-    let closes = world.app.now().plus_ms(1).plus_secs(world.app.policy().tasks.assignable_secs - 10);
+    let closes = world.app.now().plus_ms(1).plus_secs(world.app.policy().tasks_among(2).assignable_secs - 10);
     assert_eq!(waiting["fails_at"], timestamp(closes), "an untaken task fails before its deadline");
 
     world.pull(&miner(2)).await;

@@ -161,7 +161,7 @@ impl Observer {
         self.expect("TK-2", passed.is_none(), || format!("{hotkey:?} gets {new:?} instead of {passed:?}"));
     }
 
-    /// DU-4: whether a miner may get a task of the kind `instead`, although this client's task comes first.
+    /// DU-4, TK-2: whether a miner may get a task of the kind `instead`, although this client's task comes first.
     fn may_pass_over(&self, commit: &Commit, hotkey: Hotkey, task: &Task, instead: TaskKind) -> bool {
         let (now, policy) = (commit.now, &self.policy);
         let is_extra_copy = !task.results.is_empty() || task.holders.iter().any(|holder| !holder.finished);
@@ -170,9 +170,8 @@ impl Observer {
             let is_young = now.ms_since(task.created) * 5 <= task.assignable_until.ms_since(task.created);
             return is_extra_copy || (is_overdue && is_young);
         }
-        let lead_secs = policy.tasks.first_result_secs.max(policy.miners.throttle_secs) / 2;
-        let is_late = task.holders.first().is_some_and(|first| now > first.assigned_at.plus_secs(lead_secs));
-        is_extra_copy && is_late && instead == TaskKind::Organic
+        // The miners of a plan are few, so other tasks' first copies go ahead of an extra copy.
+        is_extra_copy && instead == TaskKind::Organic
     }
 
     /// A submission is what its miner sent (AU-1), and ends as that deserves (SB-2, SB-4, SB-5).

@@ -77,7 +77,7 @@ impl IncentiveLaws {
 
     /// A charge lasts for a reward window from the end of its task.
     fn chargeable_results(&mut self, commit: &Commit<'_>, hotkey: Hotkey) -> f64 {
-        let secs = commit.policy.rewards.window_secs + commit.policy.tasks.deadline_secs;
+        let secs = commit.policy.rewards.window_secs + commit.policy.tasks_among(0).deadline_secs;
         let accepted = self.for_clients.entry(hotkey).or_default();
         accepted.retain(|at| at.plus_secs(secs) > commit.now);
         number(accepted.len())

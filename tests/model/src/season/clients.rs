@@ -50,6 +50,7 @@ impl Season {
             queue_secs: None,
             priority: Priority::Normal,
             is_assignable_to_deadline: false,
+            miners: Some(self.owners.miners()),
             is_for_library: false,
             seed: None,
             deliveries: Vec::new(),
@@ -57,7 +58,8 @@ impl Season {
             metadata: TaskMetadata::default(),
         };
         self.transact("add", &|tx| creation::create(tx, &request).map(drop))?;
-        self.plan(self.policy().tasks.deadline_secs * 1000 + SWEEP_MS + 1, Event::Deadline(id));
+        let rules = self.policy().tasks_among(self.owners.miners());
+        self.plan(rules.deadline_secs * 1000 + SWEEP_MS + 1, Event::Deadline(id));
         if self.setup.is_eventful {
             for mins in LOOKS_MINS {
                 self.plan(mins * MINUTE_MS, Event::Look(id));
