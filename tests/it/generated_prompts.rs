@@ -34,7 +34,7 @@ async fn language_model() -> ModelServer {
         let object = OBJECTS[call / COLOURS.len() % OBJECTS.len()];
         let prompt = format!("a {} {MATERIAL} {object}", COLOURS[call % COLOURS.len()]);
         let sentence = json!({ "category": "things", "object": object, "prompt": prompt });
-        Ok(if asked.response_format.is_some() { sentence.to_string() } else { format!("1. {prompt}") })
+        Ok(if asked.wants_list() { json!({ "prompts": [prompt] }) } else { sentence }.to_string())
     };
     ModelServer::start(([127, 0, 0, 1], 0).into(), None, write).await.unwrap()
 }
@@ -109,7 +109,7 @@ async fn sy_1_models_take_turns_with_both_methods_until_the_budget_is_used_up() 
 
     let asked = model.received();
     let kinds: BTreeSet<(&str, bool)> =
-        asked.iter().map(|asked| (&*asked.model, asked.response_format.is_some())).collect();
+        asked.iter().map(|asked| (&*asked.model, !asked.wants_list())).collect();
     assert!(kinds.contains(&("one", true)) && kinds.contains(&("two", true)), "{kinds:?}");
     assert!(kinds.iter().any(|(_, is_sentence)| !is_sentence), "{kinds:?}");
     assert!((30..=10_000 / TOKENS_PER_CALL).contains(&asked.len()), "{} calls", asked.len());
@@ -149,7 +149,7 @@ async fn a_blank_image_is_no_task() {
 #[tokio::test]
 async fn nonsense_is_reported_and_never_reaches_a_miner() {
     let nonsense =
-        |asked: &Asked| Ok(if asked.response_format.is_some() { "{}" } else { "1. ??? ###" }.to_owned());
+        |asked: &Asked| Ok(if asked.wants_list() { r#"{"prompts": ["??? ###."]}"# } else { "{}" }.to_owned());
     let model = ModelServer::start(([127, 0, 0, 1], 0).into(), None, nonsense).await.unwrap();
     let server = network(1, json!({}), &format!("--prompt-model odd@{}", model.url())).await;
     status_when(&server, "prompt_models", names_problem("odd: ")).await;

@@ -118,19 +118,20 @@ async fn a_collector_tells_generators_and_validators_what_to_do() {
     assert!(failure(&elsewhere).contains("check its URL"));
 }
 
-/// A model that writes lists of prompts that it has not written before, or sentences if it is asked for JSON.
+/// A model that writes lists of prompts that it has not written before, or sentences.
 async fn model() -> ModelServer {
     let next = AtomicUsize::new(0);
     let answer = move |asked: &sn17_test_support::judge_server::Asked| {
         let start = next.fetch_add(20, Ordering::SeqCst);
-        if asked.response_format.is_some() {
+        if !asked.wants_list() {
             let finish = ["dented", "polished", "rusty", "tall", "round", "painted", "tiny"][start / 20 % 7];
             let material = ["brass", "iron", "clay", "glass", "copper", "steel", "tin"][start / 140 % 7];
             let prompt = format!("The kettle is {finish}, and is made of {material}.");
             return Ok(json!({ "category": "kitchen", "object": "kettle", "prompt": prompt }).to_string());
         }
-        let lines = (0..20).map(|n| format!("{}. A {}.\n", n + 1, grammar::nth(start + n)));
-        Ok(format!("Here they are:\n\n{}", lines.collect::<String>()))
+        let lines = (0..20).map(|n| format!("A {}.", grammar::nth(start + n)));
+        let prompts = Value::from_iter(["Here they are for you:".to_owned()].into_iter().chain(lines));
+        Ok(json!({ "prompts": prompts }).to_string())
     };
     ModelServer::start(([127, 0, 0, 1], 0).into(), None, answer).await.unwrap()
 }

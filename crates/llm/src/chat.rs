@@ -415,8 +415,7 @@ impl Chat {
             *self.cost.lock().get_or_insert_default() += cost;
         }
         let (tokens, alternatives) = (reply.tokens(), reply.alternatives());
-        // Without an allowance, the reasoning has used tokens that were meant for the answer.
-        if reply.is_cut_by_reasoning(call.request.may_be_cut && call.allowance.tokens > 0) {
+        if reply.is_cut_by_reasoning(call.request, call.allowance.tokens > 0) {
             return Err(Fault::StillReasoning { tokens });
         }
         let plain_limit = call.request.max_tokens.unwrap_or(self.endpoint.max_tokens);

@@ -5,7 +5,9 @@ pub(crate) mod events;
 use serde::Deserialize;
 use serde_json::Value;
 
+use crate::answer;
 use crate::client::without_mark;
+use crate::request::Request;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Completion {
@@ -125,7 +127,7 @@ impl Reply {
     pub(crate) fn needs_allowance(&self, plain_limit: u32, accepts_partial: bool) -> Option<bool> {
         let mut messages = self.choices.iter().map(|choice| &choice.message);
         if messages
-            .any(|message| message.has_thoughts() || text_of(message.content.clone()).contains("</think>"))
+            .any(|message| message.has_thoughts() || answer::has_thoughts(&text_of(message.content.clone())))
         {
             return Some(true);
         }
@@ -137,9 +139,8 @@ impl Reply {
         Some(usage.has_reasoning_tokens() || usage.completion_tokens.as_u64()? > limit)
     }
 
-    /// Whether the response was cut off because the model spent tokens on reasoning. With `accepts_partial`, a response
-    /// whose answer has begun does not count.
-    pub(crate) fn is_cut_by_reasoning(&self, accepts_partial: bool) -> bool {
+    /// Whether the response was cut off because the model spent tokens on reasoning.
+    pub(crate) fn is_cut_by_reasoning(&self, request: &Request, has_allowance: bool) -> bool {
         let [Choice { message, finish_reason: Some(reason), .. }] = self.choices.as_slice() else {
             return false;
         };
@@ -147,17 +148,15 @@ impl Reply {
             return false;
         }
         let text = text_of(message.content.clone());
-        let answer = match text.rsplit_once("</think>") {
-            Some((_, answer)) => answer,
-            None if text.is_empty() || text.trim_start().starts_with("<think>") => return true,
-            None if message.has_thoughts()
-                || self.usage.as_ref().is_some_and(Usage::has_reasoning_tokens) =>
-            {
-                text.as_str()
-            }
-            None => return false,
+        // Thoughts need not have an opening tag, but they do not look like the requested JSON.
+        let has_begun_answer = match request.schema {
+            Some(_) => answer::begins_with_object(&text),
+            None => !text.trim().is_empty() && !answer::has_markup(&text),
         };
-        !accepts_partial || answer.trim().is_empty()
+        let has_reasoned =
+            message.has_thoughts() || self.usage.as_ref().is_some_and(Usage::has_reasoning_tokens);
+        // Without an allowance, the reasoning has used tokens that were meant for the answer.
+        !has_begun_answer || (has_reasoned && !(request.may_be_cut && has_allowance))
     }
 
     /// Returns the answer's text and whether it was cut off. A cut answer is an error unless `may_be_cut` is set.
@@ -272,7 +271,8 @@ mod tests {
             (json!({"content": null}), Value::Null, [true, true]),
             (json!({"content": "<think>hm"}), Value::Null, [true, true]),
             (json!({"content": "hm</think> "}), Value::Null, [true, true]),
-            (json!({"content": "hm</think>a"}), Value::Null, [true, false]),
+            (json!({"content": "hm</think>a"}), Value::Null, [true, true]),
+            (json!({"content": "<|channel|>analysis<|message|>Yes"}), Value::Null, [true, true]),
             (json!({"content": "a", "reasoning_content": "hm"}), Value::Null, [true, false]),
             (json!({"content": "a"}), counted, [true, false]),
             (json!({"content": "a"}), total(7), [true, false]),
@@ -280,7 +280,20 @@ mod tests {
         ] {
             let body = json!({"choices": [choice(message, json!("length"))], "usage": usage}).to_string();
             let reply = Reply::from_json(body.as_bytes()).unwrap();
-            assert_eq!([false, true].map(|partial| reply.is_cut_by_reasoning(partial)), expected, "{body}");
+            let request = Request { may_be_cut: true, ..Request::new(Vec::new()) };
+            let found = [false, true].map(|has_allowance| reply.is_cut_by_reasoning(&request, has_allowance));
+            assert_eq!(found, expected, "{body}");
+        }
+    }
+
+    #[test]
+    fn a_cut_response_that_is_not_the_requested_json_is_reasoning() {
+        let schema = Some(crate::Schema::object("empty", json!({})));
+        let request = Request { schema, ..Request::new(Vec::new()) };
+        for (text, expected) in [("The task needs", true), (" {\"a\": [", false), ("```json\n{", false)] {
+            let body = json!({"choices": [choice(json!({"content": text}), json!("length"))]}).to_string();
+            let reply = Reply::from_json(body.as_bytes()).unwrap();
+            assert_eq!(reply.is_cut_by_reasoning(&request, false), expected, "{text}");
         }
     }
 

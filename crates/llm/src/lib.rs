@@ -4,6 +4,7 @@
 //! [`Chat`] requests chat completions from an [`Endpoint`], with limits on time, size, tries, rate and cost.
 //! [`OpenAiJudge`] uses it to ask which of two splats is worse, and [`generators`] use it to write prompts.
 
+mod answer;
 mod backoff;
 mod budget;
 mod chat;

@@ -119,10 +119,15 @@ pub(crate) fn refused(body: &[u8]) -> Vec<Parameter> {
             !is_inside(before.last()) && !is_inside(after.first())
         })
     };
-    let is_refused = |parameter: &Parameter| {
-        is_named(parameter.name()) || (*parameter == Parameter::Logprobs && is_named("top_logprobs"))
+    let is_refused = |&parameter: &Parameter| {
+        if parameter == Parameter::ResponseFormat {
+            // Servers refuse a schema in too many words to list. The answer is checked without it too.
+            return is_named(parameter.name()) || is_named("json_schema");
+        }
+        candidates.contains(&parameter)
+            && (is_named(parameter.name()) || (parameter == Parameter::Logprobs && is_named("top_logprobs")))
     };
-    candidates.iter().copied().filter(is_refused).collect()
+    Parameter::ALL.into_iter().filter(is_refused).collect()
 }
 
 #[cfg(test)]
@@ -141,7 +146,10 @@ mod tests {
         let mistral = r#"{"detail": [{"type": "extra_forbidden", "loc": ["body", "seed"], "input": 7}]}"#;
         assert_eq!(refused(mistral), [Parameter::Seed]);
         let schema = r#"{"error": {"message": "Invalid schema for response_format: 'x' is not permitted."}}"#;
-        assert_eq!(refused(schema), [Parameter::ResponseFormat]);
+        for words in [schema, "This response_format type is unavailable now", "unknown variant `json_schema`"]
+        {
+            assert_eq!(refused(words), [Parameter::ResponseFormat], "{words}");
+        }
         for words in [
             "Logprobs is not enabled for this model",
             "You are not allowed to request logprobs from this model",

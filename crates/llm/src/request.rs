@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde::Serialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::endpoint::Endpoint;
 use crate::extra_body;
@@ -41,7 +41,7 @@ pub struct Request {
     pub presence_penalty: Option<f32>,
     /// Penalty on tokens for each time they have occurred, -2 to 2; the server's default if `None`.
     pub frequency_penalty: Option<f32>,
-    /// Whether an answer may be cut off at its maximum of tokens: a list is still useful without its end, JSON is not.
+    /// Whether an answer may be cut off at its maximum of tokens: "Yes, this is" is useful without its end, JSON is not.
     pub may_be_cut: bool,
     /// How many of the likeliest tokens the server should tell with their probabilities, at most 20.
     pub alternatives: Option<u8>,
@@ -213,6 +213,16 @@ impl Request {
     }
 }
 
+impl Schema {
+    /// The strict schema of an object that has exactly these properties. They must not limit lengths, which Azure and Bedrock refuse.
+    pub(crate) fn object(name: &'static str, properties: Value) -> Self {
+        let required: Vec<&String> = properties.as_object().into_iter().flat_map(|all| all.keys()).collect();
+        let mut schema = json!({ "type": "object", "required": required, "additionalProperties": false });
+        schema["properties"] = properties;
+        Self { name, strict: true, schema }
+    }
+}
+
 impl Message {
     pub fn system(text: impl Into<String>) -> Self {
         Self { role: Role::System, content: Content::Text(text.into()) }
@@ -291,8 +301,6 @@ fn media_type(bytes: &[u8]) -> Result<&'static str, NotAPicture> {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     const PNG: &[u8] = b"\x89PNG\r\n\x1a\nrest";

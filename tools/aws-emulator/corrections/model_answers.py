@@ -18,8 +18,9 @@ IMAGE_SIDE = 128
 def chat(question: str, images: list[bytes]) -> str:
     if len(images) >= 2:
         return verdict(images[-2], images[-1])
-    if "numbered list" in question:
-        return "\n".join(f"{number}. a {phrase(random.choice(OBJECTS))}" for number in range(1, LIST_PROMPTS + 1))
+    # Not every model takes a schema, so the question says which answer it wants.
+    if 'field "prompts"' in question:
+        return json.dumps({"prompts": [f"a {phrase(random.choice(OBJECTS))}" for _ in range(LIST_PROMPTS)]})
     name = random.choice(OBJECTS)
     return json.dumps({"category": "things", "object": name, "prompt": f"A {phrase(name)}."})
 

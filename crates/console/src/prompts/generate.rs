@@ -96,7 +96,7 @@ pub(super) struct GenerateArgs {
 /// The methods of generating prompts, by name or by the original's number.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum MethodChoice {
-    /// Numbered lists of short phrases, one category at a time (404-GEN's method 1).
+    /// Lists of short phrases, one category at a time (404-GEN's method 1).
     #[value(alias = "1")]
     Lists,
     /// One natural sentence per request. Each request specifies random initial letters for variety (404-GEN's method

@@ -2,8 +2,12 @@
 
 use serde::Deserialize;
 
-/// Maximum number of lines read from an answer; the longest list that is requested has 150.
+use crate::answer;
+
+/// Maximum number of prompts read from a list.
 const LINES_MAX: usize = 1_000;
+/// A prompt with one of these characters has markup or several lines. The filters would remove them, and keep the tag's name.
+const MARKUP: [char; 8] = ['<', '>', '[', ']', '{', '}', '|', '\n'];
 /// Maximum length of the name of a category or an object that a model chooses, in characters.
 const NAME_CHARS_MAX: usize = 60;
 
@@ -17,40 +21,27 @@ pub(super) struct Written {
     pub(super) prompt: String,
 }
 
-/// The lines of a list without numbers and bullets. Blank lines, code fences and a chain of thought are left out.
-///
-/// If the answer was cut off, its last line is left out too, since it may be incomplete.
-pub(super) fn list_lines(text: &str, is_cut: bool) -> Vec<&str> {
-    let mut lines: Vec<&str> = said(text).lines().take(LINES_MAX).collect();
-    if is_cut {
-        lines.pop();
-    }
-    lines.into_iter().map(unnumbered).filter(|line| !line.is_empty() && !line.starts_with("```")).collect()
+#[derive(Deserialize)]
+struct List {
+    prompts: Vec<String>,
 }
 
-/// Parses the answer to a request for a sentence; `None` if it has another format or an invalid name.
+/// Parses the answer to a request for a list; `None` if it has another format or markup.
+pub(super) fn list(text: &str) -> Option<Vec<String>> {
+    let List { prompts } = answer::object(text)?;
+    prompts.iter().take(LINES_MAX).map(|prompt| plain(prompt)).collect()
+}
+
+/// Parses the answer to a request for a sentence; `None` if it has another format, markup or an invalid name.
 pub(super) fn written(text: &str) -> Option<Written> {
-    let text = said(text).trim();
-    let fenced = text.strip_prefix("```json").or_else(|| text.strip_prefix("```"));
-    let json = fenced.and_then(|text| text.strip_suffix("```")).unwrap_or(text);
-    let Written { category, object, prompt } = serde_json::from_str(json).ok()?;
-    let (category, object) = (name(&category)?, name(&object)?);
-    Some(Written { category, object, prompt })
+    let Written { category, object, prompt } = answer::object(text)?;
+    Some(Written { category: name(&category)?, object: name(&object)?, prompt: plain(&prompt)? })
 }
 
-/// Removes the chain of thought that some models put before their answer.
-fn said(text: &str) -> &str {
-    text.rsplit_once("</think>").map_or(text, |(_, said)| said)
-}
-
-/// Removes the numbering or bullet of a list item: `12. `, `12) `, `- `, `* ` or `• `.
-fn unnumbered(line: &str) -> &str {
-    let line = line.trim().trim_start_matches(['-', '*', '•']).trim_start();
-    let rest = line.trim_start_matches(|character: char| character.is_ascii_digit());
-    if rest.len() == line.len() {
-        return line;
-    }
-    rest.strip_prefix(['.', ')', ':']).map_or(line, str::trim)
+fn plain(prompt: &str) -> Option<String> {
+    // The filters keep hyphens, and so would keep a bullet.
+    let prompt = prompt.trim().trim_start_matches("- ");
+    (!prompt.contains(MARKUP)).then(|| prompt.to_owned())
 }
 
 fn name(text: &str) -> Option<String> {
@@ -66,38 +57,29 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_list_loses_its_numbers_and_nothing_else() {
-        let text = "Here are 3 prompts:\n\n1. rusty robot with long arms\n 2) old fox with red scarf \n- stone owl\n\
-                    * bronze lion\n• clay cup\n```\n3d printed cup with two handles\n7: tin toy\n12.";
-        let lines = [
-            "Here are 3 prompts:",
-            "rusty robot with long arms",
-            "old fox with red scarf",
-            "stone owl",
-            "bronze lion",
-            "clay cup",
-            "3d printed cup with two handles",
-            "tin toy",
-        ];
-        assert_eq!(list_lines(text, false), lines);
+    fn a_list_is_the_array_of_the_schema() {
+        let text = r#"<think>1. no, not this one</think>{"prompts": ["stone owl", " - bronze lion\n"]}"#;
+        assert_eq!(list(text).unwrap(), ["stone owl", "bronze lion"]);
     }
 
     #[test]
-    fn the_end_of_a_cut_answer_is_dropped() {
-        let text = "1. rusty robot with long arms\n2. old fox with re";
-        assert_eq!(list_lines(text, true), ["rusty robot with long arms"]);
-        assert_eq!(list_lines(text, false).len(), 2);
-        assert!(list_lines("", true).is_empty() && list_lines("\n\n", false).is_empty());
-    }
-
-    #[test]
-    fn a_chain_of_thought_is_no_list() {
-        assert_eq!(list_lines("<think>1. no, not this one\n</think>\n1. stone owl", false), ["stone owl"]);
+    fn prose_markup_and_an_unfinished_list_are_no_list() {
+        for text in [
+            "1. rusty robot with long arms",
+            r#"{"prompts": ["rusty robot with long arms", "old fox with re"#,
+            r#"{"prompts": "rusty robot with long arms"}"#,
+            r#"{"prompts": ["<|begin_of_box|>copper teapot with curved handle"]}"#,
+            r#"{"prompts": ["count the words[/THINK]", "copper teapot with curved handle"]}"#,
+            r#"{"prompts": ["now count words\ncopper teapot with curved handle"]}"#,
+        ] {
+            assert_eq!(list(text), None, "{text}");
+        }
     }
 
     #[test]
     fn an_endless_answer_is_read_up_to_a_bound() {
-        assert_eq!(list_lines(&"a\n".repeat(5_000), false).len(), LINES_MAX);
+        let text = serde_json::json!({ "prompts": vec!["a"; LINES_MAX + 1] }).to_string();
+        assert_eq!(list(&text).unwrap().len(), LINES_MAX);
     }
 
     #[test]
@@ -122,6 +104,7 @@ mod tests {
             r#"{"category":"","object":"kite","prompt":"A kite."}"#,
             r#"{"category":"toys\n","object":"<b>","prompt":"A kite."}"#,
             r#"{"category":1,"object":"kite","prompt":"A kite."}"#,
+            r#"{"category":"toys","object":"kite","prompt":"<b>A kite.</b>"}"#,
             &long,
         ] {
             assert_eq!(written(text), None, "{text}");

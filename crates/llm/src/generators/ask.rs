@@ -15,6 +15,9 @@ const SENTENCE_TEMPERATURES: (f32, f32) = (0.7, 1.0);
 const TOP_P: f32 = 0.95;
 /// Presence penalty and frequency penalty, as in the original.
 const PENALTY: f32 = 0.3;
+/// The token limit of a list, for each requested prompt. A prompt takes about 14 tokens in indented JSON. The rest is for
+/// models that write too many prompts, because a list that is cut off is lost.
+const LIST_TOKENS_PER_PROMPT: usize = 50;
 /// Maximum number of tokens of a sentence with its category and object as JSON; our own choice.
 const SENTENCE_TOKENS_MAX: u32 = 200;
 /// Possible initials of categories and objects, all equally likely. q, x and z are left out: few English words begin
@@ -32,9 +35,10 @@ pub(super) fn list(category: &str, settings: &Settings, random: u128) -> Request
     request.top_p = Some(TOP_P);
     request.presence_penalty = Some(PENALTY);
     request.frequency_penalty = Some(PENALTY);
-    request.max_tokens = Some(settings.list_tokens_max);
-    request.may_be_cut = true;
+    request.max_tokens = u32::try_from(settings.list_prompts.saturating_mul(LIST_TOKENS_PER_PROMPT)).ok();
     request.seed = Some(seed(random));
+    let prompts = json!({"type": "array", "items": {"type": "string"}});
+    request.schema = Some(Schema::object("prompts", json!({"prompts": prompts})));
     request
 }
 
@@ -46,13 +50,8 @@ pub(super) fn sentence(initials: [char; 2], instructions: &Instructions, random:
     request.max_tokens = Some(SENTENCE_TOKENS_MAX);
     request.seed = Some(seed(random));
     let text = json!({"type": "string"});
-    let schema = json!({
-        "type": "object",
-        "properties": {"category": text, "object": text, "prompt": text},
-        "required": ["category", "object", "prompt"],
-        "additionalProperties": false,
-    });
-    request.schema = Some(Schema { name: "prompt", strict: true, schema });
+    request.schema =
+        Some(Schema::object("prompt", json!({"category": text, "object": text, "prompt": text})));
     request
 }
 
@@ -98,7 +97,8 @@ mod tests {
                 (request.top_p, request.presence_penalty, request.frequency_penalty),
                 (Some(0.95), Some(0.3), Some(0.3))
             );
-            assert_eq!((request.max_tokens, request.may_be_cut), (Some(400), true));
+            assert_eq!((request.max_tokens, request.may_be_cut), (Some(1_000), false));
+            assert!(request.schema.is_some_and(|schema| schema.strict));
         }
         let temperature = |random| list("", &Settings::default(), random).temperature;
         assert_eq!((temperature(0), temperature(u128::MAX)), (Some(0.35), Some(0.55)));

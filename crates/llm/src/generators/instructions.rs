@@ -2,7 +2,7 @@
 
 /// Instructions for the models. `Default` asks for the same as the original's instructions, in our own wording.
 ///
-/// A base model, which was not trained to follow instructions, needs the beginning of a list instead, which it
+/// A base model, which was not trained to follow instructions, needs examples of answers instead, which it
 /// continues.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Instructions {
@@ -32,7 +32,7 @@ The right prepositions join them, so that the phrase is grammatical.
 5. It is in lower case, has at most eight words, and differs from every other prompt.
 6. Its last word is neither a preposition nor an adjective nor \"and\".
 
-Reply with a numbered list of exactly {prompts} prompts, one on each line, and with nothing before or after the list.";
+Reply with a JSON object whose field \"prompts\" is an array of exactly {prompts} prompts as strings, and with nothing else.";
 
 const SENTENCE: &str = "\
 Think of a category of things whose name begins with the letter \"{category}\". Then think of an object in that category \

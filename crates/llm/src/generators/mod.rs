@@ -1,6 +1,6 @@
 //! Generates prompts for synthetic tasks with language models.
 //!
-//! There are two methods. [`Method::Lists`] asks for numbered lists of phrases, one category after the other, which is
+//! There are two methods. [`Method::Lists`] asks for lists of phrases, one category after the other, which is
 //! fast. [`Method::Sentences`] lets the model choose a category and an object by random initials and write one
 //! sentence, which is slower and reads more naturally. A [`Generator`] uses one of them. When a model fails, it is
 //! paused, and the next one takes over.
@@ -17,7 +17,6 @@ use sn17_app::Host;
 use sn17_core::prompts::{Batch, Origin, Outcome, PromptRules, Seen, Similar, Statistics, grammar};
 
 use crate::chat::{Chat, ChatError};
-use crate::completion::Completion;
 pub use instructions::Instructions;
 use models::Models;
 
@@ -32,15 +31,14 @@ const EXAMPLES_MAX: usize = 32;
 /// The method of generating prompts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Method {
-    /// Numbered lists of phrases, category by category, like the original's first generator.
+    /// Lists of phrases, category by category, like the original's first generator.
     Lists,
     /// One sentence per call about an object that the model chooses by random initials, like the original's second
     /// generator.
     Sentences,
 }
 
-/// A generator's settings. `Default` has the values of the original's first generator, except for `list_prompts` and
-/// `list_tokens_max`.
+/// A generator's settings. `Default` has the values of the original's first generator, except for `list_prompts`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Settings {
     /// The instructions for the models.
@@ -50,9 +48,6 @@ pub struct Settings {
     /// Number of prompts requested per list; 20 by default. The original asks for 150, but its token limit has room for
     /// only a dozen.
     pub list_prompts: usize,
-    /// Maximum number of tokens of a list; 400 by default, enough for twenty prompts of eight words. The original has
-    /// 150.
-    pub list_tokens_max: u32,
     /// Number of iterations before the next model takes its turn; 500 by default. An iteration is one list for each
     /// category, or one sentence.
     pub iterations_per_model: u64,
@@ -68,7 +63,6 @@ impl Default for Settings {
             instructions: Instructions::default(),
             categories: grammar::categories().map(str::to_owned).collect(),
             list_prompts: 20,
-            list_tokens_max: 400,
             iterations_per_model: 500,
             batch_min: 1_000,
             rules: PromptRules::default(),
@@ -157,7 +151,6 @@ impl Generator {
     ) -> Result<Self, GeneratorError> {
         let figures = [
             ("list_prompts", settings.list_prompts as u64),
-            ("list_tokens_max", settings.list_tokens_max.into()),
             ("iterations_per_model", settings.iterations_per_model),
             ("batch_min", settings.batch_min as u64),
         ];
@@ -284,13 +277,13 @@ impl Generator {
         let category = categories[usize::try_from(self.turn).unwrap_or(0) % categories.len()].clone();
         let request = ask::list(&category, &self.settings, random);
         self.calls.asked += 1;
-        let Completion { text, is_cut, .. } = match chat.complete(&request).await {
-            Ok(completion) => completion,
+        let text = match chat.complete(&request).await {
+            Ok(completion) => completion.text,
             Err(error) => return (0, Some(error)),
         };
+        let Some(lines) = answers::list(&text) else { return (0, Some(malformed())) };
         let origin = Origin { category: &category, model: &chat.endpoint().model };
-        let lines = answers::list_lines(&text, is_cut);
-        let kept = lines.into_iter().filter(|line| self.offer(line, None, origin)).count();
+        let kept = lines.iter().filter(|line| self.offer(line, None, origin)).count();
         (kept, None)
     }
 
@@ -302,14 +295,7 @@ impl Generator {
             Ok(completion) => completion.text,
             Err(error) => return (0, Some(error)),
         };
-        let Some(written) = answers::written(&text) else {
-            return (
-                0,
-                Some(ChatError::Invalid(
-                    "the response does not contain a category, an object and a prompt".to_owned(),
-                )),
-            );
-        };
+        let Some(written) = answers::written(&text) else { return (0, Some(malformed())) };
         let chosen = [written.category.chars().next(), written.object.chars().next()];
         self.calls.other_initials += u64::from(chosen != initials.map(Some));
         let origin = Origin { category: &written.category, model: &chat.endpoint().model };
@@ -351,4 +337,12 @@ impl Generator {
             Method::Sentences => self.turn,
         }
     }
+}
+
+fn malformed() -> ChatError {
+    ChatError::Invalid(
+        "the response is not the requested JSON object with plain text: use a server that enforces `response_format`, or a \
+         larger model"
+            .to_owned(),
+    )
 }

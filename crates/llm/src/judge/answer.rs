@@ -3,8 +3,7 @@
 use serde::Deserialize;
 use sn17_core::judging::{Answer, ISSUES_CHARS_MAX, Worst};
 
-/// Marks the end of a reasoning model's chain of thought.
-const THOUGHT_END: &str = "</think>";
+use crate::answer;
 
 /// Why a text is not a valid answer. The text itself is not repeated: it may be long, and may quote what is in a
 /// picture.
@@ -23,23 +22,9 @@ struct AnswerForm {
     worst: u64,
 }
 
-/// Parses an answer: the JSON object of the schema and nothing else. Some servers neither enforce the schema nor remove
-/// the chain of thought, so these additions, known from models like the original's (GLM-4.1V-Thinking), are accepted:
-///
-/// * a chain of thought before it, up to the last `</think>`; the opening `<think>` may be missing, since some chat
-///   templates put it in the question;
-/// * `<answer>` and `</answer>` around it;
-/// * `<|begin_of_box|>` and `<|end_of_box|>` around it, inside of the former;
-/// * a fence of Markdown, which most models write where no schema is enforced.
-///
-/// JSON inside the chain of thought is never taken for the answer.
+/// Parses the JSON object of the schema.
 pub(super) fn parse(text: &str) -> Result<Answer, AnswerError> {
-    let json = unwrapped(unwrapped(without_reasoning(text), "```json", "```"), "```", "```");
-    // serde would also accept an array with the fields in order.
-    if !json.starts_with('{') {
-        return Err(AnswerError::NotTheForm);
-    }
-    let verdict: AnswerForm = serde_json::from_str(json).map_err(|_| AnswerError::NotTheForm)?;
+    let verdict: AnswerForm = answer::object(text).ok_or(AnswerError::NotTheForm)?;
     let worst = match verdict.worst {
         0 => Worst::Neither,
         1 => Worst::First,
@@ -47,22 +32,6 @@ pub(super) fn parse(text: &str) -> Result<Answer, AnswerError> {
         other => return Err(AnswerError::NoSuchSide(other)),
     };
     Ok(Answer { worst, issues: readable(&verdict.issues) })
-}
-
-/// Removes the chain of thought, and the tags that reasoning models put around an answer.
-pub(super) fn without_reasoning(text: &str) -> &str {
-    let said = text.trim();
-    let said = match said.rsplit_once(THOUGHT_END) {
-        Some((_thoughts, rest)) if !said.starts_with('{') => rest.trim(),
-        Some(_) | None => said,
-    };
-    let said = unwrapped(said, "<answer>", "</answer>");
-    unwrapped(said, "<|begin_of_box|>", "<|end_of_box|>")
-}
-
-/// Returns the text between two marks, or the whole text if it is not enclosed in them.
-fn unwrapped<'a>(text: &'a str, begin: &str, end: &str) -> &'a str {
-    text.strip_prefix(begin).and_then(|rest| rest.strip_suffix(end)).map_or(text, str::trim)
 }
 
 /// Makes the model's remark safe to show and log: one line of limited length.
@@ -96,6 +65,7 @@ mod tests {
             format!("thoughts without their beginning</think><answer>{JSON}</answer>"),
             format!("<think>hm</think><answer><|begin_of_box|>{JSON}<|end_of_box|></answer>"),
             format!("<answer>{JSON}</answer>"),
+            format!(r#"[THINK]{{"issues": "", "worst": 2}}[/THINK]{JSON}"#),
             format!("```json\n{JSON}\n```"),
             format!("<|begin_of_box|>{JSON}<|end_of_box|>"),
             // What a picture says may be repeated in thoughts: the answer is what follows them.
@@ -131,7 +101,6 @@ mod tests {
             r#"{"issues": "x", "worst": 1}{"issues": "x", "worst": 2}"#,
             r#"[{"issues": "x", "worst": 1}]"#,
             r#"["x", 1]"#,
-            "```json\n{\"issues\": \"x\", \"worst\": 1}",
             r#"Sure: {"issues": "x", "worst": 1}"#,
             r#"<think>{"issues": "x", "worst": 1}"#,
             r#"<think>x</think>"#,

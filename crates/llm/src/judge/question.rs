@@ -68,16 +68,8 @@ fn described(text: &str) -> String {
 /// The schema of the answer. It uses only what OpenAI and Azure document for strict schemas, which excludes a maximum
 /// length of strings; [`super::answer`] truncates them instead.
 fn schema() -> Schema {
-    let schema = json!({
-        "type": "object",
-        "properties": {
-            "issues": { "type": "string" },
-            "worst": { "type": "integer", "enum": [0, 1, 2] },
-        },
-        "required": ["issues", "worst"],
-        "additionalProperties": false,
-    });
-    Schema { name: "verdict", strict: true, schema }
+    let worst = json!({ "type": "integer", "enum": [0, 1, 2] });
+    Schema::object("verdict", json!({ "issues": { "type": "string" }, "worst": worst }))
 }
 
 #[cfg(test)]

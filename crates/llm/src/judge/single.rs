@@ -2,7 +2,7 @@
 
 use sn17_app::LoadedPrompt;
 
-use super::answer::without_reasoning;
+use crate::answer;
 use crate::completion::Completion;
 use crate::request::{Message, NotAPicture, Part, Request};
 
@@ -51,12 +51,20 @@ pub(super) fn comparable(answers: [Yes; 2]) -> [f64; 2] {
 
 /// Returns `None` if the answer is neither yes nor no.
 pub(super) fn yes(completion: &Completion) -> Option<Yes> {
-    let said = is_yes(without_reasoning(&completion.text))?;
+    let text = answer::prose(&completion.text)?;
+    let said = is_yes(text).filter(|_| !completion.is_cut || ends_after_first_word(text))?;
     let [yes, no] = [true, false].map(|meant| {
         let spellings = completion.alternatives.iter().filter(|(token, _)| is_yes(token) == Some(meant));
         spellings.fold(0.0, |sum, (_, probability)| sum + probability)
     });
     Some(Yes { said, probability: (yes + no > 0.0).then_some(yes / (yes + no)) })
+}
+
+/// Whether the first word is a clause of its own, as in "No, it". The start of a thought, such as "No wait", is no answer.
+fn ends_after_first_word(text: &str) -> bool {
+    let word = text.trim_start_matches(|letter: char| !letter.is_ascii_alphabetic());
+    let rest = word.trim_start_matches(|letter: char| letter.is_ascii_alphabetic());
+    !rest.trim_start_matches(' ').starts_with(char::is_alphabetic)
 }
 
 fn is_yes(text: &str) -> Option<bool> {

@@ -50,8 +50,12 @@ fn thing(number: usize) -> String {
 
 fn list(next: &AtomicUsize, prompts: usize) -> String {
     let start = next.fetch_add(prompts, Ordering::SeqCst);
-    let lines = (0..prompts).map(|n| format!("{}. A {}.\n", n + 1, thing(start + n)));
-    format!("Here are the prompts you asked for:\n\n{}", lines.collect::<String>())
+    let lines = (0..prompts).map(|n| format!("A {}.", thing(start + n)));
+    listed(["Here are the prompts you asked for:".to_owned()].into_iter().chain(lines))
+}
+
+fn listed(prompts: impl IntoIterator<Item = impl Into<Value>>) -> String {
+    json!({ "prompts": Value::from_iter(prompts) }).to_string()
 }
 
 /// A model that keeps to the letters it is given.
@@ -91,7 +95,7 @@ async fn a_batch_of_lists_is_clean_distinct_and_of_every_category() {
     assert_eq!(prompts.iter().collect::<BTreeSet<_>>().len(), 1_000);
     assert_eq!(calls, Calls { asked: 50, answered: 50, ..Calls::default() });
     assert_eq!(statistics.lines, 1_050);
-    // What a model says before its list.
+    // The talk at the start of each list.
     assert_eq!(statistics.refused, BTreeMap::from([(Refused::StopWord, 50)]));
     assert_eq!(statistics.categories.len(), 30);
     assert_eq!(statistics.categories["robots"], Tally { lines: 42, kept: 40 });
@@ -119,7 +123,8 @@ async fn models_take_turns_by_iterations_over_all_categories() {
             (Some(0.95), Some(0.3), Some(0.3))
         );
         assert!(asked.seed.is_some_and(|seed| (0..100_000).contains(&seed)));
-        assert_eq!((asked.max_tokens, asked.messages.len()), (Some(400), 2));
+        assert_eq!((asked.max_tokens, asked.messages.len()), (Some(1_000), 2));
+        assert!(asked.response_format.is_some());
     }
     let temperatures: BTreeSet<_> =
         received.iter().filter_map(|asked| asked.temperature).map(f32::to_bits).collect();
@@ -198,9 +203,9 @@ async fn every_failure_is_outlived() {
     let Harvest { prompts, statistics, calls, .. } = generator.next_batch().await;
     assert_eq!(prompts.len(), 60);
     let expected =
-        Calls { asked: 9, answered: 4, invalid: 2, unavailable: 2, throttled: 1, ..Calls::default() };
+        Calls { asked: 9, answered: 3, invalid: 3, unavailable: 2, throttled: 1, ..Calls::default() };
     assert_eq!(calls, expected);
-    assert_eq!(statistics.refused[&Refused::StopWord], 4);
+    assert_eq!(statistics.refused[&Refused::StopWord], 3);
 }
 
 #[tokio::test]
@@ -218,26 +223,50 @@ async fn what_no_model_answers_is_skipped() {
 }
 
 #[tokio::test]
-async fn the_lines_of_a_list_that_was_cut_off_are_used_but_for_its_last() {
+async fn a_list_that_was_cut_off_is_not_used() {
     let server = list_writer(20).await;
-    let content = "1. rusty robot with long arms\n2. old fox with red scarf\n3. stone owl with spread wi";
-    let reply: Value = json!({
-        "choices": [{"message": {"content": content}, "finish_reason": "length"}],
-        "usage": {"total_tokens": 500},
-    });
-    server.then([Fault::Body(reply.to_string())]);
-    let mut generator = generator(Method::Lists, models(&server, &["a"]), Settings::default());
+    server.then([cut_off(r#"{"prompts": ["rusty robot with long arms", "stone owl with spread wi"#)]);
+    let Harvest { prompts, calls, .. } = one_list(&server).await;
+    assert_eq!((prompts.len(), calls.invalid, server.attempts().total), (0, 1, 1));
+}
+
+#[tokio::test]
+async fn thoughts_that_were_cut_off_are_no_prompts_and_get_more_tokens() {
+    let thoughts = "each phrase must stay under nine words\ncheck every ending once more\n";
+    let draft = listed(["tin drum with painted stripes"]);
+    let answer = listed(["old fox with red scarf"]);
+    let server = serve(move |_| Ok(format!("{thoughts}{draft}[/THINK]{answer}"))).await;
+    server.then([cut_off(thoughts)]);
+    assert_eq!(one_list(&server).await.prompts, ["old fox with red scarf"]);
+    assert_eq!(server.received()[1].max_tokens, Some(1_000 + 2_048));
+}
+
+#[tokio::test]
+async fn a_server_without_schemas_still_writes_lists() {
+    let server = serve(|_| Ok(format!("```json\n{}\n```", listed(["old fox with red scarf"])))).await;
+    let refusal = json!({ "error": { "message": "This response_format type is unavailable now" } });
+    server.then([Fault::Error(400, refusal.to_string())]);
+    assert_eq!(one_list(&server).await.prompts, ["old fox with red scarf"]);
+    let asked = &server.received()[1];
+    assert!(asked.response_format.is_none() && instruction(asked).contains("JSON object"));
+}
+
+fn cut_off(content: &str) -> Fault {
+    let choice = json!({ "message": { "content": content }, "finish_reason": "length" });
+    Fault::Body(json!({ "choices": [choice] }).to_string())
+}
+
+async fn one_list(server: &ModelServer) -> Harvest {
+    let mut generator = generator(Method::Lists, models(server, &["a"]), Settings::default());
     generator.step().await;
-    let Harvest { prompts, calls, .. } = generator.take();
-    assert_eq!(prompts, ["rusty robot with long arms", "old fox with red scarf"]);
-    assert_eq!(calls.answered, 1);
+    generator.take()
 }
 
 #[tokio::test]
 async fn a_model_that_repeats_itself_is_not_paid_for_ever() {
     let next = AtomicUsize::new(0);
     let server = serve(move |asked| match asked.model.as_str() {
-        "a" => Ok("1. rusty robot with long arms".to_owned()),
+        "a" => Ok(listed(["rusty robot with long arms"])),
         _ => Ok(list(&next, 20)),
     })
     .await;
@@ -278,7 +307,7 @@ async fn a_call_ends_at_its_limit_before_the_request_times_out() {
 
 #[tokio::test]
 async fn a_number_with_a_unit_leaves_no_stray_letter() {
-    let server = serve(|_| Ok("1. Detailed 3D statue of old 4x4 truck".to_owned())).await;
+    let server = serve(|_| Ok(listed(["Detailed 3D statue of old 4x4 truck"]))).await;
     let mut generator = generator(Method::Lists, models(&server, &["a"]), Settings::default());
     generator.step().await;
     assert_eq!(generator.take().prompts, ["detailed statue of old truck"]);
@@ -315,15 +344,12 @@ async fn a_generator_that_can_never_write_is_refused() {
     assert_eq!(start(models(&server, &["a"]), settings), GeneratorError::Zero("batch_min"));
 }
 
-/// Begins a list, for a model that was never trained to follow instructions.
-const BEGINNING: &str = "\
-Prompts for 3D models, each of them a short description of one object:
-household items: small blue ceramic teapot with painted flowers
-furniture: carved oak rocking chair with woven seat
-animals: red panda curled up on mossy log
-vehicles: rusty pickup truck with wooden roof rack
-
-Prompts for 3D models of {category}:";
+/// Examples of answers, for a model that was never trained to follow instructions.
+const BEGINNING: &str = r#"Two prompts for 3D models of each category, as JSON:
+household items: {"prompts": ["small blue ceramic teapot with painted flowers", "brass candlestick with twisted stem"]}
+furniture: {"prompts": ["carved oak rocking chair with woven seat", "round marble table with iron legs"]}
+animals: {"prompts": ["red panda with long striped tail", "grey rabbit with drooping ears"]}
+{category}:"#;
 
 /// Against a real implementation of the API with a small language model, which `tests/python/real_llm.py` starts. As
 /// many prompts as `SN17_LLM_PROMPTS` says, 20 unless it is set.
@@ -342,7 +368,7 @@ async fn a_real_model_writes_prompts() {
     };
     let instructions =
         Instructions { system: String::new(), list: BEGINNING.to_owned(), ..Instructions::default() };
-    let settings = Settings { instructions, list_tokens_max: 200, batch_min, ..Settings::default() };
+    let settings = Settings { instructions, list_prompts: 4, batch_min, ..Settings::default() };
     let chats = vec![Arc::new(Chat::new(endpoint, dice()).unwrap())];
     let mut generator = generator(Method::Lists, chats, settings);
     let Harvest { prompts, statistics, calls, .. } = generator.next_batch().await;
@@ -358,7 +384,7 @@ async fn a_real_model_writes_prompts() {
 #[tokio::test]
 async fn talk_and_near_duplicates_are_counted_and_shown() {
     let lines = ["red robot with white head", "which robot with long arms?", "old fox with woollen scarf"];
-    let server = serve(move |_| Ok(lines.join("\n"))).await;
+    let server = serve(move |_| Ok(listed(lines))).await;
     let mut generator = generator(Method::Lists, models(&server, &["a"]), Settings::default());
     generator.avoid("blue robot with green head");
     generator.step().await;

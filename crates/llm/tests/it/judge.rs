@@ -255,6 +255,11 @@ async fn of_single_results_the_likelier_yes_wins() {
             Worst::First,
             "0.000 and 1.000",
         ),
+        (
+            [says("[THINK]Yes?[/THINK]No"), says("<|channel>thought\nNo<channel|>Yes")],
+            Worst::First,
+            "0.000 and 1.000",
+        ),
         ([says("No."), says(" yes, it")], Worst::First, "0.000 and 1.000"),
     ] {
         server.then(answers);
@@ -262,8 +267,12 @@ async fn of_single_results_the_likelier_yes_wins() {
         assert!(answer.worst == worst && answer.issues.ends_with(figures), "{answer:?}");
     }
     assert!(server.received().iter().all(|asked| asked.pictures.len() == 1 && asked.logprobs));
-    server.then([says("Nothing")]);
-    assert!(matches!(judge.ask(&question(hat())).await, Err(JudgeError::Invalid(_))));
+    let cut_thought = json!({ "message": { "content": "No wait, the" }, "finish_reason": "length" });
+    for fault in [says("Nothing"), Fault::Body(json!({ "choices": [cut_thought] }).to_string())] {
+        server.then([fault]);
+        let expected = JudgeError::Invalid("the response is neither yes nor no".to_owned());
+        assert_eq!(judge.ask(&question(hat())).await, Err(expected));
+    }
 }
 
 #[tokio::test]

@@ -137,6 +137,12 @@ impl Asked {
         Ok(asked)
     }
 
+    /// Whether the request's schema is that of a list of prompts.
+    pub fn wants_list(&self) -> bool {
+        let Some(AskedFormat::JsonSchema { json_schema }) = &self.response_format else { return false };
+        json_schema.schema["properties"]["prompts"]["type"] == "array"
+    }
+
     /// The parts of the only message of the user.
     ///
     /// # Errors
