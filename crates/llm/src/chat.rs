@@ -8,10 +8,10 @@
 mod fault;
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 
 use bytes::Bytes;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use reqwest::StatusCode;
 use serde_json::Value;
 use sn17_app::Host;
@@ -19,18 +19,17 @@ use sn17_core::UnixMs;
 use tokio::time::{Instant, sleep, timeout};
 use tracing::{Instrument as _, field};
 
-use crate::budget::{Budget, Limit, Reserved, Short};
 use crate::client::{with_sources, without_mark};
 use crate::completion::{Completion, Reply, events};
 use crate::context::Context;
-use crate::daily_budget::{BLOCK_TOKENS, DailyBudget};
+use crate::daily_budget::{DailyBudget, Reserved, renewal_secs};
 use crate::endpoint::{Endpoint, EndpointError};
 use crate::gate::Gate;
 use crate::parameters::Parameter;
 use crate::reasoning::{Allowance, GROWTH_PAUSE_SECS};
 use crate::request::Request;
 use crate::transport::{OpenAiServer, Transport};
-use crate::{backoff, client, parameters, server_message};
+use crate::{backoff, client, parameters, server_message, usage};
 use fault::{ErrorDetail, Fault, STILL_REASONING, error_in};
 
 pub use fault::ChatError;
@@ -44,8 +43,8 @@ const REPLY_BYTES_MAX: usize = 1 << 20;
 const CODE_BYTES_MAX: usize = 64;
 /// Seconds to wait if the ledger cannot say whether tokens are left.
 const UNCOUNTED_SECS: u64 = 30;
-/// Maximum number of blocks leased for one try: more tokens than any model reads and writes in one call.
-const LEASES_MAX: usize = 256;
+/// The statuses with which a gateway gives up waiting for a model. 524 is Cloudflare's.
+const GATEWAY_TIMEOUTS: [u16; 2] = [504, 524];
 
 /// A client for one endpoint. Everyone who uses the same `Chat` shares its limits.
 ///
@@ -56,11 +55,8 @@ pub struct Chat {
     endpoint: Endpoint,
     transport: Arc<dyn Transport>,
     gate: Gate,
-    budget: Arc<Mutex<Budget>>,
-    /// Held while tokens are reserved, so that simultaneous calls do not lease a block each.
-    leasing: Arc<tokio::sync::Mutex<()>>,
-    /// The shared budget, if there is one.
-    shared: Option<DailyBudget>,
+    budget: Option<DailyBudget>,
+    tokens_total: AtomicU64,
     /// Parameters that the endpoint does not accept; the list grows with each refusal.
     omitted: Mutex<Vec<Parameter>>,
     /// The largest reasoning allowance that an answer has needed. Errors never change it.
@@ -96,8 +92,6 @@ impl Chat {
         let url = endpoint.completions_url()?;
         let client = client::of(&url, endpoint.api_key.as_ref())?;
         let gate = Gate::new(endpoint.max_in_flight, endpoint.calls_per_minute);
-        let limit = endpoint.tokens_per_day.map_or(Limit::None, Limit::PerDay);
-        let budget = Arc::new(Mutex::new(Budget::new(limit)));
         let known = parameters::known(url.host_str().unwrap_or_default());
         let omitted = Mutex::new([known, &endpoint.omitted].concat());
         let context = Mutex::default();
@@ -105,9 +99,8 @@ impl Chat {
             endpoint,
             transport: Arc::new(OpenAiServer { client, url }),
             gate,
-            budget,
-            leasing: Arc::default(),
-            shared: None,
+            budget: None,
+            tokens_total: AtomicU64::new(0),
             omitted,
             reasoning_tokens: AtomicU32::new(0),
             growth_paused_until: Mutex::default(),
@@ -117,18 +110,10 @@ impl Chat {
         })
     }
 
-    /// Uses a budget shared with other processes instead of the endpoint's own tokens per day.
+    /// Counts every request in a budget, which other clients and processes may share.
     #[must_use]
-    pub fn sharing(self, shared: DailyBudget) -> Self {
-        Self { budget: Arc::new(Mutex::new(Budget::new(Limit::Leased(0)))), shared: Some(shared), ..self }
-    }
-
-    /// Spends the tokens of `other`, so that a process with several models holds only one unspent lease.
-    #[must_use]
-    pub fn spending_with(self, other: &Self) -> Self {
-        let budget = Arc::clone(&other.budget);
-        let leasing = Arc::clone(&other.leasing);
-        Self { budget, leasing, shared: other.shared.clone(), ..self }
+    pub fn sharing(self, budget: DailyBudget) -> Self {
+        Self { budget: Some(budget), ..self }
     }
 
     /// Sends the requests through a provider's adapter instead of to the endpoint's URL.
@@ -141,20 +126,10 @@ impl Chat {
         &self.endpoint
     }
 
-    /// Tokens spent today (UTC), including estimates for calls in flight.
-    pub fn tokens_today(&self) -> u64 {
-        self.budget().spent()
-    }
-
-    /// Tokens that this client has leased from its shared budget today, and not spent.
-    pub fn unspent_lease(&self) -> u64 {
-        self.budget().unspent_lease((self.host.now)())
-    }
-
     /// Tokens that finished tries have cost since the process started; never decreases. Calls whose future was dropped
     /// are not counted.
     pub fn tokens_total(&self) -> u64 {
-        self.budget().total()
+        self.tokens_total.load(Ordering::Relaxed)
     }
 
     /// What all calls have cost in the endpoint's currency; none if it does not say.
@@ -314,46 +289,31 @@ impl Chat {
         let outcome = timeout(within, self.exchange(call)).await.unwrap_or(Err(Fault::Late(within)));
         let tokens = match &outcome {
             Ok(completion) => completion.tokens,
-            Err(Fault::Unusable { tokens, .. } | Fault::StillReasoning { tokens }) => {
-                tokens.unwrap_or(tokens_max)
-            }
+            Err(Fault::Unusable { tokens, .. } | Fault::StillReasoning { tokens }) => *tokens,
             // The model may still be working, or may have answered without the reply arriving, so the tokens count as
             // spent.
-            Err(Fault::Lost(_) | Fault::Late(_)) => tokens_max,
+            Err(Fault::Lost(_) | Fault::Late(_) | Fault::Status { may_be_charged: true, .. }) => tokens_max,
             Err(Fault::Unreachable(_) | Fault::Status { .. }) => 0,
         };
-        self.budget().settle(reserved, tokens);
+        self.tokens_total.fetch_add(tokens, Ordering::Relaxed);
+        if let Some((budget, reserved)) = self.budget.as_ref().zip(reserved)
+            && let Err(error) = budget.settle((self.host.now)(), reserved, tokens).await
+        {
+            tracing::warn!(%error, "cannot correct the daily budget, so a request counts at its token limit");
+        }
         Ok(outcome)
     }
 
-    /// Reserves tokens. With a shared budget, leases blocks first if necessary.
-    async fn reserve(&self, tokens: u64) -> Result<Reserved, ChatError> {
-        let _leasing = self.leasing.lock().await;
-        for _ in 0..=LEASES_MAX {
-            let now = (self.host.now)();
-            let short = match self.budget().reserve(now, tokens) {
-                Ok(reserved) => return Ok(reserved),
-                Err(short) => short,
-            };
-            let leased = match (short, &self.shared) {
-                (Short::Lease { day }, Some(shared)) => shared.lease(day, now).await.inspect(|&is_leased| {
-                    if is_leased {
-                        self.budget().add(day, BLOCK_TOKENS);
-                    }
-                }),
-                (Short::UsedUp, _) | (Short::Lease { .. }, None) => Ok(false),
-            };
-            let (retry_after_secs, reason) = match leased {
-                Ok(true) => continue,
-                Ok(false) => {
-                    let secs = self.budget().ends_in_secs(now);
-                    (secs, BUDGET_USED_UP.to_owned())
-                }
-                Err(error) => (UNCOUNTED_SECS, format!("the tokens of the day cannot be counted: {error}")),
-            };
-            return Err(ChatError::Throttled { retry_after_secs, reason });
-        }
-        Err(ChatError::Refused("the request is larger than any model's limit".to_owned()))
+    /// Returns `None` if there is no budget.
+    async fn reserve(&self, tokens: u64) -> Result<Option<Reserved>, ChatError> {
+        let Some(budget) = &self.budget else { return Ok(None) };
+        let now = (self.host.now)();
+        let (retry_after_secs, reason) = match budget.reserve(now, tokens).await {
+            Ok(Some(reserved)) => return Ok(Some(reserved)),
+            Ok(None) => (renewal_secs(now), BUDGET_USED_UP.to_owned()),
+            Err(error) => (UNCOUNTED_SECS, format!("the tokens of the day cannot be counted: {error}")),
+        };
+        Err(ChatError::Throttled { retry_after_secs, reason })
     }
 
     /// Sends the request and reads the reply.
@@ -379,7 +339,7 @@ impl Chat {
                     break;
                 }
                 let reason = format!("the reply is larger than {REPLY_BYTES_MAX} bytes");
-                return Err(Fault::Unusable { tokens: None, reason });
+                return Err(Fault::Unusable { tokens: call.tokens_max, reason });
             }
             reply.extend_from_slice(&chunk);
         }
@@ -399,9 +359,12 @@ impl Chat {
             let code = error.and_then(|error| self.code_of(error));
             let message =
                 server_message::redacted(&reply, self.endpoint.api_key.as_ref(), &call.request.texts());
-            return Err(Fault::Status { status, code, message, retry_after, refused });
+            let may_be_charged = GATEWAY_TIMEOUTS.contains(&status.as_u16())
+                || (response.status() == StatusCode::OK && status.is_server_error());
+            return Err(Fault::Status { status, code, message, retry_after, refused, may_be_charged });
         }
-        let reply = Reply::from_json(&reply).map_err(|reason| Fault::Unusable { tokens: None, reason })?;
+        let reply =
+            Reply::from_json(&reply).map_err(|reason| Fault::Unusable { tokens: call.tokens_max, reason })?;
         if let Some(tokens) = reply.question_tokens()
             && self.context.lock().is_found_full(call.request.text_bytes(), tokens)
         {
@@ -414,7 +377,10 @@ impl Chat {
         if let Some(cost) = reply.cost() {
             *self.cost.lock().get_or_insert_default() += cost;
         }
-        let (tokens, alternatives) = (reply.tokens(), reply.alternatives());
+        let estimate =
+            usage::estimate(call.request.text_bytes() + reply.text_bytes(), call.request.image_count());
+        let tokens = usage::counted(reply.tokens(), estimate, call.tokens_max);
+        let alternatives = reply.alternatives();
         if reply.is_cut_by_reasoning(call.request, call.allowance.tokens > 0) {
             return Err(Fault::StillReasoning { tokens });
         }
@@ -428,7 +394,7 @@ impl Chat {
         if needs_allowance {
             self.remember(call.allowance);
         }
-        Ok(Completion { text, tokens: tokens.unwrap_or(call.tokens_max), is_cut, alternatives })
+        Ok(Completion { text, tokens, is_cut, alternatives })
     }
 
     /// The code of an error, if it is one word and not the key.
@@ -441,9 +407,5 @@ impl Chat {
         let holds_key = |code: &String| self.endpoint.api_key.as_ref().is_some_and(|key| key.is_in(code));
         let code = error.code.as_ref().and_then(Value::as_str).map(str::to_owned);
         code.or(error.r#type).filter(|code| is_word(code) && !holds_key(code))
-    }
-
-    fn budget(&self) -> MutexGuard<'_, Budget> {
-        self.budget.lock()
     }
 }

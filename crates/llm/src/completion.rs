@@ -13,7 +13,7 @@ use crate::request::Request;
 pub struct Completion {
     /// The text of the answer, never empty.
     pub text: String,
-    /// Tokens of the question and the answer together; an estimate if the endpoint does not report them.
+    /// Tokens of the question and the answer together, as a budget counts them.
     pub tokens: u64,
     /// Whether the response was cut off at its token limit, which is an error unless [`crate::Request::may_be_cut`]
     /// is set.
@@ -57,10 +57,13 @@ struct Said {
     reasoning_content: Value,
 }
 
+/// A count may be anything, such as -1.
 #[derive(Deserialize)]
 struct Usage {
-    prompt_tokens: Option<u64>,
-    total_tokens: Option<u64>,
+    #[serde(default)]
+    prompt_tokens: Value,
+    #[serde(default)]
+    total_tokens: Value,
     #[serde(default)]
     completion_tokens: Value,
     #[serde(default)]
@@ -80,10 +83,11 @@ impl Said {
 impl Usage {
     /// Servers that hide the chain of thought report its tokens separately, or only in the total.
     fn has_reasoning_tokens(&self) -> bool {
-        let visible = self.prompt_tokens.zip(self.completion_tokens.as_u64());
+        let visible = self.prompt_tokens.as_u64().zip(self.completion_tokens.as_u64());
         self.completion_tokens_details["reasoning_tokens"].as_u64() > Some(0)
-            || visible
-                .is_some_and(|(question, answer)| self.total_tokens > Some(question.saturating_add(answer)))
+            || visible.is_some_and(|(question, answer)| {
+                self.total_tokens.as_u64() > Some(question.saturating_add(answer))
+            })
     }
 }
 
@@ -97,12 +101,25 @@ impl Reply {
 
     /// Tokens that the call cost; `None` if the endpoint does not report them.
     pub(crate) fn tokens(&self) -> Option<u64> {
-        self.usage.as_ref().and_then(|usage| usage.total_tokens)
+        let usage = self.usage.as_ref()?;
+        let parts = usage.prompt_tokens.as_u64().zip(usage.completion_tokens.as_u64());
+        usage.total_tokens.as_u64().max(parts.map(|(question, answer)| question.saturating_add(answer)))
+    }
+
+    /// The length of all that the model has visibly written, in bytes.
+    pub(crate) fn text_bytes(&self) -> usize {
+        let written = |Choice { message, .. }: &Choice| {
+            let [thoughts, same_thoughts, content] =
+                [&message.reasoning, &message.reasoning_content, &message.content]
+                    .map(|text| text_of(text.clone()).len());
+            thoughts.max(same_thoughts) + content
+        };
+        self.choices.iter().map(written).sum()
     }
 
     /// Tokens of the question; `None` if the endpoint does not report them.
     pub(crate) fn question_tokens(&self) -> Option<u64> {
-        self.usage.as_ref().and_then(|usage| usage.prompt_tokens)
+        self.usage.as_ref()?.prompt_tokens.as_u64().filter(|tokens| *tokens > 0)
     }
 
     /// What the call cost; `None` if the endpoint does not say.

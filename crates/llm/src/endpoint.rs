@@ -45,9 +45,6 @@ pub struct Endpoint {
     pub max_in_flight: usize,
     /// Maximum number of tries per minute, evenly spaced. No limit by default.
     pub calls_per_minute: Option<u32>,
-    /// Maximum number of tokens per UTC day, counted by this process since its start. No limit by default. For a limit
-    /// that several processes share, see [`DailyBudget`](crate::DailyBudget).
-    pub tokens_per_day: Option<u64>,
     /// Maximum number of tries per call, 1 to 10. Default 3.
     pub tries: u32,
     /// Parameters that are never sent, in addition to those that the provider is known to refuse and those that it has
@@ -131,7 +128,6 @@ impl Endpoint {
             temperature: 0.1,
             max_in_flight: 12,
             calls_per_minute: None,
-            tokens_per_day: None,
             tries: 3,
             omitted: Vec::new(),
             extra_body: None,
@@ -161,11 +157,6 @@ impl Endpoint {
             ("the temperature", "0 to 2", (0.0..=2.0).contains(&self.temperature)),
             ("the calls in flight", "1 to 1,024", (1..=IN_FLIGHT_MAX).contains(&self.max_in_flight)),
             ("the calls per minute", "at least 1", self.calls_per_minute != Some(0)),
-            (
-                "the tokens per day",
-                "at least the token limit of one response",
-                self.tokens_per_day.is_none_or(|tokens| tokens >= u64::from(self.max_tokens)),
-            ),
             ("the tries", "1 to 10", (1..=TRIES_MAX).contains(&self.tries)),
         ];
         match checks.into_iter().find(|(_, _, holds)| !holds) {
@@ -258,7 +249,7 @@ mod tests {
     #[test]
     fn figures_outside_their_range_are_named() {
         type Change = fn(&mut Endpoint);
-        let changes: [(&str, Change); 12] = [
+        let changes: [(&str, Change); 11] = [
             ("the model", |endpoint| endpoint.model = " ".to_owned()),
             ("the model", |endpoint| endpoint.model = "a\nb".to_owned()),
             ("the model", |endpoint| endpoint.model = "m".repeat(201)),
@@ -269,7 +260,6 @@ mod tests {
             ("the temperature", |endpoint| endpoint.temperature = 2.1),
             ("the calls in flight", |endpoint| endpoint.max_in_flight = 0),
             ("the calls per minute", |endpoint| endpoint.calls_per_minute = Some(0)),
-            ("the tokens per day", |endpoint| endpoint.tokens_per_day = Some(1_023)),
             ("the tries", |endpoint| endpoint.tries = 0),
         ];
         let defaults = Endpoint::new("https://api.example", "m");

@@ -25,6 +25,16 @@ impl FromStr for ExtraBody {
     }
 }
 
+impl ExtraBody {
+    /// The limit on a response's tokens, if the operator has replaced it.
+    pub(crate) fn token_limit(&self) -> Option<u64> {
+        ["max_tokens", "max_completion_tokens"]
+            .into_iter()
+            .filter_map(|name| self.0.get(name)?.as_u64())
+            .max()
+    }
+}
+
 /// Applies `extra` to a serialised JSON object.
 pub(crate) fn merged(body: Vec<u8>, extra: Option<&ExtraBody>) -> Vec<u8> {
     let Some(ExtraBody(extra)) = extra else { return body };

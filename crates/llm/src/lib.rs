@@ -6,7 +6,6 @@
 
 mod answer;
 mod backoff;
-mod budget;
 mod chat;
 mod client;
 mod completion;
@@ -23,11 +22,12 @@ mod reasoning;
 mod request;
 mod server_message;
 mod transport;
+mod usage;
 
 pub use chat::{BUDGET_USED_UP, Chat, ChatError};
 pub use client::{of as json_client, with_sources};
 pub use completion::Completion;
-pub use daily_budget::{BLOCK_TOKENS, DailyBudget};
+pub use daily_budget::{DailyBudget, TOKENS_PER_DAY_MIN};
 pub use endpoint::{ApiKey, Endpoint, EndpointError};
 pub use extra_body::ExtraBody;
 pub use judge::{JudgeArgs, OpenAiJudge, QuestionForm};

@@ -8,7 +8,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::endpoint::Endpoint;
-use crate::extra_body;
+use crate::extra_body::{self, ExtraBody};
 use crate::parameters::Parameter;
 
 /// Estimated cost of a picture in tokens, used before the real cost is known: 1,041 × 1,041 pixels in squares of 28
@@ -200,7 +200,17 @@ impl Request {
     /// The maximum number of tokens that a call can cost: an estimate for the question plus the limit of the answer.
     pub(crate) fn tokens_max(&self, endpoint: &Endpoint) -> u64 {
         let asked: u64 = self.messages.iter().map(Message::tokens).sum();
-        asked + u64::from(self.max_tokens.unwrap_or(endpoint.max_tokens))
+        let replaced = endpoint.extra_body.as_ref().and_then(ExtraBody::token_limit);
+        asked
+            .saturating_add(replaced.unwrap_or_else(|| self.max_tokens.unwrap_or(endpoint.max_tokens).into()))
+    }
+
+    pub(crate) fn image_count(&self) -> usize {
+        let images = |message: &Message| match &message.content {
+            Content::Text(_) => 0,
+            Content::Parts(parts) => parts.iter().filter(|part| part.as_text().is_none()).count(),
+        };
+        self.messages.iter().map(images).sum()
     }
 
     /// The total length of its texts in bytes.
@@ -381,5 +391,10 @@ mod tests {
         let picture = Part::picture(PNG).expect("a PNG");
         let request = Request::new(vec![Message::user_parts(vec![Part::text("four"), picture])]);
         assert_eq!(request.tokens_max(&Endpoint::new("", "m")), 8 + 2 + 1_444 + 1_024);
+        let extra_body = r#"{"max_completion_tokens": 9000}"#.parse().ok();
+        assert_eq!(
+            request.tokens_max(&Endpoint { extra_body, ..Endpoint::new("", "m") }),
+            8 + 2 + 1_444 + 9_000
+        );
     }
 }

@@ -4,7 +4,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use clap::Args;
-use sn17_llm::{BLOCK_TOKENS, ExtraBody};
+use sn17_llm::{ExtraBody, TOKENS_PER_DAY_MIN};
 
 const HEADING: &str = "Generated prompts";
 const TOKENS_PER_DAY: u64 = 500_000;
@@ -29,7 +29,7 @@ pub struct WriterArgs {
     pub prompt_models: Vec<Model>,
     /// The maximum number of tokens that the models of --prompt-model may use per UTC day. Must be at least 10,000.
     #[arg(long, env = "SN17_PROMPT_TOKENS_PER_DAY", value_name = "TOKENS", default_value_t = TOKENS_PER_DAY)]
-    #[arg(value_parser = clap::value_parser!(u64).range(BLOCK_TOKENS..), hide_short_help = true, help_heading = HEADING)]
+    #[arg(value_parser = clap::value_parser!(u64).range(TOKENS_PER_DAY_MIN..), hide_short_help = true, help_heading = HEADING)]
     pub prompt_tokens_per_day: u64,
     /// A JSON object with extra fields for every request to the models of --prompt-model. A `null` value removes a field.
     #[arg(long, env = "SN17_PROMPT_EXTRA_BODY", value_name = "JSON")]

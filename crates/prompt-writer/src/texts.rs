@@ -73,10 +73,7 @@ impl TextWriter {
         let mut chats: Vec<Arc<Chat>> = Vec::new();
         for model in &args.prompt_models {
             let chat = chat(model, args, &host, environment, provider)?;
-            chats.push(Arc::new(match chats.first() {
-                Some(first) => chat.spending_with(first),
-                None => chat.sharing(budget.clone()),
-            }));
+            chats.push(Arc::new(chat.sharing(budget.clone())));
         }
         let [lists, sentences] =
             [Method::Lists, Method::Sentences].map(|method| generator(method, &chats, &app, &host));
@@ -184,10 +181,8 @@ impl Network {
         Ok(self.used_tokens().await? <= paced_tokens(self.budget.tokens_per_day(), self.app.now()))
     }
 
-    /// Other processes' leases count as used.
     async fn used_tokens(&self) -> PortResult<u64> {
-        let unspent = self.chats.first().map_or(0, |chat| chat.unspent_lease());
-        Ok(self.budget.leased_tokens(self.app.now()).await?.saturating_sub(unspent))
+        self.budget.spent(self.app.now()).await
     }
 
     async fn publish(&self, results: Results) -> PortResult<()> {
@@ -263,7 +258,7 @@ fn generator(method: Method, chats: &[Arc<Chat>], app: &App, host: &Host) -> any
     Ok(generator.starting_at(u32::try_from(app.random() >> 96)?))
 }
 
-/// The tokens that may be leased by `now`.
+/// The tokens that may be spent by `now`.
 fn paced_tokens(tokens_per_day: u64, now: UnixMs) -> u64 {
     let secs = (now.secs() % DAY_SECS + HEAD_START_SECS).min(DAY_SECS);
     tokens_per_day * secs / DAY_SECS

@@ -45,9 +45,9 @@ pub enum ChatError {
 
 pub(super) enum Fault {
     /// The reply is complete but unusable.
-    Unusable { tokens: Option<u64>, reason: String },
+    Unusable { tokens: u64, reason: String },
     /// The chain of thought left too few tokens for the answer.
-    StillReasoning { tokens: Option<u64> },
+    StillReasoning { tokens: u64 },
     /// There is no connection.
     Unreachable(String),
     /// The time is up.
@@ -63,6 +63,8 @@ pub(super) enum Fault {
         retry_after: Option<Duration>,
         /// Parameters that the endpoint does not accept.
         refused: Vec<Parameter>,
+        /// Whether a model may have worked on the request, so that the provider may charge for it.
+        may_be_charged: bool,
     },
 }
 

@@ -10,7 +10,7 @@ use sn17_core::policy::JudgeRules;
 
 use super::OpenAiJudge;
 use crate::chat::Chat;
-use crate::daily_budget::{BLOCK_TOKENS, DailyBudget};
+use crate::daily_budget::{DailyBudget, TOKENS_PER_DAY_MIN};
 use crate::endpoint::{ApiKey, Endpoint, EndpointError};
 use crate::extra_body::ExtraBody;
 use crate::parameters::Parameter;
@@ -115,7 +115,7 @@ impl JudgeArgs {
         at_once: u16,
     ) -> Result<Option<OpenAiJudge>, EndpointError> {
         let Some(base_url) = &self.judge_url else { return Ok(None) };
-        if self.judge_tokens_per_day.is_some_and(|tokens| tokens < BLOCK_TOKENS) {
+        if self.judge_tokens_per_day.is_some_and(|tokens| tokens < TOKENS_PER_DAY_MIN) {
             return Err(EndpointError::OutOfRange { name: "the tokens per day", range: "at least 10,000" });
         }
         let endpoint = Endpoint {
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn a_budget_is_at_least_one_block() {
+    fn a_budget_has_a_minimum() {
         let budget = |tokens| ["--judge-url", "http://[::1]/v1", "--judge-tokens-per-day", tokens];
         let range = "at least 10,000";
         let expected = EndpointError::OutOfRange { name: "the tokens per day", range };

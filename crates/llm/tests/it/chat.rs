@@ -17,7 +17,7 @@ async fn a_question_is_put_and_answered() {
     let expected =
         Completion { text: "to another".to_owned(), tokens: 150, is_cut: false, alternatives: Vec::new() };
     assert_eq!(chat.complete(&request).await, Ok(expected));
-    assert_eq!(chat.tokens_today(), 150);
+    assert_eq!(chat.tokens_total(), 150);
     let [asked] = &server.received()[..] else { panic!("one request") };
     assert_eq!((asked.seed, asked.max_tokens), (Some(7), Some(1_024)));
     assert_eq!(asked.temperature, Some(0.1));
@@ -199,7 +199,7 @@ async fn what_a_server_does_not_take_is_left_out_from_its_first_refusal_on() {
         (None, Some(1_024), false, Some(7)),
     ];
     assert_eq!(sent, expected);
-    assert_eq!(chat.tokens_today(), 200, "refusals cost nothing");
+    assert_eq!(chat.tokens_total(), 200, "refusals cost nothing");
 }
 
 #[tokio::test]

@@ -7,11 +7,11 @@ use image::{ImageFormat, Rgb, RgbImage};
 use serde_json::json;
 use sn17_app::{Judge, JudgeError, LoadedPrompt, Question};
 use sn17_core::judging::{Answer, Worst};
-use sn17_llm::{Endpoint, OpenAiJudge};
+use sn17_llm::{DailyBudget, Endpoint, OpenAiJudge};
 use sn17_test_support::judge_server::{AskedContent, AskedFormat, AskedPart, Fault, ModelServer, greener};
 use sn17_test_support::steady_clock;
 
-use crate::{chat, endpoint, hasty, serve};
+use crate::{chat, endpoint, hasty, ledger, serve};
 
 /// The size of a duel's grid of views in pixels.
 const GRID: u32 = 1_041;
@@ -224,8 +224,8 @@ async fn a_judge_that_is_asked_too_often_says_when_to_come_back() {
     let reason = "the endpoint responded with 429 (made_up): a fault that the test asked for".to_owned();
     assert_eq!(outcome, Err(JudgeError::Throttled { retry_after_secs: 120, reason }));
 
-    let poor = Endpoint { tokens_per_day: Some(1_024), ..endpoint(&server) };
-    let Err(JudgeError::Throttled { retry_after_secs, .. }) = judge(poor).ask(&question(hat())).await else {
+    let poor = OpenAiJudge::new(Arc::new(chat(endpoint(&server)).sharing(DailyBudget::new(ledger(), 1_024))));
+    let Err(JudgeError::Throttled { retry_after_secs, .. }) = poor.ask(&question(hat())).await else {
         panic!("a question with pictures costs more than that")
     };
     assert_eq!(retry_after_secs, 86_400);

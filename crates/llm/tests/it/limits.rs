@@ -3,8 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use serde_json::{Value, json};
 use sn17_core::UnixMs;
-use sn17_llm::{BLOCK_TOKENS, Chat, ChatError, DailyBudget, Endpoint, Request};
+use sn17_llm::{Chat, ChatError, DailyBudget, Endpoint, Request};
 use sn17_test_support::judge_server::Fault;
 use sn17_test_support::steady_clock;
 use tokio::sync::Barrier;
@@ -84,17 +85,17 @@ async fn an_endpoint_that_keeps_refusing_is_left_alone_for_a_minute() {
 async fn the_tokens_of_a_day_are_used_up() {
     let server = parrot().await;
     let clock = Clock::at(UnixMs(NEW_YEAR.0 + 86_400_000 - 90_500));
-    let endpoint = Endpoint { tokens_per_day: Some(RESERVED + COST), ..endpoint(&server) };
-    let chat = Chat::new(endpoint, clock.host()).unwrap();
+    let budget = DailyBudget::new(ledger(), RESERVED + COST);
+    let chat = Chat::new(endpoint(&server), clock.host()).unwrap().sharing(budget.clone());
     assert!(ask(&chat).await.is_ok());
     assert!(ask(&chat).await.is_ok());
-    assert_eq!(chat.tokens_today(), 2 * COST);
+    assert_eq!(budget.spent(NEW_YEAR).await.unwrap(), 2 * COST);
     assert_eq!(throttled(ask(&chat).await), 91);
     assert_eq!(server.attempts().total, 2);
 
     clock.set(UnixMs(NEW_YEAR.0 + 86_400_000));
     assert!(ask(&chat).await.is_ok());
-    assert_eq!(chat.tokens_today(), COST);
+    assert_eq!(budget.spent(NEW_YEAR.plus_secs(86_400)).await.unwrap(), COST);
 }
 
 #[tokio::test]
@@ -108,20 +109,24 @@ async fn what_a_call_may_have_cost_counts_as_spent() {
         // An answer that is no good has been paid for, as the endpoint tells.
         (Fault::Ends("length"), COST),
         (Fault::Status(400, None), 0),
+        (Fault::Status(503, None), 0),
+        (Fault::Status(504, None), RESERVED),
+        (Fault::Body(r#"{"error": {"message": "the model broke off"}}"#.to_owned()), RESERVED),
         (Fault::Silence, RESERVED),
     ];
     for (fault, expected) in costs {
         let chat = chat(Endpoint { tries: 1, ..hasty(&server) });
         server.then([fault.clone()]);
         let outcome = ask(&chat).await;
-        assert_eq!(chat.tokens_today(), expected, "{fault:?}: {outcome:?}");
+        assert_eq!(chat.tokens_total(), expected, "{fault:?}: {outcome:?}");
     }
 }
 
 #[tokio::test]
 async fn a_call_that_is_dropped_gives_its_turn_back_and_counts_as_spent() {
     let server = parrot().await;
-    let chat = chat(Endpoint { max_in_flight: 1, ..endpoint(&server) });
+    let budget = DailyBudget::new(ledger(), 10_000);
+    let chat = chat(Endpoint { max_in_flight: 1, ..endpoint(&server) }).sharing(budget.clone());
     server.then([Fault::Silence]);
     let arrived = async {
         while server.received().is_empty() {
@@ -132,12 +137,12 @@ async fn a_call_that_is_dropped_gives_its_turn_back_and_counts_as_spent() {
         outcome = ask(&chat) => panic!("the server is silent, but: {outcome:?}"),
         () = arrived => {}
     }
-    assert_eq!(chat.tokens_today(), RESERVED);
+    assert_eq!(budget.spent(NEW_YEAR).await.unwrap(), RESERVED);
     assert!(ask(&chat).await.is_ok());
-    assert_eq!(chat.tokens_today(), RESERVED + COST);
+    assert_eq!(budget.spent(NEW_YEAR).await.unwrap(), RESERVED + COST);
 }
 
-/// A call that costs a whole block, 10,000 tokens: 8 for the message, 3 for five letters, the rest for the answer, whose
+/// A call that costs 10,000 tokens: 8 for the message, 3 for five letters, the rest for the answer, whose
 /// real cost the server never tells.
 fn costly() -> Request {
     Request { max_tokens: Some(9_989), ..hello() }
@@ -157,35 +162,56 @@ async fn workers_over_one_ledger_share_the_tokens_of_a_day() {
         let chat = Chat::new(endpoint(&server), clock.host()).unwrap();
         chat.sharing(DailyBudget::new(Arc::clone(&ledger), tokens))
     };
-    // What is left beyond three blocks is nobody's.
-    let (first, second) = (worker(3 * BLOCK_TOKENS + 9_999), worker(3 * BLOCK_TOKENS + 9_999));
+    // One token too few for a fourth call.
+    let (first, second) = (worker(39_999), worker(39_999));
     for worker in [&first, &second, &first] {
         assert!(worker.complete(&costly()).await.is_ok(), "the limit is not reached");
     }
-    for worker in [&first, &second, &worker(3 * BLOCK_TOKENS)] {
+    for worker in [&first, &second, &worker(30_000)] {
         assert_eq!(throttled(worker.complete(&costly()).await), 91, "the limit is exactly reached");
     }
     assert_eq!(server.attempts().total, 3, "who has no tokens asks nothing");
-    assert_eq!((first.tokens_today(), second.tokens_today()), (2 * BLOCK_TOKENS, BLOCK_TOKENS));
+    assert_eq!((first.tokens_total(), second.tokens_total()), (20_000, 10_000));
 
     clock.set(UnixMs(NEW_YEAR.0 + 86_400_000));
     assert!(second.complete(&costly()).await.is_ok(), "another day");
-    assert_eq!((second.tokens_today(), second.tokens_total()), (BLOCK_TOKENS, 2 * BLOCK_TOKENS));
+    assert_eq!(second.tokens_total(), 20_000);
 }
 
 #[tokio::test]
-async fn one_block_lasts_for_many_cheap_calls() {
+async fn sy_1_a_restart_loses_no_tokens() {
     let server = parrot().await;
     let ledger = ledger();
-    let worker = |tokens| chat(endpoint(&server)).sharing(DailyBudget::new(Arc::clone(&ledger), tokens));
-    let first = worker(BLOCK_TOKENS);
-    for _ in 0..20 {
-        assert!(ask(&first).await.is_ok());
+    let budget = || DailyBudget::for_prompts(Arc::clone(&ledger), 10_000);
+    for _ in 0..4 {
+        ask(&chat(endpoint(&server)).sharing(budget())).await.unwrap();
     }
-    assert_eq!(first.tokens_today(), 20 * COST);
-    assert!(
-        (1..=86_400).contains(&throttled(ask(&worker(BLOCK_TOKENS)).await)),
-        "the block is the first one's"
-    );
-    assert!(ask(&first).await.is_ok());
+    assert_eq!(budget().spent(NEW_YEAR).await.unwrap(), 4 * COST);
+}
+
+#[tokio::test]
+async fn sy_1_the_ledger_has_a_plausible_cost_whatever_the_server_reports() {
+    let server = parrot().await;
+    let total = |tokens: Value| json!({ "total_tokens": tokens });
+    // With the question, the estimate is 200 tokens.
+    let answer = "a".repeat(995);
+    for (usage, expected) in [
+        (json!({ "prompt_tokens": 0, "completion_tokens": 0, "total_tokens": 0 }), RESERVED),
+        (json!({ "prompt_tokens": 10, "completion_tokens": 250, "total_tokens": 0 }), 260),
+        (total(json!(1)), RESERVED),
+        (total(json!(-1)), RESERVED),
+        (total(json!("many")), RESERVED),
+        (total(json!(u64::MAX)), RESERVED),
+        (total(json!(150)), 200),
+        (total(json!(12_000)), 12_000),
+    ] {
+        for ending in ["stop", "length"] {
+            let choice = json!({ "message": { "content": answer }, "finish_reason": ending });
+            server.then([Fault::Body(json!({ "choices": [choice], "usage": usage }).to_string())]);
+            let budget = DailyBudget::new(ledger(), 10_000);
+            let outcome = ask(&chat(endpoint(&server)).sharing(budget.clone())).await;
+            assert_eq!(outcome.is_ok(), ending == "stop", "{usage}");
+            assert_eq!(budget.spent(NEW_YEAR).await.unwrap(), expected, "{usage}");
+        }
+    }
 }

@@ -55,7 +55,7 @@ async fn an_answer_has_the_form_of_the_schema_and_a_cost() {
     let answer: Value = serde_json::from_str(&text).unwrap();
     let worst = answer["worst"].as_u64().unwrap();
     assert!(worst <= 2 && answer["issues"].is_string(), "{answer}");
-    assert!((20..500).contains(&chat.tokens_today()), "{}", chat.tokens_today());
+    assert!((20..500).contains(&chat.tokens_total()), "{}", chat.tokens_total());
 }
 
 #[tokio::test]

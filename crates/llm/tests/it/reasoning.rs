@@ -26,7 +26,7 @@ async fn an_allowance_is_remembered_despite_errors() {
     let chat = chat(Endpoint { tries: 1, ..endpoint(&server) });
     server.then([still_reasoning(), Fault::Says("<think>hm</think>yes".to_owned())]);
     chat.complete(&Request { alternatives: Some(5), ..hello() }).await.unwrap();
-    assert_eq!(chat.tokens_today(), 1_100, "the truncated response counts too");
+    assert_eq!(chat.tokens_total(), 1_100, "the truncated response counts too");
     assert!(server.received()[0].logprobs && !server.received()[1].logprobs);
     server.then([Fault::Status(400, None), limit_refused()]);
     ask(&chat).await.unwrap_err();
