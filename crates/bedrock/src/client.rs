@@ -3,6 +3,7 @@
 use std::time::SystemTime;
 
 use anyhow::Context as _;
+use aws_credential_types::Credentials;
 use aws_credential_types::provider::{ProvideCredentials as _, SharedCredentialsProvider};
 use aws_sigv4::http_request::{SignableBody, SignableRequest, SigningSettings, sign};
 use aws_sigv4::sign::v4::SigningParams;
@@ -57,8 +58,8 @@ impl Bedrock {
         body: &Value,
     ) -> reqwest::Result<Result<Value, Rejection>> {
         let url = format!("{}/model/{}/{operation}", self.url, utf8_percent_encode(model, ESCAPED));
-        let request = match self.signed(&url, body.to_string()).await {
-            Ok(request) => request,
+        let (request, credentials) = match self.signed(&url, body.to_string()).await {
+            Ok(signed) => signed,
             Err(error) => return Ok(Err(Rejection::unsigned(&error))),
         };
         let mut response = request.send().await?;
@@ -67,11 +68,15 @@ impl Bedrock {
         let kind = kind.unwrap_or_default().to_owned();
         let body = sn17_outbound::read_within(&mut response, RESPONSE_BYTES_MAX).await?;
         let body: Value = serde_json::from_slice(&body.unwrap_or_default()).unwrap_or_default();
-        Ok(if status == StatusCode::OK { Ok(body) } else { Err(Rejection::new(status, &kind, &body)) })
+        if status == StatusCode::OK {
+            return Ok(Ok(body));
+        }
+        Ok(Err(Rejection::new(status, &kind, &body).without(&credentials)))
     }
 
-    async fn signed(&self, url: &str, body: String) -> anyhow::Result<RequestBuilder> {
-        let identity = self.credentials.provide_credentials().await?.into();
+    async fn signed(&self, url: &str, body: String) -> anyhow::Result<(RequestBuilder, Credentials)> {
+        let credentials = self.credentials.provide_credentials().await?;
+        let identity = credentials.clone().into();
         let parameters = SigningParams::builder().identity(&identity).region(&self.region).name(SIGNING_NAME);
         let parameters = parameters.time(SystemTime::now()).settings(SigningSettings::default()).build()?;
         let signable =
@@ -81,6 +86,6 @@ impl Bedrock {
         for (name, value) in signature.headers() {
             request = request.header(name, value);
         }
-        Ok(request)
+        Ok((request, credentials))
     }
 }

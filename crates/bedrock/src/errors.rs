@@ -1,7 +1,9 @@
 //! Bedrock's error responses, reworded so that they name the remedy and contain no credentials.
 
+use aws_credential_types::Credentials;
 use reqwest::StatusCode;
 use serde_json::Value;
+use sn17_llm::without_key;
 
 const MESSAGE_CHARS_MAX: usize = 300;
 /// The message of such an error repeats the signed headers, including the session token.
@@ -44,6 +46,16 @@ impl Rejection {
         Self { status, kind, message }
     }
 
+    /// Removes what the request has sent of its credentials.
+    pub(crate) fn without(mut self, credentials: &Credentials) -> Self {
+        for sent in credentials.session_token().into_iter().chain([credentials.access_key_id()]) {
+            for text in [&mut self.kind, &mut self.message] {
+                *text = without_key(text, &sent.into());
+            }
+        }
+        self
+    }
+
     /// No request was sent, so the call has cost nothing and may succeed later.
     pub(crate) fn unsigned(error: &anyhow::Error) -> Self {
         let message = format!("cannot sign the request: {error}");
@@ -65,6 +77,15 @@ mod tests {
             Rejection::new(StatusCode::FORBIDDEN, "InvalidSignatureException:http://internal/", &body);
         assert_eq!(rejection.kind, "InvalidSignatureException");
         assert_eq!(rejection.message, "Bedrock rejected the request's signature");
+    }
+
+    #[test]
+    fn no_other_error_repeats_the_credentials() {
+        let token = "made-up-token".repeat(50);
+        let body = json!({ "message": format!("ASIAMADEUP has the expired token {token}") });
+        let credentials = Credentials::new("ASIAMADEUP", "secret", Some(token), None, "test");
+        let rejection = Rejection::new(StatusCode::FORBIDDEN, "ExpiredTokenException", &body);
+        assert_eq!(rejection.without(&credentials).message, "[redacted] has the expired token [redacted]");
     }
 
     #[test]

@@ -29,7 +29,7 @@ use crate::parameters::Parameter;
 use crate::reasoning::{Allowance, GROWTH_PAUSE_SECS};
 use crate::request::Request;
 use crate::transport::{OpenAiServer, Transport};
-use crate::{backoff, client, parameters, server_message, usage};
+use crate::{api_key, backoff, client, parameters, server_message, usage};
 use fault::{ErrorDetail, Fault, STILL_REASONING, error_in};
 
 pub use fault::ChatError;
@@ -391,6 +391,9 @@ impl Chat {
             .unwrap_or(call.request.alternatives.is_none());
         let (text, is_cut) =
             reply.into_text(call.request.may_be_cut).map_err(|reason| Fault::Unusable { tokens, reason })?;
+        if self.endpoint.api_key.as_ref().is_some_and(|key| api_key::is_in_answer(key, &text)) {
+            return Err(Fault::Unusable { tokens, reason: "the response repeats the API key".to_owned() });
+        }
         if needs_allowance {
             self.remember(call.allowance);
         }
@@ -404,7 +407,8 @@ impl Chat {
                 && code.len() <= CODE_BYTES_MAX
                 && code.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-' | b'.'))
         };
-        let holds_key = |code: &String| self.endpoint.api_key.as_ref().is_some_and(|key| key.is_in(code));
+        let holds_key =
+            |code: &String| self.endpoint.api_key.as_ref().is_some_and(|key| api_key::is_in_error(key, code));
         let code = error.code.as_ref().and_then(Value::as_str).map(str::to_owned);
         code.or(error.r#type).filter(|code| is_word(code) && !holds_key(code))
     }

@@ -6,8 +6,10 @@ use std::time::Duration;
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderValue};
 use reqwest::{Client, Url};
 use rustls::crypto::CryptoProvider;
+use secrecy::SecretString;
 
-use crate::endpoint::{ApiKey, EndpointError, is_loopback};
+use crate::api_key;
+use crate::endpoint::{EndpointError, is_loopback};
 
 /// Time limit for connecting. An answer may take minutes, but a server that is there takes the connection at once.
 const CONNECTED_WITHIN: Duration = Duration::from_secs(15);
@@ -16,10 +18,10 @@ const CONNECTED_WITHIN: Duration = Duration::from_secs(15);
 /// no proxy for this machine.
 ///
 /// If the process has no default crypto provider for TLS yet, ring is installed.
-pub fn of(url: &Url, api_key: Option<&ApiKey>) -> Result<Client, EndpointError> {
+pub fn of(url: &Url, api_key: Option<&SecretString>) -> Result<Client, EndpointError> {
     let mut headers = HeaderMap::from_iter([(CONTENT_TYPE, HeaderValue::from_static("application/json"))]);
     if let Some(key) = api_key {
-        headers.insert(AUTHORIZATION, key.header()?);
+        headers.insert(AUTHORIZATION, api_key::header(key)?);
     }
     if CryptoProvider::get_default().is_none() {
         // An error means that another thread has installed one first, which is fine.

@@ -1,11 +1,10 @@
 //! The address of a model and the limits on calls to it.
 
-use std::fmt;
 use std::net::IpAddr;
 use std::time::Duration;
 
 use reqwest::Url;
-use reqwest::header::HeaderValue;
+use secrecy::SecretString;
 
 use crate::extra_body::ExtraBody;
 use crate::parameters::Parameter;
@@ -21,7 +20,7 @@ const TIMEOUT_MAX: Duration = Duration::from_secs(3_600);
 
 /// An OpenAI-compatible endpoint and the limits on calls to it. [`Endpoint::new`] sets the defaults, several of which
 /// are those of the network's original validator.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug)]
 pub struct Endpoint {
     /// The base URL, to which `/chat/completions` is appended, such as `https://api.openai.com/v1`. Must be https, or
     /// http to this machine.
@@ -30,7 +29,7 @@ pub struct Endpoint {
     /// and the pictures are then sent unencrypted.
     pub plain_http: bool,
     /// Sent as a bearer token; `None` for servers that need no key.
-    pub api_key: Option<ApiKey>,
+    pub api_key: Option<SecretString>,
     /// The model to use if a request names none; at most 200 characters.
     pub model: String,
     /// Time limit for one try, from connecting to the last byte. Default 20 s, like the original's judge; at most an
@@ -52,10 +51,6 @@ pub struct Endpoint {
     pub omitted: Vec<Parameter>,
     pub extra_body: Option<ExtraBody>,
 }
-
-/// An endpoint's API key. Logs and errors never show it.
-#[derive(Clone, PartialEq, Eq)]
-pub struct ApiKey(String);
 
 /// Why an [`Endpoint`] is invalid. No message repeats the key or the URL, since the URL may contain a key by mistake.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -83,36 +78,6 @@ pub enum EndpointError {
     /// The client could not be set up.
     #[error("cannot set up an HTTP client: {0}")]
     Client(String),
-}
-
-impl ApiKey {
-    pub fn new(key: impl Into<String>) -> Self {
-        Self(key.into())
-    }
-
-    /// The `Authorization` header with the key, marked as sensitive so that it is not printed.
-    pub(crate) fn header(&self) -> Result<HeaderValue, EndpointError> {
-        let is_visible = !self.0.is_empty() && self.0.bytes().all(|byte| byte.is_ascii_graphic());
-        let header = HeaderValue::try_from(format!("Bearer {}", self.0));
-        match header {
-            Ok(mut header) if is_visible => {
-                header.set_sensitive(true);
-                Ok(header)
-            }
-            Ok(_) | Err(_) => Err(EndpointError::ApiKey),
-        }
-    }
-
-    /// Whether a text contains the key.
-    pub(crate) fn is_in(&self, text: &str) -> bool {
-        text.contains(&self.0)
-    }
-}
-
-impl fmt::Debug for ApiKey {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str("ApiKey(…)")
-    }
 }
 
 impl Endpoint {
@@ -237,13 +202,8 @@ mod tests {
     #[test]
     fn a_key_is_shown_nowhere() {
         let endpoint =
-            Endpoint { api_key: Some(ApiKey::new("hidden")), ..Endpoint::new("https://api.example", "m") };
+            Endpoint { api_key: Some("hidden".into()), ..Endpoint::new("https://api.example", "m") };
         assert!(!format!("{endpoint:?}").contains("hidden"));
-        let header = ApiKey::new("hidden").header().expect("it is a key");
-        assert!(header.is_sensitive());
-        for key in ["", "with space", "line\nbreak", "schlüssel"] {
-            assert_eq!(ApiKey::new(key).header(), Err(EndpointError::ApiKey), "{key:?}");
-        }
     }
 
     #[test]

@@ -5,6 +5,7 @@
 //! [`OpenAiJudge`] uses it to ask which of two splats is worse, and [`generators`] use it to write prompts.
 
 mod answer;
+mod api_key;
 mod backoff;
 mod chat;
 mod client;
@@ -24,11 +25,12 @@ mod server_message;
 mod transport;
 mod usage;
 
+pub use api_key::without_key;
 pub use chat::{BUDGET_USED_UP, Chat, ChatError};
 pub use client::{of as json_client, with_sources};
 pub use completion::Completion;
 pub use daily_budget::{DailyBudget, TOKENS_PER_DAY_MIN};
-pub use endpoint::{ApiKey, Endpoint, EndpointError};
+pub use endpoint::{Endpoint, EndpointError};
 pub use extra_body::ExtraBody;
 pub use judge::{JudgeArgs, OpenAiJudge, QuestionForm};
 pub use moderation::{Moderation, ModerationArgs};

@@ -7,14 +7,16 @@ use std::time::Duration;
 use bytes::Bytes;
 use clap::Args;
 use reqwest::{Client, StatusCode, Url};
+use secrecy::SecretString;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sn17_app::{LoadedPrompt, PromptRefusal};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
+use crate::api_key::is_in_answer;
 use crate::client::{self, with_sources, without_mark};
-use crate::endpoint::{ApiKey, EndpointError, url_below};
+use crate::endpoint::{EndpointError, url_below};
 use crate::extra_body::{self, ExtraBody};
 use crate::request::{Content, Part};
 use crate::server_message;
@@ -28,6 +30,7 @@ const RETRY_SECS: u64 = 10;
 /// Maximum number of categories that a client is told, and of characters of each.
 const CATEGORIES_MAX: usize = 10;
 const CATEGORY_CHARS_MAX: usize = 100;
+const FLAGGED: &str = "it is flagged";
 
 /// Options of the service that is asked about prompts. Without a URL, which is the default, none is asked.
 #[derive(Args, Clone, Debug)]
@@ -44,7 +47,7 @@ pub struct ModerationArgs {
     pub moderation_extra_body: Option<ExtraBody>,
     /// The API key for --moderation-url.
     #[arg(long, env = "SN17_MODERATION_API_KEY", value_name = "KEY", hide_env_values = true)]
-    pub moderation_api_key: Option<String>,
+    pub moderation_api_key: Option<SecretString>,
     /// Allow unencrypted HTTP to a moderation API on another machine, for example in a private network.
     #[arg(long, env = "SN17_MODERATION_PLAIN_HTTP")]
     pub moderation_plain_http: bool,
@@ -66,7 +69,7 @@ pub struct ModerationArgs {
 pub struct Moderation {
     url: Url,
     client: Client,
-    api_key: Option<ApiKey>,
+    api_key: Option<SecretString>,
     model: Option<String>,
     extra_body: Option<ExtraBody>,
     timeout: Duration,
@@ -137,7 +140,7 @@ impl ModerationArgs {
             return Err(EndpointError::OutOfRange { name: "the timeout", range: "1 to 60 seconds" });
         }
         let url = url_below(base_url, "moderations", self.moderation_plain_http)?;
-        let api_key = self.moderation_api_key.clone().map(ApiKey::new);
+        let api_key = self.moderation_api_key.clone();
         Ok(Some(Moderation {
             client: client::of(&url, api_key.as_ref())?,
             url,
@@ -203,7 +206,11 @@ impl Moderation {
             return Err(format!("it responded with status {}{message}", response.status().as_u16()));
         }
         let reply = reply.map_err(lost)?;
-        reason(&reply.ok_or_else(|| format!("its response is larger than {REPLY_BYTES_MAX} bytes"))?)
+        let reply = reply.ok_or_else(|| format!("its response is larger than {REPLY_BYTES_MAX} bytes"))?;
+        // A client reads the reason.
+        let has_key =
+            self.api_key.as_ref().is_some_and(|key| is_in_answer(key, &String::from_utf8_lossy(&reply)));
+        Ok(reason(&reply)?.map(|reason| if has_key { FLAGGED.to_owned() } else { reason }))
     }
 }
 
@@ -225,8 +232,8 @@ fn reason(reply: &[u8]) -> Result<Option<String>, String> {
     });
     let categories: Vec<String> = categories.collect();
     Ok(Some(match categories.join(", ") {
-        names if names.is_empty() => "it is flagged".to_owned(),
-        names => format!("it is flagged as {names}"),
+        names if names.is_empty() => FLAGGED.to_owned(),
+        names => format!("{FLAGGED} as {names}"),
     }))
 }
 

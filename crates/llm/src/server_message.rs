@@ -1,9 +1,10 @@
 //! Extracts the message of an error response, without the key or the question that it may quote. Redaction is best effort.
 
+use secrecy::SecretString;
 use serde_json::Value;
 
+use crate::api_key::{self, REDACTED};
 use crate::client::without_mark;
-use crate::endpoint::ApiKey;
 
 /// Where servers put the message, as JSON pointers.
 const LOCATIONS: [&str; 6] =
@@ -15,10 +16,9 @@ const WORD_BYTES_MAX: usize = 64;
 const SENSITIVE_MARKS: [&str; 3] = ["***", "://", "base64,"];
 /// This many consecutive words of the question count as a quotation.
 const QUOTATION_WORDS: usize = 3;
-const REDACTED: &str = "[redacted]";
 
 /// Returns the message as one line. `question` holds the texts of the request.
-pub(crate) fn redacted(body: &[u8], key: Option<&ApiKey>, question: &[&str]) -> Option<String> {
+pub(crate) fn redacted(body: &[u8], key: Option<&SecretString>, question: &[&str]) -> Option<String> {
     let body: Value = serde_json::from_slice(without_mark(body)).ok()?;
     let message = LOCATIONS.iter().find_map(|location| body.pointer(location)?.as_str())?;
     let message = message.replace(char::is_control, " ");
@@ -37,9 +37,9 @@ pub(crate) fn redacted(body: &[u8], key: Option<&ApiKey>, question: &[&str]) -> 
     (!shown.is_empty()).then(|| shown.join(" ").chars().take(MESSAGE_CHARS_MAX).collect())
 }
 
-fn is_sensitive(word: &str, key: Option<&ApiKey>) -> bool {
+fn is_sensitive(word: &str, key: Option<&SecretString>) -> bool {
     word.len() > WORD_BYTES_MAX
-        || key.is_some_and(|key| key.is_in(word))
+        || key.is_some_and(|key| api_key::is_in_error(key, word))
         || without_punctuation(word).starts_with("sk-")
         || SENSITIVE_MARKS.iter().any(|mark| word.contains(mark))
 }
@@ -80,7 +80,7 @@ mod tests {
 
     fn shown(message: &str) -> Option<String> {
         let body = json!({ "error": { "message": message } }).to_string();
-        redacted(body.as_bytes(), Some(&ApiKey::new("hunter2")), &["Is this a tall green hat?", "fox", ""])
+        redacted(body.as_bytes(), Some(&"hunter2".into()), &["Is this a tall green hat?", "fox", ""])
     }
 
     #[test]

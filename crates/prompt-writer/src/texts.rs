@@ -13,7 +13,7 @@ use sn17_core::UnixMs;
 use sn17_core::prompts::Seen;
 use sn17_generator::Environment;
 use sn17_llm::generators::{Generator, Harvest, Method, Settings};
-use sn17_llm::{ApiKey, BUDGET_USED_UP, Chat, DailyBudget, Endpoint, Transport};
+use sn17_llm::{BUDGET_USED_UP, Chat, DailyBudget, Endpoint, Transport};
 use tokio::time::{Instant, timeout_at};
 
 use crate::args::{Model, RUN_TIME, WriterArgs};
@@ -242,7 +242,7 @@ fn chat(
         ..Endpoint::new(url, &model.name)
     };
     let chat = if let Some(url) = &model.url {
-        let api_key = environment(KEY_VARIABLE).filter(|key| !key.is_empty()).map(ApiKey::new);
+        let api_key = environment(KEY_VARIABLE).filter(|key| !key.is_empty()).map(Into::into);
         Chat::new(Endpoint { api_key, ..endpoint(url) }, host.clone())
     } else {
         let (url, transport) = provider.with_context(|| model.missing_url())?(&model.name);

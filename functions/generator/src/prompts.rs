@@ -7,6 +7,7 @@ use anyhow::Context as _;
 use async_trait::async_trait;
 use clap::Parser;
 use lambda_runtime::{Error, LambdaEvent, service_fn};
+use secrecy::{ExposeSecret as _, SecretString};
 use serde_json::{Value, json};
 use sn17_app::records::ONLY;
 use sn17_app::{App, ImageOccasion, ImageOutcome, PromptModelsNote};
@@ -103,7 +104,7 @@ impl Function {
             Options::try_parse_from(["prompts"])?;
         args.prompt_models.retain(is_model);
         let keys = self.keys(keys_secret_id.as_deref()).await?;
-        let environment = |name: &str| keys.get(name).cloned();
+        let environment = |name: &str| keys.get(name).map(|key| key.expose_secret().to_owned());
         Ok(Writers {
             texts: self.text_writer(&args, has_bedrock, &environment).context("check PromptModels")?,
             images: self.image_writer(&args, has_bedrock, &environment).context("check PromptImageModel")?,
@@ -143,13 +144,14 @@ impl Function {
         Ok(Some(ImageWriter::new(app, args, &model.name, Box::new(images))))
     }
 
-    async fn keys(&self, secret_id: Option<&str>) -> anyhow::Result<BTreeMap<String, String>> {
+    async fn keys(&self, secret_id: Option<&str>) -> anyhow::Result<BTreeMap<String, SecretString>> {
         let Some(id) = secret_id else { return Ok(BTreeMap::new()) };
         let text = self.started.clients.any_secret(id).await.context("check PromptKeysSecretArn")?;
         // The parser's own error would quote the secret.
-        serde_json::from_str(&text)
+        let keys: BTreeMap<String, String> = serde_json::from_str(&text)
             .ok()
-            .context(r#"the secret PromptKeysSecretArn must be a JSON object of strings, such as {"SN17_LLM_API_KEY": "…"}"#)
+            .context(r#"the secret PromptKeysSecretArn must be a JSON object of strings, such as {"SN17_LLM_API_KEY": "…"}"#)?;
+        Ok(keys.into_iter().map(|(name, key)| (name, key.into())).collect())
     }
 }
 

@@ -2,10 +2,12 @@
 
 use std::time::Duration;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, anyhow};
 use reqwest::{Client, Response, StatusCode, redirect};
+use secrecy::{ExposeSecret as _, SecretString};
 use sn17_core::prompts::collector::Receipt;
 use sn17_list_file::prompt_set::collector::{fetch_batch, refusal};
+use sn17_llm::without_key;
 use sn17_outbound::address;
 use sn17_program::host;
 use sn17_wire::prompts::{GetPrompts, SubmitPrompts};
@@ -34,7 +36,7 @@ impl Collector {
     }
 
     /// Hands prompts in, a thousand at a time; returns how many were taken, refused, repeated and ignored.
-    pub(super) async fn submit(&self, key: &str, prompts: &[String]) -> anyhow::Result<Receipt> {
+    pub(super) async fn submit(&self, key: &SecretString, prompts: &[String]) -> anyhow::Result<Receipt> {
         sn17_outbound::check_secrecy(&self.base)?;
         // The client follows no redirects, so that the key goes to this URL only.
         let client = sn17_program::proxy::client_for_url(&self.base)
@@ -60,15 +62,23 @@ impl Collector {
         Ok(sum)
     }
 
-    async fn submit_some(&self, client: &Client, key: &str, prompts: &[String]) -> anyhow::Result<Receipt> {
+    async fn submit_some(
+        &self,
+        client: &Client,
+        key: &SecretString,
+        prompts: &[String],
+    ) -> anyhow::Result<Receipt> {
         let body = SubmitPrompts { prompts: prompts.to_vec() };
+        let refusal = async |response| anyhow!(without_key(&refusal(response).await.to_string(), key));
         let mut tries = 0;
         loop {
             tries += 1;
-            let request = client.post(format!("{}/submit", self.base)).header("x-api-key", key);
+            let request =
+                client.post(format!("{}/submit", self.base)).header("x-api-key", key.expose_secret());
             let (pause, error) = match request.json(&body).send().await.map_err(address::shown_by) {
                 Ok(response) if response.status() == StatusCode::OK => {
-                    return response.json().await.context("the collector's receipt cannot be read");
+                    // The parser's own error would quote the response.
+                    return response.json().await.ok().context("the collector's receipt cannot be read");
                 }
                 Ok(response) if response.status() == StatusCode::FORBIDDEN => {
                     return Err(refusal(response).await).context(
@@ -116,7 +126,18 @@ mod tests {
         let receipt = serde_json::to_vec(&Receipt::default()).unwrap();
         let server = Mock::start(busy_for_a_moment(answer(200, "", &receipt))).await;
         let collector = Collector { base: server.url() };
-        collector.submit_some(&Client::new(), "key", &["a lamp".to_owned()]).await.unwrap();
+        collector.submit_some(&Client::new(), &"key".into(), &["a lamp".to_owned()]).await.unwrap();
         assert_eq!(server.asked().len(), 2);
+    }
+
+    #[tokio::test]
+    async fn a_response_that_repeats_the_key_is_not_quoted() {
+        for status in [200, 400, 403] {
+            let body = br#"{"message": "bad key hunter2", "taken": "hunter2"}"#;
+            let server = Mock::start(move |_| answer(status, "", body)).await;
+            let collector = Collector { base: server.url() };
+            let error = collector.submit_some(&Client::new(), &"hunter2".into(), &[]).await.unwrap_err();
+            assert!(!format!("{error:?}").contains("hunter2"), "{error:?}");
+        }
     }
 }

@@ -8,9 +8,10 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::{Args, ValueEnum};
+use secrecy::SecretString;
 use sn17_core::prompts::{Batch, Origin, PromptRules, Seen, Style, grammar};
 use sn17_llm::generators::{Generator, Harvest, Method, Settings};
-use sn17_llm::{ApiKey, Chat, Endpoint, ExtraBody};
+use sn17_llm::{Chat, Endpoint, ExtraBody};
 use sn17_program::apart::keep_apart;
 use sn17_program::host::{self, SystemClock};
 use sn17_program::output::check_file;
@@ -42,7 +43,7 @@ pub(super) struct GenerateArgs {
     models: Vec<String>,
     /// The API key for the language model endpoints.
     #[arg(long, env = "SN17_LLM_API_KEY", value_name = "KEY", hide_env_values = true)]
-    api_key: Option<String>,
+    api_key: Option<SecretString>,
     /// Allow unencrypted HTTP to endpoints on other machines, for example in a private network.
     #[arg(long)]
     plain_http: bool,
@@ -90,7 +91,7 @@ pub(super) struct GenerateArgs {
     /// The API key for --submit. The key's owner, as set by `sn17 keys add --owner`, must be `prompts` or start with
     /// `prompts:`.
     #[arg(long, env = "SN17_PROMPTS_KEY", value_name = "KEY", hide_env_values = true)]
-    key: Option<String>,
+    key: Option<SecretString>,
 }
 
 /// The methods of generating prompts, by name or by the original's number.
@@ -191,7 +192,7 @@ fn generator(args: &GenerateArgs, seen: Seen) -> anyhow::Result<Generator> {
     let chat = |(url, model): (&str, &str)| {
         let endpoint = Endpoint {
             plain_http: args.plain_http,
-            api_key: args.api_key.clone().map(ApiKey::new),
+            api_key: args.api_key.clone(),
             timeout: Duration::from_secs(args.timeout_secs),
             extra_body: args.extra_body.clone(),
             ..Endpoint::new(url, model)

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
+use secrecy::SecretString;
 use sn17_app::Host;
 use sn17_app::ports::Ledger;
 use sn17_core::policy::JudgeRules;
@@ -11,7 +12,7 @@ use sn17_core::policy::JudgeRules;
 use super::OpenAiJudge;
 use crate::chat::Chat;
 use crate::daily_budget::{DailyBudget, TOKENS_PER_DAY_MIN};
-use crate::endpoint::{ApiKey, Endpoint, EndpointError};
+use crate::endpoint::{Endpoint, EndpointError};
 use crate::extra_body::ExtraBody;
 use crate::parameters::Parameter;
 use crate::transport::Transport;
@@ -35,7 +36,7 @@ pub struct JudgeArgs {
     pub judge_question: QuestionForm,
     /// The API key for --judge-url.
     #[arg(long, env = "SN17_JUDGE_API_KEY", value_name = "KEY", hide_env_values = true)]
-    pub judge_api_key: Option<String>,
+    pub judge_api_key: Option<SecretString>,
     /// Allow unencrypted HTTP to a --judge-url on another machine, for example in a private network.
     #[arg(long, env = "SN17_JUDGE_PLAIN_HTTP")]
     #[arg(hide_short_help = true, help_heading = "Judge")]
@@ -120,7 +121,7 @@ impl JudgeArgs {
         }
         let endpoint = Endpoint {
             plain_http: self.judge_plain_http,
-            api_key: self.judge_api_key.clone().map(ApiKey::new),
+            api_key: self.judge_api_key.clone(),
             timeout: Duration::from_secs(self.judge_timeout_secs),
             calls_per_minute: self.judge_calls_per_minute,
             max_in_flight: at_once.into(),

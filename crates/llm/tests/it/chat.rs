@@ -1,6 +1,6 @@
 //! What comes of a call, whatever the endpoint does.
 
-use sn17_llm::{ApiKey, ChatError, Completion, Endpoint, Message, Parameter, Request};
+use sn17_llm::{ChatError, Completion, Endpoint, Message, Parameter, Request};
 use sn17_test_support::judge_server::{AskedContent, Fault};
 use sn17_test_support::steady_clock;
 
@@ -131,7 +131,7 @@ async fn a_redirect_is_not_followed() {
 #[tokio::test]
 async fn a_wrong_key_is_refused_and_not_repeated() {
     let server = parrot().await;
-    let chat = chat(Endpoint { api_key: Some(ApiKey::new("sk-mistaken")), ..endpoint(&server) });
+    let chat = chat(Endpoint { api_key: Some("sk-mistaken".into()), ..endpoint(&server) });
     let error = ask(&chat).await.unwrap_err();
     let expected =
         "the endpoint responded with 401 (invalid_api_key): Incorrect API key provided: Bearer [redacted]";

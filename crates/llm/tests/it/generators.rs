@@ -8,7 +8,7 @@ use sn17_app::Host;
 use sn17_core::prompts::{PromptRules, Refused, Seen, Tally, clean, clean_sentence};
 use sn17_core::random::SplitMix;
 use sn17_llm::generators::{Calls, Generator, GeneratorError, Harvest, Instructions, Method, Settings};
-use sn17_llm::{ApiKey, Chat, Endpoint};
+use sn17_llm::{Chat, Endpoint};
 use sn17_test_support::judge_server::{Asked, AskedContent, Fault, ModelServer};
 
 use super::{NEW_YEAR, endpoint, serve};
@@ -361,7 +361,7 @@ async fn a_real_model_writes_prompts() {
     };
     let batch_min = std::env::var("SN17_LLM_PROMPTS").map_or(20, |prompts| prompts.parse().unwrap());
     let endpoint = Endpoint {
-        api_key: Some(ApiKey::new(key)),
+        api_key: Some(key.into()),
         timeout: Duration::from_secs(300),
         tries: 1,
         ..Endpoint::new(url, "gemma-3-270m")

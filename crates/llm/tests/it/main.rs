@@ -22,7 +22,7 @@ use std::time::Duration;
 use sn17_app::Host;
 use sn17_app::ports::Ledger;
 use sn17_core::UnixMs;
-use sn17_llm::{ApiKey, Chat, ChatError, Completion, Endpoint, Message, Request};
+use sn17_llm::{Chat, ChatError, Completion, Endpoint, Message, Request};
 use sn17_store::conformance::ManualClock;
 use sn17_store::{Embedded, Options};
 use sn17_test_support::judge_server::{Asked, ModelServer};
@@ -65,7 +65,7 @@ async fn parrot() -> ModelServer {
 /// The endpoint of a server. Nothing is timed, so a try may take long.
 fn endpoint(server: &ModelServer) -> Endpoint {
     Endpoint {
-        api_key: Some(ApiKey::new(KEY)),
+        api_key: Some(KEY.into()),
         timeout: Duration::from_secs(300),
         ..Endpoint::new(server.url(), "a-model")
     }

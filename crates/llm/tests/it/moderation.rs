@@ -3,6 +3,7 @@
 use sn17_app::{LoadedPrompt, PromptRefusal};
 use sn17_llm::{Moderation, ModerationArgs};
 use sn17_test_support::judge_server::ModerationServer;
+use sn17_test_support::mock_server::{Mock, answer};
 use tokio::net::{TcpListener, TcpStream};
 
 use crate::KEY;
@@ -16,7 +17,7 @@ async fn server() -> ModerationServer {
 fn moderation(server: &ModerationServer, change: impl FnOnce(&mut ModerationArgs)) -> Moderation {
     let mut args = ModerationArgs {
         moderation_url: Some(server.url()),
-        moderation_api_key: Some(KEY.to_owned()),
+        moderation_api_key: Some(KEY.into()),
         moderation_timeout_secs: 60,
         ..ModerationArgs::default()
     };
@@ -111,4 +112,15 @@ async fn an_extra_body_reaches_the_moderation_api() {
     let extra_body = Some(r#"{"model": "strict"}"#.parse().unwrap());
     moderation(&server, |args| args.moderation_extra_body = extra_body).check(text("a hat")).await.unwrap();
     assert_eq!(server.seen().questions[0]["model"], "strict");
+}
+
+#[tokio::test]
+async fn a_category_that_repeats_the_key_does_not_reach_the_client() {
+    let body = format!(r#"{{"results": [{{"flagged": true, "categories": {{"bad key {KEY}": true}}}}]}}"#);
+    let echo = Mock::start(move |_| answer(200, "", body.as_bytes())).await;
+    let moderation = moderation(&server().await, |args| args.moderation_url = Some(echo.url()));
+    assert_eq!(
+        moderation.check(text("a hat")).await,
+        Err(PromptRefusal::Refused("it is flagged".to_owned()))
+    );
 }

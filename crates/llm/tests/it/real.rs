@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use serde_json::{Value, json};
 use sn17_app::{Judge, JudgeError, LoadedPrompt, Question};
-use sn17_llm::{ApiKey, Chat, ChatError, Endpoint, Message, OpenAiJudge, Request, Schema};
+use sn17_llm::{Chat, ChatError, Endpoint, Message, OpenAiJudge, Request, Schema};
 
 use crate::chat;
 
@@ -16,7 +16,7 @@ fn real() -> Endpoint {
         panic!("cannot run here: SN17_LLM_URL and SN17_LLM_KEY are not set");
     };
     Endpoint {
-        api_key: Some(ApiKey::new(key)),
+        api_key: Some(key.into()),
         timeout: Duration::from_secs(300),
         max_tokens: 200,
         tries: 1,
@@ -72,7 +72,7 @@ async fn an_answer_that_is_cut_off_is_none() {
 #[ignore = "needs a real language model; `cargo xtask ci long` runs it with SN17_FULL=1"]
 async fn a_wrong_key_and_a_wrong_path_are_refused() {
     let endpoint = real();
-    let stranger = Endpoint { api_key: Some(ApiKey::new("stranger")), ..endpoint.clone() };
+    let stranger = Endpoint { api_key: Some("stranger".into()), ..endpoint.clone() };
     let outcome = chat(stranger).complete(&verdict("Which is worse?")).await;
     let expected = "the endpoint responded with 401 (authentication_error)";
     assert!(

@@ -3,7 +3,7 @@
 use std::io::Write;
 use std::sync::{Arc, Mutex};
 
-use sn17_llm::{Message, Part, Request};
+use sn17_llm::{JudgeArgs, Message, ModerationArgs, Part, Request};
 use sn17_test_support::judge_server::Fault;
 use tracing_subscriber::fmt::format::FmtSpan;
 
@@ -47,6 +47,8 @@ async fn neither_keys_nor_questions_are_logged() {
         Fault::Error(400, format!(r#"{{"error":{{"code":"{KEY}","message":"{KEY}"}}}}"#)),
         Fault::Error(400, format!(r#"{{"error":{{"message":"{PROMPT}","type":"{PROMPT}"}}}}"#)),
         Fault::Body(format!(r#"{{"choices":"{PROMPT} {KEY}"}}"#)),
+        Fault::Error(401, format!(r#"{{"error":{{"code":"{0}","message":"key={0}..."}}}}"#, &KEY[..12])),
+        Fault::Says(format!("the key {KEY} has no credit")),
         Fault::Cut,
     ] {
         server.then([fault]);
@@ -55,12 +57,15 @@ async fn neither_keys_nor_questions_are_logged() {
     let pictured = Message::user_parts(vec![Part::text(PROMPT), Part::picture(picture).unwrap()]);
     errors.push(format!("{:?}", chat.complete(&Request::new(vec![pictured])).await));
 
+    let judge = JudgeArgs { judge_api_key: Some(KEY.into()), ..JudgeArgs::default() };
+    let moderation = ModerationArgs { moderation_api_key: Some(KEY.into()), ..ModerationArgs::default() };
+
     let logged = String::from_utf8(log.0.lock().unwrap().clone()).unwrap();
     for expected in ["llm.chat", "llm.model=\"a-model\"", "llm.tokens=", "llm.tries=", "duration_ms="] {
         assert!(logged.contains(expected), "{expected} is not in {logged}");
     }
-    for text in [logged, errors.join("\n"), format!("{chat:?}")] {
-        for secret in [KEY, PROMPT, "private", "/9j/"] {
+    for text in [logged, errors.join("\n"), format!("{chat:?} {judge:?} {moderation:?}")] {
+        for secret in [&KEY[..12], PROMPT, "private", "/9j/"] {
             assert!(!text.contains(secret), "{secret} is in {text}");
         }
     }

@@ -7,6 +7,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
+use secrecy::SecretString;
 use sn17_core::prompts::Statistics;
 use sn17_llm::ChatError;
 use sn17_llm::generators::{Calls, Harvest};
@@ -30,7 +31,7 @@ const EXAMPLES: usize = 3;
 #[derive(Default)]
 pub(super) struct Sink {
     file: Option<File>,
-    collector: Option<(Collector, String)>,
+    collector: Option<(Collector, SecretString)>,
     to_submit: Vec<String>,
     /// When the first of them came.
     held_since: Option<Instant>,
