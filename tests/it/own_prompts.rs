@@ -72,7 +72,7 @@ async fn miners_get_what_the_operator_has_put_into_the_bucket(host: Host) {
         s3.put_object().bucket(&outputs.bucket).key(*name).body(content.clone().into()).send().await.unwrap();
     }
     a_minute_later(&server).await;
-    // What another test has given the collector would come first.
+    // What another test has given the collector would share the tasks.
     let ledger = &*app.ports().ledger;
     if let Some(shelf) = samples::read(ledger, app.now(), Key::Prompts).await {
         samples::commit(ledger, app.now(), vec![Write::delete(Key::Prompts, &shelf)]).await.unwrap();

@@ -1,6 +1,7 @@
 //! Where prompts come from, and which are allowed.
 
 pub(crate) mod collector;
+mod feed;
 mod following;
 pub(crate) mod image_pool;
 pub(crate) mod loaded_prompt;

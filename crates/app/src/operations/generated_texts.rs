@@ -46,25 +46,24 @@ impl App {
         if !self.gives_synthetic_tasks().await? {
             return Ok(false);
         }
-        Ok(count_active_miners(self, 1).await? > 0 || has_full_batch(self).await? != Some(true))
+        Ok(count_active_miners(self, 1).await? > 0 || !has_full_batch(self).await?)
     }
 }
 
 /// Whether the built-in grammar writes some or all text prompts.
 pub(crate) async fn uses_grammar(app: &App) -> PortResult<bool> {
-    if let Some(is_full) = has_full_batch(app).await? {
-        return Ok(!is_full);
-    }
-    if app.prompt_set.is_some() {
-        return Ok(PromptSet(&*app.ports.blobs).index().await?.texts.count == 0);
-    }
-    Ok(!app.prompts.has_own_texts())
+    let has_own_texts = if app.prompt_set.is_some() {
+        PromptSet(&*app.ports.blobs).index().await?.texts.count > 0
+    } else {
+        app.prompts.has_own_texts()
+    };
+    Ok(!has_own_texts && !has_full_batch(app).await?)
 }
 
-/// `None` without a batch. The grammar fills a smaller batch up to the policy's minimum.
-async fn has_full_batch(app: &App) -> PortResult<Option<bool>> {
+/// The grammar fills a smaller batch up to the policy's minimum.
+async fn has_full_batch(app: &App) -> PortResult<bool> {
     let batch = prompt_shelf(app).await?.current;
-    Ok(batch.map(|batch| batch.prompts as usize > app.policy.collector.batch_prompts_min))
+    Ok(batch.is_some_and(|batch| batch.prompts as usize > app.policy.collector.batch_prompts_min))
 }
 
 /// Stops counting soon after `enough` miners.

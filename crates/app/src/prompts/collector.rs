@@ -9,19 +9,21 @@ use bytes::Bytes;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sn17_core::TaskId;
 use sn17_core::ledger::LoadSpec;
 use sn17_core::prompts::collector::{Collector, CollectorRules, Receipt};
 use sn17_core::prompts::shelf::{self, PromptBatch, PromptShelf, Refreshed};
 use sn17_core::prompts::{PromptRules, Seen, clean_sentence, grammar};
 use sn17_core::random::SplitMix;
 use sn17_core::state::Key;
+use sn17_core::{TaskId, UnixMs};
 use sn17_wire::prompts::{PromptReader, PromptsReply};
 
 use crate::files::blobs::{fetch, put};
 use crate::ports::{BlobKey, BlobRead, Nonce, PortError, PortErrorKind, PortResult};
+use crate::prompts::feed::Feed;
 use crate::prompts::image_pool::follow_generated_images;
 use crate::prompts::prompt_set::{PAGE_PROMPTS, PAGE_SECS, follow_prompt_set};
+use crate::prompts::synthetic::Window;
 use crate::transaction::apply_rule;
 use crate::{Admission, App};
 
@@ -148,8 +150,14 @@ pub(super) async fn publish_batch(
     for part in fetched.chunks(rules.submission_prompts_max) {
         collector.submit(part, &rules, &app.policy.prompts);
     }
+    let fed_at = match &shelf.current {
+        Some(batch) if shelf.submitted.is_empty() && fetched.is_empty() => {
+            load_feed(app, batch).await?.fed_at
+        }
+        Some(_) | None => Some(now),
+    };
     let folder = format!("prompts/batches/{}", TaskId::new(now, app.random()));
-    let batch = write_batch(app, folder, &collector).await?;
+    let batch = write_batch(app, folder, &collector, fed_at).await?;
     let (basis, made) = (shelf.clone(), batch.clone());
     let decide = move |view: &_| shelf::refresh(view, &basis, &made);
     let load = shelf::load();
@@ -182,15 +190,14 @@ pub(crate) async fn turn_page(app: &App) {
         tracing::warn!(%error, "cannot read a page of prompts, using the cached ones");
     });
     match page {
-        Ok(Some((texts, is_part))) => app.prompts.turn_to(texts, is_part),
+        Ok(Some(window)) => app.prompts.turn_to(window),
         Ok(None) | Err(_) => app.prompts.turn_next_at(now.plus_secs(rules.retry_secs)),
     }
 }
 
 /// Reads one page's worth of consecutive prompts from a random position, wrapping around at the end of the batch.
 /// Picking a stored page instead would overuse the prompts of the last page, which can be very short.
-/// Also returns whether the batch has further prompts.
-async fn random_window(app: &App) -> PortResult<Option<(Vec<String>, bool)>> {
+async fn random_window(app: &App) -> PortResult<Option<Window>> {
     let Some(batch) = prompt_shelf(app).await?.current else { return Ok(None) };
     let mut window = Vec::new();
     for (number, range) in window_parts(batch.prompts as usize, app.random()) {
@@ -199,8 +206,27 @@ async fn random_window(app: &App) -> PortResult<Option<(Vec<String>, bool)>> {
         let Some(part) = texts.as_deref().and_then(|texts| texts.get(range)) else { return Ok(None) };
         window.extend_from_slice(part);
     }
+    if window.is_empty() {
+        return Ok(None);
+    }
     let is_part = batch.prompts as usize > window.len();
-    Ok((!window.is_empty()).then_some((window, is_part)))
+    let feed = load_feed(app, &batch).await?;
+    let filling: BTreeSet<&String> = feed.filling.iter().collect();
+    window.sort_by_cached_key(|text| filling.contains(text));
+    let collected = window.partition_point(|text| !filling.contains(text));
+    let weight = feed.weight(batch.prompts as usize, app.now());
+    Ok(Some(Window { texts: window, collected, weight, is_part }))
+}
+
+/// A batch without a readable feed counts as not fed.
+async fn load_feed(app: &App, batch: &PromptBatch) -> PortResult<Feed> {
+    match fetch(&*app.ports.blobs, &feed_blob(batch), SUBMISSION_BYTES_MAX).await {
+        Ok(bytes) => Ok(serde_json::from_slice(&bytes).unwrap_or_default()),
+        Err(error) if matches!(error.kind, PortErrorKind::NotFound | PortErrorKind::Corrupt) => {
+            Ok(Feed::default())
+        }
+        Err(error) => Err(error),
+    }
 }
 
 /// Returns the number of each page that a window covers, with the covered range of that page.
@@ -236,15 +262,20 @@ async fn load_collector(app: &App, shelf: &PromptShelf) -> PortResult<Collector>
 
 /// Writes a batch and the collector's state that it was made from. A batch too small for validators is filled up
 /// with prompts of the grammar.
-async fn write_batch(app: &App, folder: String, collector: &Collector) -> PortResult<PromptBatch> {
+async fn write_batch(
+    app: &App,
+    folder: String,
+    collector: &Collector,
+    fed_at: Option<UnixMs>,
+) -> PortResult<PromptBatch> {
     let rules = &app.policy.collector;
     let blobs = &*app.ports.blobs;
     let mut prompts = collector.batch(app.random(), rules);
     let missing = rules.batch_prompts_min.saturating_sub(prompts.len());
     let known: BTreeSet<&str> = if missing > 0 { prompts.iter().copied().collect() } else { BTreeSet::new() };
     let spare = written(app.random()).filter(|text| !known.contains(text.as_str()));
-    let spare: Vec<String> = spare.take(missing).collect();
-    prompts.extend(spare.iter().map(String::as_str));
+    let feed = Feed { fed_at, filling: spare.take(missing).collect() };
+    prompts.extend(feed.filling.iter().map(String::as_str));
     let batch = PromptBatch {
         made: app.now(),
         prompts: u32::try_from(prompts.len()).unwrap_or(u32::MAX),
@@ -252,6 +283,7 @@ async fn write_batch(app: &App, folder: String, collector: &Collector) -> PortRe
         folder,
     };
     put(blobs, &state(&batch.folder), json(collector)).await?;
+    put(blobs, &feed_blob(&batch), json(&feed)).await?;
     put(blobs, &whole(&batch), json(&PromptsReply { prompts: &prompts })).await?;
     // Miners can fetch the whole batch. In its order, a prompt's page would show when and where the prompt was drawn (DU-3).
     let mut random = SplitMix(u64::try_from(app.random() >> 64).unwrap_or_default());
@@ -327,6 +359,10 @@ fn whole(batch: &PromptBatch) -> BlobKey {
     BlobKey(format!("{}/whole.json", batch.folder))
 }
 
+fn feed_blob(batch: &PromptBatch) -> BlobKey {
+    BlobKey(format!("{}/feed.json", batch.folder))
+}
+
 fn state(folder: &str) -> BlobKey {
     BlobKey(format!("{folder}/collector.json"))
 }
@@ -337,7 +373,7 @@ fn page(folder: &str, number: u128) -> BlobKey {
 
 fn blobs_of(batch: &PromptBatch) -> impl Iterator<Item = BlobKey> {
     let pages = (0..batch.pages).map(|number| page(&batch.folder, number.into()));
-    [whole(batch), state(&batch.folder)].into_iter().chain(pages)
+    [whole(batch), feed_blob(batch), state(&batch.folder)].into_iter().chain(pages)
 }
 
 #[cfg(test)]

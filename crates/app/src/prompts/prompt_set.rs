@@ -167,7 +167,7 @@ async fn take_pages(app: &App, taken: &Mutex<Taken>, now: UnixMs) -> PortResult<
     }
     let texts = prompt_set.any_page("texts", &index.texts, app.random()).await?;
     let pictures = prompt_set.any_page("pictures", &index.pictures, app.random()).await?;
-    app.prompts.replace_own(texts, pictures, index.texts.count > 1);
+    app.prompts.replace_own(texts, pictures, index.texts.count);
     let mut taken = taken.lock();
     (taken.index, taken.turn_at) = (index, now.plus_secs(PAGE_SECS));
     Ok(())

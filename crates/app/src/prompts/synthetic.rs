@@ -54,8 +54,8 @@ pub(crate) enum Avoid {
 struct Own {
     texts: Vec<String>,
     images: Vec<PromptImage>,
-    /// Whether these are one page of many.
-    is_part: bool,
+    /// The number of pages of which `texts` is one.
+    pages: usize,
 }
 
 /// A miner's reserved and recent prompts: some ten kilobytes.
@@ -76,18 +76,29 @@ impl Default for Miner {
 /// A page of the collector's current batch, and when to load another one.
 #[derive(Debug, Default)]
 struct Page {
-    texts: Vec<String>,
-    /// Whether the batch has further prompts.
-    is_part: bool,
+    window: Window,
     turn_at: UnixMs,
 }
 
+/// Consecutive prompts of a batch.
+#[derive(Debug, Default)]
+pub(crate) struct Window {
+    /// The collected prompts, and then the grammar's filling.
+    pub(crate) texts: Vec<String>,
+    /// The number of collected prompts in `texts`.
+    pub(crate) collected: usize,
+    /// The number of prompts in the whole batch that share the tasks with the operator's own prompts.
+    pub(crate) weight: usize,
+    /// Whether the batch has further prompts.
+    pub(crate) is_part: bool,
+}
+
 impl PromptBook {
-    /// Creates a book of these prompts. Texts of the collector's current batch take precedence over `texts`. Without
-    /// either, the grammar writes the prompts, so the book is never empty.
+    /// Creates a book of these prompts. While the collector is fed, its prompts and `texts` are drawn alike. Without
+    /// any, the grammar writes the prompts, so the book is never empty.
     pub fn new(texts: Vec<String>, images: Vec<PromptImage>) -> Self {
         Self {
-            own: Mutex::new(Own { texts, images, is_part: false }),
+            own: Mutex::new(Own { texts, images, pages: 1 }),
             generated: Mutex::default(),
             page: Mutex::default(),
             miners: Mutex::default(),
@@ -96,8 +107,8 @@ impl PromptBook {
     }
 
     /// Puts these in the place of those that the book was made of.
-    pub(crate) fn replace_own(&self, texts: Vec<String>, images: Vec<PromptImage>, is_part: bool) {
-        *self.own.lock() = Own { texts, images, is_part };
+    pub(crate) fn replace_own(&self, texts: Vec<String>, images: Vec<PromptImage>, pages: usize) {
+        *self.own.lock() = Own { texts, images, pages };
     }
 
     pub(crate) fn replace_generated(&self, images: Vec<LiveImage>) {
@@ -165,7 +176,7 @@ impl PromptBook {
     /// Whether other processes draw from other texts.
     fn holds_a_part(&self) -> bool {
         let (own, page) = (self.own.lock(), self.page());
-        if page.texts.is_empty() { own.is_part } else { page.is_part }
+        own.pages > 1 || (page.window.is_part && (own.texts.is_empty() || page.window.weight > 0))
     }
 
     /// Draws a generated image, an image of the operator or a text. Of the last two kinds, it picks a random prompt and takes the
@@ -196,28 +207,24 @@ impl PromptBook {
         places(pick).filter_map(image).find(|image| is_new(&image.blob)).or_else(|| image(pick)).cloned()
     }
 
-    /// If the picked text is not allowed, the next allowed text takes its place.
+    /// Draws from the operator's texts and the collected ones in proportion to their numbers.
     pub(crate) fn draw_text(
         &self,
         random: u128,
         check: &PromptCheck,
         is_new: impl Fn(&str) -> bool,
     ) -> String {
-        let pick = pick(random);
-        let own = self.own.lock();
-        let page = self.page();
-        let texts = if page.texts.is_empty() { &own.texts } else { &page.texts };
-        let text = |place: usize| match texts.len() {
-            0 => Cow::Owned(grammar::nth(place % grammar::COUNT)),
-            count => Cow::Borrowed(texts[place % count].as_str()),
-        };
-        let count = if texts.is_empty() { grammar::COUNT } else { texts.len() };
-        let text = places(pick)
-            .map(text)
-            .find(|text| is_new(text) && check.allows(text))
-            .or_else(|| (0..count).map(|step| text(pick.wrapping_add(step))).find(|text| check.allows(text)))
-            .unwrap_or_else(|| text(pick));
-        text.into_owned()
+        let (own, page) = (self.own.lock(), self.page());
+        let window = &page.window;
+        if own.texts.is_empty() {
+            return pick_text(&window.texts, pick(random), check, &is_new);
+        }
+        let prompts = (own.texts.len() * own.pages + window.weight) as u128;
+        let is_collected = window.collected > 0 && (random >> 64) % prompts < window.weight as u128;
+        is_collected
+            .then(|| pick_text(&window.texts[..window.collected], pick(random), check, &is_new))
+            .filter(|text| check.allows(text))
+            .unwrap_or_else(|| pick_text(&own.texts, pick(random), check, &is_new))
     }
 
     fn miners(&self) -> MutexGuard<'_, BTreeMap<Hotkey, Miner>> {
@@ -241,9 +248,8 @@ impl PromptBook {
     }
 
     /// Draws from these texts from now on.
-    pub(crate) fn turn_to(&self, texts: Vec<String>, is_part: bool) {
-        let mut page = self.page();
-        (page.texts, page.is_part) = (texts, is_part);
+    pub(crate) fn turn_to(&self, window: Window) {
+        self.page().window = window;
     }
 
     /// Sets the time to load another page.
@@ -273,6 +279,21 @@ impl Default for PromptBook {
     }
 }
 
+/// Picks from the grammar if there are no `texts`. If the picked text is not allowed, the next allowed text takes its place.
+fn pick_text(texts: &[String], pick: usize, check: &PromptCheck, is_new: impl Fn(&str) -> bool) -> String {
+    let text = |place: usize| match texts.len() {
+        0 => Cow::Owned(grammar::nth(place % grammar::COUNT)),
+        count => Cow::Borrowed(texts[place % count].as_str()),
+    };
+    let count = if texts.is_empty() { grammar::COUNT } else { texts.len() };
+    let text = places(pick)
+        .map(text)
+        .find(|text| is_new(text) && check.allows(text))
+        .or_else(|| (0..count).map(|step| text(pick.wrapping_add(step))).find(|text| check.allows(text)))
+        .unwrap_or_else(|| text(pick));
+    text.into_owned()
+}
+
 fn pick(random: u128) -> usize {
     usize::try_from(random >> 32 & 0xffff_ffff).unwrap_or(0)
 }
@@ -288,4 +309,19 @@ pub(crate) fn generated_image_blob(sha256: &[u8; 32]) -> String {
 
 pub fn sha256(bytes: &[u8]) -> [u8; 32] {
     Sha256::digest(bytes).into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn own_and_collected_texts_are_drawn_in_proportion_and_the_filling_never() {
+        let book = PromptBook::default();
+        book.replace_own(vec!["own".to_owned()], Vec::new(), 2);
+        let texts = ["collected", "filling"].map(str::to_owned).to_vec();
+        book.turn_to(Window { texts, collected: 1, weight: 6, is_part: true });
+        let draw = |step: u128| book.draw_text(step << 64 | step << 32, &PromptCheck::default(), |_| true);
+        assert_eq!(Vec::from_iter((0..8).map(draw)), [&["collected"; 6][..], &["own"; 2]].concat());
+    }
 }

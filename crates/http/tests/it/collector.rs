@@ -1,12 +1,13 @@
 //! The prompt collector, from generators to validators and our own tasks.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use axum::body::Body;
 use axum::http::Request;
 use serde_json::json;
-use sn17_app::KeyLimits;
 use sn17_app::ports::{BlobKey, PortErrorKind};
+use sn17_app::{KeyLimits, PromptBook};
 use sn17_core::policy::Policy;
 use sn17_core::prompts::shelf::{PromptBatch, SUBMISSIONS_MAX};
 use sn17_core::state::Neuron;
@@ -15,7 +16,9 @@ use sn17_wire::prompts::GetPrompts;
 use sn17_wire::sr25519::Keypair;
 
 use crate::results::Addressed;
-use crate::world::{Answer, World, miner, options, validator, world, world_of, world_over, world_with};
+use crate::world::{
+    Answer, World, miner, options, validator, world, world_of, world_over, world_with, world_with_prompts,
+};
 
 const LIGHTHOUSE: &str = "tall red lighthouse with white stripes";
 const KETTLE: &str = "dented copper kettle with wooden handle";
@@ -277,10 +280,10 @@ async fn a_large_batch_is_fetched_from_the_store_itself() {
 
 #[tokio::test]
 async fn our_own_tasks_draw_from_the_batch_whatever_becomes_of_it() {
-    let world = world_with(policy(), options()).await;
+    let world = world_with_prompts(policy(), PromptBook::default()).await;
     let key = generator_key(&world).await;
     let (_, prompt) = world.pull(&miner(1)).await;
-    assert_eq!(prompt, "a synthetic prompt", "there is no batch: the host's own");
+    assert_ne!(prompt, LIGHTHOUSE, "there is no batch: the grammar's");
     submit(&world, &key, &[LIGHTHOUSE]).await;
     let batch = refresh(&world).await;
     world.advance(60);
@@ -305,11 +308,42 @@ async fn our_own_tasks_draw_from_the_batch_whatever_becomes_of_it() {
     assert_eq!(prompts(&world).await, [KETTLE]);
 }
 
+/// The distinct prompts of a miner's next 30 tasks, which take five hours.
+async fn drawn(world: &World) -> BTreeSet<String> {
+    let mut drawn = BTreeSet::new();
+    for _ in 0..30 {
+        world.advance(601);
+        world.app.refresh_prompts().await.unwrap();
+        let (task, prompt) = world.pull(&miner(1)).await;
+        world.send_synapse(world.submit_request(&miner(1), &task, &prompt, b"")).await;
+        drawn.insert(prompt);
+    }
+    drawn
+}
+
+#[tokio::test]
+async fn own_prompts_share_the_tasks_with_a_fed_collector_and_outlast_it() {
+    let mut policy = Policy::default();
+    policy.fair_play.passes_allowed = u32::MAX;
+    let world = world_with_prompts(policy, PromptBook::new(vec![KETTLE.to_owned()], Vec::new())).await;
+    let key = generator_key(&world).await;
+    let both = BTreeSet::from([KETTLE, LIGHTHOUSE].map(str::to_owned));
+    submit(&world, &key, &[LIGHTHOUSE]).await;
+    assert_eq!(refresh(&world).await.prompts, 1_000, "the grammar fills the batch up");
+    assert_eq!(drawn(&world).await, both);
+    assert!(!prompts(&world).await.contains(&KETTLE.to_owned()), "own prompts are not served");
+
+    world.advance(19 * HOUR);
+    assert_eq!(drawn(&world).await, BTreeSet::from([KETTLE.to_owned()]));
+    submit(&world, &key, &[LIGHTHOUSE]).await;
+    assert_eq!(drawn(&world).await, both);
+}
+
 #[tokio::test]
 async fn a_short_last_page_does_not_make_prompts_repeat() {
     let mut policy = policy();
     policy.fair_play.passes_allowed = u32::MAX;
-    let world = world_with(policy, options()).await;
+    let world = world_with_prompts(policy, PromptBook::default()).await;
     let texts: Vec<String> = (0..1_001).map(|n| format!("{KETTLE} number {n}")).collect();
     submit_body(&world, &generator_key(&world).await, json!({ "prompts": texts }).to_string()).await;
     assert_eq!(refresh(&world).await.pages, 2);
@@ -384,7 +418,7 @@ async fn a_collector_is_followed_hourly_and_its_failures_keep_the_prompts() {
 #[tokio::test]
 async fn overlapping_sweeps_neither_fetch_twice_nor_overwrite_a_success() {
     let world = world_with(policy(), options()).await;
-    assert!(!world.app.has_prompt_batch().await.unwrap());
+    assert_ne!(prompts(&world).await, [KETTLE]);
     let slow_failure = async {
         assert!(!follow(&world, "a", Ok(Vec::new())).await);
         world.advance(60);
@@ -394,5 +428,5 @@ async fn overlapping_sweeps_neither_fetch_twice_nor_overwrite_a_success() {
     Box::pin(world.app.follow_collector("a", slow_failure)).await.unwrap();
     world.advance(60);
     assert!(!follow(&world, "a", Ok(Vec::new())).await);
-    assert!(world.app.has_prompt_batch().await.unwrap());
+    assert_eq!(prompts(&world).await, [KETTLE]);
 }
