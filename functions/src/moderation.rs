@@ -96,7 +96,7 @@ impl Moderator {
             let key = cleaned(self.clients.any_secret(id).await?).context("the secret has no text")?;
             // The console suggests pairs of names and values.
             anyhow::ensure!(!key.starts_with('{'), "the secret is JSON, and not the key alone");
-            args.moderation_api_key = Some(key);
+            args.moderation_api_key = Some(key.into());
         }
         args.moderation()?.context("there is no URL")
     }

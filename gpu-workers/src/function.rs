@@ -156,7 +156,7 @@ async fn start(args: &FunctionArgs, settings: &Settings) -> anyhow::Result<Funct
         JudgeChoice::Model => {
             let mut options = args.judge.clone();
             if let Some(id) = &args.judge_key_secret_id {
-                options.judge_api_key = Some(clients.any_secret(id).await?.trim().to_owned());
+                options.judge_api_key = Some(clients.any_secret(id).await?.trim().into());
             }
             if args.judge_bedrock {
                 let bedrock = Bedrock::new(clients.config(), None)?;
