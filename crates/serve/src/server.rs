@@ -360,12 +360,6 @@ async fn app(
     let webhooks = if config.private_webhooks { WebhookSender::anywhere() } else { WebhookSender::new() };
     let app = App::new(ports, host::host(clock), policy, validator, secret, prompts)
         .with_incentives(config.incentives);
-    if config.prompts.is_some() && matches!(app.has_prompt_batch().await, Ok(true)) {
-        tracing::warn!(
-            "--prompts is not used: this data folder has collected prompts, which take precedence even without \
-             --collector. To use only the file, start a new network with another --data folder"
-        );
-    }
     let app = app.with_exporter(Exporter {
         export: sn17_export::stored::export,
         preview: sn17_export::stored::preview,

@@ -113,11 +113,6 @@ impl App {
         Ok(if is_fresh { Admission::Fresh } else { Admission::Replayed })
     }
 
-    /// Whether the collector has a batch, which takes precedence over the operator's own text prompts.
-    pub async fn has_prompt_batch(&self) -> PortResult<bool> {
-        Ok(prompt_shelf(self).await?.current.is_some())
-    }
-
     /// Prompts for a validator: the current batch if there is one.
     pub async fn prompts_for_validator(&self) -> PortResult<PromptsForValidator> {
         if let Some(batch) = prompt_shelf(self).await?.current {
