@@ -118,7 +118,7 @@ async fn validators_get_a_batch_of_a_size_they_take_from_the_first_minute() {
     assert_eq!(refresh(&world).await.prompts, 1_000);
     let filled = prompts(&world).await;
     assert!(filled.len() == 1_000 && filled.contains(&LIGHTHOUSE.to_owned()));
-    let distinct: std::collections::BTreeSet<_> = filled.iter().collect();
+    let distinct: BTreeSet<_> = filled.iter().collect();
     assert_eq!(distinct.len(), 1_000);
 }
 
