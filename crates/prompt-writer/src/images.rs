@@ -6,15 +6,19 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use async_trait::async_trait;
+use secrecy::SecretString;
 use sn17_app::ports::PortResult;
 use sn17_app::{App, ImageOccasion, ImageOutcome};
 use sn17_core::policy::TaskRules;
 use sn17_generator::{Environment, ImageServer};
 use sn17_list_file::prompt_set::pictures::fitted;
+use sn17_llm::without_key;
 use sn17_picture::Picture;
 
 use crate::args::{Model, RUN_TIME, WriterArgs};
 
+/// The variables from which an image server may get its key.
+const KEY_VARIABLES: [&str; 2] = ["SN17_PICTURE_KEY", "OPENAI_API_KEY"];
 /// An error can quote a whole response.
 const PROBLEM_CHARS_MAX: usize = 500;
 /// An image is blank if no pixel of a thumbnail differs from its first pixel by more than this, of 255.
@@ -27,10 +31,27 @@ pub trait ImageModel: Debug + Send + Sync {
     async fn draw(&self, subject: &str) -> anyhow::Result<Vec<u8>>;
 }
 
+/// A server whose errors have no part of its key, because they are logged and stored for the status.
+#[derive(Debug)]
+struct RedactedServer {
+    server: ImageServer,
+    keys: Vec<SecretString>,
+}
+
+impl RedactedServer {
+    fn new(url: &str, model: &str, timeout: Duration, environment: Environment<'_>) -> anyhow::Result<Self> {
+        let keys = KEY_VARIABLES.into_iter().filter_map(environment).map(|key| key.trim().into()).collect();
+        Ok(Self { server: ImageServer::new(url, model, timeout, environment)?, keys })
+    }
+}
+
 #[async_trait]
-impl ImageModel for ImageServer {
+impl ImageModel for RedactedServer {
     async fn draw(&self, subject: &str) -> anyhow::Result<Vec<u8>> {
-        Self::draw(self, subject).await
+        self.server.draw(subject).await.map_err(|error| {
+            let message = format!("{error:#}");
+            anyhow::Error::msg(self.keys.iter().fold(message, |message, key| without_key(&message, key)))
+        })
     }
 }
 
@@ -62,7 +83,7 @@ impl ImageWriter {
         environment: Environment<'_>,
     ) -> anyhow::Result<Self> {
         let url = model.url.as_deref().with_context(|| model.missing_url())?;
-        let server = ImageServer::new(url, &model.name, args.timeout(), environment)?;
+        let server = RedactedServer::new(url, &model.name, args.timeout(), environment)?;
         Ok(Self::new(app, args, &model.name, Box::new(server)))
     }
 
@@ -108,4 +129,22 @@ fn as_prompt(image: &[u8], rules: &TaskRules) -> anyhow::Result<Vec<u8>> {
 fn is_blank(rgba: &[u8]) -> bool {
     let first_pixel = rgba.iter().take(4).cycle();
     rgba.iter().zip(first_pixel).all(|(own, first)| own.abs_diff(*first) <= BLANK_CONTRAST_MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use sn17_test_support::mock_server::{Mock, answer};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn an_error_has_no_part_of_the_key() {
+        let body = br#"{"error": {"message": "no credit on made-up-ke..."}}"#;
+        let mock = Mock::start(|_| answer(500, "content-type: application/json\r\n", body)).await;
+        let environment = |name: &str| (name == "SN17_PICTURE_KEY").then(|| "made-up-key-1234".to_owned());
+        let server =
+            RedactedServer::new(&mock.url(), "flux", Duration::from_secs(300), &environment).unwrap();
+        let error = server.draw("a hat").await.unwrap_err().to_string();
+        assert!(error.contains("no credit on") && !error.contains("made-up"), "{error}");
+    }
 }
