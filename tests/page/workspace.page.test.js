@@ -102,7 +102,7 @@ describe("the workspace", { skip }, () => {
             await check("Its only generator failed");
             assert.match(
                 await page.locator(".state").innerText(),
-                /not a splat or mesh; it begins with: no\.$/,
+                /not a splat or mesh, but \d+ bytes of text\.$/,
             );
             await page.goto((await studio.call(ann, `${made.url}/share`, {})).url);
             await check("by generator clay");

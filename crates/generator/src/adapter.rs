@@ -16,6 +16,7 @@ use crate::key::Environment;
 use crate::order::Order;
 use crate::placeholders::names_in;
 use crate::preset::Preset;
+use crate::redaction::Redactor;
 use crate::service::Service;
 use crate::workflow::Workflow;
 
@@ -138,6 +139,15 @@ impl Adapter {
             Self::Job(Job { service, .. })
             | Self::Gradio(Gradio { service, .. })
             | Self::ComfyUi(ComfyUi { service, .. }) => Some(service),
+        }
+    }
+
+    pub(crate) const fn redactor(&self) -> &Redactor {
+        match self {
+            Self::Endpoint(Endpoint { redactor, .. }) | Self::Command(Command { redactor, .. }) => redactor,
+            Self::Job(Job { service, .. })
+            | Self::Gradio(Gradio { service, .. })
+            | Self::ComfyUi(ComfyUi { service, .. }) => &service.redactor,
         }
     }
 

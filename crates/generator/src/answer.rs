@@ -19,8 +19,6 @@ use crate::order::Order;
 use crate::storage::StateFolder;
 use crate::{archive, bare_spz, kept};
 
-/// Number of characters that an error shows of an answer.
-const SHOWN_MAX: usize = 200;
 /// Maximum number of bytes of log lines before a file.
 const LOG_BYTES_MAX: usize = 64 << 10;
 /// How files begin: PLY, GLB, and SPZ in zstd, in gzip and in version 4.
@@ -188,34 +186,12 @@ fn without_log(answer: &[u8]) -> &[u8] {
     answer
 }
 
-/// The beginning of an answer, for an error.
-pub(super) fn shown(body: &[u8]) -> String {
-    let mut text = String::from_utf8_lossy(&body[..body.len().min(4 * SHOWN_MAX)]);
-    // A traceback in JSON has its line breaks escaped.
-    if text.starts_with(['{', '[', '"']) {
-        let parts = text.split(r"\\").map(|part| part.replace(r"\r", " ").replace(r"\n", " "));
-        text = parts.collect::<Vec<_>>().join(r"\\").into();
-    }
-    let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
-    match text.char_indices().nth(SHOWN_MAX) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None if text.is_empty() => "(nothing)".to_owned(),
-        None => text,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use sn17_splat::procedural::{Quality, object};
     use sn17_splat::{encode_ply, encode_spz};
 
     use super::*;
-
-    #[test]
-    fn an_error_in_json_is_shown_without_escaped_line_breaks() {
-        assert_eq!(shown(br#"{"detail":"no file\r\n  C:\\new"}"#), r#"{"detail":"no file C:\\new"}"#);
-        assert_eq!(shown(br"C:\new"), r"C:\new");
-    }
 
     #[test]
     fn log_lines_before_a_file_are_left_out() {

@@ -6,7 +6,9 @@ use anyhow::{Context as _, ensure};
 use reqwest::Url;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
 use sn17_input_file::TextFile;
+use sn17_splat_file::UpAxes;
 
 use crate::preset::{Checked, Preset};
 
@@ -71,12 +73,28 @@ impl<'a> Spec<'a> {
         Some(Self { name, argument: argument.or(default_argument), url })
     }
 
+    fn path(&self) -> Option<PathBuf> {
+        self.argument.map(|file| sn17_environment::from_home(Path::new(file)).unwrap_or_else(|_| file.into()))
+    }
+
+    /// The JSON of [`Self::preset`], with these axes.
+    pub(crate) fn source(&self, preset: &Preset, up: UpAxes) -> anyhow::Result<Value> {
+        let mut source: Value = match find(self.name) {
+            Some((_, text)) => serde_json::from_str(text)?,
+            None => read_json(&self.path().unwrap_or_default())?,
+        };
+        let [splats, meshes] = [up.splats, up.meshes].map(|axis| axis.map(|axis| axis.to_string()));
+        source["up"] =
+            json!({ "splats": splats, "meshes": meshes, "turn": up.turn.to_string().parse::<i16>()? });
+        source["model"] = json!(preset.model);
+        if let Some(workflow) = preset.comfyui.as_ref().and_then(|comfyui| comfyui.workflow.as_ref()) {
+            source["comfyui"]["workflow"] = std::path::absolute(workflow)?.to_string_lossy().into();
+        }
+        Ok(source)
+    }
+
     pub(crate) fn preset(&self) -> anyhow::Result<Preset> {
         let name = self.name;
-        let path = || {
-            self.argument
-                .map(|file| sn17_environment::from_home(Path::new(file)).unwrap_or_else(|_| file.into()))
-        };
         let mut preset = match find(name) {
             Some((needs, text)) => {
                 let is_complete =
@@ -84,7 +102,7 @@ impl<'a> Spec<'a> {
                 ensure!(is_complete, "--generator {name} is incomplete: write {name}{needs}");
                 let mut preset: Preset = serde_json::from_str(text)?;
                 match (&mut preset.comfyui, self.argument) {
-                    (Some(comfyui), _) => comfyui.workflow = path(),
+                    (Some(comfyui), _) => comfyui.workflow = self.path(),
                     (None, Some(model)) => {
                         // Otherwise an address without its scheme would be ignored, and the real service paid.
                         let is_model =
@@ -100,7 +118,7 @@ impl<'a> Spec<'a> {
                 preset.apply_model_settings();
                 preset.validate().map(|()| preset)?
             }
-            None => read_own(&path().context("--generator preset is incomplete: write preset:FILE")?)?,
+            None => read_own(&self.path().context("--generator preset is incomplete: write preset:FILE")?)?,
         };
         preset.url = self.url.map(str::to_owned).or(preset.url);
         Ok(preset)
@@ -183,7 +201,7 @@ pub fn preset_text(name: &str) -> anyhow::Result<String> {
         format!("unknown preset; use one of {}", PRESETS.map(|(name, ..)| name).join(", "))
     })?;
     // Only the member that the argument sets is `null`.
-    Ok(text.replacen("\": null", &format!("\": {}", serde_json::json!(spec.argument)), 1))
+    Ok(text.replacen("\": null", &format!("\": {}", json!(spec.argument)), 1))
 }
 
 #[cfg(test)]

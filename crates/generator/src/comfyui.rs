@@ -8,6 +8,7 @@ use std::time::Duration;
 use anyhow::{Context as _, anyhow, ensure};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::RequestBuilder;
+use secrecy::ExposeSecret as _;
 use serde_json::{Value, json};
 use sn17_domain::model::task::inputs::View;
 use sn17_program::host;
@@ -47,7 +48,7 @@ pub(crate) struct ComfyUi {
 
 impl ComfyUi {
     pub(crate) fn new(
-        service: Service,
+        mut service: Service,
         workflow: Workflow,
         parameters: Parameters,
         options: &JobOptions,
@@ -62,7 +63,7 @@ impl ComfyUi {
                 header: "x-api-key".into(),
                 prefix: String::new(),
             };
-            partner_key = Some(ApiKey::read(&key, environment)?);
+            service.note_key(partner_key.insert(ApiKey::read(&key, environment)?));
             // The journal only needs to know that the first of two steps is paid.
             let kind = if workflow.takes == PromptKind::Text { "text" } else { "picture" };
             let steps =
@@ -196,7 +197,7 @@ impl ComfyUi {
                 descendants(&ended["status"]).into_iter().find(|one| one["exception_message"].is_string());
             let cause = exception
                 .map(|one| format!("{}: {}", plain(&one["node_type"]), plain(&one["exception_message"])));
-            let cause = self.quote(cause.as_deref().unwrap_or("it was interrupted"));
+            let cause = self.service.quote(cause.as_deref().unwrap_or("it was interrupted"));
             let needs_key = cause.contains("login first") && self.partner_key.is_none();
             let advice = if needs_key {
                 format!("; put your key of comfy.org into {PARTNER_KEY_VARIABLE}")
@@ -246,11 +247,7 @@ impl ComfyUi {
         let first = &node["errors"][0];
         let [class, message, details] =
             [&node["class_type"], &first["message"], &first["details"]].map(plain);
-        self.quote(&format!("node {id} ({class}): {message}: {details}"))
-    }
-
-    fn quote(&self, said: &str) -> String {
-        self.service.quote(self.partner_key.as_ref().map_or_else(|| said.to_owned(), |key| key.redact(said)))
+        self.service.quote(format!("node {id} ({class}): {message}: {details}"))
     }
 
     /// The largest seed that all nodes take, as far as the server tells. It refuses a larger one, and Rodin's end at 65,535.
@@ -278,7 +275,7 @@ impl ComfyUi {
             stored["name"].is_string(),
             "{} has not stored the image: {}",
             service.name,
-            service.quote(stored.to_string())
+            service.describe(stored.to_string())
         );
         let parts = ["subfolder", "name"].map(|member| stored[member].as_str().unwrap_or_default());
         Ok(parts.join("/").trim_start_matches('/').into())
@@ -302,7 +299,7 @@ impl ComfyUi {
         let client_id = format!("{:032x}", host::random());
         let mut body = json!({ "prompt": values.fill(&graph), "client_id": client_id });
         if let Some(key) = &self.partner_key {
-            body["extra_data"] = json!({ "api_key_comfy_org": key.value.to_str()? });
+            body["extra_data"] = json!({ "api_key_comfy_org": key.secret.expose_secret() });
         }
         Ok(service.request(&Request::post("/prompt"))?.json(&body))
     }

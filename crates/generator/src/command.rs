@@ -2,7 +2,7 @@
 //!
 //! Prompts come from strangers, so no shell is involved, and a prompt is never more than the value of one argument.
 
-use std::ffi::OsString;
+use std::fmt;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -23,7 +23,7 @@ use crate::failure::{Diagnosis, OtherKindOnly};
 use crate::hold::Hold;
 use crate::order::Order;
 use crate::prompt::{decode_picture, extension_of, random_seed};
-use crate::secrets::without_secrets;
+use crate::redaction::{Redactor, SEARCHED_BYTES_MAX, is_secret_name};
 use crate::written;
 
 const PROMPT: &str = "{prompt}";
@@ -32,8 +32,6 @@ const SEED: &str = "{seed}";
 const OUT: &str = "{out}";
 /// Holds the text too, for scripts, where it is safe in double quotes.
 const PROMPT_VARIABLE: &str = "SN17_PROMPT";
-/// Number of bytes that an error shows of what the command has printed last.
-const LAST_WORDS_BYTES: usize = 400;
 /// How long output is still read after the command has ended. A server that it has started may keep the pipes open.
 const OUTPUT_ENDS_WITHIN: Duration = Duration::from_secs(2);
 /// How long a killed command is waited for. Its graphics driver may keep it longer.
@@ -44,7 +42,6 @@ pub(crate) const ON_DEMAND_TIMEOUT: Duration = Duration::from_secs(1800);
 const TIMEOUTS_MAX: u32 = 2;
 const TOO_SLOW_PAUSE: Duration = Duration::from_secs(3600);
 
-#[derive(Debug)]
 pub(crate) struct Command {
     /// With its placeholders.
     line: Line,
@@ -53,6 +50,14 @@ pub(crate) struct Command {
     has_finished: AtomicBool,
     timeouts: AtomicU32,
     pub(crate) hold: Hold,
+    pub(crate) redactor: Redactor,
+}
+
+/// The arguments and variables may have keys.
+impl fmt::Debug for Command {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("Command").field("program", &self.line.program).finish_non_exhaustive()
+    }
 }
 
 impl Command {
@@ -63,8 +68,10 @@ impl Command {
 
     /// Splits a line into words as a shell would. A run takes `within` at most.
     pub(super) fn new(line: &str, within: Duration) -> anyhow::Result<Self> {
+        let line = Line::read(line, std::env::home_dir().as_deref())?;
         let command = Self {
-            line: Line::read(line, std::env::home_dir().as_deref())?,
+            redactor: redactor_of(&line),
+            line,
             within,
             within_on_demand: within,
             has_finished: AtomicBool::new(false),
@@ -190,13 +197,16 @@ impl Command {
 
     fn prepared(&self, task: &ProtocolTask, folder: &Path) -> anyhow::Result<tokio::process::Command> {
         let (text, image) = match task.kind {
-            // With such a beginning it would be an option, or a file of options.
-            PromptKind::Text => (task.prompt.trim_start_matches(['-', '@', ' ']), PathBuf::new()),
+            // The space keeps it from being an option or a file's name. Scripts pass the variable on as an argument too.
+            PromptKind::Text if task.prompt.starts_with(['-', '@']) => {
+                (format!(" {}", task.prompt), PathBuf::new())
+            }
+            PromptKind::Text => (task.prompt.clone(), PathBuf::new()),
             PromptKind::Image => {
                 let picture = decode_picture(task)?;
                 let file = folder.join("prompt").with_extension(extension_of(&picture));
                 std::fs::write(&file, picture).with_context(|| format!("cannot write {}", file.display()))?;
-                ("", file)
+                (String::new(), file)
             }
         };
         let seed = task.seed.unwrap_or_else(random_seed).to_string();
@@ -206,29 +216,16 @@ impl Command {
             let word = out
                 .iter()
                 .fold(word.clone(), |word, (name, path)| word.replace(name, &path.to_string_lossy()));
-            word.replace(SEED, &seed).replace(IMAGE, &image).replace(PROMPT, text)
+            word.replace(SEED, &seed).replace(IMAGE, &image).replace(PROMPT, &text)
         };
         let mut command = tokio::process::Command::new(&self.line.program);
+        for (name, _) in std::env::vars_os().filter(|(name, _)| name.to_str().is_some_and(is_own_secret)) {
+            command.env_remove(name);
+        }
         command.envs(self.line.variables.iter().map(|(name, value)| (name, filled(value))));
-        command.args(self.line.arguments.iter().map(filled)).env(PROMPT_VARIABLE, text);
-        // A generator has no use for these secrets.
-        command.env_remove("SN17_WALLET_PASSWORD").env_remove("SN17_NOTIFY").env_remove("SN17_PICTURE_KEY");
+        command.args(self.line.arguments.iter().map(filled)).env(PROMPT_VARIABLE, &text);
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).process_group(0);
         Ok(command)
-    }
-
-    /// A command gets its keys from its variables, its options or our environment.
-    fn without_secrets(&self, said: &str) -> String {
-        let Line { variables, arguments, .. } = &self.line;
-        let text_of =
-            |(name, value): (OsString, OsString)| name.into_string().ok().zip(value.into_string().ok());
-        let inherited: Vec<(String, String)> = std::env::vars_os().filter_map(text_of).collect();
-        let variables =
-            inherited.iter().chain(variables).map(|(name, value)| (name.as_str(), value.as_str()));
-        let pairs = arguments.windows(2).map(|pair| (pair[0].as_str(), pair[1].as_str()));
-        let options = pairs.filter(|(name, _)| name.starts_with('-'));
-        let assignments = arguments.iter().filter_map(|argument| argument.split_once('='));
-        without_secrets(said, variables.chain(options).chain(assignments))
     }
 
     /// Returns the standard output, which is whole only if the file is expected there.
@@ -263,13 +260,13 @@ impl Command {
             }
         };
         folder.unwatch();
-        let said = if complained.is_empty() { &printed } else { &complained };
-        anyhow::ensure!(
-            status.success(),
-            "`{}` has failed ({status}): {}",
-            self.line.program,
-            self.without_secrets(&last_words(said))
-        );
+        if !status.success() {
+            // Without an output file, the standard output is the object, which is never quoted.
+            let log = if complained.is_empty() && self.writes_file() { &printed } else { &complained };
+            let end = self.redactor.quote_end(log);
+            let said = if end.is_empty() { "it printed no error message" } else { &end };
+            anyhow::bail!("`{}` has failed ({status}): {said}", self.line.program);
+        }
         Ok(printed)
     }
 }
@@ -298,20 +295,31 @@ async fn read_all(pipe: impl AsyncRead + Unpin, all: &mut Vec<u8>) -> anyhow::Re
 }
 
 async fn read_last(mut pipe: impl AsyncRead + Unpin, last: &mut Vec<u8>) -> anyhow::Result<()> {
-    last.reserve(64 << 10);
+    last.reserve(2 * SEARCHED_BYTES_MAX);
     while pipe.read_buf(last).await? > 0 {
-        last.drain(..last.len().saturating_sub(LAST_WORDS_BYTES));
+        last.drain(..last.len().saturating_sub(SEARCHED_BYTES_MAX));
     }
     Ok(())
 }
 
-/// The end of a log, where programs say why they fail.
-fn last_words(log: &[u8]) -> String {
-    let text = String::from_utf8_lossy(&log[log.len().saturating_sub(LAST_WORDS_BYTES)..]);
-    // The first word may be the rest of a secret, which would not be recognised.
-    let is_cut = log.len() >= LAST_WORDS_BYTES && text.split_whitespace().nth(1).is_some();
-    let words = text.split_whitespace().skip(usize::from(is_cut)).collect::<Vec<_>>().join(" ");
-    if words.is_empty() { "it printed nothing".to_owned() } else { words }
+/// A command gets its keys from its variables, its options or our environment.
+fn redactor_of(Line { variables, arguments, .. }: &Line) -> Redactor {
+    let variables = variables.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+    let pairs = arguments.windows(2).map(|pair| (pair[0].as_str(), pair[1].as_str()));
+    let options = pairs.filter(|(name, _)| name.starts_with('-'));
+    let assignments = arguments.iter().filter_map(|argument| argument.split_once('='));
+    let mut redactor = Redactor::of_process();
+    for (name, value) in variables.chain(options).chain(assignments) {
+        redactor.add_setting(name, value);
+    }
+    redactor
+}
+
+/// The network's own keys, which no generator needs.
+fn is_own_secret(variable: &str) -> bool {
+    variable
+        .strip_prefix("SN17_")
+        .is_some_and(|name| is_secret_name(name) || ["JOIN", "NOTIFY"].contains(&name))
 }
 
 #[cfg(test)]
@@ -320,6 +328,7 @@ mod tests {
     use base64::prelude::BASE64_STANDARD;
 
     use super::*;
+    use crate::redaction::LOG_END_BYTES;
 
     const LONG: Duration = Duration::from_secs(60);
 
@@ -341,8 +350,22 @@ mod tests {
         assert_eq!(printed.unwrap(), format!("[{prompt}][--seed=7][]"));
         let script = r#"sh -c 'printf %s "$SN17_PROMPT" > {out}; echo done'"#;
         assert_eq!(answer(script, PromptKind::Text, prompt).await.unwrap(), prompt);
-        assert_eq!(answer("printf %s {prompt}", PromptKind::Text, " --out=x").await.unwrap(), "out=x");
         assert!(failure("sh -c 'echo {prompt}'").await.contains("SN17_PROMPT"));
+    }
+
+    #[tokio::test]
+    async fn a_prompt_that_looks_like_an_option_arrives_whole() {
+        let line = r#"sh -c 'printf [%s] "$0" "$SN17_PROMPT"' {prompt}"#;
+        for prompt in ["@ symbol in gold", "-5 degree thermometer", "--out=x"] {
+            let printed = answer(line, PromptKind::Text, prompt).await;
+            assert_eq!(printed.unwrap(), format!("[ {prompt}][ {prompt}]"));
+        }
+    }
+
+    #[test]
+    fn the_networks_keys_are_not_inherited() {
+        assert!(["SN17_ADMIN_KEY", "SN17_JOIN", "SN17_WALLET_PASSWORD"].into_iter().all(is_own_secret));
+        assert!(!["SN17_DATA", "HF_TOKEN"].into_iter().any(is_own_secret));
     }
 
     #[tokio::test]
@@ -406,7 +429,7 @@ mod tests {
             ("./not-there {prompt}", "cannot start `./not-there`"),
         ] {
             let said = failure(line).await;
-            assert!(said.contains(words) && said.len() < 2 * LAST_WORDS_BYTES, "{said}");
+            assert!(said.contains(words) && said.len() < 2 * LOG_END_BYTES, "{said}");
         }
         assert!(Command::new("not-there {prompt}", LONG).unwrap().check().is_err());
         Command::new("sh {prompt}", LONG).unwrap().check().unwrap();

@@ -29,7 +29,7 @@ const BASE64: GeneralPurpose = GeneralPurpose::new(
 pub(crate) fn find<'a>(service: &Service, answer: &'a Value, pointers: &[String]) -> anyhow::Result<&'a str> {
     let found = pointers.iter().filter_map(|pointer| choose(answer.pointer(pointer)?));
     found.min_by_key(|found| is_last_resort(found)).ok_or_else(|| {
-        let said = service.stated_error(answer).unwrap_or_else(|| service.quote(answer.to_string()));
+        let said = service.stated_error(answer).unwrap_or_else(|| service.describe(answer.to_string()));
         service.failure(&format!("returned no file at {pointers:?}: {said}"))
     })
 }
@@ -46,7 +46,7 @@ pub(crate) async fn fetch(service: &Service, found: &str, retry_secs: &[u64]) ->
         return download(service, found, retry_secs).await;
     }
     decode(found).ok_or_else(|| {
-        service.failure(&format!("returned neither a URL nor base64: {}", service.quote(found)))
+        service.failure(&format!("returned neither a URL nor base64, but {}", service.describe(found)))
     })
 }
 

@@ -4,6 +4,7 @@
 //! or a picture in base64. Today's published base miner has `/generate`, and wants a picture as the file
 //! `prompt_image_file`. An endpoint finds out what the server takes, and remembers it.
 
+use std::fmt;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
@@ -17,11 +18,11 @@ use sn17_teams::decisions::failure::Failure;
 use sn17_teams::model::category::Category;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
-use super::answer::shown;
 use super::formats::ANSWER_BYTES_MAX;
 use crate::failure::{Diagnosis, OtherKindOnly};
 use crate::order::{Order, seed_ignored};
 use crate::prompt::{decode_picture, extension_of, random_seed};
+use crate::redaction::Redactor;
 use crate::service::{RETRY_AFTER_MAX, host_of};
 
 const CONNECTED_WITHIN: Duration = Duration::from_secs(5);
@@ -46,7 +47,6 @@ enum Layout {
     Json,
 }
 
-#[derive(Debug)]
 pub(crate) struct Endpoint {
     /// The possible URLs of its route.
     routes: [Url; 2],
@@ -62,6 +62,14 @@ pub(crate) struct Endpoint {
     /// Whether the server has asked for a seed, as those of the public contests do.
     wants_seed: AtomicBool,
     within: Duration,
+    pub(crate) redactor: Redactor,
+}
+
+/// The routes may have a password.
+impl fmt::Debug for Endpoint {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("Endpoint").field("name", &self.named(&self.routes[0])).finish_non_exhaustive()
+    }
 }
 
 impl Endpoint {
@@ -87,6 +95,8 @@ impl Endpoint {
             url
         });
         let layouts = [AtomicUsize::new(0), AtomicUsize::new(0)];
+        let mut redactor = Redactor::of_process();
+        redactor.add_url(&parsed);
         Ok(Self {
             routes,
             client,
@@ -96,6 +106,7 @@ impl Endpoint {
             takes_forms: false.into(),
             wants_seed: false.into(),
             within,
+            redactor,
         })
     }
 
@@ -157,7 +168,7 @@ impl Endpoint {
                     self.takes_forms.fetch_or(layouts[index] != Layout::Json, Ordering::Relaxed);
                     return Ok(body);
                 }
-                let refusal = format!("status {status}: {}", address::shown_in(&shown(&body)));
+                let refusal = format!("status {status}: {}", self.redactor.quote(&body));
                 last_status = status;
                 match status {
                     StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED => {

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, anyhow};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
+use serde_json::{Value, json};
 use sn17_core::on_demand::paid_job::JobState;
 use sn17_splat_file::{BadMesh, UpAxes};
 use sn17_teams::decisions::failure::{Failure, is_error_page};
@@ -17,23 +18,26 @@ use sn17_wire::synapse::{PromptKind, ProtocolTask};
 use sn17_wire::v1::Warning;
 
 use crate::adapter::Adapter;
-use crate::answer::{Answer, Made, shown};
+use crate::answer::{Answer, Made};
 use crate::args::GeneratorArgs;
 use crate::catalogue::{self, Spec};
 use crate::command::{self, Command};
+use crate::earlier::{self, Current, Earlier, Kind};
 use crate::endpoint::Endpoint;
 use crate::failure::{Diagnosis, OtherKindOnly, StillRunning};
 use crate::hold::Hold;
 use crate::job::{Job, JobOptions};
 use crate::key::Environment;
 use crate::order::Order;
-use crate::pictures;
+use crate::redaction::Redactor;
 use crate::service::Service;
 use crate::storage::StateFolder;
+use crate::{output, pictures};
 
 /// Longest time for one task, with all attempts at it, unless a preset or the user says otherwise.
 pub const GENERATED_WITHIN: Duration = Duration::from_secs(280);
 
+const GENERATOR_CHANGED: &str = "generator_changed";
 /// The delays before the immediate retries of a paid job. After the last retry, the miner parks the job.
 const PAID_RETRY_SECS: [u64; 3] = [1, 2, 4];
 /// No immediate retry begins later than this after the first failure.
@@ -49,8 +53,9 @@ pub(crate) enum Limits {
 #[derive(Debug)]
 pub struct External {
     adapter: Adapter,
-    /// Finishes the jobs that an earlier release has started with another version of the preset.
-    superseded: Option<Adapter>,
+    /// These finish the jobs that were started with other settings, including those of image servers.
+    earlier: Vec<Earlier>,
+    options: JobOptions,
     /// Only if the generator may need it.
     picture_server: Option<Job>,
     /// Whether `picture_server` is the preset's `text_to_image`, and so the generator's own service.
@@ -81,14 +86,16 @@ impl External {
         let (may_refuse_texts, mut advice) = (preset.may_refuse_texts, None);
         let mut remarks = Vec::from_iter(preset.advice.clone());
         let options = JobOptions::new(args, environment, timeout);
-        let mut superseded = None;
+        let mut earlier = Vec::new();
         if let Some(spec) = &spec
-            && let Some(earlier) = spec.superseded_preset()?
+            && let Some(superseded) = spec.superseded_preset()?
+            && let Some(adapter) = Adapter::with_open_jobs(spec.name, superseded, &options, environment)?
         {
-            superseded = Adapter::with_open_jobs(spec.name, earlier, &options, environment)?;
+            earlier.push(Earlier { adapter, up, kind: Kind::Superseded });
         }
+        let source = spec.as_ref().map(|spec| spec.source(&preset, up)).transpose()?;
         let text_to_image = std::mem::take(&mut preset.text_to_image);
-        let mut adapter = match spec {
+        let mut adapter = match &spec {
             Some(spec) => Adapter::of_preset(spec.name, preset, &options, environment)?,
             None if Command::is_meant(name) => {
                 let mut command = Command::new(name, timeout)?;
@@ -112,13 +119,21 @@ impl External {
             }
             (None, _) => None,
         };
+        let draws_itself = url.is_none() && picture_server.is_some();
+        if let Some(((spec, source), job)) = spec.zip(source).zip(adapter.job()) {
+            if let Some(server) = picture_server.as_ref().filter(|_| draws_itself) {
+                server.record_setup(spec.name, text_to_image_of(source.clone()), &options);
+            }
+            job.record_setup(spec.name, source, &options);
+        }
         // Any other generator keeps its miner waiting, or is one GPU.
         let runs_jobs_itself = matches!(&adapter, Adapter::Job(job) if job.is_paid());
         Ok(Self {
             concurrency: if runs_jobs_itself { concurrency } else { 1 },
             adapter,
-            superseded,
-            draws_itself: url.is_none() && picture_server.is_some(),
+            earlier,
+            options,
+            draws_itself,
             picture_server,
             may_refuse_texts,
             up,
@@ -129,19 +144,56 @@ impl External {
         })
     }
 
+    pub(crate) fn adopt_earlier_jobs(&mut self, current: &Current, environment: Environment<'_>) {
+        if let Some(folder) = &self.state_folder {
+            self.earlier.extend(earlier::find(folder, current, &self.options, environment));
+        }
+    }
+
+    /// The earlier generators of objects, as opposed to images.
+    fn earlier_generators(&self) -> impl Iterator<Item = &Earlier> {
+        self.earlier.iter().filter(|earlier| earlier.adapter.job().is_some_and(|job| !job.is_intermediate))
+    }
+
+    fn earlier_picture_servers(&self) -> impl Iterator<Item = &Job> {
+        self.earlier.iter().filter_map(|earlier| earlier.adapter.job()).filter(|job| job.is_intermediate)
+    }
+
     fn adapters(&self) -> impl Iterator<Item = &Adapter> {
-        std::iter::once(&self.adapter).chain(&self.superseded)
+        std::iter::once(&self.adapter).chain(self.earlier_generators().map(|earlier| &earlier.adapter))
+    }
+
+    fn picture_servers(&self) -> impl Iterator<Item = &Job> {
+        self.picture_server.iter().chain(self.earlier_picture_servers())
+    }
+
+    fn earlier_for(&self, task: &ProtocolTask) -> Option<&Earlier> {
+        self.earlier_generators()
+            .find(|earlier| earlier.adapter.job().is_some_and(|job| job.can_resume(task)))
     }
 
     fn adapter_for(&self, task: &ProtocolTask) -> &Adapter {
-        let superseded = self.superseded.as_ref();
-        superseded
-            .filter(|adapter| adapter.job().is_some_and(|job| job.has_open_task(&task.id)))
-            .unwrap_or(&self.adapter)
+        self.earlier_for(task).map_or(&self.adapter, |earlier| &earlier.adapter)
     }
 
+    fn picture_server_for(&self, task: &ProtocolTask) -> Option<&Job> {
+        let takes_images = self.adapter_for(task).takes(PromptKind::Image) != Some(false);
+        let earlier = self.earlier_picture_servers().find(|server| takes_images && server.can_resume(task));
+        earlier.or(self.picture_server.as_ref())
+    }
+
+    /// The jobs of objects come first.
     pub(crate) fn jobs(&self) -> impl Iterator<Item = &Job> {
-        self.adapters().filter_map(Adapter::job).chain(&self.picture_server)
+        self.adapters().filter_map(Adapter::job).chain(self.picture_servers())
+    }
+
+    /// The jobs that take new tasks, and so have limits.
+    pub(crate) fn current_jobs(&self) -> impl Iterator<Item = &Job> {
+        self.adapter.job().into_iter().chain(&self.picture_server)
+    }
+
+    pub(crate) fn current_services(&self) -> impl Iterator<Item = &Service> {
+        self.adapter.service().into_iter().chain(self.picture_server.iter().map(|server| &server.service))
     }
 
     pub(crate) fn has_job(&self, prefix: &str) -> bool {
@@ -159,18 +211,21 @@ impl External {
     /// An image that is already on disk is not an open job: it waits there for the next attempt at its task.
     pub(crate) fn paid_tasks(&self, prefix: &str) -> Vec<String> {
         let objects = self.adapters().filter_map(Adapter::paid_job).flat_map(|job| job.open_tasks(prefix));
-        let images = self.picture_server.iter().flat_map(|server| server.open_tasks(prefix));
+        let images = self.picture_servers().flat_map(|server| server.open_tasks(prefix));
         objects.chain(images.filter(|(_, state)| *state != JobState::Fetched)).map(|(task, _)| task).collect()
     }
 
     pub(crate) fn tasks_with_paid_image(&self, prefix: &str) -> Vec<String> {
-        let images = self.picture_server.iter().flat_map(|server| server.open_tasks(prefix));
+        let images = self.picture_servers().flat_map(|server| server.open_tasks(prefix));
         images.filter(|(_, state)| *state == JobState::Fetched).map(|(task, _)| task).collect()
     }
 
     pub(crate) async fn release(&self, prefix: &str, current: Option<&str>) {
-        if let Adapter::ComfyUi(comfyui) = &self.adapter {
-            comfyui.cancel_paid_jobs(prefix, current).await;
+        let adapters: Vec<&Adapter> = self.adapters().collect();
+        for adapter in adapters {
+            if let Adapter::ComfyUi(comfyui) = adapter {
+                comfyui.cancel_paid_jobs(prefix, current).await;
+            }
         }
         let jobs: Vec<&Job> = self.jobs().collect();
         for job in jobs {
@@ -216,9 +271,21 @@ impl External {
         }
     }
 
+    fn redactor(&self) -> Redactor {
+        let mut redactor = self.adapter.redactor().clone();
+        for job in self.jobs() {
+            redactor.merge(&job.service.redactor);
+        }
+        redactor
+    }
+
     pub(crate) async fn check(&self, limits: Limits) -> anyhow::Result<()> {
+        self.check_unredacted(limits).await.map_err(|error| self.redactor().redact_error(error))
+    }
+
+    async fn check_unredacted(&self, limits: Limits) -> anyhow::Result<()> {
         if limits == Limits::Heeded {
-            self.jobs().try_for_each(Job::check_limit)?;
+            self.current_jobs().try_for_each(Job::check_limit)?;
             self.adapter.hold().map(Hold::check).transpose()?;
         }
         self.adapter.check().await.map_err(|error| match &self.advice {
@@ -232,11 +299,20 @@ impl External {
     }
 
     pub(crate) async fn make(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Option<Made>> {
+        let made = Box::pin(self.make_unredacted(task, order)).await;
+        let redactor = self.redactor();
+        for warning in &mut *order.warnings.lock() {
+            warning.message = redactor.redact(&warning.message);
+        }
+        made.map_err(|error| redactor.redact_error(error))
+    }
+
+    async fn make_unredacted(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Option<Made>> {
         let Some(parks_at) = order.parks_at else { return self.make_once(task, order).await };
         // The seed is part of a job's name, and a network may derive another seed after an upgrade.
         let started = self.jobs().find_map(|job| job.as_started(task));
         let task = started.as_ref().unwrap_or(task);
-        if let Some(request) = &order.request {
+        if let Some(request) = order.request.as_ref().filter(|_| self.earlier_for(task).is_none()) {
             Box::pin(self.take_over_paid_job(task, request)).await?;
         }
         let mut made = self.make_once(task, order).await;
@@ -256,7 +332,7 @@ impl External {
 
     /// The object's job comes first, because a task that has such a job needs no image.
     async fn take_over_paid_job(&self, task: &ProtocolTask, request: &str) -> anyhow::Result<()> {
-        let jobs: Vec<&Job> = self.jobs().collect();
+        let jobs: Vec<&Job> = self.current_jobs().collect();
         for job in jobs {
             if !job.has_live_job(task) {
                 job.take_over(task, request).await?;
@@ -270,6 +346,10 @@ impl External {
 
     async fn make_once(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Option<Made>> {
         order.warnings.lock().clear();
+        let earlier = self.earlier_for(task);
+        if let Some(Earlier { adapter, kind: Kind::Unknown, .. }) = earlier {
+            adapter.service().map(Service::check_ban).transpose()?;
+        }
         let started = Instant::now();
         let answer = Box::pin(self.answer(task, order)).await?;
         let took = started.elapsed();
@@ -278,9 +358,13 @@ impl External {
             return Ok(None);
         }
         let file = &answer.file;
-        match (answer.convert(self.up).await, paid_job) {
+        match (answer.convert(earlier.map_or(self.up, |earlier| earlier.up)).await, paid_job) {
             (Ok(converted), _) => {
                 paid_job.inspect(|job| job.accept_file(task));
+                if earlier.is_some_and(|earlier| earlier.kind == Kind::Changed) {
+                    let message = "the object comes from a job that was paid for before the generator's model or URL changed";
+                    order.warn(Warning::new(GENERATOR_CHANGED, message));
+                }
                 let folder = self.state_folder.as_ref();
                 Ok(Some(converted.into_made(took, order, || answer.keep(folder, &task.id))))
             }
@@ -291,38 +375,42 @@ impl External {
 
     /// Explains why a file could not be converted.
     fn unreadable(&self, file: &[u8], error: anyhow::Error) -> anyhow::Error {
-        let service = self.adapter.service();
-        let start = service.map_or_else(|| shown(file), |service| service.quote(file));
-        let no_object = format!("the generator's response is not a splat or mesh; it begins with: {start}");
+        let found = output::describe(file, &self.redactor());
+        let no_object = format!("the generator's response is not a splat or mesh, but {found}");
         let mut diagnosis = if error.is::<BadMesh>() {
             Diagnosis::new(error.context("the generator's response")).with(Failure::BadOutput).permanent()
         } else if matches!(error.downcast_ref(), Some(sn17_splat::ImportError::Text { .. })) {
-            // The reader's own quotation of a text could end within a key, where it would not be recognised.
+            // The reader's own error quotes the text.
             Diagnosis::new(no_object)
         } else {
             let failure = if is_error_page(file) { Failure::Uncertain } else { Failure::BadOutput };
             Diagnosis::new(error.context(no_object)).with(failure)
         };
-        diagnosis.is_permanent |= service.is_some();
+        diagnosis.is_permanent |= self.adapter.service().is_some();
         diagnosis.in_category(Category::UnusableOutput).into()
     }
 
     async fn answer(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Answer> {
-        let Some(server) = self.picture_server.as_ref().filter(|_| task.kind == PromptKind::Text) else {
+        let adapter = self.adapter_for(task);
+        let earlier_job = self.earlier_for(task).and_then(|earlier| earlier.adapter.job());
+        if task.kind == PromptKind::Image || earlier_job.is_some_and(|job| !job.is_from_image(task)) {
             return self.generate(task, order).await;
+        }
+        let without_image = ProtocolTask { kind: PromptKind::Image, prompt: String::new(), ..task.clone() };
+        let Some(server) = self.picture_server_for(task) else {
+            return self.generate(if earlier_job.is_some() { &without_image } else { task }, order).await;
         };
-        if self.adapter.takes(PromptKind::Text).is_none() && !server.has_open_task(&task.id) {
+        if adapter.takes(PromptKind::Text).is_none() && !server.has_open_task(&task.id) {
             match self.generate(task, order).await {
                 Err(error) if error.is::<OtherKindOnly>() => {}
                 answer => return answer,
             }
         }
         // No picture is paid for that the generator's own limit would leave unused.
-        let own_job = self.adapter.job();
+        let own_job = adapter.job();
         let has_paid_image = server.is_paid() && server.has_open_task(&task.id);
         if !has_paid_image && own_job.is_some_and(|job| job.has_sent_images(&task.id)) {
-            let task = ProtocolTask { kind: PromptKind::Image, prompt: String::new(), ..task.clone() };
-            return self.generate(&task, order).await;
+            return self.generate(&without_image, order).await;
         }
         // A free server draws a new picture for each attempt, which a resumed job has never seen.
         let is_picture_used = server.is_paid() || !self.has_job(&task.id);
@@ -387,6 +475,13 @@ impl External {
             Diagnosis::new(message).in_category(Category::Timeout).permanent()
         })?
     }
+}
+
+/// The preset whose only job is another preset's `text_to_image`.
+fn text_to_image_of(mut source: Value) -> Value {
+    source["job"] = json!({ "text": source["text_to_image"] });
+    (source["text_to_image"], source["models"]) = (json!([]), json!({}));
+    source
 }
 
 /// Whether a server refuses a text because its model needs an image.

@@ -89,6 +89,10 @@ impl Diagnosis {
         Self { message, failure, category, is_permanent: false, status: Some(status) }
     }
 
+    pub(crate) fn reworded(self, message: String) -> Self {
+        Self { message, ..self }
+    }
+
     pub(crate) fn with(self, failure: Failure) -> Self {
         Self { failure, ..self }
     }

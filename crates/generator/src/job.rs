@@ -12,6 +12,7 @@ mod probe;
 mod progress;
 mod responses;
 mod run;
+mod setup;
 mod written_off;
 
 use std::collections::BTreeMap;
@@ -47,6 +48,7 @@ use run::Run;
 pub(crate) use attempt::Attempt;
 pub use handover::JobOwner;
 pub use probe::Probe;
+pub(crate) use setup::{Setup, has_paid_jobs};
 
 /// After a wrong key or an empty account, a miner in a competition waits so long. Otherwise it would take one task after the
 /// other, and skip each.
@@ -75,15 +77,23 @@ pub(crate) struct Job {
 }
 
 /// The options that all jobs of a generator share.
+#[derive(Debug)]
 pub(crate) struct JobOptions {
     journals: Option<StateFolder>,
+    /// False in a stack, which keeps a generator's previous definition instead.
+    records_setups: bool,
     calls_per_day: u32,
     timeout: Duration,
 }
 
 impl JobOptions {
     pub(crate) fn new(args: &GeneratorArgs, environment: Environment<'_>, timeout: Duration) -> Self {
-        Self { journals: args.journals(environment), calls_per_day: args.calls_per_day, timeout }
+        Self {
+            journals: args.journals(environment),
+            records_setups: args.state_folder.is_none(),
+            calls_per_day: args.calls_per_day,
+            timeout,
+        }
     }
 
     /// A change of a built-in preset that changes this folder needs an entry in `Spec::superseded_preset`.
@@ -144,10 +154,19 @@ impl Job {
         let needs_journal =
             steps.lists().into_iter().flatten().any(|step| step.paid || step.cancel.is_some());
         let journal = needs_journal.then(open_journal).transpose()?;
-        Ok(Self {
+        Ok(Self { constants, ..Self::with_journal(service, steps, journal, options) })
+    }
+
+    fn with_journal(
+        service: Service,
+        steps: Steps<Step>,
+        journal: Option<Journal>,
+        options: &JobOptions,
+    ) -> Self {
+        Self {
             service,
             steps,
-            constants,
+            constants: Values::default(),
             parameters: Parameters::default(),
             text_to_image_calls: 0,
             journal,
@@ -156,7 +175,7 @@ impl Job {
             is_intermediate: false,
             workflow_hash: None,
             trouble: Mutex::default(),
-        })
+        }
     }
 
     /// The job that makes this job's image from a text, at the same service. It has its own journal, so that neither job is
@@ -243,6 +262,17 @@ impl Job {
 
     pub(crate) fn has_open_task(&self, prefix: &str) -> bool {
         !self.open_tasks(prefix).is_empty()
+    }
+
+    /// Whether the task has a job, or a stage of a job, that is paid for and has not failed.
+    pub(crate) fn can_resume(&self, task: &ProtocolTask) -> bool {
+        self.stored(task).is_some_and(|(_, job)| job.is_open() && (job.step > 0 || !job.awaits_retry()))
+    }
+
+    /// Whether the task's job was started with an image, which may have been drawn from the task's text.
+    pub(crate) fn is_from_image(&self, task: &ProtocolTask) -> bool {
+        let has_image = |job: Progress| matches!(&*job.pipeline, "image" | "views");
+        self.steps.text.is_empty() || self.stored(task).is_some_and(|(_, job)| has_image(job))
     }
 
     /// The tasks whose IDs begin with `prefix` and whose job is not being cancelled.

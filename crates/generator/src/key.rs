@@ -1,12 +1,13 @@
 //! A service's API key, kept out of every message.
 
 use anyhow::{Context as _, ensure};
+use reqwest::Url;
 use reqwest::header::{HeaderName, HeaderValue};
+use secrecy::{ExposeSecret as _, SecretString};
+use serde::{Deserialize, Serialize};
 
 use crate::preset::Key;
-
-/// A shorter part of a key could be a part of any text.
-const PART_CHARS_MIN: usize = 8;
+use crate::prompt::short_hash;
 
 /// Looks up a variable of the environment.
 pub type Environment<'a> = &'a dyn Fn(&str) -> Option<String>;
@@ -15,9 +16,27 @@ pub type Environment<'a> = &'a dyn Fn(&str) -> Option<String>;
 pub(crate) struct ApiKey {
     pub(crate) variable: String,
     pub(crate) header: HeaderName,
-    /// Marked as sensitive, so `Debug` does not show it.
-    pub(crate) value: HeaderValue,
-    prefix_bytes: usize,
+    prefix: String,
+    pub(crate) secret: SecretString,
+}
+
+/// Says that the operator has given a key for a host.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct KeyUse {
+    origin: String,
+    /// Too short to confirm a guess of the key.
+    digest: String,
+}
+
+impl KeyUse {
+    pub(crate) fn new(key: &ApiKey, url: &Url) -> Self {
+        let digest = short_hash(key.secret.expose_secret())[..8].to_owned();
+        Self { origin: url.origin().ascii_serialization(), digest }
+    }
+
+    pub fn has_same_key(&self, other: &Self) -> bool {
+        self.digest == other.digest
+    }
 }
 
 impl ApiKey {
@@ -36,18 +55,15 @@ impl ApiKey {
         let key = sn17_environment::trimmed(&pasted).trim_matches(['"', '\'']);
         let key = key.strip_prefix(prefix.as_str()).unwrap_or(key);
         ensure!(!key.is_empty(), "set the environment variable {variable} to your API key");
-        let value = HeaderValue::from_str(&format!("{prefix}{key}")).ok().filter(|_| key.is_ascii());
-        let mut value =
-            value.with_context(|| format!("{variable} contains an invalid character; copy the key again"))?;
-        value.set_sensitive(true);
+        let is_valid = key.is_ascii() && HeaderValue::from_str(&format!("{prefix}{key}")).is_ok();
+        ensure!(is_valid, "{variable} contains an invalid character; copy the key again");
         let header = header.parse().ok().context("`key.header` is not a valid header name")?;
-        Ok(Self { variable: variable.clone(), header, value, prefix_bytes: prefix.len() })
+        Ok(Self { variable: variable.clone(), header, prefix: prefix.clone(), secret: key.into() })
     }
 
-    /// Services quote a key that they refuse, or a part of an `ID:SECRET`.
-    pub(crate) fn redact(&self, text: &str) -> String {
-        let key = String::from_utf8_lossy(&self.value.as_bytes()[self.prefix_bytes..]);
-        let parts = key.split(':').filter(|part| part.len() >= PART_CHARS_MIN);
-        parts.fold(text.replace(&*key, "[key]"), |text, part| text.replace(part, "[key]"))
+    pub(crate) fn header_value(&self) -> anyhow::Result<HeaderValue> {
+        let mut value = HeaderValue::from_str(&[&*self.prefix, self.secret.expose_secret()].concat())?;
+        value.set_sensitive(true);
+        Ok(value)
     }
 }

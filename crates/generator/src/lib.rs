@@ -20,6 +20,7 @@ mod comfyui;
 mod command;
 mod consent;
 mod download;
+mod earlier;
 mod endpoint;
 mod external;
 mod failure;
@@ -35,6 +36,7 @@ mod line;
 mod naming;
 mod nearest;
 mod order;
+mod output;
 mod paid_jobs;
 mod parameters;
 mod pictures;
@@ -42,6 +44,7 @@ mod placeholders;
 mod pool;
 mod preset;
 mod prompt;
+mod redaction;
 mod retirement;
 mod secrets;
 mod service;
@@ -63,6 +66,7 @@ use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use answer::Answer;
 use built_in::{BUILT_IN, Composer};
+use earlier::Current;
 use external::{External, Limits};
 use job::Job;
 use pool::Pool;
@@ -76,7 +80,7 @@ pub use external::GENERATED_WITHIN;
 pub use failure::{Diagnosis, OtherKindOnly, StillRunning, invalid_task, not_started};
 pub use job::{JobOwner, Probe, SentCalls};
 pub use kept::KEPT_FOLDER;
-pub use key::Environment;
+pub use key::{Environment, KeyUse};
 pub use naming::{PublicName, plain_spelling};
 pub use order::{Ask, Inputs, Order, request_hash};
 pub use pictures::{ImageServer, image_prompt};
@@ -116,6 +120,42 @@ impl Generator {
         let all = names.iter().zip(args.for_each(names.len())?).map(|(name, args)| Self::named(name, &args));
         let mut all = all.collect::<anyhow::Result<Vec<_>>>()?;
         Ok(if all.len() == 1 { all.remove(0) } else { Self::Several(Pool::new(all)) })
+    }
+
+    /// Lets a miner's generator finish the paid jobs that were started with another model, URL or image server. Tools that give
+    /// the same task to several generators must not call this.
+    #[must_use]
+    pub fn with_earlier_jobs(self) -> Self {
+        self.with_earlier_jobs_in(&|variable| std::env::var(variable).ok())
+    }
+
+    /// The same with keys from another environment than this process's.
+    #[must_use]
+    pub fn with_earlier_jobs_in(mut self, environment: Environment<'_>) -> Self {
+        let current = Current {
+            folders: self.jobs().into_iter().filter_map(Job::folder).cloned().collect(),
+            services: self.externals().into_iter().flat_map(External::current_services).cloned().collect(),
+        };
+        self.adopt_earlier_jobs(&current, environment);
+        self
+    }
+
+    fn adopt_earlier_jobs(&mut self, current: &Current, environment: Environment<'_>) {
+        match self {
+            Self::External(external) => external.adopt_earlier_jobs(current, environment),
+            Self::Several(pool) => {
+                for generator in pool.generators_mut() {
+                    generator.adopt_earlier_jobs(current, environment);
+                }
+            }
+            Self::Folder(..) | Self::Procedural(_) | Self::Own(..) => {}
+        }
+    }
+
+    /// The keys that it sends, each with its host.
+    pub fn key_uses(&self) -> Vec<KeyUse> {
+        let services = self.externals().into_iter().flat_map(External::current_services);
+        services.flat_map(|service| service.key_uses.clone()).collect()
     }
 
     /// Composes objects from simple shapes for a miner of a demo or a test. It passes on other things, and on pictures unless
@@ -158,6 +198,10 @@ impl Generator {
 
     fn jobs(&self) -> Vec<&Job> {
         self.externals().into_iter().flat_map(External::jobs).collect()
+    }
+
+    fn current_jobs(&self) -> Vec<&Job> {
+        self.externals().into_iter().flat_map(External::current_jobs).collect()
     }
 
     fn has_job(&self, prefix: &str) -> bool {

@@ -50,12 +50,12 @@ impl Generator {
 
     /// The lowest daily limit on paid calls among the generator's services. `None` if the generator is free.
     pub fn calls_per_day(&self) -> Option<u32> {
-        self.jobs().into_iter().filter(|job| job.is_paid()).filter_map(Job::calls_per_day).min()
+        self.current_jobs().into_iter().filter(|job| job.is_paid()).filter_map(Job::calls_per_day).min()
     }
 
     /// The paid calls that today's limit still allows to the service that has the fewest left.
     pub fn calls_left(&self) -> Option<u32> {
-        self.jobs().into_iter().filter_map(Job::calls_left).min()
+        self.current_jobs().into_iter().filter_map(Job::calls_left).min()
     }
 
     /// Cancels and forgets the jobs of all tasks whose ids begin with `prefix`, except for those of the `current` one.
@@ -115,12 +115,12 @@ impl Generator {
 
     /// The number of paid jobs that have failed since the last usable file, also before a restart.
     pub fn failures_in_a_row(&self) -> u32 {
-        self.jobs().into_iter().map(Job::failures_in_a_row).max().unwrap_or(0)
+        self.current_jobs().into_iter().map(Job::failures_in_a_row).max().unwrap_or(0)
     }
 
     pub fn set_failures_in_a_row(&self, count: u32) {
         // Other generators may share the journal of an image server.
-        for job in self.jobs().into_iter().filter(|job| !job.is_intermediate) {
+        for job in self.current_jobs().into_iter().filter(|job| !job.is_intermediate) {
             job.set_failures_in_a_row(count);
         }
     }

@@ -11,13 +11,14 @@ use crate::job::{Job, JobOptions};
 use crate::key::Environment;
 use crate::order::Order;
 use crate::placeholders::Values;
-use crate::preset::{Key, Preset};
+use crate::preset::Preset;
 use crate::prompt::random_seed;
 use crate::service::{Service, host_of, parse_url};
 
 /// Generators cut the object out of the picture, and invent whatever is hidden or cropped.
 const PROMPT: &str = "{prompt}. One single whole object, centred and fully visible, in a three-quarter view, on a plain white \
                       background, in soft even light.";
+const NAME: &str = "the image server";
 const KEY_VARIABLE: &str = "SN17_PICTURE_KEY";
 /// Many have OpenAI's key in their environment, so no other host gets it.
 const OPENAI: (&str, &str) = ("api.openai.com", "OPENAI_API_KEY");
@@ -47,7 +48,8 @@ impl ImageServer {
             prompt: subject.to_owned(),
             seed: Some(seed),
         };
-        draw(&self.0, &task, &Order { is_stepwise: true, ..Order::default() }).await
+        let drawn = draw(&self.0, &task, &Order { is_stepwise: true, ..Order::default() }).await;
+        drawn.map_err(|error| self.0.service.redactor.redact_error(error))
     }
 }
 
@@ -82,11 +84,8 @@ fn job(
     let url = parse_url(url)?;
     // As in OpenAI's clients, a base URL with a path has the version in it.
     let route = if url.path() == "/" { "POST /v1/images/generations" } else { "POST /images/generations" };
-    let key = key_variable(&url, args, environment)?.map(|name| Key {
-        variable: name.into(),
-        header: "Authorization".into(),
-        prefix: "Bearer ".into(),
-    });
+    let key = key_variable(&url, args, environment)?
+        .map(|name| json!({ "variable": name, "header": "Authorization", "prefix": "Bearer " }));
     let mut body = json!({ "prompt": PROMPT, "size": args.picture_size, "n": 1 });
     if host_of(&url) != OPENAI.0 {
         body["seed"] = "{seed}".into();
@@ -98,12 +97,14 @@ fn job(
     let is_paid = key.is_some() && accounting == Accounting::Journal;
     let step =
         json!({ "request": route, "json": body, "optional": ["/seed"], "paid": is_paid, "file": file });
-    let task_refusals = ["moderation_blocked", "content_policy_violation"].map(String::from).into();
-    let preset = Preset { url: Some(url.into()), key, task_refusals, ..Preset::default() };
-    let service = Service::new("the image server", &preset, environment)?;
-    let steps = serde_json::from_value(json!({ "text": [step] }))?;
-    let mut job = Job::new(service, steps, Values::default(), options)?;
+    let task_refusals = ["moderation_blocked", "content_policy_violation"];
+    let source =
+        json!({ "url": url.as_str(), "key": key, "task_refusals": task_refusals, "job": { "text": [step] } });
+    let preset: Preset = serde_json::from_value(source.clone())?;
+    let service = Service::new(NAME, &preset, environment)?;
+    let mut job = Job::new(service, preset.job.expect("it is set above"), Values::default(), options)?;
     job.is_intermediate = true;
+    job.record_setup(NAME, source, options);
     Ok(job)
 }
 
@@ -125,10 +126,8 @@ pub(crate) fn key_variable(
 pub(crate) async fn draw(server: &Job, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Vec<u8>> {
     let picture = server.generate(task, order).await?;
     if sn17_picture::Picture::new(&picture).and_then(|picture| picture.decode()).is_err() {
-        let start = server.service.quote(&picture);
-        let error = server
-            .service
-            .failure(&format!("did not return a PNG, JPEG or WebP image; it begins with: {start}"));
+        let found = server.service.describe(&picture);
+        let error = server.service.failure(&format!("did not return a PNG, JPEG or WebP image, but {found}"));
         return Err(server.reject_file(task, &picture, order, error));
     }
     server.accept_file(task);

@@ -38,6 +38,10 @@ impl Pool {
         self.0.iter().map(|member| &member.generator)
     }
 
+    pub(super) fn generators_mut(&mut self) -> impl Iterator<Item = &mut Generator> {
+        self.0.iter_mut().map(|member| &mut member.generator)
+    }
+
     /// Fails if all of them are away.
     pub(super) async fn check(&self, limits: Limits) -> anyhow::Result<()> {
         let checks =

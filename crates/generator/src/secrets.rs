@@ -1,37 +1,14 @@
-//! Keeps secrets out of what a generator's failure says. On demand, clients read that.
+//! Keeps prompts and addresses out of an error that the network shows. `redaction` has already removed the keys.
 
 use std::net::Ipv4Addr;
 
 use reqwest::Url;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
-/// A shorter value is a setting, such as `KEYFRAMES=24`.
-const SECRET_CHARS_MIN: usize = 8;
-const SECRET_NAMES: [&str; 6] = ["key", "token", "secret", "password", "credential", "auth"];
-
-/// Replaces the values of those `settings` whose names are those of secrets, and whatever follows `Bearer`.
-pub(crate) fn without_secrets<'a>(text: &str, settings: impl Iterator<Item = (&'a str, &'a str)>) -> String {
-    let mut text = text.to_owned();
-    for (name, value) in settings {
-        let name = name.to_lowercase();
-        let is_secret = SECRET_NAMES.iter().any(|part| name.contains(part));
-        if is_secret && value.trim().len() >= SECRET_CHARS_MIN {
-            text = text.replace(value.trim(), "***");
-        }
-    }
-    let mut words: Vec<&str> = text.split(' ').collect();
-    for position in 1..words.len() {
-        if words[position - 1].ends_with("Bearer") {
-            words[position] = "***";
-        }
-    }
-    words.join(" ")
-}
-
-/// An error message without bearer tokens and exact copies of the prompt. Parts of the prompt may remain, so the network shows
+/// An error message without exact copies of the prompt. Parts of the prompt may remain, so the network shows
 /// the message only to the task's team and the operator.
 pub fn words_for_clients(error: &anyhow::Error, task: &ProtocolTask) -> String {
-    let words = without_secrets(&format!("{error:#}"), std::iter::empty());
+    let words = format!("{error:#}");
     if task.kind == PromptKind::Image {
         return words;
     }
@@ -79,18 +56,6 @@ fn is_local(url: &Url) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn secrets_are_known_by_their_names() {
-        let settings = [
-            ("HF_TOKEN", "hf_made_up_1"),
-            ("--api-key", "made-up-2"),
-            ("KEYFRAMES", "24"),
-            ("MODEL", "trellis-2"),
-        ];
-        let said = "hf_made_up_1 made-up-2: 24 trellis-2 'Bearer made-up-3' failed";
-        assert_eq!(without_secrets(said, settings.into_iter()), "*** ***: 24 trellis-2 'Bearer *** failed");
-    }
 
     #[test]
     fn only_local_addresses_are_told() {

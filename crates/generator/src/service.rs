@@ -1,6 +1,7 @@
 //! The HTTP client of all presets. Its key goes only to the origin that the user has named.
 
-use std::sync::Arc;
+use std::fmt;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
@@ -8,19 +9,21 @@ use parking_lot::Mutex;
 use reqwest::header::{COOKIE, HeaderValue};
 use reqwest::multipart::{Form, Part};
 use reqwest::{Client, ClientBuilder, RequestBuilder, Response, StatusCode, Url, redirect};
+use secrecy::ExposeSecret as _;
 use serde_json::Value;
 use sn17_outbound::address;
 use sn17_program::proxy::{self, Proxy};
 use sn17_teams::decisions::failure::{Absence, Failure};
 use sn17_teams::model::category::Category;
 
-use crate::answer::shown;
-use crate::failure::{Diagnosis, Unreachable, permanent};
+use crate::failure::{Diagnosis, Unreachable, not_started, permanent};
 use crate::formats::ANSWER_BYTES_MAX;
-use crate::key::{ApiKey, Environment};
+use crate::key::{ApiKey, Environment, KeyUse};
+use crate::output::{self, USUAL_ERRORS};
 use crate::placeholders::plain;
 use crate::preset::{Condition, JobGone, Preset, Request};
 use crate::prompt::{extension_of, short_hash};
+use crate::redaction::{Redactor, SEARCHED_BYTES_MAX};
 use crate::retirement::is_retirement;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -30,12 +33,8 @@ pub(crate) const RETRY_AFTER_MAX: Duration = Duration::from_secs(30);
 /// Enough for a gigabyte at 2.5 Mbit/s. A download that stalls fails much sooner.
 pub(crate) const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(3600);
 const REDIRECTS_MAX: usize = 5;
-/// Where most services have the message of a failure.
-const USUAL_ERRORS: [&str; 4] = ["/error/message", "/error", "/detail", "/message"];
-/// Only the beginning of a message is shown, so only this much is searched for secrets.
-const MESSAGE_BYTES_MAX: usize = 64 << 10;
 
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(crate) struct Service {
     /// As messages name it.
     pub(crate) name: String,
@@ -44,12 +43,23 @@ pub(crate) struct Service {
     /// Like `client`, but gives up on a response that stalls.
     file_client: Client,
     key: Option<ApiKey>,
+    pub(crate) key_uses: Vec<KeyUse>,
+    pub(crate) redactor: Redactor,
+    /// Why the service must get no request. All clones share it.
+    ban: Arc<OnceLock<String>>,
     errors: Vec<String>,
     task_refusals: Vec<String>,
     input_errors: Vec<Condition>,
     job_gone: JobGone,
     /// Those of a login. Like the key, they go only to the base's origin.
     cookies: Arc<Mutex<Option<HeaderValue>>>,
+}
+
+/// The base URL may have a password.
+impl fmt::Debug for Service {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("Service").field("name", &self.name).finish_non_exhaustive()
+    }
 }
 
 #[derive(Debug)]
@@ -101,18 +111,47 @@ impl Service {
             builder_within_origin(&base).read_timeout(POLL_TIMEOUT).timeout(DOWNLOAD_TIMEOUT).build()?;
         let (shown, proxy) = (address::shown(base.as_str()), Proxy::of(base.as_str()));
         let name = format!("{name} at {}{}", shown.trim_end_matches('/'), proxy::note(proxy.as_ref()));
-        Ok(Self {
+        let mut redactor = Redactor::of_process();
+        redactor.add_url(&base);
+        let mut service = Self {
             name,
             base,
             client,
             file_client,
-            key,
+            key: key.clone(),
+            key_uses: Vec::new(),
+            redactor,
+            ban: Arc::default(),
             errors: preset.errors.clone(),
             task_refusals: preset.task_refusals.clone(),
             input_errors: preset.input_errors.clone(),
             job_gone: preset.job_gone.clone(),
             cookies: Arc::default(),
-        })
+        };
+        if let Some(key) = &key {
+            service.note_key(key);
+        }
+        Ok(service)
+    }
+
+    /// Notes a key that is sent to the service.
+    pub(crate) fn note_key(&mut self, key: &ApiKey) {
+        self.redactor.add(key.secret.expose_secret());
+        self.key_uses.push(KeyUse::new(key, &self.base));
+    }
+
+    /// From now on, every request that could have a key fails with this message, and is not sent.
+    pub(crate) fn ban(&self, message: String) {
+        self.ban.get_or_init(|| message);
+    }
+
+    pub(crate) fn check_ban(&self) -> anyhow::Result<()> {
+        self.ban.get().map_or(Ok(()), |message| Err(not_started(Category::GeneratorError, message.clone())))
+    }
+
+    /// Whether the base URL has a part that may be a secret.
+    pub(crate) fn has_login(&self) -> bool {
+        !self.base.username().is_empty() || self.base.password().is_some() || self.base.query().is_some()
     }
 
     pub(crate) const fn has_key(&self) -> bool {
@@ -152,6 +191,7 @@ impl Service {
     }
 
     pub(crate) fn request(&self, request: &Request) -> anyhow::Result<RequestBuilder> {
+        self.check_ban()?;
         let url = self.url(&request.address)?;
         if url.origin() != self.base.origin() {
             let other = url.origin().ascii_serialization();
@@ -164,7 +204,7 @@ impl Service {
             builder = builder.header(COOKIE, cookies);
         }
         Ok(match &self.key {
-            Some(key) => builder.header(&key.header, &key.value),
+            Some(key) => builder.header(&key.header, key.header_value()?),
             None => builder,
         })
     }
@@ -194,7 +234,7 @@ impl Service {
             body.ok_or_else(|| self.failure(&format!("returned more than {ANSWER_BYTES_MAX} bytes")))?;
         let retry_after = sn17_outbound::retry_after(&response).min(RETRY_AFTER_MAX);
         let status = response.status();
-        let start = &body[..body.len().min(MESSAGE_BYTES_MAX)];
+        let start = &body[..body.len().min(SEARCHED_BYTES_MAX)];
         let has = |words: &String| String::from_utf8_lossy(start).contains(words.as_str());
         let may_be_refusal = matches!(status.as_u16(), 200 | 400 | 403 | 422);
         let json: Value = serde_json::from_slice(&body).unwrap_or_default();
@@ -310,18 +350,20 @@ impl Service {
         pointers.filter_map(|at| response.pointer(at)?.as_str()).any(|message| !message.is_empty())
     }
 
+    /// Only a failed request's body is quoted. Any other body is the generator's output.
     pub(crate) fn message(&self, reply: &Reply) -> String {
-        self.stated_error(&reply.json).unwrap_or_else(|| self.quote(&reply.body))
+        self.stated_error(&reply.json).unwrap_or_else(|| {
+            if reply.status.is_success() { self.describe(&reply.body) } else { self.quote(&reply.body) }
+        })
     }
 
-    /// The beginning of something that the service has said, without secrets.
+    /// The beginning of an error that the service has reported, without secrets.
     pub(crate) fn quote(&self, said: impl AsRef<[u8]>) -> String {
-        let said = said.as_ref();
-        shown(self.redact(&String::from_utf8_lossy(&said[..said.len().min(MESSAGE_BYTES_MAX)])).as_bytes())
+        self.redactor.quote(said.as_ref())
     }
 
-    pub(crate) fn redact(&self, text: &str) -> String {
-        address::shown_in(&self.key.as_ref().map_or_else(|| text.to_owned(), |key| key.redact(text)))
+    pub(crate) fn describe(&self, output: impl AsRef<[u8]>) -> String {
+        output::describe(output.as_ref(), &self.redactor)
     }
 }
 

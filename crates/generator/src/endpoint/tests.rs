@@ -120,7 +120,7 @@ async fn only_a_successful_answer_without_a_body_is_a_pass() {
         (422, b"prompt too long", "prompt too long"),
         (500, b"", "status 500"),
         (503, b"CUDA out\nof memory", "CUDA out of memory"),
-        (200, b"<html>Welcome</html>", "is not a splat or mesh; it begins with: <html>Welcome</html>"),
+        (200, b"<html>Welcome</html>", "is not a splat or mesh, but 20 bytes of HTML or XML"),
     ];
     for (status, body, words) in cases {
         let server = Mock::start(move |_| answer(status, "", body)).await;

@@ -49,14 +49,19 @@ pub(super) struct Entry {
 }
 
 impl Journal {
-    pub(super) fn open(folder: StateFolder, calls_per_day: u32) -> anyhow::Result<Self> {
-        let journal = Self {
+    /// Creates no file.
+    pub(super) fn unchecked(folder: StateFolder, calls_per_day: u32) -> Self {
+        Self {
             calls_folder: folder.path.clone(),
             folder,
             calls_per_day,
             calls_made: AtomicU32::new(0),
             unsaved: Mutex::default(),
-        };
+        }
+    }
+
+    pub(super) fn open(folder: StateFolder, calls_per_day: u32) -> anyhow::Result<Self> {
+        let journal = Self::unchecked(folder, calls_per_day);
         journal.lock().with_context(|| {
             format!(
                 "cannot keep track of paid jobs in {}; name another folder with --paid-jobs",

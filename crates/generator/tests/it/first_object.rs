@@ -12,7 +12,7 @@ use tokio::time::Instant;
 
 use crate::service::{Service, reply, task};
 
-fn lamp() -> Vec<u8> {
+pub(crate) fn lamp() -> Vec<u8> {
     sn17_splat_file::encode_for_network(&object("a lamp", Quality::Intact, 1)).unwrap()
 }
 

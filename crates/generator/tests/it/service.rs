@@ -74,7 +74,11 @@ impl Service {
 
     /// As after a restart.
     pub(crate) fn generator(&self) -> Generator {
-        self.named(&format!("preset:{}", self.home.path().join("own.json").display())).unwrap()
+        self.named(&self.name()).unwrap()
+    }
+
+    pub(crate) fn name(&self) -> String {
+        format!("preset:{}", self.home.path().join("own.json").display())
     }
 
     /// A user's copy of the preset of release 0.5.0, for which a text takes two paid calls.
