@@ -5,7 +5,7 @@ use alloc::string::String;
 
 /// Maximum size of an original.
 pub const BYTES_MAX: u64 = 256 << 20;
-/// Time from a submission until its original must have been sent and checked, in seconds.
+/// How long a miner has for the upload, in seconds. In a competition, clients stop waiting this long after the task's end.
 pub const WITHIN_SECS: u32 = 600;
 /// The least intersection over union of the outlines of mesh and splat.
 const OVERLAP_MIN: f32 = 0.8;

@@ -68,9 +68,7 @@ pub(crate) async fn offers_and_gaps(
         return Ok(BTreeMap::new());
     }
     let all = stored_source_meshes(app, id).await?;
-    if stored::has_labels(task, &app.regime) {
-        metadata.update_mesh_gaps(&all);
-    }
+    source_meshes::show_gaps(metadata, &all, task, app.now(), &app.regime);
     Ok(source_meshes::offers(&all, task, app.now(), &app.policy, &app.regime))
 }
 

@@ -157,14 +157,11 @@ async fn an_upload_needs_its_own_ticket_and_length_and_counts_once() {
 }
 
 #[tokio::test]
-async fn what_is_refused_or_never_sent_is_not_offered() {
+async fn what_is_refused_is_not_offered() {
     let other = Announced::of(5, 0.9).await;
     other.hand_in("chair").await;
-    let abandoned = Announced::of(5, 0.9).await;
-    abandoned.world.advance(600);
     for (sent, words) in [
         (other, "it is no robot"),
-        (abandoned, "has expired"),
         (Announced::of((256 << 20) + 1, 0.9).await, "must have 1 to 268435456;"),
         (Announced::of(5, 0.1).await, "not among the task's results"),
     ] {
@@ -174,6 +171,53 @@ async fn what_is_refused_or_never_sent_is_not_offered() {
                 && sent.act(Method::GET, "/results/1/original.glb").await.status == 404
         );
     }
+}
+
+#[tokio::test]
+async fn a_mesh_outlasts_a_backlog_before_its_verdict_and_before_its_check() {
+    let world = world().await;
+    world.create(&json!({ "prompt": "a robot", "results": 1 }), &[]).await;
+    let (id, prompt) = world.pull(&miner(1)).await;
+    let mut request = world.submit_request(&miner(1), &id, &prompt, &spz(1.0));
+    request.headers.push((BYTES_HEADER, "5".to_owned()));
+    let score_late = async {
+        let queue = &world.app.ports().queue;
+        while queue.receive(QueueName::Scoring, 1, 60, 0).await.unwrap().is_empty() {
+            tokio::task::yield_now().await;
+        }
+        world.advance(590);
+        world.app.settle(id.parse().unwrap(), miner(1).hotkey(), measured(0.9, false).0).await.unwrap();
+    };
+    let (answer, ()) = join(world.send_synapse(request), score_late).await;
+    world.fire_timers().await;
+    let sent = Announced { ticket: answer.header(TICKET_HEADER).to_owned(), world, id };
+
+    sent.world.advance(60);
+    for (method, body) in [(Method::POST, ""), (Method::PUT, "robot"), (Method::POST, "")] {
+        assert_eq!(sent.send(method, body).await.status, 200);
+    }
+    sent.world.advance(1800);
+    assert_eq!(sent.offer().await["ready"], false);
+    for delivery in sent.world.app.ports().queue.receive(QueueName::Scoring, 10, 60, 0).await.unwrap() {
+        sent.world.app.examine(&delivery, &OnlyRobots).await.unwrap();
+    }
+    assert_eq!(sent.act(Method::GET, "/results/1/original.glb").await.text(), "robot");
+}
+
+#[tokio::test]
+async fn a_mesh_that_is_not_uploaded_in_time_is_reported_and_still_accepted() {
+    let sent = Announced::of(5, 0.9).await;
+    let warning = async || sent.act(Method::GET, "").await.json()["warnings"][0]["code"].clone();
+    sent.world.advance(599);
+    assert!(sent.offer().await["ready"] == false && warning().await.is_null());
+
+    sent.world.advance(1);
+    assert!(sent.offer().await.is_null());
+    assert_eq!(warning().await, "source_mesh_missing");
+    assert_eq!(sent.act(Method::GET, "/results/1/original.glb").await.status, 404);
+
+    assert_eq!(sent.hand_in("robot").await["next"], "done");
+    assert!(sent.offer().await["ready"] == true && warning().await.is_null());
 }
 
 #[tokio::test]

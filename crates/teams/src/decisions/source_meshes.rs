@@ -10,7 +10,7 @@ use sn17_core::state::{KeyHash, SubmissionState, Task, TaskState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_domain::decisions::results;
 use sn17_domain::model::stored::keys;
-use sn17_domain::model::task::metadata::MeshGap;
+use sn17_domain::model::task::metadata::{MeshGap, TaskMetadata};
 use sn17_domain::model::task::source_mesh::{Expiry, MeshStage, SourceMesh};
 use sn17_domain::transaction::{Decision, Transaction};
 
@@ -99,17 +99,12 @@ pub fn announce(
              or fewer triangles"
         ))
     };
-    let within_secs = if tx.regime.waits_for_originals() {
-        tx.policy.submissions.lifetime_secs
-    } else {
-        WITHIN_SECS.into()
-    };
     meshes.push(SourceMesh {
         hotkey,
         bytes,
         ticket_sha256,
         stage,
-        expiry: Expiry::At(tx.now.plus_secs(within_secs)),
+        expiry: Expiry::At(tx.now.plus_secs(tx.policy.submissions.lifetime_secs)),
         check_due: None,
         announced: Some(tx.now),
         is_task_deleted: false,
@@ -164,7 +159,7 @@ pub fn offers(
 ) -> BTreeMap<Hotkey, SourceMeshOffer> {
     let mut offers = BTreeMap::new();
     for mesh in meshes {
-        if is_offered(mesh, task, now, policy) && results::is_delivered(task, mesh.hotkey, regime) {
+        if is_offered(mesh, task, now, policy, regime) && results::is_delivered(task, mesh.hotkey, regime) {
             let offer = SourceMeshOffer {
                 bytes: mesh.bytes,
                 is_ready: mesh.gap().is_none(),
@@ -176,12 +171,36 @@ pub fn offers(
     offers
 }
 
+/// Brings a task's gaps up to date for its client. The result must not be stored.
+pub fn show_gaps(
+    metadata: &mut TaskMetadata,
+    meshes: &[SourceMesh],
+    task: &Task,
+    now: UnixMs,
+    regime: &Regime,
+) {
+    for mesh in meshes {
+        let is_delivered = results::is_delivered(task, mesh.hotkey, regime);
+        let gap = gap_at(mesh, task, now, regime).filter(|_| is_delivered || regime.waits_for_originals());
+        metadata.mesh_gaps.retain(|(hotkey, _)| *hotkey != mesh.hotkey);
+        metadata.mesh_gaps.extend(gap.map(|gap| (mesh.hotkey, gap)));
+    }
+}
+
+/// A competition's miner may never upload its mesh. Only the miner's own time counts, not the waits for the score and the check.
+fn gap_at(mesh: &SourceMesh, task: &Task, now: UnixMs, regime: &Regime) -> Option<MeshGap> {
+    let is_overdue = !regime.waits_for_originals()
+        && mesh.stage == MeshStage::Announced
+        && is_mesh_late(task, mesh.announced.unwrap_or_default(), WITHIN_SECS.into(), now);
+    if is_overdue { Some(MeshGap::Overdue) } else { mesh.gap() }
+}
+
 /// The library accepts a source mesh at any time, but clients and deliveries must not wait for the mesh forever.
-fn is_offered(mesh: &SourceMesh, task: &Task, now: UnixMs, policy: &Policy) -> bool {
-    match mesh.gap() {
+fn is_offered(mesh: &SourceMesh, task: &Task, now: UnixMs, policy: &Policy, regime: &Regime) -> bool {
+    match gap_at(mesh, task, now, regime) {
         None => true,
         Some(MeshGap::Pending(since)) => !is_mesh_late(task, since, policy.submissions.lifetime_secs, now),
-        Some(MeshGap::Refused(_)) => false,
+        Some(MeshGap::Refused(_) | MeshGap::Overdue) => false,
     }
 }
 

@@ -139,6 +139,10 @@ fn mesh_warning(task: &Task, hotkey: Hotkey, gap: &MeshGap, now: UnixMs) -> Opti
             SOURCE_MESH_MISSING,
             format!("the network rejected the source mesh ({reason}); ask the miner's operator for the file"),
         ),
+        MeshGap::Overdue => (
+            SOURCE_MESH_MISSING,
+            "the miner has not uploaded the source mesh in time; use the mesh that is rebuilt from the splats".to_owned(),
+        ),
         MeshGap::Pending(since) if is_mesh_late(task, *since, MESH_DELAYED_SECS, now) => (
             SOURCE_MESH_DELAYED,
             "the source mesh was announced over an hour ago and is not available; check that its miner is running".to_owned(),

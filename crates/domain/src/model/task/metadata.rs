@@ -129,6 +129,8 @@ pub enum MeshGap {
     Pending(UnixMs),
     /// The network rejected the mesh for this reason.
     Refused(String),
+    /// The miner has not uploaded the mesh in time. This follows from the clock, and is never stored.
+    Overdue,
 }
 
 impl TaskMetadata {
