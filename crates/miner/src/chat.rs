@@ -5,6 +5,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use reqwest::header::LOCATION;
 use reqwest::{Client, Response, StatusCode, Url};
+use secrecy::{ExposeSecret as _, SecretString};
 use serde_json::{Value, json};
 use sn17_program::asked_pause::AskedPause;
 use sn17_program::proxy::{self, Proxy};
@@ -29,7 +30,7 @@ const REASONS: [&str; 8] =
 #[derive(Debug)]
 pub(super) struct Webhook {
     /// A secret: whoever knows it can write into the chat.
-    url: Url,
+    url: SecretString,
     client: Client,
     asked_pause: AskedPause,
 }
@@ -47,7 +48,15 @@ impl Webhook {
         let builder = proxy::client_for(host, Proxy::of(url.as_str()).as_ref());
         let builder = builder.timeout(ANSWERED_WITHIN).referer(false);
         let asked_pause = AskedPause::at_most(ASKED_PAUSE_MAX);
-        Ok(Self { client: sn17_outbound::client_for_posts(host, builder)?, url, asked_pause })
+        Ok(Self {
+            client: sn17_outbound::client_for_posts(host, builder)?,
+            url: url.as_str().into(),
+            asked_pause,
+        })
+    }
+
+    fn url(&self) -> Url {
+        Url::parse(self.url.expose_secret()).expect("`new` has parsed it")
     }
 
     /// Sends a message that only shows that messages arrive.
@@ -59,7 +68,7 @@ impl Webhook {
     /// Succeeds only if the chat has taken the message. No error shows the URL.
     pub(super) async fn post(&self, message: &Value) -> anyhow::Result<()> {
         self.asked_pause.wait().await;
-        let mut answer = self.send(self.url.clone(), message).await?;
+        let mut answer = self.send(self.url(), message).await?;
         for _ in 0..MOVES_MAX {
             let Some(url) = self.moved_to(&answer) else { break };
             answer = self.send(url, message).await?;
@@ -103,13 +112,14 @@ impl Webhook {
     fn moved_to(&self, answer: &Response) -> Option<Url> {
         let mut url = target(answer).filter(|_| answer.status() == StatusCode::MOVED_PERMANENTLY)?;
         let is_as_secret = url.scheme() == "https" || url.scheme() == answer.url().scheme();
-        url.set_username(self.url.username()).and(url.set_password(self.url.password())).ok()?;
-        (url.host() == self.url.host() && is_as_secret).then_some(url)
+        let own = self.url();
+        url.set_username(own.username()).and(url.set_password(own.password())).ok()?;
+        (url.host() == own.host() && is_as_secret).then_some(url)
     }
 
     /// Servers repeat the address in their errors, whole or in parts, and escaped in their own ways.
     fn without_secrets(&self, text: &str) -> String {
-        let url = &self.url;
+        let url = self.url();
         let parts =
             [url.path(), url.query().unwrap_or_default(), url.username(), url.password().unwrap_or_default()];
         let is_token =

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clap::Args;
+use secrecy::ExposeSecret as _;
 use sn17_app::{LoadedPrompt, ScoringJob};
 use sn17_chain::wallet::address;
 use sn17_core::Hotkey;
@@ -106,7 +107,7 @@ pub(super) async fn run(args: &DoctorArgs) -> anyhow::Result<()> {
         line("large result", large_result(link, largest.max(LARGE_BYTES)).await);
     }
     if let Some(url) = &miner.notify {
-        line("notify", async { Webhook::new(url)?.test().await }.await);
+        line("notify", async { Webhook::new(url.expose_secret())?.test().await }.await);
     }
     if let (Some(file), Some(prompt)) = (&args.splat, &args.prompt) {
         line("splat", local_score(file, prompt, models.as_ref(), looks_for_tricks).await);

@@ -46,7 +46,7 @@ pub fn log(link: &Link, event: Event<'_>) {
     match event {
         Event::Pulled(task) => tracing::info!(validator, task.id, prompt = prompt_for_log(task), "pulled"),
         Event::Answered(task, verdict) if link.is_on_demand() => {
-            tracing::info!(task.id, answer = verdict.message, "submitted");
+            tracing::info!(task.id, answer = verdict.message, models = verdict.models, "submitted");
         }
         Event::Answered(task, verdict) if verdict.is_pending() => {
             tracing::info!(validator, task.id, "submitted; verdict pending");
@@ -54,8 +54,17 @@ pub fn log(link: &Link, event: Event<'_>) {
         Event::Answered(task, verdict) => {
             let feedback = verdict.feedback.unwrap_or_default();
             let (score, failed) = (verdict.score(), feedback.validation_failed);
-            let reward = feedback.current_miner_reward;
-            tracing::info!(validator, task.id, score, failed, reward, message = verdict.message, "answered");
+            let (models, reward) = (verdict.models.as_deref(), feedback.current_miner_reward);
+            tracing::info!(
+                validator,
+                task.id,
+                score,
+                models,
+                failed,
+                reward,
+                message = verdict.message,
+                "answered"
+            );
         }
         Event::LateVerdict(SubmissionOutcome { task_id, verdict, score, models, reason }) => {
             tracing::info!(validator, task.id = task_id, verdict, score, models, reason, "late verdict");

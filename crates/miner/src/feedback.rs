@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 use crate::events::Event;
 use crate::link::{Link, now_secs};
 use crate::requests::tell;
-use crate::troubles::Trouble;
+use crate::troubles::{Trouble, labelled};
 
 /// The pause before the first request for a pending verdict. It triples with each request, because requests cost the network money.
 const PENDING_FIRST: Duration = Duration::from_secs(3);
@@ -155,7 +155,8 @@ impl Follower {
                 Some(outcome) if outcome.is_pending() => continue,
                 Some(outcome) => {
                     report(Event::LateVerdict(outcome));
-                    tell(for_alerts(outcome).and_then(|outcome| watch.note_outcome(outcome)), report);
+                    let alert = for_alerts(outcome).and_then(|outcome| watch.note_outcome(outcome));
+                    tell(alert.map(|alert| labelled(alert, outcome.models.as_deref())), report);
                 }
                 None => report(Event::Failed(format!(
                     "task {task_id}: the submission has expired without a verdict"

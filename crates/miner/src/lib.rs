@@ -39,6 +39,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
+use secrecy::{ExposeSecret as _, SecretString};
 use sn17_app::Scorer;
 use sn17_core::Hotkey;
 use sn17_core::alerts::Alert;
@@ -269,7 +270,7 @@ struct RunArgs {
     /// Send the miner's alerts to this webhook URL. Alerts report problems such as a failing generator or repeatedly
     /// rejected results. The JSON payload works with Slack, Discord, Mattermost and Telegram.
     #[arg(long, value_name = "URL", env = "SN17_NOTIFY", hide_env_values = true)]
-    notify: Option<String>,
+    notify: Option<SecretString>,
 }
 
 impl RunArgs {
@@ -316,9 +317,9 @@ async fn mine(args: &RunArgs) -> anyhow::Result<()> {
     check_complete(&source.into_iter().chain(args.identity.missing()).collect::<Vec<_>>())?;
     let given = match &args.generator[..] {
         [] => args.folder().transpose()?,
-        names => Some(Generator::all_of(names, &args.generating)?),
+        names => Some(Generator::all_of(names, &args.generating)?.with_earlier_jobs()),
     };
-    let webhook = args.notify.as_deref().map(Webhook::new).transpose()?;
+    let webhook = args.notify.as_ref().map(|url| Webhook::new(url.expose_secret())).transpose()?;
     let opened = args.identity.open()?;
     let generator = given.unwrap_or_else(|| args.built_in(opened.keypair.hotkey()));
     opened.join().await?;
@@ -437,6 +438,7 @@ async fn mine_for_all(
             turns: Arc::clone(&turns),
             left,
             awaits_verdicts: true,
+            only_finishes: false,
         };
         let notifier = notifier.clone();
         let report = move |link: &Link, event: events::Event<'_>| {

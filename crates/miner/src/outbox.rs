@@ -11,7 +11,7 @@ use sn17_generator::StateFolder;
 use sn17_program::host;
 use tokio::sync::Notify;
 
-/// A miner takes no task while so many wait.
+/// An on-demand miner takes no task while so many wait. A competition's miner keeps no more in memory.
 const WAITING_MAX: usize = 16;
 /// The subfolder of the meshes that the network has not taken. They may be the only copies, so only the operator deletes them.
 pub(crate) const REFUSED: &str = "refused";
@@ -37,8 +37,8 @@ pub(crate) struct Original {
     /// The mesh, if it is not on disk.
     #[serde(skip)]
     unsaved: Option<std::sync::Arc<Vec<u8>>>,
-    /// True in a competition, where most tasks are synthetic and keeping their meshes would fill the disk.
-    #[serde(skip)]
+    /// True in a competition, where keeping the meshes that the network does not want would fill the disk.
+    #[serde(default)]
     is_disposable: bool,
 }
 
@@ -108,7 +108,7 @@ impl Outbox {
 
     /// Moves a mesh from memory to disk, if possible.
     fn save(&self, original: Original) -> Original {
-        let Some((folder, glb)) = self.folder_for(&original).zip(original.unsaved.as_deref()) else {
+        let Some((folder, glb)) = self.folder.as_ref().zip(original.unsaved.as_deref()) else {
             return original;
         };
         let written = folder
@@ -122,10 +122,6 @@ impl Outbox {
                 original
             }
         }
-    }
-
-    fn folder_for(&self, original: &Original) -> Option<&StateFolder> {
-        self.folder.as_ref().filter(|_| !original.is_disposable)
     }
 
     /// Queues a mesh for its upload. Without a ticket, the response may have been lost after the network accepted the
@@ -142,6 +138,7 @@ impl Outbox {
             // The earlier note has the same ticket, unless the network is of release 0.5.
             tracing::warn!("{error:#}");
         }
+        let original = self.save(original);
         self.waiting.lock().push(original);
         self.arrived.notify_one();
     }
@@ -154,6 +151,11 @@ impl Outbox {
     pub(crate) fn backlog(&self) -> Option<String> {
         let is_full = self.waiting.lock().len() >= WAITING_MAX;
         is_full.then(|| format!("{WAITING_MAX} of its meshes wait for the network to score and check them"))
+    }
+
+    /// Whether another mesh can wait. Only the meshes that could not be written count, since a verdict may take hours.
+    pub(crate) fn has_room(&self) -> bool {
+        self.waiting.lock().iter().filter(|original| !original.is_saved()).count() < WAITING_MAX
     }
 
     pub(crate) fn read(&self, original: &Original) -> anyhow::Result<Vec<u8>> {
@@ -183,7 +185,7 @@ impl Outbox {
     /// Keeps a mesh that the network does not take where its operator finds it. Returns the file. If the file cannot be
     /// written, the mesh stays in the queue.
     pub(crate) fn set_aside(&self, original: &Original) -> Option<PathBuf> {
-        let Some(folder) = self.folder_for(original) else {
+        let Some(folder) = self.folder.as_ref().filter(|_| !original.is_disposable) else {
             self.remove(original);
             return None;
         };

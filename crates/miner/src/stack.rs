@@ -17,6 +17,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use secrecy::SecretString;
 use sn17_app::{App, Mode, records};
 use sn17_generator::hosted;
 use sn17_teams::decisions::stack_generator::schedule::{Admission, Message, admit};
@@ -31,7 +32,7 @@ const TASK_PREFIX: &str = "stack/";
 const REPEAT_AFTER: Duration = Duration::from_secs(2);
 
 /// The services' API keys, by the name of their environment variable, or why the keys cannot be read.
-pub type Keys = Result<BTreeMap<String, String>, String>;
+pub type Keys = Result<BTreeMap<String, SecretString>, String>;
 
 /// A message that the host must send to the generators' queue.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use sn17_core::alerts::{Alert, Outcome, Watch};
+use sn17_core::state::ModelSet;
 use sn17_wire::synapse::SUCCESS;
 use tokio::time::Instant;
 
@@ -71,12 +72,23 @@ pub(super) struct Unregistered(pub(super) String);
 
 /// Notes what became of a task. A generator that passes on what it does not make is in no trouble.
 pub(super) fn note(watch: &mut Watch, ending: &Ending, answer: &MinerFeedback) -> Option<Alert> {
-    watch.note_outcome(match ending {
+    let alert = watch.note_outcome(match ending {
         Ending::Object(..) => outcome(answer)?,
         Ending::Refused(reason) => Outcome::Refused(reason),
         Ending::Failed => Outcome::Empty,
         Ending::Passed => return None,
-    })
+    })?;
+    Some(labelled(alert, answer.models.as_deref()))
+}
+
+/// The reason for a rejection may have a score, which `models` have made.
+pub(super) fn labelled(alert: Alert, models: Option<&str>) -> Alert {
+    match alert {
+        Alert::Refusals { reason } if models == Some(ModelSet::Synthetic.name()) => {
+            Alert::Refusals { reason: format!("{reason} (the scores are synthetic, and mean nothing)") }
+        }
+        alert => alert,
+    }
 }
 
 /// None if the verdict is pending, or scoring has failed.
@@ -102,6 +114,14 @@ mod tests {
     use super::*;
 
     #[test]
+    fn an_alert_labels_a_synthetic_score() {
+        for (models, is_labelled) in [(Some("synthetic"), true), (Some("open"), false), (None, false)] {
+            let alert = labelled(Alert::Refusals { reason: "low quality: 0.49".to_owned() }, models);
+            assert_eq!(format!("{alert:?}").contains("synthetic"), is_labelled);
+        }
+    }
+
+    #[test]
     fn a_refusal_is_known_from_either_kind_of_validator() {
         for (message, validation_failed, task_fidelity_score, expected) in [
             ("Success", false, 0.8, Some(Outcome::Accepted)),
@@ -111,8 +131,13 @@ mod tests {
             ("Success; verdict pending", false, 0.0, None),
         ] {
             let feedback = Some(Feedback { validation_failed, task_fidelity_score, ..Feedback::default() });
-            let answer =
-                MinerFeedback { feedback, cooldown_until: 0, message: message.to_owned(), ticket: None };
+            let answer = MinerFeedback {
+                feedback,
+                cooldown_until: 0,
+                message: message.to_owned(),
+                models: None,
+                ticket: None,
+            };
             assert_eq!(outcome(&answer), expected, "{message}");
         }
     }

@@ -6,6 +6,7 @@ use std::time::Duration;
 use sn17_core::TaskId;
 use sn17_core::alerts::{Alert, IN_A_ROW, Watch};
 use sn17_generator::Generator;
+use sn17_teams::model::category::Category;
 use sn17_wire::ss58;
 use sn17_wire::synapse::{ProtocolTask, PullTaskReply};
 use tokio::sync::{Semaphore, watch};
@@ -23,6 +24,7 @@ use super::{doctor, original, troubles};
 use crate::ending::Ending;
 use crate::events::{Event, Observer};
 use crate::feedback::Follower;
+use crate::setbacks::pause_of;
 
 /// Pause after a final refusal, or after an answer without a cooldown. The subnet's own miner waits as long.
 const BACK_OFF: Duration = Duration::from_secs(300);
@@ -39,6 +41,8 @@ const RULES_AGAIN_AFTER: Duration = Duration::from_secs(3600);
 const LAST_ANSWER_WITHIN: Duration = Duration::from_secs(300);
 /// Pause after the first failed check of what a miner depends on. It doubles with each further one.
 const CHECK_FIRST: Duration = Duration::from_secs(4);
+
+const ONLY_FINISHES: &str = "the generator has been replaced, and only finishes its paid jobs";
 
 /// Options of a miner's loop.
 #[derive(Clone)]
@@ -59,6 +63,8 @@ pub(super) struct Place {
     pub(super) left: watch::Receiver<()>,
     /// Whether the last submission's verdict is awaited. A program that embeds a miner has other ways to learn the verdict.
     pub(super) awaits_verdicts: bool,
+    /// Whether the miner takes no new task, and ends once its paid jobs are delivered.
+    pub(super) only_finishes: bool,
 }
 
 impl Place {
@@ -84,11 +90,37 @@ pub async fn mine_after(
     generator: Arc<Generator>,
     options: Options,
 ) {
+    mine_alone(start, &link, &generator, &options, false).await;
+}
+
+/// The same as [`mine_after`], for a miner whose generator has been replaced. The miner takes no new task, and returns once its
+/// paid jobs and their source meshes are delivered.
+pub async fn finish_jobs_after(
+    start: impl Future<Output = ()>,
+    link: Link,
+    generator: Arc<Generator>,
+    options: Options,
+) {
+    mine_alone(start, &link, &generator, &options, true).await;
+}
+
+async fn mine_alone(
+    start: impl Future<Output = ()>,
+    link: &Link,
+    generator: &Generator,
+    options: &Options,
+    only_finishes: bool,
+) {
     let (_stays, left) = watch::channel(());
     let turns = Arc::new(Semaphore::new(1));
-    let attempts = Attempts::of(&generator);
-    mine_at(&Place { attempts, turns, left, awaits_verdicts: false }, start, &link, &generator, &options)
-        .await;
+    let attempts = Attempts::of(generator);
+    let place = Place { attempts, turns, left, awaits_verdicts: false, only_finishes };
+    mine_at(&place, start, link, generator, options).await;
+}
+
+/// Whether the generator has an open paid job for the miner and the network of `link`.
+pub fn has_paid_jobs(link: &Link, generator: &Generator) -> bool {
+    !generator.paid_tasks(&task_prefix(link)).is_empty()
 }
 
 /// The tasks whose paid jobs are open at a service, for the miner and the network of `link`.
@@ -127,7 +159,7 @@ pub(super) async fn mine_at(
         within: place.attempts.within,
         prefix: &prefix,
         report: &report,
-        hold: None,
+        hold: place.only_finishes.then(|| pause_of(Category::Busy, ONLY_FINISHES.to_owned())),
     };
     let uploads = async {
         loop {
@@ -143,10 +175,9 @@ pub(super) async fn mine_at(
         () = Box::pin(tasks) => {}
         never = uploads => never,
     }
-    if tokio::time::timeout(LAST_ORIGINALS_WITHIN, original::hand_in_all(link, &outbox, &report))
-        .await
-        .is_err()
-    {
+    // A miner that only finishes its jobs has no next start.
+    let within = if place.only_finishes { Duration::MAX } else { LAST_ORIGINALS_WITHIN };
+    if tokio::time::timeout(within, original::hand_in_all(link, &outbox, &report)).await.is_err() {
         let left = outbox.waiting().len();
         report(Event::Failed(format!("{left} source meshes are not confirmed yet")));
     }
@@ -183,6 +214,12 @@ async fn take_tasks(place: &Place, shift: &Shift<'_>, submissions_max: Option<us
     let mut answered = 0;
     let goes_on = |answered| submissions_max.is_none_or(|max| answered < max);
     while goes_on(answered) {
+        if place.only_finishes {
+            shift.generator.forget_failed_jobs(shift.prefix);
+            if shift.paid_tasks().is_empty() {
+                return;
+            }
+        }
         // A miner that waits on demand only pulls, since each request costs its network money.
         if !(link.is_on_demand() && course.on_demand.is_waiting()) {
             tokio::select! {
@@ -299,7 +336,12 @@ async fn round_of_competition(place: &Place, shift: &Shift<'_>, course: &mut Cou
     let Some(mut ending) = made else { return Some(Next::default()) };
     drop(turn);
 
-    let original = ending.take_original().map(|glb| Original::in_memory(&task.id, glb));
+    let mut original = ending.take_original().map(|glb| Original::in_memory(&task.id, glb));
+    // The client would wait for a mesh that is announced.
+    if original.take_if(|_| !shift.outbox.has_room()).is_some() {
+        let cause = "too many wait in memory for their upload; give the miner a writable --paid-jobs folder";
+        report(Event::Failed(format!("the source mesh is not sent, since {cause}")));
+    }
     let notes =
         SubmitNotes { source_mesh: original.as_ref().map(Original::announcement), ..SubmitNotes::default() };
     let answer = tokio::select! {
@@ -322,12 +364,8 @@ async fn round_of_competition(place: &Place, shift: &Shift<'_>, course: &mut Cou
     }
     tell(troubles::note(&mut course.watch, &ending, &answer), report);
     tell(course.watch.note_cooldown(pause.as_secs()), report);
-    match original {
-        Some(_) if answer.ticket.is_some() && shift.outbox.backlog().is_some() => report(Event::Failed(
-            "the source mesh is not sent, since too many wait for their upload".to_owned(),
-        )),
-        Some(original) => shift.outbox.submitted(original, answer.ticket),
-        None => {}
+    if let Some(original) = original {
+        shift.outbox.submitted(original, answer.ticket);
     }
     Some(Next { pause, is_turned_away: false, has_submitted: true })
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
+use secrecy::SecretString;
 use sn17_aws::clients::Clients;
 use sn17_miner::stack::Keys;
 
@@ -14,7 +15,7 @@ pub(crate) struct KeyCache {
     clients: Clients,
     /// Empty if the stack has no secret.
     secret_id: String,
-    cached: Mutex<Option<(Instant, BTreeMap<String, String>)>>,
+    cached: Mutex<Option<(Instant, BTreeMap<String, SecretString>)>>,
 }
 
 impl KeyCache {
@@ -45,13 +46,16 @@ impl KeyCache {
 
 /// The parser's own error would quote the secret.
 fn parse(text: &str) -> Keys {
-    serde_json::from_str(text).map_err(|_| {
+    let keys: BTreeMap<String, String> = serde_json::from_str(text).map_err(|_| {
         r#"the secret GeneratorKeysSecretArn must be a JSON object of strings, such as {"MESHY_API_KEY": "…"}"#.to_owned()
-    })
+    })?;
+    Ok(keys.into_iter().map(|(variable, key)| (variable, key.into())).collect())
 }
 
 #[cfg(test)]
 mod tests {
+    use secrecy::ExposeSecret as _;
+
     use super::*;
 
     #[test]
@@ -59,6 +63,6 @@ mod tests {
         for text in ["made-up-key", r#""made-up-key""#, r#"{"FAL_KEY": ["made-up-key"]}"#] {
             assert!(!parse(text).unwrap_err().contains("made-up"), "{text}");
         }
-        assert_eq!(parse(r#"{"FAL_KEY": "made-up-key"}"#).unwrap()["FAL_KEY"], "made-up-key");
+        assert_eq!(parse(r#"{"FAL_KEY": "made-up-key"}"#).unwrap()["FAL_KEY"].expose_secret(), "made-up-key");
     }
 }

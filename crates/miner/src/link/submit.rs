@@ -3,6 +3,7 @@
 use reqwest::header::HeaderValue;
 use sn17_core::TaskId;
 use sn17_core::spending::Spent;
+use sn17_core::state::ModelSet;
 use sn17_domain::model::feedback::VERDICT_PENDING;
 use sn17_domain::model::staged_splat::{NO_UPLOAD, STAGED_SPLAT_HEADER, UPLOAD_HEADER};
 use sn17_program::host;
@@ -19,6 +20,8 @@ use crate::outbox::Announcement;
 
 /// Timeout for a verdict, as in the upstream miner.
 const SUBMIT_TIMEOUT_SECS: f64 = 300.0;
+const MODELS_HEADER: &str = "x-sn17-models";
+const SYNTHETIC_HEADER: &str = "x-sn17-synthetic";
 
 /// Metadata sent in a submission's headers. Validators ignore the headers that they do not support.
 #[derive(Default)]
@@ -37,6 +40,8 @@ pub struct MinerFeedback {
     /// When the next pull is allowed, in Unix seconds.
     pub cooldown_until: u64,
     pub message: String,
+    /// The set of models that made the score, if the validator says so.
+    pub(crate) models: Option<String>,
     /// Authorises the upload of the source mesh, if the network requests the mesh.
     pub(crate) ticket: Option<String>,
 }
@@ -143,8 +148,10 @@ impl Link {
         let (status, headers, body) = self.send_signed(build, RESPONSE_TIMEOUT).await?;
         let lookup = |name: &str| headers.get(name).map(HeaderValue::as_bytes);
         let (feedback, cooldown_until, message) = synapse::parse_submit_results(status, lookup, &body)?;
-        let [ticket, upload] =
-            [TICKET_HEADER, UPLOAD_HEADER].map(|name| Some(headers.get(name)?.to_str().ok()?.to_owned()));
-        Ok((MinerFeedback { feedback, cooldown_until, message, ticket }, upload))
+        let [ticket, upload, models] = [TICKET_HEADER, UPLOAD_HEADER, MODELS_HEADER]
+            .map(|name| Some(headers.get(name)?.to_str().ok()?.to_owned()));
+        let is_synthetic = headers.contains_key(SYNTHETIC_HEADER);
+        let models = if is_synthetic { Some(ModelSet::Synthetic.name().to_owned()) } else { models };
+        Ok((MinerFeedback { feedback, cooldown_until, message, models, ticket }, upload))
     }
 }

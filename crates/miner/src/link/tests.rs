@@ -33,6 +33,16 @@ async fn a_pull_waits_until_the_retry_after_date() {
     link.pull().await.unwrap();
 }
 
+#[tokio::test]
+async fn a_verdict_names_the_models_of_its_score() {
+    for (header, models) in [("x-sn17-models: open", "open"), ("x-sn17-synthetic: true", "synthetic")] {
+        let headers = format!("{JSON}bt_header_axon_status_code: 200\r\n{header}\r\n");
+        let body = br#"{"results": "", "signature": "", "submit_time": 1}"#;
+        let (_server, link) = link(move |_| answer(200, &headers, body)).await;
+        assert_eq!(link.submit("1", "a lamp", b"").await.unwrap().models.as_deref(), Some(models));
+    }
+}
+
 /// As behind nginx, which drops the headers with the signature.
 #[tokio::test]
 async fn a_signature_that_does_not_arrive_goes_into_the_url() {

@@ -72,11 +72,24 @@ fn meshes_wait_in_memory_until_the_disk_is_writable() {
 }
 
 #[test]
-fn a_competition_writes_no_mesh_to_disk() {
+fn a_competition_keeps_no_unwanted_mesh() {
     let folder = tempfile::tempdir().unwrap();
     let outbox = open(folder.path());
     outbox.submitted(Original::in_memory("synthetic", vec![1]), None);
     outbox.submitted(Original::in_memory("refused", vec![2]), Some("ticket".to_owned()));
     outbox.set_aside(&outbox.waiting()[0]);
     assert!(outbox.waiting().is_empty() && files_in(folder.path()).is_empty());
+}
+
+#[test]
+fn a_competitions_meshes_outlast_a_backlog_and_a_kill() {
+    let folder = tempfile::tempdir().unwrap();
+    for (outbox, has_room) in [(open(folder.path()), true), (Outbox::open(None), false)] {
+        for task in 0..WAITING_MAX {
+            assert!(outbox.has_room());
+            outbox.submitted(Original::in_memory(&task.to_string(), vec![1]), Some("ticket".to_owned()));
+        }
+        assert_eq!(outbox.has_room(), has_room);
+        assert_eq!(open(folder.path()).waiting().len(), WAITING_MAX);
+    }
 }

@@ -156,7 +156,7 @@ impl Network for LocalNetwork<'_> {
                 ("Unchanged: the miner does not hold this task".to_owned(), None)
             }
         };
-        let feedback = MinerFeedback { feedback: None, cooldown_until: 0, message, ticket };
+        let feedback = MinerFeedback { feedback: None, cooldown_until: 0, message, models: None, ticket };
         reporter(Event::Answered(task, &feedback));
         Ok(feedback)
     }

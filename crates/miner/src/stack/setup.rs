@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::Context as _;
+use secrecy::{ExposeSecret as _, SecretString};
 use sn17_app::ports::BlobKey;
 use sn17_app::{App, sha256};
 use sn17_generator::{Generator, StateFolder, hosted};
@@ -26,10 +27,10 @@ pub(super) async fn build(
 ) -> Result<Generator, Pause> {
     let misconfigured = |error: anyhow::Error| pause_of(Category::GeneratorError, format!("{error:#}"));
     let keys = keys.as_ref().map_err(|cause| pause_of(Category::AccessDenied, cause.clone()))?;
-    let environment = |variable: &str| keys.get(variable).cloned();
+    let environment = |variable: &str| keys.get(variable).map(|key| key.expose_secret().to_owned());
     let (definition, _preset) = with_local_preset(app, definition).await.map_err(misconfigured)?;
     for variable in hosted::key_variables(&definition, &environment).map_err(misconfigured)? {
-        if keys.get(&variable).is_none_or(|key| key.trim().is_empty()) {
+        if keys.get(&variable).is_none_or(|key| key.expose_secret().trim().is_empty()) {
             let cause = format!(
                 "the stack's secret has no key {variable}; set that variable and run `sn17-aws deploy`, or add the key to the \
                  secret GeneratorKeysSecretArn"
@@ -63,8 +64,9 @@ async fn with_local_preset(
 pub(super) fn fingerprint(
     deployment: &str,
     definition: &Definition,
-    keys: &BTreeMap<String, String>,
+    keys: &BTreeMap<String, SecretString>,
 ) -> String {
+    let keys: BTreeMap<_, _> = keys.iter().map(|(variable, key)| (variable, key.expose_secret())).collect();
     let all = serde_json::json!([deployment, definition, keys]);
     hex::encode(&sha256(all.to_string().as_bytes())[..4])
 }

@@ -11,7 +11,9 @@ use sn17_app::{App, Mode};
 use sn17_core::on_demand::paid_job::Demand;
 use sn17_core::spending::MicroUsd;
 use sn17_core::{Hotkey, TaskId};
-use sn17_generator::{Generator, Inputs, Order, StateFolder, without_public_addresses, words_for_clients};
+use sn17_generator::{
+    Generator, Inputs, KeyUse, Order, StateFolder, without_public_addresses, words_for_clients,
+};
 use sn17_program::terminal::printable;
 use sn17_teams::decisions::stack_generator::intervention::{Intervention, LOG_FIELD, REMIND_EVERY};
 use sn17_teams::decisions::stack_generator::schedule::{INTERRUPTIONS_MAX, Message, Outlook, next_phase};
@@ -52,6 +54,8 @@ struct Remembered {
     miner: Memory,
     /// When the generator last made progress or heard of a new task.
     active_at: Option<Moment>,
+    /// The keys of the last definition that was wanted, each with its host.
+    key_uses: Vec<KeyUse>,
 }
 
 pub(super) struct Step<'a> {
@@ -110,7 +114,9 @@ impl Step<'_> {
 
     async fn try_run(&self, mode: Mode, folder: &StateFolder) -> anyhow::Result<GeneratorState> {
         let before = self.lease.read(GeneratorState::clone);
-        let Some(chosen) = self.choose(&before, folder).await else {
+        // A memory in another format costs only the current backoffs.
+        let mut remembered: Remembered = serde_json::from_value(before.memory.clone()).unwrap_or_default();
+        let Some(chosen) = self.choose(&before, &remembered.key_uses, folder).await else {
             return self.end_without_miner(Phase::Stopped, None).await;
         };
         if mode == Mode::Paused {
@@ -121,8 +127,9 @@ impl Step<'_> {
             let phase = Phase::Standby { until: Some(self.app().now()) };
             return self.lease.update(|state| state.release(phase)).await;
         }
-        // A memory in another format costs only the current backoffs.
-        let mut remembered: Remembered = serde_json::from_value(before.memory.clone()).unwrap_or_default();
+        if let (Ok(generator), None) = (&chosen.generator, &chosen.hold) {
+            remembered.key_uses = generator.key_uses();
+        }
         let hotkey = match self.register(&before, &chosen, &mut remembered).await? {
             Registration::Own(hotkey) => hotkey,
             Registration::Postponed(reason) => {
@@ -161,7 +168,12 @@ impl Step<'_> {
     }
 
     /// Keeps the previous definition for as long as only that definition can finish the open jobs.
-    async fn choose(&self, state: &GeneratorState, folder: &StateFolder) -> Option<Chosen> {
+    async fn choose(
+        &self,
+        state: &GeneratorState,
+        known_keys: &[KeyUse],
+        folder: &StateFolder,
+    ) -> Option<Chosen> {
         let is_outdated =
             |previous: &&Definition| self.wanted.is_none_or(|wanted| !wanted.has_same_services(previous));
         if let Some(previous) = state.definition.as_ref().filter(is_outdated) {
@@ -180,7 +192,10 @@ impl Step<'_> {
                 );
                 return Some(Chosen {
                     definition: previous.clone(),
-                    generator,
+                    generator: match generator {
+                        Ok(generator) => self.with_own_keys(generator, known_keys, folder).await,
+                        failed => failed,
+                    },
                     hold: Some(pause_of(Category::Busy, cause)),
                 });
             }
@@ -188,6 +203,28 @@ impl Step<'_> {
         let definition = self.wanted?.clone();
         let generator = setup::build(self.app(), &definition, self.keys, folder).await;
         Some(Chosen { definition, generator, hold: None })
+    }
+
+    /// Fails if the previous definition would send a key that the deployment has stored for the new definition's host.
+    async fn with_own_keys(
+        &self,
+        previous: Generator,
+        known_keys: &[KeyUse],
+        folder: &StateFolder,
+    ) -> Result<Generator, Pause> {
+        let mut new_keys = previous.key_uses();
+        new_keys.retain(|key| !known_keys.contains(key));
+        let Some(wanted) = self.wanted.filter(|_| !new_keys.is_empty()) else { return Ok(previous) };
+        let wanted_keys = setup::build(self.app(), wanted, self.keys, folder).await?.key_uses();
+        let is_for_other_host = |key: &KeyUse| {
+            !wanted_keys.contains(key) && wanted_keys.iter().any(|other| other.has_same_key(key))
+        };
+        if new_keys.iter().any(is_for_other_host) {
+            let cause = "the generator's URL and key have both changed, and its paid jobs need the earlier key; deploy the \
+                         earlier generator and its key until the jobs are done, or delete their tasks";
+            return Err(pause_of(Category::AccessDenied, cause.to_owned()));
+        }
+        Ok(previous)
     }
 
     /// Finds the generator's miner, and applies a new deployment, definition or key.

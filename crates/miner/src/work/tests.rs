@@ -111,6 +111,7 @@ async fn a_task_is_finished_before_a_validator_is_left() {
         turns: Arc::new(Semaphore::new(1)),
         left,
         awaits_verdicts: false,
+        only_finishes: false,
     };
     let link = link(&validator);
     let generator = Generator::procedural(procedural::Quality::Intact, link.keypair.hotkey(), None);

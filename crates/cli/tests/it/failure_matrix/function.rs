@@ -155,6 +155,7 @@ impl Shared {
             return;
         }
         let Deployment { generators, keys, version } = self.deployment.lock().clone();
+        let keys: BTreeMap<_, _> = keys.into_iter().map(|(variable, key)| (variable, key.into())).collect();
         let definitions = Value::from(generators).to_string();
         let stack = StackGenerators::new(
             Arc::clone(&self.app),

@@ -23,6 +23,7 @@ pub(super) fn all() -> Vec<Case> {
         scenario("limit-and-price", the_daily_limit_and_the_price_apply),
         scenario("removed", a_removed_generator_finishes_its_job),
         scenario("changed", a_changed_generator_finishes_its_job_first),
+        scenario("changed-host-and-key", the_key_for_a_new_host_is_not_sent_to_the_old_host),
         scenario("pause", a_paused_network_fetches_its_file_and_pays_nothing),
         scenario("move-to-serve", serve_continues_the_job_of_a_function),
         scenario("removed-after-failures", a_removed_generator_buys_no_further_job),
@@ -127,6 +128,25 @@ fn a_changed_generator_finishes_its_job_first(rig: &mut Rig) -> Result<()> {
     let in_use = rig.function().state().definition.map(|definition| definition.generator);
     ensure!(in_use == Some(changed), "the function uses {in_use:?}");
     Ok(())
+}
+
+fn the_key_for_a_new_host_is_not_sent_to_the_old_host(rig: &mut Rig) -> Result<()> {
+    let slow = start_slow_job(rig)?;
+    let deploy = |rig: &Rig, url: String, key: &str| {
+        rig.function().redeploy(|deployment| {
+            deployment.generators[0]["generator"] = format!("meshy@{url}").into();
+            deployment.keys.insert(KEY_VARIABLE.to_owned(), key.to_owned());
+        });
+    };
+    deploy(rig, rig.service.url().replace("127.0.0.1", "localhost"), "key-for-the-new-host");
+    rig.wait_until("the generator pauses", |rig| {
+        Ok(rig.task(slow)?.to_string().contains("need the earlier key"))
+    })?;
+    let mut keys = rig.service.requests().into_iter().filter_map(|request| request.authorization);
+    ensure!(!keys.any(|key| key.contains("new-host")), "the old host has got the new key");
+    rig.quirks.lock().slow = None;
+    deploy(rig, rig.service.url().to_owned(), KEY);
+    rig.expect_delivery(slow)
 }
 
 fn a_paused_network_fetches_its_file_and_pays_nothing(rig: &mut Rig) -> Result<()> {
