@@ -97,7 +97,9 @@ impl NetworkArgs {
 
     fn generators(&self) -> anyhow::Result<Vec<Generator>> {
         let options = self.generating.for_each(self.generator.len())?;
-        self.generator.iter().zip(&options).map(|(name, options)| Generator::named(name, options)).collect()
+        let named =
+            self.generator.iter().zip(&options).map(|(name, options)| Generator::named(name, options));
+        named.map(|generator| generator.map(Generator::with_earlier_jobs)).collect()
     }
 }
 
@@ -138,6 +140,11 @@ async fn start_miners(
         lines += &format!("  own        {} (in the order of --generator)\n", names.join(", "));
     }
     let registered = server.app.miner_names().await?;
+    for miner in own.replaced {
+        if let Some(name) = registered.get(&miner.identity) {
+            miners.finish_jobs_of(server, name, miner)?;
+        }
+    }
     let idle: Vec<&str> =
         own.idle.iter().filter_map(|hotkey| registered.get(hotkey)).map(String::as_str).collect();
     if !idle.is_empty() {

@@ -34,6 +34,8 @@ pub(super) struct OwnMiners {
     pub(super) started: Vec<OwnMiner>,
     /// Those that are still registered, and not wanted now.
     pub(super) idle: Vec<Hotkey>,
+    /// The idle miners whose keys are known. They may still have paid jobs.
+    pub(super) replaced: Vec<OwnMiner>,
 }
 
 pub(super) struct OwnMiner {
@@ -130,11 +132,13 @@ pub(super) async fn settle(app: &App, folder: &DataFolder, wanted: &[Wanted]) ->
     if notes.miners != stored {
         app.update_record(ONLY, move |_| Some(notes.clone())).await?;
     }
-    let mut own = OwnMiners { started: Vec::new(), idle };
-    for note in started {
-        own.started.push(OwnMiner { identity: note.hotkey, keypair: folder.miner_keypair(&note.seed)? });
-    }
-    Ok(own)
+    earlier.retain(|note| idle.contains(&note.hotkey));
+    let miners_of = |notes: &[Note]| -> anyhow::Result<Vec<OwnMiner>> {
+        let miner =
+            |note: &Note| Ok(OwnMiner { identity: note.hotkey, keypair: folder.miner_keypair(&note.seed)? });
+        notes.iter().map(miner).collect()
+    };
+    Ok(OwnMiners { started: miners_of(&started)?, replaced: miners_of(&earlier)?, idle })
 }
 
 struct Search<'a> {

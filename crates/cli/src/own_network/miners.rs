@@ -48,12 +48,7 @@ impl Miners {
         generator: Generator,
     ) -> anyhow::Result<()> {
         require_orderly_exit();
-        let address = server.local_address();
-        let ip = if address.is_ipv6() { format!("[{}]", address.ip()) } else { address.ip().to_string() };
-        let axon = Axon { ip, port: address.port(), hotkey: server.app.validator() };
-        let (identity, keypair) = (miner.identity, Arc::new(miner.keypair));
-        let new_link =
-            move || Link::new(axon.clone(), Arc::clone(&keypair)).map(|link| link.with_identity(identity));
+        let new_link = linker(server, miner);
         // What keeps a miner from ever starting is an error of `serve`.
         let link = new_link()?;
         let generator = Arc::new(generator);
@@ -79,6 +74,38 @@ impl Miners {
             }
         };
         tokio::spawn(restarts::keep_running(mine).instrument(tracing::warn_span!("miner", name)));
+        Ok(())
+    }
+
+    /// Runs a miner that this start does not ask for until its paid jobs are delivered, so that no other miner pays for their
+    /// tasks again. Every running generator knows the jobs of earlier generators.
+    pub(super) fn finish_jobs_of(
+        &mut self,
+        server: &Server,
+        name: &str,
+        miner: OwnMiner,
+    ) -> anyhow::Result<()> {
+        let identity = miner.identity;
+        let link = linker(server, miner)()?;
+        let mut generators = self.running.iter().map(|miner| &miner.generator);
+        let found = generators.find(|generator| work::has_paid_jobs(&link, generator));
+        let Some(generator) = found.filter(|_| server.app.on_demand().is_some()).cloned() else {
+            return Ok(());
+        };
+        tracing::info!("{name} finishes its paid jobs, and takes no new task");
+        if let Some(handover) = Handover::new(&server.app, name, &link, &generator) {
+            let (sender, stop) = oneshot::channel();
+            self.exports.push((sender, tokio::spawn(handover.keep_exporting(stop))));
+        }
+        let (app, start) = (Arc::clone(&server.app), until_started(self.start.clone()));
+        let finish = async move {
+            let options = work::Options { submissions_max: None, report: events::log_without_prompts() };
+            work::finish_jobs_after(start, link, generator, options).await;
+            if let Err(error) = app.note_miner_stopped(identity).await {
+                tracing::warn!("the miner counts as online for a while: {error}");
+            }
+        };
+        tokio::spawn(finish.instrument(tracing::warn_span!("miner", name)));
         Ok(())
     }
 
@@ -115,6 +142,14 @@ impl Miners {
             .map(|miner| (&*miner.name, work::tasks_with_open_jobs(&miner.link, &miner.generator)))
             .collect()
     }
+}
+
+fn linker(server: &Server, miner: OwnMiner) -> impl Fn() -> anyhow::Result<Link> + use<> {
+    let address = server.local_address();
+    let ip = if address.is_ipv6() { format!("[{}]", address.ip()) } else { address.ip().to_string() };
+    let axon = Axon { ip, port: address.port(), hotkey: server.app.validator() };
+    let (identity, keypair) = (miner.identity, Arc::new(miner.keypair));
+    move || Ok(Link::new(axon.clone(), Arc::clone(&keypair))?.with_identity(identity))
 }
 
 async fn until_started(start: Option<watch::Receiver<bool>>) {

@@ -119,6 +119,28 @@ impl Queue {
 
 #[test]
 #[ignore = "makes meshes on a running network; `cargo xtask ci guards` runs it"]
+fn a_job_outlasts_a_change_of_the_generators_url() {
+    // Without a name, the changed generator is a new miner.
+    for name in ["", "--name studio"] {
+        let mut studio = Studio::new();
+        studio.finish_jobs(1);
+        let network = studio.serve(name);
+        let id = network.ask_for("a chair");
+        studio.wait_for_job(1, |job| job.polls > 0);
+        drop(network);
+
+        let other = MockService::start(meshy::API_V1, Vec::new());
+        studio.generator = format!("--generator preset:meshy.json@{}", other.url());
+        studio.finish_jobs(2);
+        let _network = studio.serve(name);
+        studio.assert_gets_the_original(&id);
+        assert_eq!(studio.paid(), ["preview", "refine"]);
+        assert!(other.paid_requests().is_empty());
+    }
+}
+
+#[test]
+#[ignore = "makes meshes on a running network; `cargo xtask ci guards` runs it"]
 fn a_queue_outlasts_an_outage_and_stops_at_the_daily_limit_between_two_objects() {
     let studio = Studio::new();
     studio.finish_jobs(usize::MAX);
