@@ -19,5 +19,5 @@ pub mod synthetic;
 
 pub use files::WriteError;
 pub use place::PlaceError;
-pub use progress_line::{ProgressLine, for_scoring, without_network};
+pub use progress_line::{ProgressLine, for_scoring};
 pub use sets::{Choice, SetError};

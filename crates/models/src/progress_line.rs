@@ -7,9 +7,9 @@ use std::time::{Duration, Instant};
 use indicatif::{ProgressBar, ProgressStyle};
 use parking_lot::Mutex;
 
-use crate::download::{DownloadError, Progress};
+use crate::download::Progress;
 use crate::sets;
-use crate::sets::{Choice, Ready, SetError};
+use crate::sets::{Choice, SetError};
 
 /// The time between two progress lines when standard error is not a terminal.
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
@@ -87,21 +87,10 @@ fn megabytes(bytes: u64) -> u64 {
     bytes.div_ceil(1_000_000)
 }
 
-/// Returns the folder of the models that a command scores with: those that the user names, or else the open set. Without a
-/// network this says so, and takes the synthetic ones.
+/// Returns the folder of the models that a command scores with: those that the user names, or else the open set.
 pub async fn for_scoring(named: Option<&Choice>) -> Result<PathBuf, SetError> {
     let line = ProgressLine::default();
-    let Ready { folder, unreachable, .. } = sets::ready(named, &|progress| line.show(progress)).await?;
-    line.mute();
-    if let Some(error) = unreachable {
-        say(&format!("{}\n", without_network(&error)));
-    }
-    Ok(folder)
-}
-
-/// Says why scores are synthetic.
-pub fn without_network(error: &DownloadError) -> String {
-    format!("{error}. Until then scores are SYNTHETIC and say nothing about quality")
+    Ok(sets::ready(named, &|progress| line.show(progress)).await?.folder)
 }
 
 #[cfg(test)]

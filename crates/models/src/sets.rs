@@ -93,6 +93,15 @@ impl Choice {
         }
     }
 
+    /// Whether these are test models, whose scores mean nothing.
+    pub fn is_synthetic(&self) -> bool {
+        match self {
+            Self::Set(set) => *set == ModelSet::Synthetic,
+            Self::Open(_) => false,
+            Self::Folder(folder) => Manifest::read(folder).is_ok_and(|manifest| manifest.synthetic),
+        }
+    }
+
     /// How much [`Choice::ready`] downloads.
     pub fn bytes_to_download(&self) -> u64 {
         match self {
@@ -115,6 +124,12 @@ pub enum SetError {
     /// The published files could not be downloaded.
     #[error(transparent)]
     Download(#[from] DownloadError),
+    /// The user has named no models, and the default ones are out of reach.
+    #[error(
+        "the scoring models are not on this machine: {0}. To try sn17 with meaningless scores, set SN17_MODELS=synthetic \
+         (`--models synthetic`)"
+    )]
+    Offline(DownloadError),
     /// The set could not be made of its files.
     #[error(transparent)]
     Open(#[from] OpenError),
@@ -139,12 +154,9 @@ pub struct Ready {
     /// Of the open set, the edition.
     pub models: Choice,
     pub folder: PathBuf,
-    /// Why they are synthetic ones in place of the open set, if they are.
-    pub unreachable: Option<DownloadError>,
 }
 
-/// Makes the named models ready, or else the open set. Without a network, synthetic ones take the place of the open set, unless
-/// somebody has named it.
+/// Makes the named models ready, or else the open set. No other models take their place.
 pub async fn ready(
     named: Option<&Choice>,
     progress: &(dyn Fn(Progress) + Send + Sync),
@@ -156,12 +168,10 @@ pub async fn ready(
         models.ready(progress).await.map(|folder| (models, folder))
     };
     match made {
-        Err(SetError::Download(error)) if named.is_none() && error.is_without_network() => Ok(Ready {
-            models: Choice::Set(ModelSet::Synthetic),
-            folder: synthetic_folder()?,
-            unreachable: Some(error),
-        }),
-        made => made.map(|(models, folder)| Ready { models, folder, unreachable: None }),
+        Err(SetError::Download(error)) if named.is_none() && error.is_without_network() => {
+            Err(SetError::Offline(error))
+        }
+        made => made.map(|(models, folder)| Ready { models, folder }),
     }
 }
 

@@ -15,7 +15,7 @@ use sn17_models::download::logged;
 use sn17_models::open::Edition;
 use sn17_models::sets::editions::{self, FIRST_ACCEPTS};
 use sn17_models::sets::{self, Ready};
-use sn17_models::{Choice, without_network};
+use sn17_models::Choice;
 use sn17_program::apart::real_path;
 use tokio::sync::watch;
 
@@ -89,10 +89,9 @@ fn upgrade_notice(edition: Edition) -> Option<String> {
 }
 
 /// Chooses the models of a network: those that are named, or else those that have rated its miners so far. None leaves it to
-/// [`sets::ready`], for a network whose miners have earned nothing yet.
+/// [`sets::ready`]. Synthetic models score only if this start names them.
 pub(crate) fn choose(named: Option<Choice>, noted: Option<Choice>, keeps_models: bool) -> Option<Choice> {
-    // Before there was a note, a network that named no models had synthetic ones.
-    let kept = keeps_models.then(|| noted.unwrap_or(Choice::Set(ModelSet::Synthetic)));
+    let kept = noted.filter(|noted| keeps_models && !noted.is_synthetic());
     let edition = match &kept {
         Some(Choice::Open(edition)) => Some(*edition),
         Some(Choice::Folder(folder)) => editions::in_folder(folder),
@@ -126,6 +125,9 @@ async fn noted(folder: &DataFolder, app: &App, data: &Path) -> anyhow::Result<Op
     anyhow::ensure!(noted.is_some() || !app.has_real_scores().await?, "{} is missing", file.display());
     Ok(noted)
 }
+
+/// The outcome of the latest attempt to get the models and start scoring. `None` during the first attempt.
+pub(crate) type Attempt = Option<Result<(), String>>;
 
 /// What it takes to start the scoring process.
 #[derive(Debug)]
@@ -175,6 +177,10 @@ impl Start {
             (Some(models), None) if !matches!(models, Choice::Open(_)) => tracing::warn!(
                 "this network's miners were rated by the models `{models}`, and it keeps them; `--models open-6` changes that"
             ),
+            (None, _) if has_standings => tracing::warn!(
+                "synthetic models have rated this network's miners so far. The default models score from now on, and the \
+                 earlier scores and ratings remain; `--models synthetic` selects the test models again"
+            ),
             (Some(models), Some(_))
                 if has_standings && noted.as_ref().is_some_and(|noted| noted != models) =>
             {
@@ -205,10 +211,7 @@ impl Start {
 
     /// Starts the processes, and returns the work that they do. Downloads the models before, if need be.
     pub(crate) async fn start(&self) -> anyhow::Result<(Vec<Work>, Scoring)> {
-        let Ready { models, folder, unreachable } = sets::ready(self.models.as_ref(), &logged()).await?;
-        if let Some(error) = unreachable {
-            tracing::warn!("{}", without_network(&error));
-        }
+        let Ready { models, folder } = sets::ready(self.models.as_ref(), &logged()).await?;
         let process = match self.program.clone() {
             None => ScoringProcess::new(folder.clone(), &self.policy, self.devices)?,
             Some(program) => {
@@ -219,7 +222,11 @@ impl Start {
         // The child logs no more than this process does.
         let process = if tracing::enabled!(tracing::Level::INFO) { process } else { process.quiet() };
         let (pool, ready) = ScoringPool::start(&process, self.pool).await.context(CANNOT_START)?;
-        self.folder.note_models(&models)?;
+        // A trial with synthetic models must not make the network forget its real ones.
+        let has_real_models = matches!(self.folder.models(), Ok(Some(noted)) if !noted.is_synthetic());
+        if !(ready.synthetic && has_real_models) {
+            self.folder.note_models(&models)?;
+        }
         if ready.model_version == Edition::One.name() {
             tracing::warn!("{FIRST_ACCEPTS}; `--models open-6` changes to that");
         } else if let Some(notice) = Edition::named(&ready.model_version).and_then(upgrade_notice) {
@@ -235,9 +242,15 @@ impl Start {
     }
 
     /// Scores what waits as soon as the process has started, until `stop` says otherwise. Tries again after every error, since
-    /// what was handed in waits for it.
-    pub(crate) async fn score_later(self, app: Arc<App>, mut stop: watch::Receiver<bool>) {
+    /// what was handed in waits for it. `attempts` gets the outcome of each attempt.
+    pub(crate) async fn score_later(
+        self,
+        app: Arc<App>,
+        attempts: watch::Sender<Attempt>,
+        mut stop: watch::Receiver<bool>,
+    ) {
         let start = async {
+            app.note_scoring_obstacle(Some("results wait for the download of the scoring models".to_owned()));
             loop {
                 match self.start().await {
                     Ok((work, scoring)) => {
@@ -245,9 +258,16 @@ impl Start {
                             tracing::warn!("{error:#}");
                         }
                         tracing::info!("scoring begins: {scoring}");
+                        app.note_scoring_obstacle(None);
+                        attempts.send_replace(Some(Ok(())));
                         return work;
                     }
-                    Err(error) => tracing::error!("no submission can be scored yet: {error:#}"),
+                    Err(error) => {
+                        let warning = format!("no submission can be scored yet: {error:#}");
+                        tracing::error!("{warning}");
+                        app.note_scoring_obstacle(Some(warning));
+                        attempts.send_replace(Some(Err(format!("{error:#}"))));
+                    }
                 }
                 tokio::time::sleep(AGAIN_AFTER).await;
             }
@@ -274,18 +294,23 @@ mod tests {
     }
 
     #[test]
-    fn a_network_never_changes_its_models_by_itself() {
+    fn a_network_keeps_real_models_and_never_synthetic_ones() {
         let [open, synthetic] = [ModelSet::Open, ModelSet::Synthetic].map(Choice::Set);
         let own = Choice::Folder("/srv/models".into());
         let [first, second, ..] = Edition::ALL.map(Choice::Open);
         let copy = tempfile::tempdir().unwrap();
         std::fs::write(copy.path().join("dinov2-small.safetensors"), "").unwrap();
         let copy_of_first = Choice::Folder(copy.path().to_owned());
+        let stubs = tempfile::tempdir().unwrap();
+        sets::get_synthetic(stubs.path()).unwrap();
+        let copy_of_synthetic = Choice::Folder(stubs.path().to_owned());
         for (named, noted, has_standings, expected) in [
             (None, None, false, None),
             (None, Some(&synthetic), false, None),
-            (None, None, true, Some(&synthetic)),
-            (None, Some(&synthetic), true, Some(&synthetic)),
+            (None, None, true, None),
+            (None, Some(&synthetic), true, None),
+            (None, Some(&copy_of_synthetic), true, None),
+            (Some(&synthetic), Some(&first), true, Some(&synthetic)),
             (None, Some(&own), true, Some(&own)),
             (None, Some(&first), true, Some(&first)),
             (None, Some(&first), false, None),

@@ -27,7 +27,7 @@ use crate::data::{DataFolder, JudgeChoice, Running};
 use crate::metagraph::Metagraph;
 use crate::ports::{Opened, open_ports, open_store};
 use crate::prompt_writers::{self, PromptWriters};
-use crate::scoring::{self, Scoring, Start};
+use crate::scoring::{self, Attempt, Scoring, Start};
 use crate::{loops, lost_blobs, policy_choice, service_manager, simulate, tls};
 
 /// Dropping it leaves its tasks running until their runtime ends; [`Server::stop`] ends them in order.
@@ -37,6 +37,7 @@ pub struct Server {
     pub address: SocketAddr,
     has_http3: bool,
     pub scoring: Scoring,
+    scoring_attempts: watch::Receiver<Attempt>,
     judge: JudgeChoice,
     has_own_certificate: bool,
     /// The operator's own prompts, as `serve` prints them at its start.
@@ -198,8 +199,9 @@ impl Server {
         let (tls, proxies) = (certificate.config(), config.proxies.clone());
         let mut parts =
             vec![Part::start(|stop| sn17_listen::serve(listener, quic, router, tls, proxies, stop))];
+        let (attempts, scoring_attempts) = watch::channel(awaited.is_none().then_some(Ok(())));
         if let Some(start) = awaited {
-            parts.push(Part::start(|stop| start.score_later(Arc::clone(&app), stop)));
+            parts.push(Part::start(|stop| start.score_later(Arc::clone(&app), attempts, stop)));
         }
         for work in work {
             parts.push(Part::start(|stop| sn17_jobs::work_off(Arc::clone(&app), work, stop)));
@@ -231,6 +233,7 @@ impl Server {
             address,
             has_http3,
             scoring,
+            scoring_attempts,
             judge,
             has_own_certificate,
             prompts: prompts_line,
@@ -245,6 +248,12 @@ impl Server {
     /// The address under which this machine reaches it.
     pub fn local_address(&self) -> SocketAddr {
         SocketAddr::new(loopback_for(self.address.ip()), self.address.port())
+    }
+
+    /// Waits for the download of the scoring models, if there is one. Fails if the download does.
+    pub async fn wait_for_models(&self) -> anyhow::Result<()> {
+        let attempt = self.scoring_attempts.clone().wait_for(Option::is_some).await?.clone();
+        attempt.unwrap_or(Ok(())).map_err(anyhow::Error::msg)
     }
 
     /// What `serve` prints at its start.

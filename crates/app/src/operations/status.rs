@@ -160,6 +160,7 @@ impl App {
 
     /// Adds the warnings, which depend on the options that the running network was started with.
     pub async fn with_warnings(&self, mut status: FullStatus) -> PortResult<FullStatus> {
+        status.warnings.extend(self.memory.scoring_obstacle.lock().clone());
         if let Some(health) = &status.health {
             status.warnings.extend(health.warnings(status.figures.miners, needs_own_miners(self)));
         }

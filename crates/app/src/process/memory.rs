@@ -21,6 +21,8 @@ pub(crate) struct Memory {
     borrowed: Mutex<BTreeMap<&'static str, u64>>,
     /// Oldest first.
     verdicts: Mutex<VecDeque<SettledSubmission>>,
+    /// Why this process cannot score yet.
+    pub(crate) scoring_obstacle: Mutex<Option<String>>,
 }
 
 impl Memory {
@@ -30,6 +32,7 @@ impl Memory {
             settled: Mutex::new(BTreeMap::new()),
             borrowed: Mutex::new(BTreeMap::new()),
             verdicts: Mutex::new(VecDeque::new()),
+            scoring_obstacle: Mutex::new(None),
         }
     }
 
@@ -53,6 +56,11 @@ impl Memory {
 }
 
 impl App {
+    /// Sets the status's warning that says why results are not scored yet. `None` removes the warning.
+    pub fn note_scoring_obstacle(&self, warning: Option<String>) {
+        *self.memory.scoring_obstacle.lock() = warning;
+    }
+
     /// How many submissions this process has settled, by their verdicts: `accepted`, `rejected`, `empty` or `failed`.
     pub fn settled_submissions(&self) -> BTreeMap<String, u64> {
         self.memory.settled.lock().clone()

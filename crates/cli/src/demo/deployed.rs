@@ -300,6 +300,7 @@ impl<'a> Journey<'a> {
             prompt: prompt.to_owned(),
             verdict: format!("{}{reason}", verdict.verdict),
             score,
+            score_label: super::models::score_label(&verdict),
             accepted: record.accepted.count(now, &rules) as u64,
             rating,
             reward: record.accepted.reward(rating, now, &rules),

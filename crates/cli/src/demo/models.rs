@@ -5,8 +5,9 @@ use std::time::{Duration, Instant};
 
 use sn17_core::state::ModelSet;
 use sn17_models::download::Progress;
-use sn17_models::sets::{self, Ready};
-use sn17_models::{Choice, ProgressLine, without_network};
+use sn17_models::sets;
+use sn17_models::{Choice, ProgressLine, SetError};
+use sn17_wire::history::MinerVerdict;
 use tokio::sync::watch;
 
 /// The longest time that a demo waits for models.
@@ -15,8 +16,8 @@ const THERE_WITHIN: Duration = Duration::from_secs(120);
 const SPEED_KNOWN_AFTER: Duration = Duration::from_secs(10);
 const LOOKED_AT_EVERY: Duration = Duration::from_millis(250);
 
-/// Returns the models that the user names, or else the open set once it is here. If that takes too long, the demo shows itself
-/// with synthetic scores, and the download goes on beside it; the next demo continues with what has come.
+/// Returns the models that the user names, or else the open set once it is here. Offline, or if the download takes too long, the
+/// demo runs with synthetic scores. The download then goes on beside it, and the next demo continues with what has come.
 pub(super) async fn choose(named: Option<&Choice>) -> anyhow::Result<Choice> {
     let line = Arc::new(ProgressLine::default());
     let (tell, seen) = watch::channel(None);
@@ -35,11 +36,13 @@ pub(super) async fn choose(named: Option<&Choice>) -> anyhow::Result<Choice> {
     loop {
         tokio::select! {
             ready = &mut download => {
-                let Ready { models, unreachable, .. } = ready??;
-                if let Some(error) = unreachable {
-                    println!("{}", without_network(&error));
-                }
-                return Ok(models);
+                return match ready? {
+                    Err(SetError::Offline(error)) => {
+                        println!("{error}. The demo continues with SYNTHETIC scores, which say nothing about quality.");
+                        Ok(Choice::Set(ModelSet::Synthetic))
+                    }
+                    ready => Ok(ready?.models),
+                };
             }
             _ = looks.tick() => {}
         }
@@ -53,6 +56,11 @@ pub(super) async fn choose(named: Option<&Choice>) -> anyhow::Result<Choice> {
             return Ok(Choice::Set(ModelSet::Synthetic));
         }
     }
+}
+
+/// The words that follow a verdict's score.
+pub(super) fn score_label(verdict: &MinerVerdict) -> &'static str {
+    if verdict.models.as_deref() == Some(ModelSet::Synthetic.name()) { " (synthetic)" } else { "" }
 }
 
 /// Whether the models will not be there in time.

@@ -238,6 +238,10 @@ async fn start(
     announce(&server, data, &names);
 
     if !generators.is_empty() {
+        // Without the models, the command would pay for an object that it cannot deliver.
+        if !args.is_download() && !args.is_dry_run() {
+            server.wait_for_models().await.context("nothing was generated")?;
+        }
         for ((miner, generator), name) in own.started.into_iter().zip(generators).zip(&names) {
             miners.start(&server, name, miner, generator).await?;
         }
@@ -303,7 +307,7 @@ fn announce(server: &Server, data: &Path, names: &[String]) {
     eprintln!("started a local network with {generators}; its data is in {}", data.display());
     if let Scoring::Awaited { bytes } = server.scoring {
         eprintln!(
-            "downloading the scoring models ({} MB, only once) while the object is generated",
+            "downloading the scoring models ({} MB, only once)",
             bytes.div_ceil(1_000_000)
         );
     }

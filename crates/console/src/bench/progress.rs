@@ -58,11 +58,12 @@ impl Progress {
     }
 
     /// Tells of a row on standard error. `unsettled` more have been told that do not count yet.
-    pub(super) fn tell(&self, row: &Row, unsettled: usize) {
+    pub(super) fn tell(&self, row: &Row, unsettled: usize, is_synthetic: bool) {
         let done = self.rows.len() + unsettled + 1;
         let secs_left =
             self.started.elapsed().as_secs() * (self.all - done) as u64 / (done - self.kept) as u64;
-        let score = row.measured.map(|measured| format!("{:.3}", measured.score)).unwrap_or_default();
+        let label = if is_synthetic { " (synthetic)" } else { "" };
+        let score = row.measured.map(|measured| format!("{:.3}{label}", measured.score)).unwrap_or_default();
         let reason = row.reason.as_ref().map(|reason| format!(": {reason}")).unwrap_or_default();
         eprintln!(
             "{done:>4} of {}  {:>3}:{:02} left  {:<8} {score:>5}  {}",

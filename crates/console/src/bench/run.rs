@@ -47,6 +47,7 @@ pub(super) struct Run<'a> {
     pub(super) seed: u32,
     pub(super) policy: &'a Policy,
     pub(super) looks_for_tricks: bool,
+    pub(super) is_synthetic: bool,
     pub(super) scorer: &'a dyn Scorer,
 }
 
@@ -163,7 +164,7 @@ impl Run<'_> {
             }
             let Some(number) = progress.borrow_mut().waiting.pop_front() else { continue };
             let row = self.row(generator, number, folder).await?;
-            progress.borrow().tell(&row, misses.len());
+            progress.borrow().tell(&row, misses.len(), self.is_synthetic);
             let has_object = row.has_object();
             misses.push(row);
             // A prompt with which an outage begins for the second time is its cause, and would stop every run.

@@ -69,7 +69,7 @@ impl Requests {
         Err(DownloadError::Interrupted { host: host_of(first), cause })
     }
 
-    /// [`DownloadError::Unreachable`] lets callers go on without the models, so it is only for a machine without any answer.
+    /// [`DownloadError::Unreachable`] lets the demo go on without the models, so it is only for a machine without any answer.
     fn unanswered(&self, error: reqwest::Error, first: &Url, url: &Url) -> DownloadError {
         let error = failure(error, url);
         let DownloadError::Unreachable { host, cause } = error else { return error };

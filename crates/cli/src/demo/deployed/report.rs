@@ -11,6 +11,7 @@ pub(super) struct Row {
     pub(super) prompt: String,
     pub(super) verdict: String,
     pub(super) score: f64,
+    pub(super) score_label: &'static str,
     pub(super) accepted: u64,
     pub(super) rating: f64,
     pub(super) reward: f64,
@@ -37,7 +38,8 @@ impl Report {
     }
 
     pub(super) fn answered(&mut self, row: Row) {
-        self.line(row.miner, &format!("submitted {}: score {:.3}, {}", row.prompt, row.score, row.verdict));
+        let Row { miner, prompt, score, score_label, verdict, .. } = &row;
+        self.line(miner, &format!("submitted {prompt}: score {score:.3}{score_label}, {verdict}"));
         self.rows.push(row);
     }
 

@@ -14,6 +14,7 @@ use sn17_wire::history::{MinerReply, MinerVerdict};
 use sn17_wire::sr25519::Keypair;
 use tokio::sync::mpsc;
 
+use crate::demo::models::score_label;
 use crate::demo::client::Client;
 use crate::demo::network::link;
 use crate::demo::waiting::{until, within};
@@ -103,10 +104,15 @@ impl Submission<'_> {
 
 fn words_of(verdict: &MinerVerdict) -> anyhow::Result<String> {
     let reason = printable(verdict.reason.as_deref().unwrap_or_default());
+    let label = score_label(verdict);
     match (verdict.verdict.as_str(), verdict.score) {
-        ("accepted", Some(score)) => Ok(format!("accepted   score {score:.3}")),
+        ("accepted", Some(score)) => Ok(format!("accepted   score {score:.3}{label}")),
         // The reason names the score, if there is one, and then the fault.
-        ("rejected", _) => Ok(format!("rejected   {}", reason.replacen("; ", REASON_BREAK, 1))),
+        ("rejected", _) => {
+            let (score, fault) = reason.split_once("; ").unwrap_or((&reason, ""));
+            let separator = if fault.is_empty() { "" } else { REASON_BREAK };
+            Ok(format!("rejected   {score}{label}{separator}{fault}"))
+        }
         ("empty", _) => Ok("skipped    the miner submitted nothing".to_owned()),
         (other, _) => {
             anyhow::bail!("its verdict is `{other}`: {reason}; `sn17 models verify` checks the models")
