@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use reqwest::Url;
+use secrecy::{ExposeSecret as _, SecretString};
 use sn17_app::App;
 use sn17_list_file::prompt_set::FollowedCollector;
 use tokio::task::JoinHandle;
@@ -18,6 +19,7 @@ const ASK_EVERY: Duration = Duration::from_secs(1);
 /// A gateway that has been silent for this long is no longer listed.
 const SILENT_AFTER: Duration = Duration::from_secs(10);
 
+// A URL may contain a user and a password.
 #[derive(Args, Clone, Debug, Default)]
 pub struct ClusterArgs {
     /// The comma-separated URLs of the other gateways in this cluster. This gateway advertises the URLs to validators,
@@ -30,7 +32,7 @@ pub struct ClusterArgs {
         value_delimiter = ',',
         value_parser = read_url,
     )]
-    pub peers: Vec<Url>,
+    pub peers: Vec<SecretString>,
     /// The comma-separated URLs of other networks' gateways. This network pulls client tasks from the gateways and
     /// assigns the tasks to its own miners.
     #[arg(
@@ -42,7 +44,7 @@ pub struct ClusterArgs {
         value_parser = read_url,
         requires = "signer"
     )]
-    pub gateways: Vec<Url>,
+    pub gateways: Vec<SecretString>,
     /// The base URL of another prompt collector. The network fetches its prompts every hour, for synthetic tasks.
     // Not `SN17_COLLECTOR`: a variable that is set for `prompts collect` must not change what `serve` does.
     #[arg(
@@ -53,7 +55,7 @@ pub struct ClusterArgs {
         value_parser = read_url,
         requires = "signer"
     )]
-    pub collector: Option<Url>,
+    pub collector: Option<SecretString>,
     /// The Unix socket of `sn17 signer`, which signs the requests to --gateways and --collector with the validator's hotkey.
     #[arg(long, env = "SN17_SIGNER", value_name = "SOCKET")]
     pub signer: Option<PathBuf>,
@@ -62,10 +64,10 @@ pub struct ClusterArgs {
 impl ClusterArgs {
     /// The lines for the summary that `serve` prints at its start.
     pub(crate) fn lines(&self) -> String {
-        let names = |urls: &[Url]| {
+        let names = |urls: &[SecretString]| {
             let names: Vec<String> = urls
                 .iter()
-                .map(|url| sn17_outbound::address::shown(url.as_str().trim_end_matches('/')))
+                .map(|url| sn17_outbound::address::shown(url.expose_secret().trim_end_matches('/')))
                 .collect();
             names.join(", ")
         };
@@ -86,17 +88,17 @@ impl ClusterArgs {
     /// The collector to follow, and the socket of the signer.
     pub(crate) fn followed_collector(&self) -> anyhow::Result<Option<(FollowedCollector, PathBuf)>> {
         let (Some(url), Some(signer)) = (&self.collector, &self.signer) else { return Ok(None) };
-        Ok(Some((FollowedCollector::new(url.as_str())?, signer.clone())))
+        Ok(Some((FollowedCollector::new(url.expose_secret())?, signer.clone())))
     }
 
     /// Starts to follow the cluster, and to take tasks from other gateways.
     pub fn start(&self, app: &Arc<App>) -> anyhow::Result<Vec<JoinHandle<()>>> {
-        let peers: Vec<GatewayLink> =
-            self.peers.iter().map(GatewayLink::named).collect::<anyhow::Result<_>>()?;
+        let link = |url: &SecretString| GatewayLink::named(&url.expose_secret().parse()?);
+        let peers: Vec<GatewayLink> = self.peers.iter().map(link).collect::<anyhow::Result<_>>()?;
         let mut tasks: Vec<JoinHandle<()>> =
             peers.into_iter().map(|peer| tokio::spawn(follow(Arc::clone(app), peer))).collect();
         if let (Some(signer), false) = (&self.signer, self.gateways.is_empty()) {
-            let gateways = self.gateways.iter().map(GatewayLink::named).collect::<anyhow::Result<_>>()?;
+            let gateways = self.gateways.iter().map(link).collect::<anyhow::Result<_>>()?;
             tasks.push(tokio::spawn(borrowing::run(Arc::clone(app), gateways, signer.clone())));
         }
         Ok(tasks)
@@ -131,11 +133,12 @@ async fn follow(app: Arc<App>, peer: GatewayLink) {
     }
 }
 
-fn read_url(text: &str) -> Result<Url, String> {
+fn read_url(text: &str) -> Result<SecretString, String> {
     let url = Url::parse(sn17_environment::trimmed(text)).ok();
     let url = url.filter(|url| matches!(url.scheme(), "http" | "https") && url.has_host());
-    let url = url.and_then(|url| sn17_program::network_url::network_url(url.as_str()).parse().ok());
-    url.ok_or_else(|| "not a URL like https://gateway.example:4443".to_owned())
+    let url = url.and_then(|url| sn17_program::network_url::network_url(url.as_str()).parse::<Url>().ok());
+    url.map(|url| String::from(url).into())
+        .ok_or_else(|| "not a URL like https://gateway.example:4443".to_owned())
 }
 
 #[cfg(test)]
@@ -143,9 +146,24 @@ mod tests {
     use super::*;
 
     #[test]
+    fn debug_output_has_no_password() {
+        let url = "https://me:hidden@gateway.example";
+        let args = ClusterArgs { peers: vec![read_url(url).unwrap()], ..ClusterArgs::default() };
+        sn17_program::choose_tls_library();
+        let link = GatewayLink::named(&url.parse().unwrap()).unwrap();
+        assert!(!format!("{args:?} {link:?}").contains("hidden"));
+    }
+
+    #[test]
     fn a_gateway_is_a_url() {
-        assert_eq!(read_url("https://gateway.example:4443").unwrap().port(), Some(4443));
-        assert_eq!(read_url("https://gateway.example/#/").unwrap().as_str(), "https://gateway.example/");
+        assert_eq!(
+            read_url("https://gateway.example:4443").unwrap().expose_secret(),
+            "https://gateway.example:4443/"
+        );
+        assert_eq!(
+            read_url("https://gateway.example/#/").unwrap().expose_secret(),
+            "https://gateway.example/"
+        );
         for text in ["", "gateway.example", "gateway.example:4443", "ftp://gateway.example", "http://"] {
             assert!(read_url(text).unwrap_err().contains("https://gateway.example:4443"), "{text}");
         }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use reqwest::{Client, RequestBuilder, StatusCode, Url};
+use secrecy::{ExposeSecret as _, SecretString};
 use sn17_app::{BorrowedResult, GatewayName};
 use sn17_core::TaskId;
 use sn17_core::gateways::Gateway;
@@ -27,7 +28,7 @@ pub(super) struct GatewayLink {
     /// As it is logged and stored: without secrets, and without a slash at its end.
     pub(super) url: String,
     /// As the user has given it, for requests.
-    base: String,
+    base: SecretString,
     pub(super) name: GatewayName,
     client: Client,
 }
@@ -67,7 +68,7 @@ impl GatewayLink {
     fn new(url: &Url, client: Client) -> anyhow::Result<Self> {
         let name = GatewayName::of_url(url.as_str()).context("the URL names no host")?;
         let base = url.as_str().trim_end_matches('/').to_owned();
-        Ok(Self { url: address::shown(&base), base, name, client })
+        Ok(Self { url: address::shown(&base), base: base.into(), name, client })
     }
 
     /// Whether a row of a list is this gateway's own.
@@ -77,7 +78,7 @@ impl GatewayLink {
 
     /// What the gateway says of itself.
     pub(super) async fn load(&self) -> anyhow::Result<Gateway> {
-        let request = self.client.get(format!("{}/get_load", self.base)).timeout(LOAD_WITHIN);
+        let request = self.client.get(format!("{}/get_load", self.base.expose_secret())).timeout(LOAD_WITHIN);
         let reply = read(request, LOAD_BYTES_MAX).await?;
         let own = reply.gateways.into_iter().find(|gateway| self.is(gateway));
         own.with_context(|| format!("it does not list itself as {}", self.name.domain))
@@ -85,7 +86,11 @@ impl GatewayLink {
 
     pub(super) async fn tasks(&self, proof: Proof, count: usize) -> anyhow::Result<TasksReply> {
         let body = GetTasks { proof, requested_task_count: count as u64 };
-        read(self.client.post(format!("{}/get_tasks", self.base)).json(&body), TASKS_BYTES_MAX).await
+        read(
+            self.client.post(format!("{}/get_tasks", self.base.expose_secret())).json(&body),
+            TASKS_BYTES_MAX,
+        )
+        .await
     }
 
     pub(super) async fn return_task(
@@ -120,7 +125,7 @@ impl GatewayLink {
         };
         let answer = self
             .client
-            .post(format!("{}/add_result", self.base))
+            .post(format!("{}/add_result", self.base.expose_secret()))
             .multipart(form)
             .send()
             .await
@@ -186,7 +191,10 @@ mod tests {
         let named = GatewayLink::named(&Url::parse("http://127.0.0.1:4443/").unwrap()).unwrap();
         assert_eq!(named.url, "http://127.0.0.1:4443", "a user may name any host");
         let guarded = GatewayLink::named(&"http://me:hidden@127.0.0.1:4443/".parse().unwrap()).unwrap();
-        assert_eq!((&*guarded.url, &*guarded.base), (&*named.url, "http://me:hidden@127.0.0.1:4443"));
+        assert_eq!(
+            (&*guarded.url, guarded.base.expose_secret()),
+            (&*named.url, "http://me:hidden@127.0.0.1:4443")
+        );
         assert!(named.is(&gateway("127.0.0.1")));
     }
 }

@@ -147,7 +147,7 @@ async fn open_validator(
     }
     let socket = data.join("signer");
     let mut working = vec![signer::start(key, &socket).await?];
-    let gateways = gateways.iter().map(|url| url.parse()).collect::<Result<_, _>>()?;
+    let gateways = gateways.iter().map(|url| url.as_str().into()).collect();
     let cluster = ClusterArgs { gateways, signer: Some(socket), ..ClusterArgs::default() };
     working.extend(cluster.start(&network.app)?);
     Ok((network, working))
@@ -156,7 +156,7 @@ async fn open_validator(
 impl Place {
     fn join(&mut self, urls: &[String]) -> anyhow::Result<()> {
         let others = urls.iter().filter(|url| **url != self.client.base);
-        self.config.cluster.peers = others.map(|url| url.parse()).collect::<Result<_, _>>()?;
+        self.config.cluster.peers = others.map(|url| url.as_str().into()).collect();
         if let Some(network) = &self.network {
             self.following = self.config.cluster.start(&network.app)?;
         }

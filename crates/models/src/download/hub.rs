@@ -6,6 +6,7 @@ use std::net::IpAddr;
 
 use reqwest::Url;
 use reqwest::header::HeaderValue;
+use secrecy::SecretString;
 
 use super::DownloadError;
 
@@ -18,8 +19,8 @@ const RESOLVE: &str = "/resolve/";
 pub(super) struct Hub {
     /// The value of `HF_ENDPOINT`.
     endpoint: Option<OsString>,
-    /// The header `Authorization` with the value of `HF_TOKEN`.
-    token: Option<HeaderValue>,
+    /// The value of `HF_TOKEN`.
+    token: Option<SecretString>,
     pub(super) is_offline: bool,
 }
 
@@ -27,8 +28,8 @@ pub(super) struct Hub {
 #[derive(Clone, Debug)]
 pub(super) struct Address {
     pub(super) url: Url,
-    /// The header `Authorization`, for the origin of `url` alone.
-    pub(super) token: Option<HeaderValue>,
+    /// For the origin of `url` alone.
+    pub(super) token: Option<SecretString>,
 }
 
 impl Hub {
@@ -41,7 +42,7 @@ impl Hub {
         let is_yes = |word: String| matches!(&*word.to_ascii_lowercase(), "1" | "on" | "true" | "yes");
         Self {
             endpoint: variable("HF_ENDPOINT").filter(|endpoint| !endpoint.is_empty()),
-            token: text("HF_TOKEN").filter(|token| !token.is_empty()).and_then(|token| bearer(&token)),
+            token: text("HF_TOKEN").filter(|token| is_sendable(token)).map(SecretString::from),
             is_offline: text("HF_HUB_OFFLINE").is_some_and(is_yes),
         }
     }
@@ -78,13 +79,12 @@ pub(super) fn on_main(url: &str) -> Option<String> {
     (revision != "main").then(|| format!("{model}{RESOLVE}main/{file}"))
 }
 
-fn bearer(token: &str) -> Option<HeaderValue> {
-    let Ok(mut header) = HeaderValue::from_str(&format!("Bearer {token}")) else {
+fn is_sendable(token: &str) -> bool {
+    let is_valid = HeaderValue::from_str(token).is_ok();
+    if !is_valid {
         tracing::warn!("HF_TOKEN contains invalid characters, and is not sent");
-        return None;
-    };
-    header.set_sensitive(true);
-    Some(header)
+    }
+    is_valid && !token.is_empty()
 }
 
 /// The endpoint without slashes at its end.

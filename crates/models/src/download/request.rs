@@ -1,7 +1,8 @@
 //! Asks for a file. Redirects are followed here, to know who has answered, and to keep a token from other servers.
 
-use reqwest::header::{ACCEPT_ENCODING, AUTHORIZATION, HeaderValue, LOCATION, RANGE};
+use reqwest::header::{ACCEPT_ENCODING, LOCATION, RANGE};
 use reqwest::{Client, Response, StatusCode, Url};
+use secrecy::{ExposeSecret as _, SecretString};
 
 use super::DownloadError;
 use super::answer::{failure, host_of};
@@ -43,7 +44,7 @@ impl Requests {
     async fn follow(
         &mut self,
         first: &Url,
-        token: Option<&HeaderValue>,
+        token: Option<&SecretString>,
         range: Option<&str>,
     ) -> Result<Response, DownloadError> {
         let mut url = first.clone();
@@ -55,7 +56,7 @@ impl Requests {
             }
             let mut request = self.client.get(url.clone()).header(ACCEPT_ENCODING, "identity");
             if let Some(token) = token.filter(|_| is_first_origin) {
-                request = request.header(AUTHORIZATION, token);
+                request = request.bearer_auth(token.expose_secret());
             }
             if let Some(range) = range {
                 request = request.header(RANGE, range);
