@@ -47,7 +47,7 @@ async fn tk_1_bl_1_a_backup_under_load_has_all_that_was_acknowledged_before_it()
     let later = server.add_task("a late lamp").await;
 
     let restore = ["restore", text(&backup), "--data", text(&data)];
-    assert!(failure(&restore).contains("is not empty"));
+    assert!(failure(&restore).contains("is running"));
     server.kill();
     fs::remove_dir_all(&data).unwrap();
     stdout(&restore);

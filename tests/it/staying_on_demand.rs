@@ -86,10 +86,25 @@ fn a_folder_and_a_backup_without_a_note_are_recognised() {
 }
 
 #[test]
-fn a_competition_s_folder_stays_as_it_is() {
+fn a_competition_stays_one() {
     for operator in [Operator::new(), Operator::with_released("803c31f")] {
         assert!(!operator.is_on_demand("--policy limit.json"));
         assert!(!operator.is_on_demand(""));
+        assert_eq!(operator.user.read_text("data/saved-policy").trim(), LIMIT);
+    }
+}
+
+#[test]
+fn the_saved_kind_of_an_earlier_release_becomes_the_saved_policy() {
+    // Each store shows the other kind, and a stack's file that a later start has overruled.
+    for (release, kind, policy) in
+        [("201e722", "on-demand", "on-demand"), ("d47f061b", "competition", "default")]
+    {
+        let operator = Operator::with_released(release);
+        operator.user.write("data/policy-kind", kind);
+        operator.user.write("data/policy.json", LIMIT);
+        assert_eq!(operator.is_on_demand(""), kind == "on-demand");
+        assert_eq!(operator.user.read_text("data/saved-policy").trim(), policy);
         assert!(!operator.user.path("data/policy-kind").exists());
     }
 }
@@ -106,6 +121,7 @@ fn the_backup_of_a_stack_has_the_stack_s_kind_of_policy() {
         assert_eq!(operator.is_on_demand("--data back"), is_on_demand, "{policy}");
         let printed = next.rsplit_once("next: sn17 serve ").unwrap().1;
         assert_eq!(operator.is_on_demand(printed), is_on_demand, "{printed}");
+        assert_eq!(operator.user.read_text("back/saved-policy").trim(), policy);
     }
 }
 
@@ -120,9 +136,9 @@ fn what_is_unclear_is_refused() {
     fs::write(operator.user.path("hasty.json"), r#"{"tasks": {"deadline_secs": 700}}"#).unwrap();
     assert!(operator.refusal("--policy hasty.json").contains("this network is on demand"));
 
-    fs::write(operator.user.path("data/policy-kind"), "on-dem").unwrap();
+    fs::write(operator.user.path("data/saved-policy"), "on-dem").unwrap();
     let said = operator.refusal("");
-    assert!(said.contains("data/policy-kind is damaged") && said.contains("--policy on-demand"), "{said}");
+    assert!(said.contains("data/saved-policy is damaged") && said.contains("--policy on-demand"), "{said}");
     assert!(operator.is_on_demand("--policy on-demand"));
     assert!(operator.is_on_demand(""));
 }

@@ -105,7 +105,7 @@ async fn no_command_changes_a_folder_that_is_not_for_it() {
     assert_refused(&format!("{simulate} --data @"), &network, "real models have scored");
     assert_refused(&format!("{collector} --data @"), &network, "not of a collector");
 
-    copy(&network, &path("another"));
+    copy(&used().await.data(), &path("another"));
     let folders = wrong.iter().map(|(folder, _)| folder.clone()).chain([path("another")]);
     for folder in folders {
         assert_refused(&format!("backup @ --data {}", text(&network)), &folder, "already exists");
@@ -198,6 +198,11 @@ async fn models_are_found_again_from_any_working_folder() {
     let server = used().await;
     let (data, beside) = (server.data(), server.data().parent().unwrap().canonicalize().unwrap());
     stdout(&["models", "synthetic", text(&beside.join("my-models"))]);
+    // A network keeps only real models.
+    let file = beside.join("my-models/models.json");
+    let mut manifest: serde_json::Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
+    (manifest["set"], manifest["synthetic"]) = (json!("other"), json!(false));
+    fs::write(file, manifest.to_string()).unwrap();
     let start_in = |folder: &Path, arguments: &[&str]| {
         let mut command = Command::new(binary::path());
         command.current_dir(folder);

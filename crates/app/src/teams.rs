@@ -1,5 +1,6 @@
 //! API keys, teams and login links. `sn17_teams::decisions::teams` has the decisions.
 
+pub(crate) mod access_state;
 pub(crate) mod api_keys;
 pub(crate) mod error;
 pub(crate) mod finding;
@@ -8,4 +9,5 @@ pub(crate) mod listing;
 pub(crate) mod moving;
 pub(crate) mod names;
 pub(crate) mod removing;
+pub(crate) mod restoring;
 pub(crate) mod revoking;

@@ -12,6 +12,7 @@ mod folder;
 mod generators;
 mod pause;
 mod restore;
+mod revocations;
 mod table;
 
 use std::io::{self, Write as _};

@@ -9,6 +9,7 @@ use clap::Args;
 use serde::{Deserialize, Serialize};
 use sn17_app::records::Record;
 use sn17_app::{KeySecret, Mode, PolicyKind, PolicyTraces};
+use sn17_aws::ledger::LedgerOptions;
 use sn17_aws::native;
 use sn17_aws::queue::{QueueUrls, SqsQueue};
 use sn17_aws::settings::key_secret_text;
@@ -16,6 +17,7 @@ use sn17_core::state::{Item, Key};
 use sn17_core::teams::{Membership, Team};
 use sn17_deploy::deploy::DeployArgs;
 use sn17_deploy::parameters::Values;
+use sn17_deploy::policy::Defaults;
 use sn17_deploy::progress::Progress;
 use sn17_deploy::release::Release;
 use sn17_deploy::sn17::{FIRST_OWNER, SMOKE_OWNER};
@@ -28,10 +30,11 @@ use sn17_store::transfer::Entry;
 use crate::bucket::Bucket;
 use crate::cloud::Cloud;
 use crate::folder::{
-    self, ADMIN_KEY, BLOBS, HOTKEY, POLICY, POLICY_KIND, SCORED_BY, SECRET, SUMS, WRITTEN_BY, entries,
+    self, ADMIN_KEY, BLOBS, HOTKEY, POLICY, POLICY_KIND, SAVED_PAID_JOBS, SAVED_POLICY, SCORED_BY, SECRET,
+    SUMS, WRITTEN_BY, entries,
 };
 use crate::table::Table;
-use crate::{generators, pause};
+use crate::{generators, pause, revocations};
 
 /// Entries between two checkpoints.
 const PAGE_ENTRIES: usize = 400;
@@ -66,10 +69,11 @@ pub(crate) fn run(release: &Release, RestoreArgs { backup, mut deploy }: Restore
     let cloud = &Cloud::open(&deploy.target)?;
     let (account, progress, name, shown) =
         (&*cloud.account, cloud.progress, &deploy.target.stack.clone(), backup.display());
-    let checked =
-        folder::check(&release.sn17(progress)?, &backup, progress).context("nothing is restored")?;
+    let sn17 = release.sn17(progress)?;
+    let checked = folder::check(&sn17, &backup, progress).context("nothing is restored")?;
     eprint!("{}", checked.faults);
-    let (id, preset) = (models::sha256(&backup.join(SUMS))?, parameters(&backup, progress)?);
+    let shorten = |file: &Path| sn17.policy(file.as_os_str(), Defaults::Competition);
+    let (id, preset) = (models::sha256(&backup.join(SUMS))?, parameters(&backup, shorten, progress)?);
     if !preset.contains_key(policy::POLICY) && !deploy.names_policy() {
         progress
             .say("policy", "the backup has no policy, so the stack keeps its own; use --policy to change it");
@@ -88,6 +92,7 @@ pub(crate) fn run(release: &Release, RestoreArgs { backup, mut deploy }: Restore
         println!("{name} is restored from {shown} already, at {}", stack.output("Url")?);
         return Ok(());
     }
+    let revocations = revocations::find(cloud, &backup, &secret_of(&backup)?)?;
     if mode != Mode::Restoring {
         claim(cloud, &stack, table)?;
     }
@@ -99,9 +104,11 @@ pub(crate) fn run(release: &Release, RestoreArgs { backup, mut deploy }: Restore
             Checkpoint { backup: id, entries: 0, shards: deployed.stack.parameter("Shards").parse()? };
         let earlier =
             earlier.filter(|earlier| (&earlier.backup, earlier.shards) == (&start.backup, start.shards));
+        let options = LedgerOptions { shards: start.shards, ..LedgerOptions::new(&table.name) };
         Bucket::new(cloud, stack.output("BucketName")?).upload(&backup.join(BLOBS), &blobs(&backup)?)?;
         note_writer(cloud, table, &backup)?;
         fill(table, &backup, earlier.unwrap_or(start), progress)?;
+        revocations::carry_over(cloud, options, queue(cloud, &stack)?, secret_of(&backup)?, &revocations)?;
         progress
             .during("queues", "sending the pending messages", |_| send_messages(cloud, &stack, &backup))?;
         pause::end(cloud, &deployed.stack, table)?;
@@ -114,6 +121,12 @@ pub(crate) fn run(release: &Release, RestoreArgs { backup, mut deploy }: Restore
         if checked.is_whole { "" } else { ", without its lost files" },
         checked.size
     );
+    revocations.report().iter().for_each(|line| eprintln!("{line}"));
+    if backup.join(SAVED_PAID_JOBS).exists() {
+        println!(
+            "the stack continues the open paid jobs, but not the day's count of calls or the meshes that `serve` had yet to upload"
+        );
+    }
     generators::advise_after_restore(&backup, &deployed.stack)?;
     deployed.conclude(account, progress)
 }
@@ -189,7 +202,11 @@ fn ensure_empty(table: &Table<'_>) -> anyhow::Result<()> {
 }
 
 /// The parameters that belong to the network, and not to its host.
-fn parameters(backup: &Path, progress: Progress) -> anyhow::Result<Values> {
+fn parameters(
+    backup: &Path,
+    shorten: impl FnOnce(&Path) -> anyhow::Result<String>,
+    progress: Progress,
+) -> anyhow::Result<Values> {
     let models = match small_file(backup, SCORED_BY)?.as_deref() {
         Some("open") => Some("open-1".to_owned()),
         Some(name) if matches!(name.strip_prefix("open-").map(str::parse::<u8>), Some(Ok(_))) => {
@@ -202,18 +219,27 @@ fn parameters(backup: &Path, progress: Progress) -> anyhow::Result<Values> {
     };
     let all = [
         ("Models", models),
-        (policy::POLICY, policy_of(backup)?),
+        (policy::POLICY, policy_of(backup, shorten)?),
         (plan::HOTKEY, small_file(backup, HOTKEY)?),
     ];
     Ok(all.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect())
 }
 
-/// The policy of the backup's network. That of `serve` has no settings, and says only whether the network is on demand.
-fn policy_of(backup: &Path) -> anyhow::Result<Option<String>> {
+/// The policy of the backup's network. `shorten` reduces a policy file to its changes, which fit into a parameter.
+fn policy_of(
+    backup: &Path,
+    shorten: impl FnOnce(&Path) -> anyhow::Result<String>,
+) -> anyhow::Result<Option<String>> {
     if let Some(of_stack) = small_file(backup, POLICY)? {
         return Ok(Some(of_stack));
     }
-    // The check of the backup has named a damaged note already.
+    match small_file(backup, SAVED_POLICY)? {
+        Some(name) if name == "default" => return Ok(None),
+        Some(settings) if settings.starts_with('{') => return shorten(&backup.join(SAVED_POLICY)).map(Some),
+        Some(name) => return Ok(Some(name)),
+        None => {}
+    }
+    // Earlier releases saved only the kind. The check of the backup has named a damaged note already.
     let noted = small_file(backup, POLICY_KIND)?.as_deref().and_then(PolicyKind::named);
     let kind = noted.map_or_else(|| recognise(backup), Ok)?;
     Ok((kind == PolicyKind::OnDemand).then(|| policy::ON_DEMAND.to_owned()))
@@ -231,13 +257,14 @@ fn recognise(backup: &Path) -> anyhow::Result<PolicyKind> {
     Ok(traces.latest_kind())
 }
 
+fn secret_of(backup: &Path) -> anyhow::Result<KeySecret> {
+    let secret = small_file(backup, SECRET)?.and_then(|digits| hex::decode(digits).ok()?.try_into().ok());
+    Ok(KeySecret::new(secret.with_context(|| format!("{SECRET} is not 64 hex digits"))?))
+}
+
 fn set_secrets(cloud: &Cloud, stack: &Stack, backup: &Path) -> anyhow::Result<()> {
     let set = |id, text: &str| cloud.account.set_secret(&stack.physical_id(&cloud.account, id)?, text);
-    let secret = small_file(backup, SECRET)?.and_then(|digits| hex::decode(digits).ok()?.try_into().ok());
-    set(
-        "ApiKeySecret",
-        &key_secret_text(&KeySecret::new(secret.with_context(|| format!("{SECRET} is not 64 hex digits"))?)),
-    )?;
+    set("ApiKeySecret", &key_secret_text(&secret_of(backup)?))?;
     let Some(admin_key) =
         small_file(backup, ADMIN_KEY)?.filter(|key| key.chars().count() >= ADMIN_KEY_CHARS_MIN)
     else {
@@ -267,7 +294,7 @@ fn fill(table: &Table<'_>, backup: &Path, mut done: Checkpoint, progress: Progre
     })
 }
 
-fn send_messages(cloud: &Cloud, stack: &Stack, backup: &Path) -> anyhow::Result<()> {
+fn queue(cloud: &Cloud, stack: &Stack) -> anyhow::Result<SqsQueue> {
     let [scoring, timers, judging] =
         ["Scoring", "Timers", "Judging"].map(|queue| stack.output(&format!("{queue}QueueUrl")));
     let urls = QueueUrls {
@@ -276,7 +303,11 @@ fn send_messages(cloud: &Cloud, stack: &Stack, backup: &Path) -> anyhow::Result<
         judging: Some(judging?),
         ..QueueUrls::default()
     };
-    let (queue, mut left) = (SqsQueue::new(cloud.clients().sqs(), urls, native::host()), entries(backup)?);
+    Ok(SqsQueue::new(cloud.clients().sqs(), urls, native::host()))
+}
+
+fn send_messages(cloud: &Cloud, stack: &Stack, backup: &Path) -> anyhow::Result<()> {
+    let (queue, mut left) = (queue(cloud, stack)?, entries(backup)?);
     while let Some(page) = next_page(&mut left)? {
         let effects: Vec<_> = page
             .into_iter()
@@ -318,13 +349,27 @@ mod tests {
         for (name, text) in files {
             fs::write(backup.join(name), format!("{text}\n")).unwrap();
         }
-        parameters(&backup, Progress::hidden()).unwrap().remove(policy::POLICY)
+        parameters(
+            &backup,
+            |file| Ok(format!("changes of {}", fs::read_to_string(file)?.trim())),
+            Progress::hidden(),
+        )
+        .unwrap()
+        .remove(policy::POLICY)
     }
 
     #[test]
     fn a_backup_without_a_note_is_recognised() {
         assert_eq!(preset("d47f061b", &[]).as_deref(), Some(policy::ON_DEMAND));
         assert_eq!(preset("201e722", &[]), None);
+    }
+
+    #[test]
+    fn the_saved_policy_of_serve_becomes_the_stack_s() {
+        let strict = r#"{"on_demand": {}, "submissions": {"threshold": 0.8}}"#;
+        assert_eq!(preset("201e722", &[(SAVED_POLICY, strict)]), Some(format!("changes of {strict}")));
+        assert_eq!(preset("d47f061b", &[(SAVED_POLICY, "small")]).as_deref(), Some("small"));
+        assert_eq!(preset("d47f061b", &[(SAVED_POLICY, "default")]), None);
     }
 
     #[test]

@@ -111,6 +111,14 @@ fn local_network(data: &Path, wanted: &[Wanted], names: &[String]) -> anyhow::Re
     Ok(LocalNetwork { data: make_target::absolute(data)?, generators: generators.collect(), is_served: true })
 }
 
+/// Includes the generators' open paid jobs in backups, and gives the generators those of a restored backup.
+fn use_paid_jobs(folder: &DataFolder, generators: &[Generator]) -> anyhow::Result<()> {
+    generators
+        .iter()
+        .find_map(Generator::state_folder)
+        .map_or(Ok(()), |jobs| folder.use_paid_jobs(&jobs.path))
+}
+
 /// Registers and starts a miner for each generator. Returns their names, and what the summary says of them.
 async fn start_miners(
     server: &Server,
@@ -120,6 +128,7 @@ async fn start_miners(
     generators: Vec<Generator>,
     miners: &mut Miners,
 ) -> anyhow::Result<(Vec<String>, String)> {
+    use_paid_jobs(folder, &generators)?;
     let own = identities::settle(&server.app, folder, wanted).await?;
     let names = names::register(&server.app, wanted, &own).await?;
     if let Some(warning) = text_warning::warning(&generators, &names) {

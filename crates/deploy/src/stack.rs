@@ -57,6 +57,22 @@ impl Stack {
         }))
     }
 
+    /// The names of the region's stacks that have this parameter.
+    pub fn names_with(account: &Account, parameter: &str) -> anyhow::Result<Vec<String>> {
+        let (mut names, mut input) = (Vec::new(), json!({}));
+        loop {
+            let page = account.sdk.call("cloudformation", "describe_stacks", input)?;
+            for stack in sdk::rows(&page["Stacks"]).filter(|stack| stack["StackStatus"] != "DELETE_COMPLETE")
+            {
+                if sdk::rows(&stack["Parameters"]).any(|pair| pair["ParameterKey"] == parameter) {
+                    names.push(sdk::text(stack, "/StackName")?);
+                }
+            }
+            let Some(token) = page["NextToken"].as_str() else { return Ok(names) };
+            input = json!({ "NextToken": token });
+        }
+    }
+
     /// One that must be there.
     pub fn get(account: &Account, name: &str) -> anyhow::Result<Self> {
         Self::find(account, name)?.with_context(|| {

@@ -27,34 +27,56 @@ pub struct Request {
     pub if_on_demand: Option<FullPolicy>,
     /// None for a built-in policy.
     pub file: Option<PathBuf>,
+    /// What the operator wrote, without the defaults: a built-in policy's name, or JSON. The JSON has the part `on_demand`
+    /// whenever the policy has it.
+    pub text: String,
 }
 
 impl Request {
-    /// Without `--policy`, each kind of network has its defaults.
-    pub fn unnamed() -> Self {
-        Self {
-            policy: FullPolicy::default(),
-            incentives: IncentiveRules::DEFAULT,
-            if_on_demand: Some(FullPolicy::on_demand()),
-            file: None,
+    /// Reads a file or, if there is none of that name, a built-in policy. Whether its values fit together is not checked.
+    pub fn read(name: &Path) -> anyhow::Result<Self> {
+        match name.to_str().and_then(Self::named) {
+            _ if name.exists() => read_file(name),
+            Some(request) => Ok(request),
+            None => read_file(name).map_err(|error| anyhow::anyhow!("{error:#}, {IF_MISSING}")),
         }
     }
 
-    /// Reads a file or, if there is none of that name, a built-in policy. Whether its values fit together is not checked.
-    pub fn read(name: &Path) -> anyhow::Result<Self> {
-        match name.to_str().and_then(FullPolicy::named) {
-            _ if name.exists() => read_file(name),
-            Some(policy) => {
-                Ok(Self { policy, incentives: IncentiveRules::DEFAULT, if_on_demand: None, file: None })
-            }
-            None => read_file(name).map_err(|error| anyhow::anyhow!("{error:#}, {IF_MISSING}")),
+    /// Reads a file that holds the [`Self::text`] of a request, or the parameter `Policy` of a stack.
+    pub fn read_saved(file: &Path) -> anyhow::Result<Self> {
+        let text = TextFile::read_as(file, WRITTEN_BYTES_MAX, "a policy")?;
+        Self::named(text.as_str().trim()).map_or_else(|| read_file(file), Ok)
+    }
+
+    /// The built-in policy `on-demand`, or else `default`.
+    pub fn built_in(is_on_demand: bool) -> Self {
+        if is_on_demand {
+            Self::with_name("on-demand", FullPolicy::on_demand())
+        } else {
+            Self::with_name("default", FullPolicy::default())
         }
+    }
+
+    fn named(name: &str) -> Option<Self> {
+        FullPolicy::named(name).map(|policy| Self::with_name(name, policy))
+    }
+
+    fn with_name(name: &str, policy: FullPolicy) -> Self {
+        let text = name.to_owned();
+        Self { policy, incentives: IncentiveRules::DEFAULT, if_on_demand: None, file: None, text }
+    }
+
+    pub const fn is_on_demand(&self) -> bool {
+        self.policy.on_demand.is_some()
     }
 
     /// The request as a network on demand takes it. `default` and `small` still name a competition.
     #[must_use]
     pub fn on_demand(self) -> Self {
-        Self { policy: self.if_on_demand.unwrap_or(self.policy), if_on_demand: None, ..self }
+        match (self.if_on_demand, with_on_demand(&self.text)) {
+            (Some(policy), Ok(text)) => Self { policy, if_on_demand: None, text, ..self },
+            _ => self,
+        }
     }
 
     /// The request together with `--competition`.
@@ -95,7 +117,13 @@ fn read_file(file: &Path) -> anyhow::Result<Request> {
     let names_its_kind = policy.on_demand.is_some();
     let if_on_demand =
         if names_its_kind { None } else { Some(over_on_demand(text.as_str()).with_context(no_policy)?) };
-    Ok(Request { policy, incentives, if_on_demand, file: Some(file.to_owned()) })
+    Ok(Request {
+        policy,
+        incentives,
+        if_on_demand,
+        file: Some(file.to_owned()),
+        text: text.as_str().trim().to_owned(),
+    })
 }
 
 fn parse(text: &str) -> serde_json::Result<(FullPolicy, IncentiveRules)> {
@@ -107,9 +135,13 @@ fn parse(text: &str) -> serde_json::Result<(FullPolicy, IncentiveRules)> {
 
 /// The policy `on-demand` with the settings of a file that lacks that part.
 fn over_on_demand(text: &str) -> serde_json::Result<FullPolicy> {
+    sn17_wire::policy::full_from_json(&with_on_demand(text)?)
+}
+
+fn with_on_demand(text: &str) -> serde_json::Result<String> {
     let mut parts: serde_json::Map<String, Value> = serde_json::from_str(text)?;
     parts.insert("on_demand".to_owned(), json!({}));
-    sn17_wire::policy::full_from_json(&Value::Object(parts).to_string())
+    serde_json::to_string_pretty(&parts)
 }
 
 /// The name that serde's message says is unknown.

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
 use ipnet::IpNet;
-use sn17_app::{NetworkInfo, OverloadResponse, PublicUrl};
+use sn17_app::{NetworkInfo, OverloadResponse, PolicyKind, PublicUrl};
 use sn17_core::Hotkey;
 use sn17_http::RateLimits;
 use sn17_input_file::policy_file::Request;
@@ -17,7 +17,7 @@ use sn17_wire::ss58;
 
 use super::chain::ChainArgs;
 use super::cluster::ClusterArgs;
-use super::config::{Config, Verdicts};
+use super::config::{Config, PolicyOptions, Verdicts};
 use super::judging::JudgingArgs;
 use super::prompt_check::PromptCheckArgs;
 
@@ -41,8 +41,8 @@ pub struct ServeArgs {
     chain: ChainArgs,
     /// The network's rules and limits: `on-demand`, `default`, `small` or a JSON file. `on-demand` is for your own
     /// generators. `default` runs a competition, and `small` a competition for two to ten miners. A JSON file overrides
-    /// individual settings. Passing a file or omitting this option does not turn an existing on-demand network into a
-    /// competition.
+    /// individual settings, and does not turn an existing on-demand network into a competition. The data folder keeps the
+    /// policy until you pass this option again.
     #[arg(long, env = "SN17_POLICY")]
     policy: Option<PathBuf>,
     /// Run an open competition, even if the network was previously an on-demand network. The network then creates
@@ -111,22 +111,25 @@ pub struct ServeArgs {
 impl ServeArgs {
     /// Reads the policy that they name.
     pub fn into_config(self) -> anyhow::Result<Config> {
-        let request = self.read_policy()?;
-        Ok(self.into_config_with(request))
+        self.into_config_of(None)
     }
 
     /// The same for a network that is on demand unless they name a competition, whatever its data folder says.
     pub fn into_config_on_demand(self) -> anyhow::Result<Config> {
-        let request = self.read_policy()?.on_demand();
-        Ok(self.into_config_with(request))
+        self.into_config_of(Some(PolicyKind::OnDemand))
     }
 
-    fn read_policy(&self) -> anyhow::Result<Request> {
-        let request = self.policy.as_deref().map_or_else(|| Ok(Request::unnamed()), Request::read)?;
-        if self.competition { request.competition() } else { Ok(request) }
+    fn into_config_of(self, kind: Option<PolicyKind>) -> anyhow::Result<Config> {
+        let kind = if self.competition { Some(PolicyKind::Competition) } else { kind };
+        let given = match (self.policy.as_deref().map(Request::read).transpose()?, kind) {
+            (Some(given), Some(PolicyKind::Competition)) => Some(given.competition()?),
+            (Some(given), Some(PolicyKind::OnDemand)) => Some(given.on_demand()),
+            (given, _) => given,
+        };
+        Ok(self.into_config_with(PolicyOptions { given, kind }))
     }
 
-    fn into_config_with(self, request: Request) -> Config {
+    fn into_config_with(self, policy_options: PolicyOptions) -> Config {
         let verdicts = match (self.simulate, self.no_worker) {
             (true, _) => Verdicts::Scripted,
             (false, true) => Verdicts::Off,
@@ -138,11 +141,7 @@ impl ServeArgs {
             validator: self.validator_hotkey,
             metagraph: self.metagraph,
             chain: self.chain,
-            policy: request.policy.base,
-            on_demand: request.policy.on_demand,
-            incentives: request.incentives,
-            policy_if_on_demand: request.if_on_demand,
-            policy_file: request.file,
+            policy_options: Some(policy_options),
             verdicts,
             overload_response: if self.no_slowdown {
                 OverloadResponse::ReportOnly
@@ -222,7 +221,6 @@ mod tests {
     use std::collections::BTreeSet;
 
     use clap::{Command, FromArgMatches as _};
-    use sn17_core::policy::FullPolicy;
 
     use super::*;
 
@@ -264,7 +262,7 @@ mod tests {
             ServeArgs::from_arg_matches(&command.get_matches_from(["serve"])).unwrap().into_config().unwrap();
         let default = Config {
             listen: config.listen,
-            policy_if_on_demand: Some(FullPolicy::on_demand()),
+            policy_options: Some(PolicyOptions::default()),
             ..Config::default()
         };
         assert_eq!(format!("{config:#?}"), format!("{default:#?}"));

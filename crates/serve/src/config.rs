@@ -3,11 +3,12 @@
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 
-use sn17_app::{NetworkInfo, OverloadResponse, PublicUrl};
+use sn17_app::{NetworkInfo, OverloadResponse, PolicyKind, PublicUrl};
 use sn17_core::Hotkey;
 use sn17_core::internal::IncentiveRules;
-use sn17_core::policy::{FullPolicy, OnDemandRules, Policy};
+use sn17_core::policy::{OnDemandRules, Policy};
 use sn17_http::{RateLimits, Routes};
+use sn17_input_file::policy_file::Request;
 use sn17_jobs::{DeviceArgs, PoolArgs};
 use sn17_listen::Proxies;
 use sn17_models::Choice;
@@ -33,10 +34,8 @@ pub struct Config {
     pub on_demand: Option<OnDemandRules>,
     /// The policy's part of that name.
     pub incentives: IncentiveRules,
-    /// The policy that counts instead if the data folder's network is on demand. None, the default, names the one above.
-    pub policy_if_on_demand: Option<FullPolicy>,
-    /// The file that the policy's settings were read from, for the summary.
-    pub policy_file: Option<PathBuf>,
+    /// If set, these options and the data folder's saved policy replace the three fields above.
+    pub policy_options: Option<PolicyOptions>,
     pub verdicts: Verdicts,
     pub overload_response: OverloadResponse,
     pub models: Option<Choice>,
@@ -64,6 +63,22 @@ pub struct Config {
     pub routes: Routes,
 }
 
+/// What the command line says about the policy. The data folder's saved policy supplies the rest.
+#[derive(Clone, Debug, Default)]
+pub struct PolicyOptions {
+    /// `--policy`, with the kind already applied.
+    pub given: Option<Request>,
+    /// The kind that `--competition` or `--generator` selects.
+    pub kind: Option<PolicyKind>,
+}
+
+impl PolicyOptions {
+    pub fn names_competition(&self) -> bool {
+        let is_competition = |given: &Request| !given.is_on_demand() && given.if_on_demand.is_none();
+        self.kind == Some(PolicyKind::Competition) || self.given.as_ref().is_some_and(is_competition)
+    }
+}
+
 /// Where the verdicts on submissions come from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdicts {
@@ -86,9 +101,8 @@ impl Default for Config {
             policy: Policy::default(),
             on_demand: None,
             incentives: IncentiveRules::DEFAULT,
-            policy_if_on_demand: None,
+            policy_options: None,
             overload_response: OverloadResponse::SlowDown,
-            policy_file: None,
             verdicts: Verdicts::Scored { program: None },
             models: None,
             devices: DeviceArgs::default(),

@@ -5,6 +5,8 @@ mod inventory;
 mod judge_choice;
 mod kind;
 mod owner;
+mod paid_jobs;
+mod replacing;
 mod small_files;
 mod writer;
 
@@ -14,11 +16,13 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::ValueEnum as _;
+use secrecy::SecretString;
 use serde::{Deserialize, Serialize};
 use sn17_app::{KeySecret, PolicyKind};
 use sn17_core::Hotkey;
 use sn17_core::state::ModelSet;
 use sn17_http::AdminKey;
+use sn17_input_file::policy_file::Request;
 use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
 use sn17_models::Choice;
 use sn17_models::open::Edition;
@@ -33,6 +37,9 @@ pub use judge_choice::JudgeChoice;
 use kind::{BEGIN_ANEW, Kind};
 pub use kind::{DUMP, RESTORING, inside};
 pub use owner::Leftovers;
+pub use paid_jobs::PaidFile;
+use paid_jobs::SAVED_PAID_JOBS;
+pub use replacing::REPLACED;
 use small_files::STARTED_WITH;
 use writer::WRITTEN_BY;
 
@@ -45,13 +52,14 @@ const METAGRAPH: &str = "metagraph.json";
 const OPERATOR_KEY: &str = "operator-key";
 const POLICY_KIND: &str = "policy-kind";
 const RUNNING: &str = "running.json";
+pub const SAVED_POLICY: &str = "saved-policy";
 const SCORED_BY: &str = "scored-by";
 const SECRET: &str = "api-key-secret";
 const SECRET_HASH: &str = "api-key-secret-hash";
 const TLS: &str = "tls";
 const TRUSTED_TIME: &str = "trusted-time";
 /// What a backup has of a data folder besides the store, as far as it is there.
-pub const COPIED: [&str; 13] = [
+pub const COPIED: [&str; 15] = [
     ADMIN_KEY,
     SECRET,
     SECRET_HASH,
@@ -59,6 +67,8 @@ pub const COPIED: [&str; 13] = [
     METAGRAPH,
     OPERATOR_KEY,
     POLICY_KIND,
+    SAVED_PAID_JOBS,
+    SAVED_POLICY,
     SCORED_BY,
     STARTED_WITH,
     TLS,
@@ -215,9 +225,9 @@ impl DataFolder {
     }
 
     /// The secret of the admin routes, for a start.
-    pub fn admin_key_or_new(&self) -> anyhow::Result<String> {
+    pub fn admin_key_or_new(&self) -> anyhow::Result<SecretString> {
         self.secret(ADMIN_KEY, || hex::encode(host::random_secret()))?;
-        self.admin_key()
+        self.admin_key().map(SecretString::from)
     }
 
     /// The secret of the admin routes. A network that runs would not know a new one.
@@ -295,24 +305,30 @@ impl DataFolder {
         write_whole(&self.root.join(JUDGED_BY), format!("{}\n", name.get_name()).as_bytes())
     }
 
-    /// Whether this network was on demand at its last start. None if that was never noted: it has always been a competition,
-    /// or was last run by release 0.5.0.
-    pub fn policy_kind(&self) -> anyhow::Result<Option<PolicyKind>> {
-        if !self.has_policy_note() {
+    /// The policy of the last start. Earlier releases saved only its kind, and only for some networks.
+    pub fn policy(&self) -> anyhow::Result<Option<Request>> {
+        let file = self.root.join(SAVED_POLICY);
+        if self.has(SAVED_POLICY) {
+            return Request::read_saved(&file)
+                .with_context(|| format!("{} is damaged", file.display()))
+                .map(Some);
+        }
+        anyhow::ensure!(!self.was_started_with(SAVED_POLICY), "{} is missing", file.display());
+        if !self.has(POLICY_KIND) {
             return Ok(None);
         }
-        let file = self.root.join(POLICY_KIND);
-        let kind = PolicyKind::named(&self.read(POLICY_KIND)?);
-        kind.map(Some).with_context(|| format!("{} is damaged, and names no kind of policy", file.display()))
+        let kind = PolicyKind::named(&self.read(POLICY_KIND)?).with_context(|| {
+            format!("{} is damaged, and names no kind of policy", self.root.join(POLICY_KIND).display())
+        })?;
+        Ok(Some(Request::built_in(kind == PolicyKind::OnDemand)))
     }
 
-    pub(crate) fn has_policy_note(&self) -> bool {
-        self.has(POLICY_KIND)
-    }
-
-    /// Notes the kind of policy that holds until another is named.
-    pub fn note_policy_kind(&self, kind: PolicyKind) -> anyhow::Result<()> {
-        write_whole(&self.root.join(POLICY_KIND), format!("{}\n", kind.name()).as_bytes())
+    /// Saves the policy that holds until another is named.
+    pub fn save_policy(&self, policy: &Request) -> anyhow::Result<()> {
+        write_whole(&self.root.join(SAVED_POLICY), format!("{}\n", policy.text).as_bytes())?;
+        // If it stays, it is ignored.
+        let _ = std::fs::remove_file(self.root.join(POLICY_KIND));
+        Ok(())
     }
 
     pub(crate) fn models_file(&self) -> PathBuf {
@@ -375,6 +391,8 @@ fn create_private(folder: &Path) -> std::io::Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use secrecy::ExposeSecret as _;
+
     use super::*;
 
     #[cfg(unix)]
@@ -432,7 +450,7 @@ mod tests {
     fn a_key_that_an_editor_has_saved_still_counts() {
         let outside = tempfile::tempdir().unwrap();
         let folder = DataFolder::create(outside.path()).unwrap();
-        let key = folder.admin_key_or_new().unwrap();
+        let key = folder.admin_key_or_new().unwrap().expose_secret().to_owned();
         std::fs::write(outside.path().join("admin-key"), format!("\u{feff}{key}\r\n")).unwrap();
         assert_eq!(folder.admin_key().unwrap(), key);
     }

@@ -31,7 +31,7 @@ mod tls;
 pub use arguments::{ListenerArgs, ServeArgs};
 pub use chain::ChainArgs;
 pub use cluster::ClusterArgs;
-pub use config::{Config, Verdicts};
+pub use config::{Config, PolicyOptions, Verdicts};
 pub use data::JudgeChoice;
 pub use judging::JudgingArgs;
 pub use ports::app_over;

@@ -11,11 +11,11 @@ use sn17_app::App;
 use sn17_core::policy::Policy;
 use sn17_core::state::ModelSet;
 use sn17_jobs::{ChildArgs, DeviceArgs, PoolArgs, ScoringPool, ScoringProcess, Work};
+use sn17_models::Choice;
 use sn17_models::download::logged;
 use sn17_models::open::Edition;
 use sn17_models::sets::editions::{self, FIRST_ACCEPTS};
 use sn17_models::sets::{self, Ready};
-use sn17_models::Choice;
 use sn17_program::apart::real_path;
 use tokio::sync::watch;
 

@@ -5,10 +5,12 @@ use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use sn17_app::{App, Exporter, KeySecret, OverloadResponse, PolicyKind, Ports, PromptBook};
+use secrecy::ExposeSecret as _;
+use sn17_app::{App, Exporter, KeySecret, OverloadResponse, Ports, PromptBook};
 use sn17_core::policy::FullPolicy;
 use sn17_core::state::ModelSet;
 use sn17_http::{AdminKey, Blocking, Fetch, HttpOptions, ListReader, RosterSource, Routes};
+use sn17_input_file::policy_file::Request;
 use sn17_jobs::Work;
 use sn17_list_file::prompt_set::{PromptList, pictures};
 use sn17_models::Choice;
@@ -40,6 +42,8 @@ pub struct Server {
     scoring_attempts: watch::Receiver<Attempt>,
     judge: JudgeChoice,
     has_own_certificate: bool,
+    /// The policy, as `serve` prints it at its start.
+    policy: String,
     /// The operator's own prompts, as `serve` prints them at its start.
     prompts: Option<String>,
     folder: DataFolder,
@@ -99,7 +103,7 @@ impl Server {
     ) -> anyhow::Result<(Self, T)> {
         sn17_program::choose_tls_library();
         // What is read of it before the store is open does not depend on the kind of policy.
-        let expected = policy_choice::expected(config)?.base;
+        let expected = policy_choice::expected(config)?.policy.base;
         anyhow::ensure!(
             config.verdicts != Verdicts::Scripted || config.listen.ip().is_loopback(),
             "--simulate (SN17_SIMULATE) invents verdicts, so it listens on loopback only: use --listen 127.0.0.1:{}",
@@ -134,9 +138,10 @@ impl Server {
         };
         // Before any note is written, which would count as a change.
         let changes = folder.changes();
-        let mut policy = policy_choice::settle(config, &folder, &store).await?;
-        policy.base.judge.enabled = judge != JudgeChoice::None;
-        let Opened { blobs, ports, secret } = open_ports(&folder, &store, &policy.base)?;
+        let mut request = policy_choice::settle(config, &folder, &store).await?;
+        let policy_line = policy_choice::line(&request);
+        request.policy.base.judge.enabled = judge != JudgeChoice::None;
+        let Opened { blobs, ports, secret } = open_ports(&folder, &store, &request.policy.base)?;
         folder.forget_running();
         folder.has_begun()?;
         if has_network {
@@ -145,7 +150,7 @@ impl Server {
             folder.note_start()?;
         }
         folder.note_judge(judge)?;
-        let app = app(config, policy, prompts, &folder, (ports, secret), &clock)
+        let app = app(config, request, prompts, &folder, (ports, secret), &clock)
             .await?
             .with_vision_judge(judge == JudgeChoice::Model)
             .with_built_in_judge(judge == JudgeChoice::BuiltIn)
@@ -236,6 +241,7 @@ impl Server {
             scoring_attempts,
             judge,
             has_own_certificate,
+            policy: policy_line,
             prompts: prompts_line,
             folder,
             store,
@@ -258,7 +264,7 @@ impl Server {
 
     /// What `serve` prints at its start.
     pub(crate) async fn summary(&self, config: &Config) -> anyhow::Result<String> {
-        let Self { app, address, scoring, .. } = self;
+        let Self { app, address, scoring, policy, .. } = self;
         let miners = app.roster().await?.len();
         let certificate = if self.has_own_certificate { " (self-signed, curl -k)" } else { "" };
         let data = config.data.display();
@@ -272,8 +278,6 @@ impl Server {
             self.prompts.iter().cloned().chain(prompt_writers::summary_lines(&config.prompt_writers, app));
         let prompts = prompts.chain(config.prompt_check.line());
         let prompts: String = prompts.map(|line| format!("  prompts    {line}\n")).collect();
-        let kind = if app.on_demand().is_some() { PolicyKind::OnDemand } else { PolicyKind::Competition };
-        let policy = policy_choice::line(config, kind);
         Ok(format!(
             "sn17 {version}\n\
              \x20 http       http://{address}\n\
@@ -351,7 +355,7 @@ fn check_purpose(config: &Config) -> anyhow::Result<()> {
 /// The use cases, set up as configured.
 async fn app(
     config: &Config,
-    FullPolicy { base: policy, on_demand, .. }: FullPolicy,
+    Request { policy: FullPolicy { base: policy, on_demand, .. }, incentives, .. }: Request,
     prompts: Vec<String>,
     folder: &DataFolder,
     (ports, secret): (Ports, KeySecret),
@@ -367,8 +371,8 @@ async fn app(
     }
     let prompts = PromptBook::new(prompts, images);
     let webhooks = if config.private_webhooks { WebhookSender::anywhere() } else { WebhookSender::new() };
-    let app = App::new(ports, host::host(clock), policy, validator, secret, prompts)
-        .with_incentives(config.incentives);
+    let app =
+        App::new(ports, host::host(clock), policy, validator, secret, prompts).with_incentives(incentives);
     let app = app.with_exporter(Exporter {
         export: sn17_export::stored::export,
         preview: sn17_export::stored::preview,
@@ -423,7 +427,7 @@ fn http_options(config: &Config, folder: &DataFolder) -> anyhow::Result<HttpOpti
     let roster_from = if config.chain.is_named() { RosterSource::Chain } else { RosterSource::File };
     Ok(HttpOptions {
         routes: config.routes,
-        admin_key: AdminKey::new(folder.admin_key_or_new()?),
+        admin_key: AdminKey::new(folder.admin_key_or_new()?.expose_secret()),
         roster_from,
         public_url: config.public_url.clone(),
         network: config.network.clone(),

@@ -159,6 +159,20 @@ pub fn is_in_use(folder: &Path) -> bool {
     lock.is_ok_and(|lock| matches!(lock.try_lock(), Err(TryLockError::WouldBlock)))
 }
 
+/// Keeps every process from opening the store in `folder` until the file is dropped. `None` if the store has lost its lock
+/// file, without which no process opens it. Changes nothing there.
+///
+/// # Errors
+/// `WouldBlock` if the store is in use.
+pub fn keep_closed(folder: &Path) -> io::Result<Option<File>> {
+    let lock = match File::options().read(true).write(true).open(folder.join(FJALL_LOCK)) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+        lock => lock?,
+    };
+    lock.try_lock()?;
+    Ok(Some(lock))
+}
+
 /// Makes `copy` a store that can be opened in place of the one in `folder`, since opening changes files. Nobody may have that one
 /// open. Tables are never changed, so the copy has links to them.
 ///

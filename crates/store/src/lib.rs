@@ -45,7 +45,7 @@ pub use dump::{load_dump, read_dump};
 pub use embedded::Embedded;
 #[cfg(unix)]
 pub use formats::copy_to_read;
-pub use formats::is_in_use;
+pub use formats::{is_in_use, keep_closed};
 pub use open_error::OpenError;
 pub use options::Options;
 pub use rows::damage::{Damage, Found, found_in};

@@ -3,6 +3,7 @@
 use std::io::{Read, Write};
 use std::path::Path;
 
+use sn17_app::AccessState;
 use sn17_app::ports::{PortError, PortErrorKind, PortResult};
 use sn17_app::records::Versioned;
 use sn17_core::UnixMs;
@@ -17,9 +18,9 @@ use crate::index_entries::IndexEntries;
 use crate::messages::Message;
 use crate::records::{self, NEVER};
 use crate::rows::durable::DurableRows;
-use crate::rows::{Change, Rows, RowsError};
+use crate::rows::{Change, Rows, RowsError, try_scan};
 use crate::writer::NEXT_NUMBER_ROW;
-use crate::{dump, formats};
+use crate::{Embedded, FORMAT, dump, formats};
 
 /// Indexes are derived from these. Nonces, quota counters and dead letters do not move.
 #[derive(Clone, Debug, PartialEq)]
@@ -27,6 +28,39 @@ pub enum Entry {
     Item(Key, Box<Stored>),
     Record { kind: String, id: String, json: Versioned<String>, expires: Option<UnixMs> },
     Message(Effect),
+}
+
+impl Entry {
+    /// Notes what this entry says about access to the network.
+    pub fn add_to(&self, access: &mut AccessState) -> PortResult<()> {
+        match self {
+            Self::Item(key, stored) => access.add_item(*key, stored),
+            Self::Record { kind, id, json, expires } => access.add_record(kind, id, &json.value, *expires)?,
+            Self::Message(_) => {}
+        }
+        Ok(())
+    }
+}
+
+impl Embedded {
+    /// Reads who has access to the network. It blocks.
+    pub fn access(&self, now: UnixMs) -> PortResult<AccessState> {
+        let (rows, mut access) = (self.shared().rows.snapshot(), AccessState::new(now));
+        for (from, to) in [Table::Items.range(), Table::Records.range()] {
+            try_scan(&*rows, &from, &to, |row, value| {
+                entry(row, value, FORMAT)?.map(|entry| entry.add_to(&mut access)).transpose()?;
+                Ok(true)
+            })?;
+        }
+        Ok(access)
+    }
+}
+
+/// Reads who had access to the network when a dump was made.
+pub fn access(dump: impl Read, now: UnixMs) -> PortResult<AccessState> {
+    let mut access = AccessState::new(now);
+    entries(dump)?.try_for_each(|entry| entry?.add_to(&mut access))?;
+    Ok(access)
 }
 
 /// The entries of a dump of any released format, expired or not.

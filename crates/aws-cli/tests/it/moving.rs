@@ -94,7 +94,7 @@ fn a_released_folder_moves_to_a_stack_and_back_though_each_step_is_killed() {
     );
     operator.fails("sn17-aws backup second", "already exists");
     operator.fails("sn17-aws restore second", "moved is not changed");
-    operator.succeeds("sn17 restore second --data back", "--policy back/policy.json");
+    operator.succeeds("sn17 restore second --data back", "next: sn17 serve --data back");
     verify_indexes(&operator, "back");
     assert_eq!(OF_FOLDER.visit(&operator.serve("back")), before);
 
@@ -102,6 +102,23 @@ fn a_released_folder_moves_to_a_stack_and_back_though_each_step_is_killed() {
     assert_eq!(OF_FOLDER.add_task(&deployed), 429);
     operator.succeeds("sn17-aws resume", "is running");
     assert_eq!(OF_FOLDER.add_task(&deployed), 200);
+}
+
+#[test]
+#[ignore = "needs the emulator; `cargo xtask ci aws-operations` runs it"]
+fn a_key_that_one_stack_has_revoked_stays_revoked_in_the_next() {
+    let operator = Operator::of("revoking", "ap-southeast-2").with_released("803c31f");
+    let (restore, prefix) = ("sn17-aws restore saved Worker=none", &OF_FOLDER.key[..8]);
+    operator.succeeds("sn17 backup saved --data data", "saved is written");
+    operator.succeeds(restore, &format!("the API key {prefix} of "));
+    let first = operator.deployed();
+    let revocation = format!("DELETE /admin/keys/{prefix}");
+    assert_eq!(first.send(&revocation, ("x-admin-key", &first.admin_key), &json!({})).0, 200);
+
+    operator.succeeds(&format!("{restore} --stack next"), "is revoked");
+    operator.succeeds("sn17-aws backup again --stack next", "again is written");
+    operator.succeeds("sn17 restore again --data back", "is restored");
+    operator.succeeds(&format!("sn17 keys revoke {prefix} --data back"), "revoked 0");
 }
 
 #[test]

@@ -34,7 +34,7 @@ fn a_released_network_stays_on_demand_until_a_competition_is_named() {
 
     operator.succeeds("sn17-aws backup again", "again is written and checked");
     operator.succeeds("sn17 restore again --data back", "is restored");
-    assert_eq!(operator.read("back/policy-kind"), "on-demand\n");
+    assert_eq!(serde_json::from_str::<Value>(&operator.read("back/saved-policy")).unwrap(), limited);
 
     operator.succeeds("sn17-aws deploy --no-smoke --competition --policy limit.json", "a competition");
     assert_eq!(policy(&operator).get("on_demand"), None);

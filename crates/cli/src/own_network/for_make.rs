@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::Args;
-use sn17_app::{App, Caller, PolicyKind};
+use sn17_app::{App, Caller};
 use sn17_client::api::Api;
 use sn17_client::login::{self, LocalGenerator, LocalNetwork, OwnLogin};
 use sn17_client::make::local::{self, Connection, MinerStart};
@@ -18,7 +18,7 @@ use sn17_program::runtime;
 use sn17_program::settings_folder::settings_folder;
 use sn17_program::trust::Trust;
 use sn17_serve::data::DataFolder;
-use sn17_serve::{Config, Scoring, Server};
+use sn17_serve::{Config, PolicyOptions, Scoring, Server};
 use sn17_wire::ss58;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
@@ -222,6 +222,7 @@ async fn start(
     }
     let server = started?;
     let folder = DataFolder::at(data);
+    super::use_paid_jobs(&folder, &generators)?;
     let own = identities::settle(&server.app, &folder, &wanted).await?;
     let names = names::register(&server.app, &wanted, &own).await?;
     for (name, Price(price)) in names.iter().zip(prices) {
@@ -280,12 +281,12 @@ fn network_args(
 fn config(args: NetworkArgs) -> anyhow::Result<Config> {
     let config = args.serve.into_config_on_demand()?;
     anyhow::ensure!(
-        config.on_demand.is_some(),
+        !config.policy_options.as_ref().is_some_and(PolicyOptions::names_competition),
         "`sn17 make` does not run a competition; unset SN17_COMPETITION and SN17_POLICY, or use `sn17 serve`"
     );
     if let Ok(folder) = DataFolder::open(&config.data) {
         anyhow::ensure!(
-            folder.policy_kind()? == Some(PolicyKind::OnDemand),
+            folder.policy()?.is_some_and(|saved| saved.is_on_demand()),
             "the network in {} is not an on-demand network; start it with `sn17 serve`, or choose another folder with --data",
             config.data.display()
         );
@@ -306,10 +307,7 @@ fn announce(server: &Server, data: &Path, names: &[String]) {
     let generators = if names.is_empty() { "no generator".to_owned() } else { names.join(", ") };
     eprintln!("started a local network with {generators}; its data is in {}", data.display());
     if let Scoring::Awaited { bytes } = server.scoring {
-        eprintln!(
-            "downloading the scoring models ({} MB, only once)",
-            bytes.div_ceil(1_000_000)
-        );
+        eprintln!("downloading the scoring models ({} MB, only once)", bytes.div_ceil(1_000_000));
     }
 }
 

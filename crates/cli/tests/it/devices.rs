@@ -30,7 +30,7 @@ fn score(report: &Value) -> f64 {
 
 #[test]
 fn every_stage_is_timed_without_a_network_or_a_data_folder() {
-    let report = without_gpu().json("devices --renderer cpu --json");
+    let report = without_gpu().json("devices --models synthetic --renderer cpu --json");
 
     assert!(report["graphics"]["renderer"].as_str().unwrap().starts_with("CPU"), "{report}");
     assert_eq!(report["onnx_runtime"]["provider"], "CPU");

@@ -2,6 +2,9 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails there")]
 
+mod offline;
+mod restoring;
+
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::Write as _;
@@ -53,7 +56,7 @@ fn moved(operator: &User, backup: &str) -> User {
     operator.is_told(&format!("backup {backup}"), 0, &["is written"]);
     let successor = new_user();
     let restore = format!("restore {}", operator.path(backup).display());
-    successor.is_told(&restore, 0, &["left behind", "paid jobs", "--paid-jobs"]);
+    successor.is_told(&restore, 0, &["is restored", "of operator"]);
     successor
 }
 

@@ -165,6 +165,27 @@ fn a_queue_outlasts_an_outage_and_stops_at_the_daily_limit_between_two_objects()
 }
 
 #[test]
+fn a_backup_brings_an_open_job_and_the_days_count_to_a_machine_without_them() {
+    let studio = Studio::new();
+    let network = studio.serve("--calls-per-day 3");
+    studio.count_calls_for_tomorrow();
+    network.ask_for("a chair");
+    studio.wait_for_job(0, |job| job.polls > 0);
+    studio.user.write("jobs/originals/of-a-guest/1.glb", "a mesh that waits for its upload");
+    studio.user.is_told("backup saved", 0, &["is written and checked"]);
+    drop(network);
+
+    ["data", "jobs"].into_iter().for_each(|folder| fs::remove_dir_all(studio.user.path(folder)).unwrap());
+    studio.user.is_told("restore saved", 0, &["is restored"]);
+    let polls = studio.meshy.jobs()[0].polls;
+    let network = studio.serve("--calls-per-day 3");
+    until(|| studio.meshy.jobs()[0].polls > polls);
+    network.wait_for_reason(&network.ask_for("a table"), "2 of 3 paid calls used");
+    assert_eq!(studio.paid(), ["preview"]);
+    assert_eq!(studio.user.read_text("jobs/originals/of-a-guest/1.glb"), "a mesh that waits for its upload");
+}
+
+#[test]
 #[ignore = "makes meshes on a running network; `cargo xtask ci guards` runs it"]
 fn a_kill_in_any_state_of_a_job_loses_no_mesh_and_pays_no_call_twice() {
     let studio = Studio::new();

@@ -1,10 +1,12 @@
 //! `sn17 backup` and `sn17 restore`.
 //!
-//! A backup is a folder: the store's dump, the blobs, the data folder's small files, and the checksums of them all. A blob is
-//! written before the item that names it and never changes, so the blobs that are copied after the dump are all that it names.
+//! A backup is a folder: the store's dump, the blobs, the data folder's small files, the open paid jobs, and the checksums of
+//! them all. A blob is written before the item that names it and never changes, so the blobs that are copied after the dump
+//! are all that it names.
 
 mod check;
 mod files;
+mod previous;
 mod restore;
 mod stop;
 mod sums;
@@ -17,7 +19,7 @@ use clap::Args;
 use sn17_cleanup::Scratch;
 use sn17_program::apart::real_path;
 use sn17_program::runtime;
-use sn17_serve::data::{BLOBS, COPIED, DUMP, DataFolder, Finding, LEDGER, inside};
+use sn17_serve::data::{BLOBS, COPIED, DUMP, DataFolder, Finding, LEDGER, PaidFile, inside};
 use tokio::runtime::Runtime;
 
 use crate::admin::Admin;
@@ -119,9 +121,15 @@ fn write(source: Source<'_>, backup: &Path, stop: &Stop) -> anyhow::Result<(Cont
 /// Copies the store and the files, and finds what a network that is restored from them would lack.
 fn copy(source: &Source<'_>, draft: &Path, stop: &Stop) -> anyhow::Result<(Sums, Vec<Finding>)> {
     let (data, dump) = (source.data, draft.join(DUMP));
+    let mut sums = Sums::default();
+    // Before and after the dump, because a job may end or begin meanwhile.
+    let paid_before = copy_paid_jobs(data, draft, &mut sums, stop);
     source.dump(&dump, stop)?;
-    let mut sums = Sums([(DUMP.into(), sums::of_file(&dump, stop)?)].into());
-    let Listing { files, mut findings } = Listing::of(data)?;
+    let paid_after = copy_paid_jobs(data, draft, &mut sums, stop);
+    sums.0.insert(DUMP.into(), sums::of_file(&dump, stop)?);
+    let Listing { mut files, mut findings } = Listing::of(data)?;
+    findings.extend(paid_before.and(paid_after).err());
+    files.retain(|path| !sums.0.contains_key(path));
     for path in files::progress_bar(files.len()).wrap_iter(files.iter()) {
         sums.0.extend(files::copy(data, draft, path, stop)?.map(|sum| (path.clone(), sum)));
         findings.extend(files::is_damaged_blob(data, path).then(|| Finding::damaged(data, path)));
@@ -142,6 +150,29 @@ fn copy(source: &Source<'_>, draft: &Path, stop: &Stop) -> anyhow::Result<(Sums,
     findings
         .extend(folder.faults(inventory.has_real_scores).into_iter().chain(folder.changes()).chain(lacking));
     Ok((sums, Finding::distinct(findings)))
+}
+
+/// Copies the files of the `--paid-jobs` folder that the draft lacks. A failure must not cost the backup of the store.
+fn copy_paid_jobs(data: &Path, draft: &Path, sums: &mut Sums, stop: &Stop) -> Result<(), Finding> {
+    // A folder that is gone has no jobs, as after a move of the data folder to another machine.
+    let Some(folder) =
+        DataFolder::at(data).paid_jobs().filter(|folder| !matches!(folder.try_exists(), Ok(false)))
+    else {
+        return Ok(());
+    };
+    let mut copy = || {
+        for PaidFile { path, saved_in } in PaidFile::list(&folder)? {
+            let name = saved_in.join(&path);
+            if !sums.0.contains_key(&name) {
+                sums.0
+                    .extend(files::copy(&folder, &draft.join(saved_in), &path, stop)?.map(|sum| (name, sum)));
+            }
+        }
+        anyhow::Ok(())
+    };
+    copy().map_err(|error| {
+        Finding::of(data, &folder, &format!("has open paid jobs that cannot be copied: {error:#}"), true)
+    })
 }
 
 /// Moves a finished draft's files into the folder that it is in. The checksums come last: without them it is no backup.

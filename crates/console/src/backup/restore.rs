@@ -1,33 +1,35 @@
 //! `sn17 restore`.
 
-use std::fs::{self, File};
+use std::fs::{self, File, TryLockError};
+use std::io::BufReader;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::Args;
-use sn17_app::PolicyKind;
-use sn17_core::policy::FullPolicy;
-use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX, policy_file};
+use sn17_app::Revocations;
+use sn17_program::host::SystemClock;
 use sn17_program::runtime;
-use sn17_serve::data::{BLOBS, COPIED, DUMP, DataFolder, Finding, LEDGER, Leftovers, RESTORING};
+use sn17_program::terminal::printable;
+use sn17_program::whole_file::write_whole;
+use sn17_serve::data::{BLOBS, DUMP, DataFolder, Finding, LEDGER, Leftovers, RESTORING, SAVED_POLICY};
+use tokio::runtime::Runtime;
 
 use super::check::Contents;
 use super::files::Listing;
+use super::previous::{self, Previous};
 use super::stop::Stop;
 use super::sums::Sums;
 use super::{check, files, sums};
 
 /// Only the backup of a stack has this file: the stack's parameter `Policy`.
 const STACK_POLICY: &str = "policy.json";
-/// Miners keep these outside of the data folder.
-const LEFT_BEHIND: &str = "left behind, if the network had --generator: open paid jobs, the day's count of paid calls, and \
-    generators' meshes that are not uploaded yet. To take them along, copy the folder of --paid-jobs (~/.local/state/sn17/paid-jobs)";
 
 #[derive(Args, Debug)]
 pub struct RestoreArgs {
     /// A backup folder created by `sn17 backup`.
     backup: PathBuf,
-    /// The data folder to restore into, which must be new or empty.
+    /// The data folder to restore into. If the folder has the same network, which must be stopped, its files move to a
+    /// subfolder, and everything that it has revoked stays revoked. Any other folder must be new or empty.
     #[arg(long, default_value = "data", env = "SN17_DATA")]
     data: PathBuf,
     /// Verify that the backup is complete, without restoring it.
@@ -40,11 +42,7 @@ pub struct RestoreArgs {
 
 pub fn restore(args: &RestoreArgs) -> anyhow::Result<()> {
     let (backup, data) = (&args.backup, &args.data);
-    anyhow::ensure!(
-        args.dry_run || files::is_free(data)?,
-        "{} is not empty: stop the network and move that folder away, or choose another --data",
-        data.display()
-    );
+    let previous = (!args.dry_run).then(|| Previous::find(data)).transpose()?;
     let runtime = runtime()?;
     let stop = Stop::listen(&runtime);
     let left = "nothing is restored";
@@ -53,38 +51,21 @@ pub fn restore(args: &RestoreArgs) -> anyhow::Result<()> {
         eprintln!("warning: {warning}");
     }
     let (backup_shown, data_shown) = (backup.display(), data.display());
-    if args.dry_run {
+    let Some(previous) = previous else {
         let sentences = [format!("{backup_shown} is complete"), format!("{backup_shown} can be restored")];
         contents.print(args.json, &findings, sentences)?;
         let has_losses = findings.iter().any(|finding| finding.is_loss);
         anyhow::ensure!(!has_losses, "a network that is restored from {backup_shown} is incomplete");
         return Ok(());
-    }
-    contents.items = Some(stop.explain(fill(data, backup, &sums, &stop), left)?);
+    };
+    previous.check_is_network_of(backup)?;
+    let restore = Restore { data, backup, sums: &sums, previous: &previous, runtime: &runtime, stop: &stop };
+    let (items, notes) = stop.explain(restore.run(), left)?;
+    contents.items = Some(items);
     contents.print(args.json, &findings, [(); 2].map(|()| format!("{data_shown} is restored")))?;
-    let stack_policy = stack_policy(data);
-    if stack_policy.is_none() {
-        eprintln!("{LEFT_BEHIND}");
-    }
-    let policy = stack_policy.map(|policy| format!(" --policy {}", policy.display())).unwrap_or_default();
-    eprintln!("next: sn17 serve --data {data_shown}{policy}");
+    notes.iter().for_each(|note| eprintln!("{}", printable(note)));
+    eprintln!("next: sn17 serve --data {data_shown}");
     Ok(())
-}
-
-/// What `--policy` must name to go on as the stack has that this folder is restored from. None if it is not from a stack.
-fn stack_policy(data: &Path) -> Option<PathBuf> {
-    let file = data.join(STACK_POLICY);
-    let text = TextFile::read(&file, WRITTEN_BYTES_MAX).ok()?;
-    // A stack that was deployed by hand may have had the name of a built-in policy.
-    let text = text.as_str().trim();
-    Some(if FullPolicy::named(text).is_some() { text.into() } else { file })
-}
-
-/// Lets a stack's network keep its kind of policy even if `serve` is not told of the stack's file.
-fn note_stack_policy(data: &Path) -> anyhow::Result<()> {
-    // A policy that this release cannot read must not keep the data from being restored. `serve` says what is wrong with it.
-    let Some(Ok(policy)) = stack_policy(data).as_deref().map(policy_file::read_full) else { return Ok(()) };
-    DataFolder::at(data).note_policy_kind(PolicyKind::of(&policy))
 }
 
 /// Reads all of a backup. Fails unless a network with working API keys can be made of it, and finds what that would lack.
@@ -134,52 +115,141 @@ fn examine(backup: &Path, stop: &Stop) -> anyhow::Result<(Sums, Contents, Vec<Fi
     Ok((sums, contents, Finding::distinct(findings)))
 }
 
-/// Fills a free folder, or leaves it as it was. Returns the number of items.
-fn fill(data: &Path, backup: &Path, sums: &Sums, stop: &Stop) -> anyhow::Result<u64> {
-    let is_new = !data.exists();
-    files::make_folders(data)?;
-    // While this is there, `serve` knows that the folder is not complete.
-    let draft = files::draft(data, RESTORING)?;
-    // Another restore may have begun meanwhile, whose files must not be removed.
-    let is_alone = sn17_serve::data::inside(data).count() == 1;
-    anyhow::ensure!(is_alone, "{} is not empty any more: something else writes there", data.display());
-    let filled = File::open(data).and_then(|data| data.sync_all()).map_err(Into::into);
-    let filled = filled.and_then(|()| copy_all(data, backup, sums, draft.path(), stop));
-    if filled.is_err() {
-        for path in COPIED
-            .into_iter()
-            .map(Path::new)
-            .chain(sums.0.keys().map(PathBuf::as_path))
-            .map(|name| data.join(name))
-        {
-            // The first error says more.
-            let _ = fs::remove_dir_all(&path).or_else(|_| fs::remove_file(&path));
-        }
-        drop(draft);
-        let _ = is_new.then(|| fs::remove_dir(data));
-    }
-    filled.with_context(|| format!("cannot restore into {}", data.display()))
+/// The restore of a backup that has been examined.
+struct Restore<'a> {
+    data: &'a Path,
+    backup: &'a Path,
+    sums: &'a Sums,
+    previous: &'a Previous,
+    runtime: &'a Runtime,
+    stop: &'a Stop,
 }
 
-/// The store comes last and by a rename, so that a folder with a store is complete.
-fn copy_all(data: &Path, backup: &Path, sums: &Sums, draft: &Path, stop: &Stop) -> anyhow::Result<u64> {
-    let entries = files::progress_bar(sums.0.len()).wrap_iter(sums.0.iter());
-    for (path, sum) in entries.filter(|(path, _)| *path != DUMP) {
-        let copied = files::copy(backup, data, path, stop)?;
-        anyhow::ensure!(
-            copied.as_ref() == Some(sum),
-            "{} changed while it was being read",
-            backup.join(path).display()
-        );
+impl Restore<'_> {
+    /// Fills the data folder, or leaves it as it was. Returns the number of items, and lines for the operator.
+    fn run(&self) -> anyhow::Result<(u64, Vec<String>)> {
+        let (data, is_new) = (self.data, !self.data.exists());
+        files::make_folders(data)?;
+        let restored = self.fill();
+        if restored.is_err() && is_new {
+            // The first error says more.
+            let _ = fs::remove_dir(data);
+        }
+        restored.with_context(|| format!("cannot restore into {}", data.display()))
     }
-    note_stack_policy(data)?;
-    files::sync_folders(data, sums)?;
-    let store = draft.join(LEDGER);
-    let items = check::make_store(&backup.join(DUMP), &store, stop)?;
-    fs::set_permissions(&store, files::private())?;
-    Leftovers::hand_over_all(data)?;
-    stop.check()?;
-    fs::rename(&store, data.join(LEDGER))?;
-    File::open(data)?.sync_all()?;
-    Ok(items)
+
+    fn fill(&self) -> anyhow::Result<(u64, Vec<String>)> {
+        let Self { data, previous, .. } = *self;
+        let lock = File::open(data)?;
+        // Some network drives cannot lock a folder.
+        anyhow::ensure!(
+            !matches!(lock.try_lock(), Err(TryLockError::WouldBlock)),
+            "another restore is writing there"
+        );
+        // While this is there, `serve` starts no new network in the folder.
+        let draft = files::draft(data, RESTORING)?;
+        let subfolder = previous.subfolder();
+        anyhow::ensure!(
+            subfolder.is_some() || !data.join(LEDGER).exists(),
+            "{} is not empty any more: something else writes there",
+            data.display()
+        );
+        lock.sync_all()?;
+
+        let items = self.copy_into(draft.path())?;
+        let mut notes = self.carry_over_access(draft.path())?;
+        notes.extend(self.settle_policy(draft.path())?);
+        if let Some(subfolder) = &subfolder {
+            files::make_folders(&draft.path().join(subfolder))?;
+            let moved = data.join(subfolder);
+            notes.push(format!(
+                "the replaced network is in {}, with its secrets: delete that folder when you no longer need it",
+                moved.display()
+            ));
+        }
+        Leftovers::hand_over_all(draft.path(), data)?;
+        self.stop.check()?;
+        previous.replace_with(draft.path(), subfolder.as_deref())?;
+        Ok((items, notes))
+    }
+
+    /// Returns the number of items.
+    fn copy_into(&self, draft: &Path) -> anyhow::Result<u64> {
+        let Self { backup, sums, stop, .. } = *self;
+        let entries = files::progress_bar(sums.0.len()).wrap_iter(sums.0.iter());
+        for (path, sum) in entries.filter(|(path, _)| *path != DUMP) {
+            let copied = files::copy(backup, draft, path, stop)?;
+            anyhow::ensure!(
+                copied.as_ref() == Some(sum),
+                "{} changed while it was being read",
+                backup.join(path).display()
+            );
+        }
+        files::sync_folders(draft, sums)?;
+        let store = draft.join(LEDGER);
+        let items = check::make_store(&backup.join(DUMP), &store, stop)?;
+        fs::set_permissions(&store, files::private())?;
+        Ok(items)
+    }
+
+    /// Revokes what the previous network has revoked. A damaged store does not stop the restore, because it is the usual
+    /// reason for one.
+    fn carry_over_access(&self, draft: &Path) -> anyhow::Result<Vec<String>> {
+        let (now, folder) = (SystemClock::default().now(), DataFolder::at(draft).making_nothing());
+        let dump = BufReader::new(self.stop.reading(File::open(self.backup.join(DUMP))?));
+        let backup = sn17_store::transfer::access(dump, now)?;
+        let (mut notes, mut others, mut latest) = (Vec::new(), Vec::new(), None);
+        for other in self.previous.folders() {
+            match previous::access(&other, draft, now) {
+                Ok(access) => {
+                    latest = latest.or(access.continues(&backup).then_some(other));
+                    others.push(access);
+                }
+                Err(error) => notes.push(format!(
+                    "warning: the revocations in {} cannot be read: {error:#}",
+                    other.ledger().display()
+                )),
+            }
+        }
+        let revocations = Revocations::since(&backup, &others);
+        if !revocations.is_empty() {
+            let app = sn17_serve::app_over(&folder)?;
+            self.runtime.block_on(app.carry_over(&revocations))?;
+        }
+        notes.extend(revocations.report());
+        for name in latest.map(|latest| folder.take_access_files(&latest)).transpose()?.unwrap_or_default() {
+            notes.push(format!("{name} has changed since the backup, and the newer file is kept"));
+        }
+        Ok(notes)
+    }
+
+    /// Gives the network the backup's policy, or else the previous network's. Returns what the operator must know about it.
+    fn settle_policy(&self, draft: &Path) -> anyhow::Result<Option<String>> {
+        let (folder, of_stack) = (DataFolder::at(draft), draft.join(STACK_POLICY));
+        if of_stack.exists() {
+            // A policy that this release cannot read must not stop the restore. `serve` says what is wrong with it.
+            write_whole(&draft.join(SAVED_POLICY), &fs::read(of_stack)?)?;
+        }
+        let earlier = self
+            .previous
+            .folders()
+            .filter(DataFolder::has_saved_policy)
+            .find_map(|other| other.policy().ok()?);
+        let note = match (folder.has_saved_policy(), earlier) {
+            (true, Some(earlier))
+                if folder.policy().ok().flatten().is_some_and(|own| own.policy != earlier.policy) =>
+            {
+                "the backup's policy differs from the replaced network's: if you want the newer one, pass --policy again"
+            }
+            (true, _) => return Ok(None),
+            (false, Some(earlier)) => {
+                folder.save_policy(&earlier)?;
+                "the backup has no saved policy, so the replaced network's policy is kept"
+            }
+            (false, None) => {
+                "the backup has no saved policy: if the network ran with --policy, pass that option once more"
+            }
+        };
+        Ok(Some(note.to_owned()))
+    }
 }

@@ -142,7 +142,8 @@ async fn bench(args: &BenchArgs) -> anyhow::Result<()> {
         });
     let folder = Folder::choose(args.out.as_deref(), &settings)?;
     let is_synthetic = ready.synthetic;
-    let run = Run { prompts: &prompts, seed, policy: &policy, looks_for_tricks, is_synthetic, scorer: &process };
+    let run =
+        Run { prompts: &prompts, seed, policy: &policy, looks_for_tricks, is_synthetic, scorer: &process };
     let (mut calls, mut left) = (run.paid_calls(&generators, &folder), generators[0].calls_left());
     if let Some(Rival::Generator(generator)) = &rival {
         calls += run.paid_calls(std::slice::from_ref(generator), &folder.for_rival(&rival_settings)?);

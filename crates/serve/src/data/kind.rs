@@ -20,7 +20,7 @@ pub const RESTORING: &str = ".restoring-";
 /// The file by which an operator says that a new network is to begin in this folder. Unlike an option it holds for one start.
 pub(super) const BEGIN_ANEW: &str = "begin-anew";
 /// An upgrade that was interrupted may have moved the store here, and is finished when that is opened.
-const UPGRADE: &str = "ledger-upgrade-in-progress";
+pub(super) const UPGRADE: &str = "ledger-upgrade-in-progress";
 /// What a network writes only after it has made its store.
 const AFTER_STORE: [&str; 5] = [SECRET_HASH, JUDGED_BY, SCORED_BY, RUNNING, "blobs/.uploads"];
 /// The blobs that no network has before its first commit.
@@ -94,8 +94,7 @@ impl Kind {
                 )
             }
             Self::HalfRestored => format!(
-                "a restore into {root} has not finished: wait for it, or if it was killed, empty the folder and run `sn17 \
-                 restore` again"
+                "a restore into {root} has not finished: wait for it, or if it was killed, run `sn17 restore` again"
             ),
             Self::WithoutStore(trace) => format!(
                 "{root} has had a network ({} is there), but its store {store} is missing or empty. Mount its disk, or restore \

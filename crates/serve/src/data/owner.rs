@@ -91,9 +91,9 @@ impl Leftovers {
         Ok(Some(Self { root: root.to_owned(), owner: Uid::from_raw(owner), group }))
     }
 
-    /// Gives all that root has written into another user's folder to that user.
-    pub fn hand_over_all(root: &Path) -> anyhow::Result<()> {
-        let (root, folder) = (root.canonicalize()?, fs::metadata(root)?);
+    /// Gives all that root has written into `draft` to the owner of the folder `data`.
+    pub fn hand_over_all(draft: &Path, data: &Path) -> anyhow::Result<()> {
+        let (root, folder) = (draft.canonicalize()?, fs::metadata(data)?);
         let (owner, group) = (Uid::from_raw(folder.uid()), Gid::from_raw(folder.gid()));
         if owner == Uid::ROOT || rustix::process::geteuid() != Uid::ROOT {
             return Ok(());

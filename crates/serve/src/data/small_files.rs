@@ -9,8 +9,8 @@ use sn17_models::Choice;
 use sn17_program::whole_file::write_whole;
 
 use super::{
-    ADMIN_KEY, DataFolder, Finding, HOTKEY, JUDGED_BY, METAGRAPH, POLICY_KIND, RUNBOOK, SCORED_BY, SECRET,
-    SECRET_HASH,
+    ADMIN_KEY, DataFolder, Finding, HOTKEY, JUDGED_BY, METAGRAPH, POLICY_KIND, RUNBOOK, SAVED_POLICY,
+    SCORED_BY, SECRET, SECRET_HASH,
 };
 use crate::{metagraph, tls};
 
@@ -18,7 +18,7 @@ use crate::{metagraph, tls};
 pub(crate) const STARTED_WITH: &str = "started-with";
 const TLS: [&str; 2] = ["tls/certificate.pem", "tls/key.pem"];
 /// The files in that note. The API keys' secret has a hash of its own, which outlasts a start.
-const NOTED: [&str; 8] = [ADMIN_KEY, JUDGED_BY, METAGRAPH, POLICY_KIND, SCORED_BY, TLS[0], TLS[1], HOTKEY];
+const NOTED: [&str; 8] = [ADMIN_KEY, JUDGED_BY, METAGRAPH, SAVED_POLICY, SCORED_BY, TLS[0], TLS[1], HOTKEY];
 
 impl DataFolder {
     /// Fails unless the API keys' secret is there and is the one that its hash was made of.
@@ -37,6 +37,11 @@ impl DataFolder {
             &self.root.join(STARTED_WITH),
             NOTED.iter().filter_map(line).collect::<String>().as_bytes(),
         )
+    }
+
+    pub(super) fn was_started_with(&self, name: &str) -> bool {
+        let note = fs::read_to_string(self.root.join(STARTED_WITH)).unwrap_or_default();
+        note.lines().any(|line| line.split_once("  ").is_some_and(|(_, noted)| noted == name))
     }
 
     /// The files that are gone or have changed since the last start. Of a folder without that note it is not known which it had.
@@ -71,7 +76,7 @@ impl DataFolder {
             HOTKEY => self.own_validator().map(drop),
             JUDGED_BY => self.judge().map(drop),
             METAGRAPH => metagraph::read(&self.metagraph()).map(drop),
-            POLICY_KIND => self.policy_kind().map(drop),
+            POLICY_KIND | SAVED_POLICY => self.policy().map(drop),
             SCORED_BY => self.models().map(drop),
             _ if chain.exists() && key.exists() => tls::check(&chain, &key),
             _ => Ok(()),
@@ -81,7 +86,7 @@ impl DataFolder {
             Some(Finding { file: name.into(), text: format!("{error:#}"), is_loss: true })
         };
         let mut faults: Vec<Finding> =
-            NOTED.into_iter().filter(|name| *name != TLS[1]).filter_map(fault).collect();
+            NOTED.into_iter().chain([POLICY_KIND]).filter(|name| *name != TLS[1]).filter_map(fault).collect();
         if !self.has(JUDGED_BY) {
             faults.extend(self.judge().is_err().then(|| self.finding(JUDGED_BY, "is missing", true)));
         }

@@ -1,6 +1,7 @@
 //! Creates, revokes, replaces and moves API keys, and moves a key's tasks to its team.
 
 pub mod removal;
+pub mod restoring;
 
 use sn17_core::TaskId;
 use sn17_core::library::Asker;

@@ -14,8 +14,8 @@ use sn17_wire::history::{MinerReply, MinerVerdict};
 use sn17_wire::sr25519::Keypair;
 use tokio::sync::mpsc;
 
-use crate::demo::models::score_label;
 use crate::demo::client::Client;
+use crate::demo::models::score_label;
 use crate::demo::network::link;
 use crate::demo::waiting::{until, within};
 

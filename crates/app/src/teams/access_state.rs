@@ -1,0 +1,113 @@
+//! Who has access to a network, as one of its stores or backups says.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+use sn17_core::ledger::Stored;
+use sn17_core::on_demand::uptime::Uptime;
+use sn17_core::state::{ApiKey, Item, Key, KeyHash, ShareName};
+use sn17_core::teams::Membership;
+use sn17_core::{TaskId, UnixMs};
+use sn17_domain::model::record::{Record as _, parse};
+use sn17_teams::model::access::{LoginLink, SMOKE_OWNER};
+use sn17_teams::model::miner::member::Member;
+
+use super::api_keys::key_of_membership;
+use crate::ports::PortResult;
+
+/// The API keys, login links, named miners and shared pages that have not expired.
+#[derive(Debug, Default)]
+pub struct AccessState {
+    now: UnixMs,
+    /// The valid keys.
+    pub(super) keys: BTreeMap<KeyHash, ApiKey>,
+    pub(super) memberships: BTreeMap<KeyHash, Membership>,
+    pub(super) links: BTreeMap<String, LoginLink>,
+    pub(super) members: BTreeMap<String, Member>,
+    pub(super) pages: BTreeMap<ShareName, TaskId>,
+    roster_revision: u64,
+    /// When the network last ran or changed a key. No deletion lowers this time.
+    active_at: UnixMs,
+}
+
+/// The time in a stored [`Uptime`].
+#[derive(Deserialize)]
+struct Heartbeat {
+    seen: UnixMs,
+}
+
+impl AccessState {
+    pub fn new(now: UnixMs) -> Self {
+        Self { now, ..Self::default() }
+    }
+
+    pub fn add_item(&mut self, key: Key, stored: &Stored) {
+        match (key, &stored.item) {
+            (Key::ApiKey(hash), Item::ApiKey(key)) => {
+                // A smoke test's key leaves no record when it is revoked.
+                if key.owner != SMOKE_OWNER {
+                    self.note_activity(key.created);
+                }
+                self.keys.insert(hash, key.clone());
+            }
+            (Key::Share(name), Item::Share(task)) if !stored.is_expired(self.now) => {
+                self.pages.insert(name, *task);
+            }
+            (_, Item::Roster(_)) => self.roster_revision = stored.rev,
+            (_, Item::Leaderboard(leaderboard)) => self.note_activity(leaderboard.taken),
+            _ => {}
+        }
+    }
+
+    /// # Errors
+    /// If a record that grants or revokes access is damaged.
+    pub fn add_record(
+        &mut self,
+        kind: &str,
+        id: &str,
+        json: &str,
+        expires: Option<UnixMs>,
+    ) -> PortResult<()> {
+        if kind == Uptime::KIND {
+            self.note_activity(
+                serde_json::from_str::<Heartbeat>(json).map(|beat| beat.seen).unwrap_or_default(),
+            );
+        }
+        if expires.is_some_and(|at| at <= self.now) {
+            return Ok(());
+        }
+        if kind == LoginLink::KIND {
+            self.links.insert(id.to_owned(), parse(id, json)?);
+        } else if kind == Member::KIND {
+            self.members.insert(id.to_owned(), parse(id, json)?);
+        } else if kind == Membership::KIND
+            && let Some(hash) = key_of_membership(id)
+        {
+            let membership: Membership = parse(id, json)?;
+            self.note_activity(membership.revoked.as_ref().map(|revoked| revoked.at).unwrap_or_default());
+            self.memberships.insert(hash, membership);
+        }
+        Ok(())
+    }
+
+    /// Whether this state has come from `backup`, so that what it lacks was removed. A store that is older than the backup, or
+    /// was restored from an earlier backup, lacks things that it never had.
+    pub fn continues(&self, backup: &Self) -> bool {
+        let is_known = |(hash, key): (&KeyHash, &ApiKey)| key.owner == SMOKE_OWNER || self.knows(*hash);
+        self.active_at >= backup.active_at
+            && self.roster_revision >= backup.roster_revision
+            && backup.keys.iter().all(is_known)
+    }
+
+    pub(super) fn knows(&self, key: KeyHash) -> bool {
+        self.keys.contains_key(&key) || self.memberships.contains_key(&key)
+    }
+
+    pub(super) fn membership(&self, key: KeyHash) -> Membership {
+        self.memberships.get(&key).cloned().unwrap_or(Membership::alone(key))
+    }
+
+    fn note_activity(&mut self, at: UnixMs) {
+        self.active_at = self.active_at.max(at);
+    }
+}

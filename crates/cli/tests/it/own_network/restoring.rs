@@ -1,0 +1,203 @@
+//! A restore gives nobody access back, and keeps the policy.
+
+use std::fs;
+
+use serde_json::{Value, json};
+use sn17_test_support::harness::{Client, Network, User};
+
+use super::{miners, serve};
+use crate::user::new_user;
+
+fn add_key(operator: &User, options: &str) -> String {
+    operator.stdout(&format!("keys add {options}"))
+}
+
+fn works(network: &Network, key: &str) -> bool {
+    network.client(key).send("GET", "/v1/usage", None).unwrap().0 == 200
+}
+
+fn add_miner(operator: &User, name: &str) {
+    let hotkey = operator.stdout(&format!("miner new-key {name}.json"));
+    operator.stdout(&format!("miners add {name} {hotkey}"));
+}
+
+/// Returns what the command says on standard error.
+fn restore(operator: &User, line: &str) -> String {
+    let output = operator.run(&format!("restore {line}"));
+    let said = String::from_utf8(output.stderr).unwrap();
+    assert!(output.status.success(), "{said}");
+    said
+}
+
+/// A stopped network with the backup `saved`, and a key that was revoked after the backup.
+fn with_revoked_key() -> (User, String) {
+    let operator = new_user();
+    drop(operator.serve("--no-worker"));
+    let key = add_key(&operator, "--owner leaver");
+    operator.stdout("backup saved");
+    operator.stdout(&format!("keys revoke {key}"));
+    (operator, key)
+}
+
+#[test]
+fn keys_that_were_revoked_replaced_or_moved_stay_so() {
+    let operator = new_user();
+    let network = serve(&operator);
+    let task = operator.json("make 'a red robot' --json");
+    let first = operator.saved_key();
+    let [kept, revoked, removed, moved] = ["kept", "revoked", "removed", "moved"]
+        .map(|owner| add_key(&operator, &format!("--owner {owner} --team props")));
+    drop(network);
+    operator.stdout("backup saved");
+    operator.stdout(&format!("keys revoke {revoked}"));
+    operator.stdout("keys remove removed --yes");
+    operator.stdout("keys move moved --no-team");
+    let second = operator.stdout(&format!("keys replace {first}"));
+    let admin_key = "a-new-admin-key-that-is-long-enough";
+    operator.write("data/admin-key", admin_key);
+
+    let said = restore(&operator, "saved");
+    assert!(said.contains(&format!("{} of revoked is revoked", &revoked[..8])), "{said}");
+    assert!(!said.contains(&kept[..8]) && !said.contains(&revoked), "{said}");
+    let network = serve(&operator);
+    assert_eq!([&kept, &moved, &second].map(|key| works(&network, key)), [true; 3]);
+    assert_eq!([&revoked, &removed, &first].map(|key| works(&network, key)), [false; 3]);
+    network.client(&second).get(&format!("/v1/tasks/{}", task["id"].as_str().unwrap())).unwrap();
+    let keys = operator.json("keys list --json");
+    let team_of =
+        |owner| keys.as_array().unwrap().iter().find(|key| key["owner"] == owner).unwrap()["team"].clone();
+    assert_eq!([team_of("kept"), team_of("moved")], [json!("props"), Value::Null]);
+    assert_eq!(operator.admin_key(), admin_key);
+}
+
+#[test]
+fn links_invitations_miners_and_pages_stay_revoked() {
+    let operator = new_user();
+    let network = serve(&operator);
+    let client = network.client(&operator.saved_key());
+    let share = |prompt| {
+        let task = operator.json(&format!("make '{prompt}' --json"));
+        let path = format!("/v1/tasks/{}/share", task["id"].as_str().unwrap());
+        client.post(&path, &json!({})).unwrap();
+        path
+    };
+    let [shared, unshared] = ["a chair", "a lamp"].map(share);
+    let admin = Client::admin(&network.url, &operator.admin_key());
+    let link = |owner| {
+        admin
+            .post("/admin/keys/invite", &json!({ "owner": owner, "team": "props", "valid_secs": 3600 }))
+            .unwrap()
+    };
+    let [open_link, revoked_link] =
+        ["Ann", "Bo"].map(link).map(|link| link["id"].as_str().unwrap().to_owned());
+    ["stays", "leaves", "leaks"].into_iter().for_each(|name| add_miner(&operator, name));
+    let invitation = operator.stdout("invite guest");
+    operator.stdout("backup saved");
+
+    client.send("DELETE", &unshared, None).unwrap();
+    operator.stdout(&format!("keys revoke {revoked_link}"));
+    ["leaves", "guest"].into_iter().for_each(|name| drop(operator.stdout(&format!("miners remove {name}"))));
+    let new_key = operator.stdout("miner new-key new.json");
+    operator.stdout(&format!("miners add leaks {new_key} --again"));
+    let address = network.url.trim_start_matches("http://").to_owned();
+    drop(network);
+
+    restore(&operator, "saved");
+    let network = Network::of(operator.start(&format!("serve --listen {address} --simulate"))).unwrap();
+    assert_eq!(Vec::from_iter(miners(&operator).into_keys()), ["leaks", "procedural", "stays"]);
+    operator.is_told(&format!("miners add other {new_key}"), 1, &["belongs to the miner leaks"]);
+    operator.is_told(&format!("keys revoke {revoked_link}"), 1, &["no such login link"]);
+    operator.is_told(&format!("keys revoke {open_link}"), 0, &["revoked 1"]);
+    let join = format!("{} --procedural --submissions 0", invitation.strip_prefix("sn17 ").unwrap());
+    new_user().is_told(&join, 1, &["ask for a new one"]);
+    let client = network.client(&operator.saved_key());
+    let is_shared =
+        |path: String| client.get(path.trim_end_matches("/share")).unwrap().to_string().contains("/s/");
+    assert_eq!([shared, unshared].map(is_shared), [true, false]);
+}
+
+#[test]
+fn a_folder_that_is_older_than_the_backup_removes_nothing() {
+    let (operator, revoked) = with_revoked_key();
+    restore(&operator, "saved --data moved");
+    let hotkey = operator.stdout("miner new-key late.json");
+    operator.stdout(&format!("miners add late {hotkey} --data moved"));
+    let late = add_key(&operator, "--owner late --data moved");
+    operator.stdout("backup newer --data moved");
+
+    let said = restore(&operator, "newer");
+    assert!(said.contains("no later state") && said.contains(&late[..8]), "{said}");
+    let network = operator.serve("--no-worker");
+    assert_eq!([&late, &revoked].map(|key| works(&network, key)), [true, false]);
+    assert_eq!(miners(&operator)["late"], hotkey);
+}
+
+#[test]
+fn the_replaced_network_and_the_operators_files_are_kept() {
+    let (operator, revoked) = with_revoked_key();
+    let later = add_key(&operator, "--owner later");
+    operator.write("data/policy.json", "mine");
+    assert!(restore(&operator, "saved").contains("data/before-restore-1"));
+    assert!(restore(&operator, "saved").contains("data/before-restore-2"));
+    assert_eq!(operator.read_text("data/policy.json"), "mine");
+    assert!(!works(&operator.serve("--no-worker"), &revoked));
+    assert!(works(&operator.serve("--no-worker --data data/before-restore-1"), &later));
+}
+
+#[test]
+fn a_restore_that_was_killed_while_it_moved_files_can_be_repeated() {
+    let (operator, revoked) = with_revoked_key();
+    for folder in ["data/.restoring-killed", "data/before-restore-1"] {
+        fs::create_dir(operator.path(folder)).unwrap();
+    }
+    fs::rename(operator.path("data/ledger"), operator.path("data/before-restore-1/ledger")).unwrap();
+    operator.is_told("serve --listen 127.0.0.1:0 --no-worker", 1, &["has not finished"]);
+    restore(&operator, "saved");
+    assert!(!works(&operator.serve("--no-worker"), &revoked));
+    assert!(!operator.path("data/.restoring-killed").exists());
+}
+
+#[test]
+fn without_a_readable_store_the_keys_that_work_are_listed() {
+    let (operator, revoked) = with_revoked_key();
+    operator.write("data/ledger/version", "damaged");
+    for data in ["data", "elsewhere"] {
+        let said = restore(&operator, &format!("saved --json --data {data}"));
+        assert!(said.contains(&format!("the API key {} of leaver", &revoked[..8])), "{said}");
+        assert_eq!(said.contains("cannot be read"), data == "data", "{said}");
+    }
+}
+
+#[test]
+fn a_running_network_another_network_and_other_files_are_refused() {
+    let (operator, _) = with_revoked_key();
+    drop(operator.serve("--no-worker --data other"));
+    operator.write("notes/todo.txt", "");
+    operator.is_refused("restore saved --data other", &["another api-key-secret"]);
+    operator.is_refused("restore saved --data notes", &["is not empty"]);
+    operator.is_refused("restore saved --data saved", &["is not empty"]);
+    let _network = operator.serve("--no-worker");
+    operator.is_told("restore saved", 1, &["is running: stop it first"]);
+}
+
+#[test]
+fn the_policy_outlasts_a_restart_a_refused_start_and_a_restore() {
+    let operator = new_user();
+    let threshold =
+        |network: &Network| network.client("").get("/v1/rules").unwrap()["submissions"]["threshold"].clone();
+    let after_start = |options| threshold(&operator.serve(&format!("--no-worker {options}")));
+    operator.write("strict.json", r#"{"submissions": {"threshold": 0.8}}"#);
+    let network = operator.serve("--no-worker --policy strict.json");
+    operator.is_told("serve --listen 127.0.0.1:0 --no-worker --policy small", 1, &["already running"]);
+    drop(network);
+    fs::remove_file(operator.path("strict.json")).unwrap();
+    assert_eq!([after_start(""), after_start("--competition")], [0.8, 0.8]);
+
+    operator.stdout("backup saved");
+    restore(&operator, "saved --data back");
+    assert_eq!([after_start("--data back"), after_start("--data back --policy default")], [0.8, 0.6]);
+    assert_eq!(after_start("--data back"), 0.6);
+
+    fs::remove_file(operator.path("data/saved-policy")).unwrap();
+    operator.is_told("serve --listen 127.0.0.1:0 --no-worker", 1, &["saved-policy is missing", "--policy"]);
+}
