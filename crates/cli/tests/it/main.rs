@@ -82,7 +82,7 @@ fn onnx_runtime_reports_to_nobody() {
 /// Nobody has named any models, and Hugging Face cannot be reached.
 #[cfg(unix)]
 #[test]
-fn without_a_network_scores_are_synthetic_and_the_program_says_so() {
+fn without_a_network_scores_are_synthetic_only_on_request() {
     let home = tempfile::tempdir().unwrap();
     let splat = home.path().join("robot.spz");
     let robot = sn17_splat::procedural::object("a red wooden robot", Quality::Intact, 17);
@@ -94,8 +94,11 @@ fn without_a_network_scores_are_synthetic_and_the_program_says_so() {
     command.env("ORT_DYLIB_PATH", sn17_score::runtime::ensure_library().unwrap());
     let ended = command.output().unwrap();
     let said = String::from_utf8(ended.stderr).unwrap();
-    assert!(ended.status.success() && said.contains("Until then scores are SYNTHETIC"), "{said}");
-    let result = String::from_utf8(ended.stdout).unwrap();
+    assert!(
+        !ended.status.success() && ended.stdout.is_empty() && said.contains("--models synthetic"),
+        "{said}"
+    );
+    let result = String::from_utf8(command.args(["--models", "synthetic"]).output().unwrap().stdout).unwrap();
     assert!(result.contains(r#""synthetic":true"#), "{result}");
 }
 
