@@ -39,7 +39,7 @@ pub(crate) fn read(text: &str, appearance: &Appearance) -> anyhow::Result<Parsed
     let bullets = entries.iter().filter(|entry| entry.has_bullet).count();
     let is_bulleted = 2 * bullets >= entries.len() && entries.last().is_some_and(|entry| entry.has_bullet);
 
-    let mut list = ParsedList::default();
+    let mut list = ParsedList { keeps_images: true, ..ParsedList::default() };
     let mut review = Review::new(appearance, 0);
     let [mut titles, mut struck, mut ticked, mut errors] = <[NotedRows; 4]>::default();
     for (index, entry) in entries.iter().enumerate() {

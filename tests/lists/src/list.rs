@@ -70,7 +70,7 @@ pub struct List {
     /// The other sheets of the workbook.
     pub other_sheets: Vec<String>,
     pub rows: Vec<Row>,
-    /// The list is a table without an image column.
+    /// The list has no image column.
     pub keeps_images: bool,
 }
 

@@ -7,17 +7,18 @@ use crate::list::{BatchId, Field, List, Row, Run, Target, fulfils, request, titl
 use crate::patch;
 use crate::state::{AssetId, Team};
 
-/// The continued batch, which is `None` for a new batch, and the batch of which the list may or may not be a correction.
+/// The continued batch, which is `None` for a new batch, and the batch that a new batch may be meant to correct.
 pub(crate) fn find_batch(team: &Team, folder: &Folder, run: &Run) -> (Option<BatchId>, Option<BatchId>) {
     match run.target {
         Target::Batch(batch) => (Some(batch), None),
         Target::NewBatch => (None, None),
         Target::Find => {
             let ranks = (0..team.batches.len()).filter_map(|batch| rank(team, folder, run, batch));
-            let Some(Rank { kinship, is_doubtful, oldest: Reverse(batch), .. }) = ranks.max() else {
-                return (None, None);
-            };
-            ((kinship > Kinship::Similar).then_some(batch), is_doubtful.then_some(batch))
+            match ranks.max() {
+                None => (None, None),
+                Some(Rank { kinship: Kinship::Doubtful, oldest: Reverse(batch), .. }) => (None, Some(batch)),
+                Some(Rank { oldest: Reverse(batch), .. }) => (Some(batch), None),
+            }
         }
     }
 }
@@ -30,17 +31,14 @@ struct Rank {
     has_equal_flags: bool,
     related_rows: usize,
     same_rows: usize,
-    newest_if_renamed: Option<BatchId>,
+    newest_if_doubtful: Option<BatchId>,
     oldest: Reverse<BatchId>,
-    is_doubtful: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Kinship {
-    /// The list would change the objects of another list in its folder.
-    Similar,
-    /// As `Similar`, but most rows are identical.
-    Renamed,
+    /// The list would change the objects of what may be another list with its name or in its folder.
+    Doubtful,
     Own,
     Previous,
 }
@@ -49,26 +47,17 @@ enum Kinship {
 #[derive(Default)]
 struct Overlap {
     same_rows: usize,
-    /// The rows that count as identical only because their assets keep their images.
-    unused_prompts: usize,
     related_rows: usize,
-    edits_name_or_request: bool,
-    /// Includes a prompt that is not used, because the asset keeps its image.
-    has_other_content: bool,
+    /// Whether a row edits more than tags, or has a prompt that is not used because the asset keeps its image.
+    changes_objects: bool,
     has_other_flags: bool,
 }
 
 fn rank(team: &Team, folder: &Folder, run: &Run, batch: BatchId) -> Option<Rank> {
     let list = &run.list;
     let assets = Vec::from_iter(team.assets_of(batch));
-    let Overlap {
-        same_rows,
-        unused_prompts,
-        related_rows,
-        edits_name_or_request,
-        has_other_content,
-        has_other_flags,
-    } = overlap(team, folder, run, batch);
+    let Overlap { same_rows, related_rows, changes_objects, has_other_flags } =
+        overlap(team, folder, run, batch);
     let smaller = list.rows.len().min(assets.len());
     let is_previous = folder.last_run(&list.name).is_some_and(|last| last.batch == batch);
     let is_in_folder = assets.iter().any(|asset| folder.files.contains_key(asset))
@@ -80,31 +69,22 @@ fn rank(team: &Team, folder: &Folder, run: &Run, batch: BatchId) -> Option<Rank>
         && related_rows * 2 > smaller
         && (is_in_folder || !has_other_flags);
     let is_neighbour = is_in_folder && !team.batches[batch].is_other_sheet(list);
-    let is_mostly_identical = (same_rows - unused_prompts) * 2 > list.rows.len().max(assets.len());
-    let changes_objects = edits_name_or_request || has_other_content;
-    let (kinship, is_doubtful) = if related_rows * 2 < smaller {
+    let is_mostly_identical = same_rows * 2 > list.rows.len().max(assets.len());
+    let looks_the_same = as_namesake || (is_neighbour && is_mostly_identical);
+    let kinship = if related_rows * 2 < smaller {
         return None;
     } else if is_previous {
-        (Kinship::Previous, false)
-    } else if as_namesake || (is_neighbour && is_mostly_identical && !changes_objects) {
-        (Kinship::Own, has_other_content && !is_in_folder)
-    } else if is_neighbour && changes_objects {
-        // Two lists can share a folder, so only the user knows whether this list corrects the other one.
-        (if is_mostly_identical { Kinship::Renamed } else { Kinship::Similar }, true)
+        Kinship::Previous
+    } else if (as_namesake && is_in_folder) || (looks_the_same && !changes_objects) {
+        Kinship::Own
+    } else if (as_namesake || is_neighbour) && changes_objects {
+        // Two lists can share a name or a folder, so only the user knows whether this list corrects the other one.
+        Kinship::Doubtful
     } else {
         return None;
     };
-    let (newest_if_renamed, oldest) = ((kinship < Kinship::Own).then_some(batch), Reverse(batch));
-    Some(Rank {
-        kinship,
-        is_in_folder,
-        has_equal_flags,
-        related_rows,
-        same_rows,
-        newest_if_renamed,
-        oldest,
-        is_doubtful,
-    })
+    let (newest_if_doubtful, oldest) = ((kinship == Kinship::Doubtful).then_some(batch), Reverse(batch));
+    Some(Rank { kinship, is_in_folder, has_equal_flags, related_rows, same_rows, newest_if_doubtful, oldest })
 }
 
 fn overlap(team: &Team, folder: &Folder, run: &Run, batch: BatchId) -> Overlap {
@@ -118,14 +98,11 @@ fn overlap(team: &Team, folder: &Folder, run: &Run, batch: BatchId) -> Overlap {
         let has_name = team.assets_of(batch).any(|asset| team.assets[asset].name() == title(row));
         overlap.same_rows += usize::from(is_same);
         overlap.related_rows += usize::from(is_same || has_name);
-        overlap.has_other_content |= keeps_image;
-        overlap.unused_prompts += usize::from(keeps_image);
+        overlap.changes_objects |= keeps_image;
         let Some(id) = id else { continue };
         let changes = patch::changes(&team.assets[id], &cells, folder.last_row(&list.name, id), false);
-        for edit in changes.iter().filter(|change| !change.is_conflict) {
-            overlap.edits_name_or_request |= edit.field == Field::Name || edit.field.is_part_of_request();
-            overlap.has_other_content |= edit.field == Field::Content;
-        }
+        overlap.changes_objects |=
+            changes.iter().any(|change| !change.is_conflict && change.field != Field::Tags);
         // The other rows either take this run's flags or keep a colleague's request.
         let is_repeated = !changes.iter().any(|change| change.field.is_part_of_request());
         overlap.has_other_flags |= is_repeated && !was_ordered_with(team, id, run);

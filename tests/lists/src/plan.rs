@@ -14,7 +14,7 @@ const FIRST_ATTEMPTS_PER_RETRY: usize = 10;
 pub struct Plan {
     /// `None` starts a batch.
     pub batch: Option<BatchId>,
-    /// The batch of which the list may or may not be a correction. `make` asks the user, if it can.
+    /// The batch that the list may be meant to correct, although the list starts a batch. `make` asks the user, if it can.
     pub may_correct: Option<BatchId>,
     pub(crate) cancellations: u32,
     pub rows: Vec<RowPlan>,

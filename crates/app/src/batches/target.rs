@@ -32,7 +32,7 @@ pub(super) struct Target {
     pub(super) assets: Vec<Asset>,
     /// False in a dry run for a list that starts a batch.
     pub(super) is_stored: bool,
-    /// The batch of which the list may or may not be a correction.
+    /// The batch that the list may be meant to correct, although the list starts another batch.
     pub(super) may_correct: Option<Batch>,
 }
 
@@ -53,7 +53,7 @@ pub(super) async fn find_target(
     let request = list.request;
     let is_decided = request.batch.is_some() || request.new_batch;
     let best = if is_decided { None } else { best_candidate(app, caller, list, generators).await? };
-    let may_correct = best.as_ref().filter(|best| best.rank.is_doubtful()).map(|best| best.batch.clone());
+    let may_correct = best.as_ref().filter(|best| !best.rank.continues()).map(|best| best.batch.clone());
     let continued = match request.batch {
         Some(id) => Some((load_batch(app, caller, id).await?, assets_to_compare(app, id, generators).await?)),
         None => best.filter(|best| best.rank.continues()).map(|best| (best.batch, best.assets)),

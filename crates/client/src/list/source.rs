@@ -24,7 +24,7 @@ pub(crate) struct List {
     pub(super) rows: Vec<Row>,
     /// The rows that are hidden, or that the list reader has rejected.
     pub(super) omitted: Vec<ListRow>,
-    /// Whether the list is a table without an image column.
+    /// Whether the list has no image column, so that a prompt does not replace an asset's image.
     pub(super) keeps_images: bool,
     /// What was left out, for the user.
     pub(super) notes: Vec<String>,
@@ -69,7 +69,7 @@ impl List {
         for (position, row) in (1..).zip(&mut rows).filter(|(_, row)| row.line == 0) {
             row.line = position;
         }
-        Self { name, rows: rows.into_iter().map(Row::from).collect(), ..Self::default() }
+        Self { name, rows: rows.into_iter().map(Row::from).collect(), keeps_images: true, ..Self::default() }
     }
 
     pub(crate) fn is_folder_without_images(path: &Path) -> bool {

@@ -101,7 +101,8 @@ fn a_table_may_consist_of_names_and_settings() {
 }
 
 #[test]
-fn only_a_table_without_an_image_column_keeps_images() {
+fn only_a_list_without_an_image_column_keeps_images() {
+    assert!(list_of("a.txt", "oar\nmug").keeps_images && list_of("", "oar\nmug").keeps_images);
     assert!(list_of("a.csv", "name,prompt\nOar,an oar").keeps_images);
     assert!(!list_of("a.csv", "name,prompt,image\nOar,an oar,").keeps_images);
 }

@@ -26,11 +26,13 @@ fn sheets_share_a_folder_but_no_batch() {
 }
 
 #[test]
-fn a_renamed_list_corrects_the_folder_s_batch_by_default() {
+fn a_renamed_list_corrects_the_folder_s_batch_only_on_request() {
     let (mut team, mut props, _) = start();
     make(&mut team, &mut props, &list("kit-1", "name,prompt;rock,rock;fence,fence;tree,oak"));
-    let plan = make(&mut team, &mut props, &list("kit-2", "name,prompt;rock,rock;fence,fence;tree,fir"));
-    assert_eq!((plan.batch, plan.may_correct), (Some(0), Some(0)));
+    let renamed = list("kit-2", "name,prompt;rock,rock;fence,fence;tree,fir");
+    let plan = team.plan(&props, &renamed);
+    assert_eq!((plan.batch, plan.may_correct), (None, Some(0)));
+    make(&mut team, &mut props, &Run { target: Target::Batch(0), ..renamed });
     assert_eq!(files(&team, &props), ["fence: fence", "rock: rock", "tree: fir"]);
 }
 
@@ -40,7 +42,7 @@ fn a_new_list_in_one_folder_shares_equal_files_until_its_rows_change() {
     let summer = list("summer", "name,prompt;rock,rock;fence,fence;tree,oak");
     make(&mut team, &mut props, &summer);
     let winter = list("winter", "name,prompt;rock,rock;fence,fence;tree,fir");
-    make(&mut team, &mut props, &Run { target: Target::NewBatch, ..winter });
+    make(&mut team, &mut props, &winter);
     assert_eq!(files(&team, &props), ["fence: fence", "rock: rock", "tree-2: fir", "tree: oak"]);
 
     let plan = make(&mut team, &mut props, &list("winter", "name,prompt;rock,ice;wall,fence;tree,fir"));
@@ -52,12 +54,16 @@ fn a_new_list_in_one_folder_shares_equal_files_until_its_rows_change() {
 }
 
 #[test]
-fn a_namesake_that_first_joins_a_batch_with_other_prompts_is_doubtful() {
+fn a_namesake_with_other_prompts_leaves_another_folder_s_objects_alone() {
     let (mut team, mut forest, mut desert) = start();
     let props = |tree| list("props", &format!("name,prompt;crate,crate;tree,{tree}"));
     make(&mut team, &mut forest, &props("oak"));
     assert_eq!(make(&mut team, &mut desert, &props("palm")).may_correct, Some(0));
     assert_eq!(make(&mut team, &mut desert, &props("cactus")).may_correct, None);
+    make(&mut team, &mut forest, &props("oak"));
+    assert_eq!(files(&team, &forest), ["crate: crate", "tree: oak"]);
+    assert_eq!(files(&team, &desert), ["crate: crate", "tree: cactus"]);
+    assert_eq!((team.batches.len(), team.bill()), (2, 4));
 }
 
 #[test]

@@ -108,7 +108,7 @@ impl Document {
             name: ListName { file: file.to_owned(), sheet: sheet.map(str::to_owned) },
             other_sheets: Vec::from_iter(other_sheet.map(str::to_owned)),
             rows,
-            keeps_images: self.name != UNNAMED && !has_image_column,
+            keeps_images: self.name == UNNAMED || !has_image_column,
         }
     }
 }

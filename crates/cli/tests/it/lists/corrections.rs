@@ -1,9 +1,11 @@
 //! Lists that lack columns, flags that an object already fulfils, and lists that may be corrections or new lists.
 
+use serde_json::json;
 use sn17_test_support::harness::until;
 use sn17_test_support::mock_server::{Mock, answer};
 
 use super::{MAKE, Studio, forwarded, found};
+use crate::choices::Dialogue;
 
 const KIT: &str = "name,prompt\nCup,a cup\nJug,a jug\nPot,a pot\n";
 const CORRECTED: &str = "name,prompt\nCup,a cup\nJug,a blue jug\nPot,a pot\n";
@@ -83,10 +85,15 @@ fn naming_the_generator_that_has_made_an_object_buys_nothing() {
 }
 
 #[test]
-fn a_renamed_list_with_mostly_identical_rows_corrects_the_folders_batch() {
+fn a_renamed_list_corrects_the_folders_batch_only_on_request() {
     let studio = with_renamed_list();
     let old_jug = studio.user.read(JUG);
-    studio.user.is_told(MAKE_RENAMED, 0, &["use --new-batch", "keeps the old files: Jug.spz"]);
+    studio.user.is_told(
+        &format!("{MAKE_RENAMED} --dry-run"),
+        0,
+        &["starts a new batch; if it is a correction"],
+    );
+    studio.user.is_told(&format!("{MAKE_RENAMED} --batch props"), 0, &["keeps the old files: Jug.spz"]);
     assert_eq!(studio.objects(), ["Cup", "Jug", "Pot"]);
     assert!(studio.user.read(JUG) != old_jug && studio.calls() == 4);
 
@@ -96,8 +103,40 @@ fn a_renamed_list_with_mostly_identical_rows_corrects_the_folders_batch() {
         0,
         &["if it is a correction of the batch props"],
     );
-    studio.user.write("desert/props.csv", KIT.replace("a pot", "a cactus"));
-    studio.user.is_told("make desert/props.csv -o desert --dry-run", 0, &["use --new-batch"]);
+}
+
+#[test]
+fn a_list_of_the_same_name_leaves_another_folders_objects_alone() {
+    let studio = with_renamed_list();
+    let user = &studio.user;
+    let forests_jug = user.read(JUG);
+    user.write("desert/props.csv", CORRECTED);
+    let make_desert = "make desert/props.csv --to network -o desert/props-3d";
+    user.is_told(make_desert, 0, &["if it is a correction of the batch props"]);
+    user.is_told(make_desert, 0, &["continues the batch"]);
+    user.is_told("make desert/props.csv --to network -o checkout", 0, &["continues the batch"]);
+    user.is_told(MAKE, 0, &["no new tasks are needed"]);
+    assert!(user.read(JUG) == forests_jug && user.read("desert/props-3d/Jug.spz") != forests_jug);
+    assert_eq!((studio.calls(), batch_count(&studio)), (4, 2));
+}
+
+#[test]
+fn a_text_list_and_an_assistant_keep_an_assets_image() {
+    let studio = Studio::new();
+    let user = &studio.user;
+    image::RgbImage::new(64, 64).save(user.path("mug.png")).unwrap();
+    user.write("props.csv", "name,prompt,image\nMug,,mug.png\n");
+    user.is_told(MAKE, 0, &[]);
+    user.write("props.txt", "Mug\n");
+    user.is_told("make props.txt --to network", 0, &["keeps its image"]);
+
+    let objects = json!([{ "name": "Mug", "prompt": "a mug", "tags": ["kitchen"] }]);
+    let arguments =
+        json!({ "folder": "kit", "batch": "props", "objects": objects, "format": "spz", "paid_calls": 5 });
+    let said = Dialogue::with_mcp(user, "objects")
+        .request("tools/call", json!({ "name": "make_objects", "arguments": arguments }));
+    assert!(said.contains("keeps its image"), "{said}");
+    assert_eq!(studio.calls(), 1);
 }
 
 #[test]
@@ -105,7 +144,7 @@ fn two_lists_share_a_file_until_one_of_them_changes_its_row() {
     let studio = with_renamed_list();
     let user = &studio.user;
     user.write("props-3d/Cup.spz", "sculpted");
-    user.is_told(&format!("{MAKE_RENAMED} --new-batch"), 0, &["3 saved"]);
+    user.is_told(MAKE_RENAMED, 0, &["3 saved"]);
     assert_eq!(studio.objects(), ["Cup", "Jug-2", "Jug", "Pot"]);
 
     user.write("props-2.csv", CORRECTED.replace("a cup", "a blue cup").replace("Pot,", "Pan,"));

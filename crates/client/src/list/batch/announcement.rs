@@ -9,8 +9,6 @@ use crate::list::run::ListRun;
 use crate::wording::{counted, some_of};
 
 const NEW_BATCH: &str = "this list starts a new batch; to continue an existing batch instead, use --batch";
-const NEW_BATCH_ADVICE: &str = "this list counts as a correction of that batch, for everybody who uses the batch; if it is \
-                                another list, use --new-batch";
 const OVERWRITE_ADVICE: &str = "some rows have values that have since been replaced, so the newer values stay; \
                                 update the list, or use --overwrite to restore the list's values";
 
@@ -97,7 +95,6 @@ fn heading(batch: &Batch) -> Vec<String> {
         return batch.may_correct.as_ref().map_or_else(|| vec![NEW_BATCH.to_owned()], heading_beside);
     };
     let mut lines = vec![format!("this list continues {}", describe_batch(summary))];
-    lines.extend(batch.may_correct.as_ref().map(|_| NEW_BATCH_ADVICE.to_owned()));
     lines.extend(summary.cancelled_by.iter().map(|person| format!("{person} has cancelled this batch")));
     lines
 }

@@ -1,7 +1,8 @@
 //! Rule 1: which of a team's batches a list continues. Similar rows alone never join two lists.
 //!
-//! A file name alone cannot decide either: two different lists may both be called `props.csv`. Starting a needless batch costs no
-//! money, because a team pays for each row only once in any batch.
+//! A file name alone cannot decide either: two different lists may both be called `props.csv`. A list that may be either a
+//! correction or another list starts a batch. A wrong correction would replace a colleague's objects, whereas a needless batch
+//! reuses the objects of all equal rows.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -26,21 +27,20 @@ pub struct Rank {
     has_equal_flags: bool,
     related_rows: usize,
     same_rows: usize,
-    /// A renamed list follows its latest export.
-    newest_if_renamed: Option<UnixMs>,
+    /// A list more likely corrects its latest export than an earlier one.
+    newest_if_doubtful: Option<UnixMs>,
     /// All colleagues agree on the oldest batch.
     oldest: Reverse<UnixMs>,
-    is_doubtful: bool,
 }
 
 /// Why a list concerns a batch, from the weakest reason to the strongest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Kinship {
-    /// The list has another name than the folder's batch, and would change the batch's objects.
-    Similar,
-    /// As `Similar`, but most rows are identical.
-    Renamed,
-    /// The list has the batch's name, or changes no object of the folder's batch.
+    /// The list would change the batch's objects, but may be another list with the same name or in the same folder.
+    Doubtful,
+    /// The list has only settings, and runs in the batch's folder.
+    InFolder,
+    /// The list has the batch's name and folder, or has one of them and changes no object.
     Own,
     Previous,
 }
@@ -48,22 +48,16 @@ enum Kinship {
 /// What a list would do to a batch's assets.
 #[derive(Default)]
 struct Effects {
-    edits_name_or_request: bool,
-    /// Includes a prompt that is not used, because the asset keeps its image.
-    has_other_content: bool,
+    /// Whether a row edits more than tags, or has a prompt that is not used because the asset keeps its image.
+    changes_objects: bool,
     /// Whether a repeated row was ordered with flags that do not fulfil the list's flags.
     has_other_flags: bool,
 }
 
 impl Rank {
-    /// Whether the list continues the batch, unless the user decides otherwise.
+    /// Whether the list continues the batch. If not, the list may still be a correction, which only the user can tell.
     pub fn continues(self) -> bool {
-        self.kinship > Kinship::Similar
-    }
-
-    /// Whether the list may be either a correction of the batch or another list.
-    pub const fn is_doubtful(self) -> bool {
-        self.is_doubtful
+        self.kinship > Kinship::Doubtful
     }
 
     /// Whether only their ages tell two batches apart.
@@ -85,7 +79,7 @@ pub fn rank(comparison: &Comparison<'_>) -> Option<Rank> {
         return None;
     }
 
-    let Effects { edits_name_or_request, has_other_content, has_other_flags } = effects(comparison);
+    let Effects { changes_objects, has_other_flags } = effects(comparison);
     let is_in_folder = request.folder_batches.contains(&batch.id);
     let is_of_other_sheet = is_other_sheet(batch, request);
     let may_be_of_other_sheet = !request.other_sheets.is_empty() && same_rows == 0;
@@ -98,22 +92,14 @@ pub fn rank(comparison: &Comparison<'_>) -> Option<Rank> {
         && (is_in_folder || !has_other_flags);
     // Clients of release 0.7.0 name no folder, and would save a renamed list's files a second time.
     let may_be_in_folder = !request.binding && !has_other_flags;
-    // A prompt may be the caption of an asset's image, or ask for another object. Only a namesake is trusted with that.
-    let unused_prompts =
-        comparison.rows.iter().filter(|row| row.kept == Some(KeptContent::ImageOverPrompt)).count();
-    let is_mostly_identical =
-        same_rows.saturating_sub(unused_prompts) * 2 > list.rows.len().max(assets.len());
-    let changes_objects = edits_name_or_request || has_other_content;
-    let as_neighbour =
-        (is_in_folder || may_be_in_folder) && !is_of_other_sheet && is_mostly_identical && !changes_objects;
-    // Two lists can share a folder, so only the user knows whether this list corrects the other one.
-    let may_be_renamed = is_in_folder && !is_of_other_sheet && changes_objects;
-    let (kinship, is_doubtful) = if is_previous {
-        (Kinship::Previous, false)
-    } else if as_namesake || as_neighbour {
-        (Kinship::Own, has_other_content && !is_in_folder)
-    } else if may_be_renamed {
-        (if is_mostly_identical { Kinship::Renamed } else { Kinship::Similar }, true)
+    let is_mostly_identical = same_rows * 2 > list.rows.len().max(assets.len());
+    let as_neighbour = (is_in_folder || may_be_in_folder) && !is_of_other_sheet && is_mostly_identical;
+    let kinship = if is_previous {
+        Kinship::Previous
+    } else if (as_namesake && is_in_folder) || ((as_namesake || as_neighbour) && !changes_objects) {
+        Kinship::Own
+    } else if changes_objects && (as_namesake || (is_in_folder && !is_of_other_sheet)) {
+        Kinship::Doubtful
     } else {
         return None;
     };
@@ -123,9 +109,8 @@ pub fn rank(comparison: &Comparison<'_>) -> Option<Rank> {
         has_equal_flags: assets.iter().any(|asset| has_flags(asset, &list.flags)),
         related_rows,
         same_rows,
-        newest_if_renamed: (kinship < Kinship::Own).then_some(batch.created),
+        newest_if_doubtful: (kinship == Kinship::Doubtful).then_some(batch.created),
         oldest: Reverse(batch.created),
-        is_doubtful,
     })
 }
 
@@ -138,7 +123,7 @@ fn rank_for_settings(comparison: &Comparison<'_>) -> Option<Rank> {
     } else if comparison.is_namesake() {
         Kinship::Own
     } else if is_in_folder {
-        Kinship::Renamed
+        Kinship::InFolder
     } else {
         return None;
     };
@@ -149,9 +134,8 @@ fn rank_for_settings(comparison: &Comparison<'_>) -> Option<Rank> {
         has_equal_flags: true,
         related_rows,
         same_rows: related_rows,
-        newest_if_renamed: None,
+        newest_if_doubtful: None,
         oldest: Reverse(batch.created),
-        is_doubtful: false,
     })
 }
 
@@ -175,10 +159,9 @@ fn effects(comparison: &Comparison<'_>) -> Effects {
         let reverts = comparison.reverts(&asset);
         let changes = patch::apply(&mut asset, row, reverts);
         let of_request = patch::of_request(&changes);
-        effects.edits_name_or_request |=
-            patch::edits(&changes, Field::Name) || of_request.is_some_and(|change| !change.conflict);
-        effects.has_other_content |=
-            patch::edits(&changes, Field::Prompt) || row.kept == Some(KeptContent::ImageOverPrompt);
+        // An unused prompt may be the caption of the asset's image, or ask for another object.
+        effects.changes_objects |= row.kept == Some(KeptContent::ImageOverPrompt)
+            || changes.iter().any(|change| !change.conflict && change.field != Field::Tags);
         // The other rows either take this run's flags or keep a colleague's request.
         effects.has_other_flags |= of_request.is_none() && !was_ordered_with(&asset, &comparison.list.flags);
     }

@@ -28,7 +28,7 @@ const NO_ASSET: &str = "the row has neither a prompt nor an image, and names no 
 const CONTENT_DELETED: &str =
     "the asset's prompt or image was deleted with its task: add the prompt or the image to the row";
 const PROMPT_UNUSED: &str = "the asset keeps its image, so the prompt is not used; to generate from the prompt, add an empty \
-                             `image` column";
+                             `image` column, or redo the asset with the prompt";
 
 /// The plan for one valid row.
 #[derive(Clone, Debug)]

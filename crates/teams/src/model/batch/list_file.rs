@@ -17,7 +17,7 @@ pub struct ParsedList {
     /// What is readable of the hidden and the unusable rows, for the field `omitted` of a plan's request.
     #[serde(default)]
     pub omitted: Vec<ListRow>,
-    /// Whether the list is a table without an image column, for the field `keeps_images` of a plan's request.
+    /// Whether the list has no image column, for the field `keeps_images` of a plan's request.
     #[serde(default)]
     pub keeps_images: bool,
     /// Sentences about ignored columns, rows and sheets.

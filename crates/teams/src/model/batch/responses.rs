@@ -117,8 +117,8 @@ pub struct AssetPage {
 pub struct PlanResponse {
     /// Null in a dry run for a list that would start a new batch.
     pub batch: Option<BatchSummary>,
-    /// Set if the list may be either a correction of this batch or another list. The plan assumes a correction if `batch` is the
-    /// same batch. Let the user decide, and send the list again with `batch` or `new_batch`.
+    /// Set if the list may be either a correction of this batch or another list. The plan assumes another list, and starts a
+    /// batch. To correct this batch instead, send the list again with its ID in `batch`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub may_correct: Option<BatchSummary>,
     /// One entry for each row of the request, in the same order.

@@ -5,9 +5,9 @@ use super::*;
 const KIT: Rows<'_> = &[("cup", "a cup"), ("jug", "a jug"), ("pot", "a pot")];
 const CORRECTED: Rows<'_> = &[("cup", "a cup"), ("jug", "a tall jug"), ("pot", "a pot")];
 
-/// Whether the list continues the batch of `KIT`, and whether that is doubtful.
-fn verdict(request: &PlanRequest) -> Option<(bool, bool)> {
-    compare(request, &after(KIT), rank).map(|rank| (rank.continues(), rank.is_doubtful()))
+/// Whether the list continues the batch of `KIT`. `Some(false)` means that it may be a correction.
+fn verdict(request: &PlanRequest) -> Option<bool> {
+    compare(request, &after(KIT), rank).map(Rank::continues)
 }
 
 fn renamed_in_folder(request: PlanRequest) -> PlanRequest {
@@ -34,20 +34,33 @@ fn mug_from_image() -> Vec<Asset> {
 }
 
 #[test]
-fn a_renamed_list_with_edits_is_doubtful_and_continues_only_if_most_rows_are_identical() {
-    assert_eq!(verdict(&renamed_in_folder(request_of(KIT))), Some((true, false)));
-    assert_eq!(verdict(&renamed_in_folder(request_of(CORRECTED))), Some((true, true)));
-    assert_eq!(verdict(&renamed_in_folder(request_of(&CORRECTED[..2]))), Some((false, true)));
+fn a_renamed_list_continues_the_folders_batch_only_without_edits() {
+    assert_eq!(verdict(&renamed_in_folder(request_of(KIT))), Some(true));
+    assert_eq!(verdict(&renamed_in_folder(request_of(CORRECTED))), Some(false));
+    assert_eq!(verdict(&renamed_in_folder(request_of(&CORRECTED[..2]))), Some(false));
     assert_eq!(verdict(&PlanRequest { name: "props-2".into(), ..request_of(CORRECTED) }), None);
 }
 
 #[test]
-fn a_namesake_with_other_prompts_is_doubtful_only_when_it_first_joins() {
-    assert_eq!(verdict(&request_of(KIT)), Some((true, false)));
-    assert_eq!(verdict(&request_of(CORRECTED)), Some((true, true)));
+fn a_namesake_corrects_only_a_batch_that_its_folder_knows() {
+    assert_eq!(verdict(&request_of(KIT)), Some(true));
+    assert_eq!(verdict(&request_of(CORRECTED)), Some(false));
     let previous = PlanRequest { previous_batch: Some(batch().id), ..request_of(CORRECTED) };
     let in_folder = PlanRequest { folder_batches: vec![batch().id], ..request_of(CORRECTED) };
-    assert_eq!([verdict(&previous), verdict(&in_folder)], [Some((true, false)); 2]);
+    assert_eq!([verdict(&previous), verdict(&in_folder)], [Some(true); 2]);
+}
+
+#[test]
+fn every_edit_that_changes_a_file_is_doubtful() {
+    let verdict_after = |edit: fn(&mut ListRow)| {
+        let mut request = request_of(KIT);
+        edit(&mut request.rows[0]);
+        verdict(&request)
+    };
+    assert_eq!(verdict_after(|row| row.name = Some("beaker".into())), Some(false));
+    assert_eq!(verdict_after(|row| row.seed = Some(7)), Some(false));
+    assert_eq!(verdict_after(|row| row.mesh.height = Some(90.0)), Some(false));
+    assert_eq!(verdict_after(|row| row.tags = vec!["kitchen".into()]), Some(true));
 }
 
 #[test]
@@ -64,7 +77,9 @@ fn an_absent_image_column_keeps_the_image_and_an_empty_cell_clears_it() {
     let row = planned(&without_column, &mug_from_image()).unwrap();
     assert_eq!((row.action, row.message.as_deref()), (Unchanged, Some(PROMPT_UNUSED)));
     assert!(!row.receipt.unwrap().cells.0.contains_key(&Field::Prompt));
-    assert!(compare(&without_column, &mug_from_image(), rank).is_some_and(Rank::continues));
+    let in_folder = PlanRequest { folder_batches: vec![batch().id], ..without_column.clone() };
+    let continues = |request| compare(request, &mug_from_image(), rank).map(Rank::continues);
+    assert_eq!([continues(&in_folder), continues(&without_column)], [Some(true), Some(false)]);
 }
 
 #[test]
@@ -81,7 +96,7 @@ fn a_row_of_settings_pays_only_for_another_request() {
 
 #[test]
 fn a_list_of_settings_continues_the_folders_batch_that_has_its_names() {
-    assert_eq!(verdict(&renamed_in_folder(settings_of("jug", None))), Some((true, false)));
+    assert_eq!(verdict(&renamed_in_folder(settings_of("jug", None))), Some(true));
     assert_eq!(verdict(&renamed_in_folder(settings_of("vase", None))), None);
     assert_eq!(verdict(&PlanRequest { name: "heights".into(), ..settings_of("jug", None) }), None);
 }
@@ -91,5 +106,5 @@ fn another_list_with_prompts_for_a_batch_of_images_is_not_identical() {
     let request =
         renamed_in_folder(PlanRequest { keeps_images: true, ..request_of(&[("mug", "a snowy mug")]) });
     let rank = compare(&request, &mug_from_image(), rank).unwrap();
-    assert!(!rank.continues() && rank.is_doubtful());
+    assert!(!rank.continues());
 }
