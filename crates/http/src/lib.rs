@@ -24,6 +24,7 @@ mod health_metrics;
 mod hygiene;
 mod limiter;
 mod linger;
+mod listing_query;
 mod metrics;
 mod observer;
 mod options;

@@ -17,6 +17,7 @@ use sn17_wire::ss58;
 use super::Route;
 use super::methods::get;
 use crate::etag::{entity_tag, is_known};
+use crate::listing_query::{self, BEFORE, LIMIT};
 use crate::refusal::{JSON, Refusal};
 use crate::reply::parameter;
 use crate::store_link::redirect;
@@ -76,6 +77,7 @@ async fn duels(State(server): State<Arc<Server>>, request: Request) -> Result<Re
         Some(text) => read_limit(&text)?,
         None => PAGE_DUELS,
     };
+    listing_query::check(&parts, &[BEFORE, LIMIT])?;
     let duels = server.app.duels(before, limit).await?;
     let is_full = duels.len() == limit;
     let next = duels.last().filter(|_| is_full).map(|last| last.timestamp_nonce);

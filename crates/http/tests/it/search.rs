@@ -117,22 +117,48 @@ async fn a_task_is_found_by_its_new_labels_only() {
 }
 
 #[tokio::test]
-async fn an_unknown_parameter_is_ignored_with_a_warning() {
+async fn a_filter_that_would_be_ignored_is_refused() {
     let world = present(1).await;
     world.create(&json!({ "prompt": PROMPT }), &[]).await;
-    for (query, advice) in [
-        ("t=123", "was ignored"),
-        ("prompt=a+chair", "create a task with `POST /v1/tasks`"),
-        ("generator=m2", "did you mean `miner`?"),
-        ("q=chair&shininess=3", "are `q`, `tag`"),
+    for (path, advice) in [
+        ("/v1/tasks?tags=draft", "did you mean `tag`?"),
+        ("/v1/tasks?_tag=draft", "did you mean `tag`?"),
+        ("/v1/tasks?prompt=a+chair", "create a task with `POST /v1/tasks`"),
+        ("/v1/tasks?generator=m2", "did you mean `miner`?"),
+        ("/v1/tasks?q=chair&shininess=3", "are `q`, `tag`"),
+        ("/v1/tasks?tag", "`tag` is empty"),
+        ("/v1/tasks?tag=a&tag=%20", "`tag` is empty"),
+        ("/v1/tasks?tag=,", "an empty tag"),
+        ("/v1/tasks?tag=,draft", "an empty tag"),
+        ("/v1/tasks?q=", "`q` is empty"),
+        ("/v1/tasks?q=***", "no letter or digit"),
+        ("/v1/tasks?miner=", "`miner` is empty"),
+        ("/v1/tasks?status=failed&status=queued", "takes one value"),
+        ("/v1/batches?name=props", "are `limit`, `cursor`"),
+        ("/v1/generators?state=online", "has no parameters"),
+        ("/duels?page=2", "did you mean `before`?"),
     ] {
-        let page = world.get(&format!("/v1/tasks?{query}")).await.json();
-        assert_eq!(page["tasks"][0]["prompt"], PROMPT, "{query}");
-        assert!(page["warnings"][0]["message"].as_str().unwrap().contains(advice), "{page}");
+        let answer = world.get(path).await;
+        assert!(answer.status == 422 && answer.text().contains(advice), "{path}: {}", answer.text());
     }
-    assert!(world.get("/v1/tasks?_=1&limit=5").await.json()["warnings"].is_null());
-    let page = world.get("/v1/tasks?a=1&b=1&c=1&d=1&e=1&f=1&g=1&h=1&i=1").await.json();
-    assert_eq!(page["warnings"].as_array().unwrap().len(), 8);
+    for query in ["_=1&limit=5", "cursor=", "q=a&q=a"] {
+        assert_eq!(
+            world.get(&format!("/v1/tasks?{query}")).await.json()["tasks"][0]["prompt"],
+            PROMPT,
+            "{query}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn an_unknown_parameter_is_shown_shortened_and_without_its_value() {
+    let world = present(1).await;
+    let answer = world.get(&format!("/v1/tasks?{}=hidden", "x".repeat(65))).await;
+    let text = answer.text();
+    assert!(
+        text.contains(&"x".repeat(64)) && !text.contains(&"x".repeat(65)) && !text.contains("hidden"),
+        "{text}"
+    );
 }
 
 #[tokio::test]
@@ -153,10 +179,10 @@ async fn a_wrong_filter_is_refused_with_the_right_one() {
 }
 
 #[tokio::test]
-async fn a_competition_takes_no_labels_and_answers_what_it_always_has() {
+async fn a_competition_takes_no_labels_and_no_unknown_filter() {
     let world = world().await;
     let refused = world.create(&json!({ "prompt": PROMPT, "tags": ["hall"] }), &[]).await;
     assert!(refused.status == 422 && refused.text().contains("on-demand"), "{}", refused.text());
-    assert_eq!(world.get("/v1/tasks?shininess=3").await.status, 200);
-    assert_eq!(world.get("/v1/tasks?shininess=3&q=chair").await.status, 200);
+    assert_eq!(world.get("/v1/tasks?shininess=3").await.status, 422);
+    assert_eq!(world.get("/v1/tasks?q=chair").await.status, 200);
 }

@@ -8,6 +8,7 @@ use axum::response::Response;
 use sn17_app::{RestoreMode, STANDINGS_PAGE_MAX};
 use sn17_wire::standings::{RestoreReply, RestoreRow, Standings, StandingsError};
 
+use crate::listing_query;
 use crate::refusal::Refusal;
 use crate::reply::{json, parameter};
 use crate::routes::Route;
@@ -26,6 +27,7 @@ pub(in crate::routes) fn routes() -> Vec<Route> {
 /// With `synthetic=true` they say when the last synthetic result was accepted. Release 0.1 refuses a document that does.
 async fn export(State(server): State<Arc<Server>>, request: Request) -> Result<Response, Refusal> {
     let (parts, _) = request.into_parts();
+    listing_query::check(&parts, &[("after", &["cursor", "next"]), ("synthetic", &[])])?;
     let after = match parameter(&parts, "after").map(|text| text.parse()) {
         None => None,
         Some(Ok(uid)) => Some(uid),

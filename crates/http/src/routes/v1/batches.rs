@@ -23,6 +23,7 @@ use super::create::read_task;
 use super::{number, paths};
 use crate::access::Known;
 use crate::body::BodyError;
+use crate::listing_query::{self, CURSOR, LIMIT, wrong};
 use crate::refusal::Refusal;
 use crate::reply::{json, parameter};
 use crate::{Holder, Reserved, Server, body};
@@ -121,6 +122,7 @@ pub(super) async fn list(
     request: Request,
 ) -> Result<Response, Refusal> {
     let (parts, _) = request.into_parts();
+    listing_query::check(&parts, &[LIMIT, CURSOR])?;
     let limit = parameter(&parts, "limit")
         .map_or(Ok(PAGE_BATCHES), |text| number("limit", &text, PAGE_BATCHES_MAX))?;
     let limit = usize::try_from(limit).unwrap_or(usize::MAX);
@@ -161,8 +163,9 @@ pub(super) async fn assets(
 ) -> Result<Response, Refusal> {
     let id = read_batch_id(&id)?;
     let (parts, _) = request.into_parts();
+    listing_query::check(&parts, &[("since", &["revision", "after"]), CURSOR])?;
     let since = parameter(&parts, "since").map_or(Ok(0), |text| text.parse());
-    let since = since.map_err(|_| wrong_parameter("since", "must be a batch's `revision`"))?;
+    let since = since.map_err(|_| wrong("since", "must be a batch's `revision`"))?;
     Ok(json(&server.app.list_assets(&caller, id, since, &read_cursor(&parts)?).await?))
 }
 
@@ -323,13 +326,9 @@ fn not_a_batch_id(text: &str) -> Refusal {
 fn read_cursor(parts: &Parts) -> Result<String, Refusal> {
     let cursor = parameter(parts, "cursor").unwrap_or_default();
     if cursor.len() > CURSOR_BYTES_MAX || !cursor.bytes().all(|digit| digit.is_ascii_hexdigit()) {
-        return Err(wrong_parameter("cursor", "is not a cursor from an earlier response"));
+        return Err(wrong("cursor", "is not a cursor from an earlier response"));
     }
     Ok(cursor.into_owned())
-}
-
-fn wrong_parameter(name: &str, detail: &str) -> Refusal {
-    Refusal::field(WrongField { pointer: format!("?{name}"), detail: detail.to_owned() })
 }
 
 #[cfg(test)]

@@ -190,7 +190,11 @@ fn complete(path: &str, operation: &mut Operation) {
         ("413", has_body, "The request is too large"),
         ("415", has_body, "The media type is not supported"),
         ("416", operation.responses.responses.contains_key("206"), "The range lies outside of the file"),
-        ("422", has_body || has(ParameterIn::Query), "A field or a parameter is not valid"),
+        (
+            "422",
+            has_body || has(ParameterIn::Query) || [paths::GENERATORS, paths::VERDICTS].contains(&path),
+            "A field or a parameter is not valid",
+        ),
         ("429", true, "Too many requests, or the quota is used up"),
         ("503", true, "The network is temporarily unavailable"),
     ];

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use sn17_wire::v1::{Cost, LibraryState, Warning};
+use sn17_wire::v1::{Cost, LibraryState};
 use utoipa::openapi::{RefOr, Schema};
 use utoipa::{PartialSchema as _, ToSchema};
 
@@ -53,12 +53,6 @@ struct OfForm {
 }
 
 #[derive(ToSchema)]
-struct OfPage {
-    /// The query parameters that were ignored.
-    warnings: Vec<Warning>,
-}
-
-#[derive(ToSchema)]
 struct OfUsage {
     /// The key's team, if it is in one.
     team: String,
@@ -103,7 +97,6 @@ pub(super) fn add_to(schemas: &mut BTreeMap<String, RefOr<Schema>>) {
         ("CreateTaskBody", OfBody::schema()),
         ("CreateTaskForm", OfForm::schema()),
         ("MinerReply", OfMiner::schema()),
-        ("TaskPage", OfPage::schema()),
         ("Usage", OfUsage::schema()),
     ];
     for (name, addition) in additions {

@@ -11,25 +11,24 @@ use sn17_core::UnixMs;
 use sn17_core::index::OpenPosition;
 use sn17_core::library::{Filter, Progress, fold, labels};
 use sn17_teams::decisions::library::search::{TaskFilter, VoteFilter};
-use sn17_wire::names::{Name, meant};
+use sn17_wire::names::Name;
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::TaskPage;
-use sn17_wire::v1::{Status, TaskReply, Warning, WrongField, read_day, read_status};
+use sn17_wire::v1::{Status, TaskReply, read_day, read_status};
 
 use super::task_response::body_of;
 use super::{number, paths};
 use crate::Server;
 use crate::access::Known;
+use crate::listing_query::{self, CURSOR, LIMIT, pairs, wrong};
 use crate::refusal::Refusal;
-use crate::reply::{json, parameter, parameter_names};
+use crate::reply::{json, parameter};
 
 /// Number of tasks on a page if the request does not say how many, and the largest.
 const PAGE_TASKS: u64 = 20;
 const PAGE_TASKS_MAX: u64 = 100;
 /// Maximum number of different words in a search. A pasted prompt fits, and the filter of `DynamoDB` stays within its 4 KB.
 const WORDS_MAX: usize = 80;
-/// Maximum number of unknown parameters that a response names.
-const UNKNOWN_MAX: usize = 8;
 const DAY_SECS: u64 = 24 * 3600;
 
 /// The parameters, and what callers take for them.
@@ -42,8 +41,8 @@ const PARAMETERS: [Name; 10] = [
     ("trash", &["trashed", "deleted", "bin"]),
     ("since", &["from", "after", "date"]),
     ("until", &["to", "before"]),
-    ("limit", &["count", "perpage", "pagesize"]),
-    ("cursor", &["page", "offset", "next"]),
+    LIMIT,
+    CURSOR,
 ];
 
 /// The frozen `TaskPage`, whose tasks have the members that came later.
@@ -51,8 +50,6 @@ const PARAMETERS: [Name; 10] = [
 struct Page {
     tasks: Vec<TaskReply>,
     next_cursor: Option<String>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    warnings: Vec<Warning>,
 }
 
 /// List and search tasks
@@ -86,27 +83,29 @@ pub(super) async fn list(
     request: Request,
 ) -> Result<Response, Refusal> {
     let (parts, _) = request.into_parts();
+    listing_query::check(&parts, &PARAMETERS)?;
     let limit = match parameter(&parts, "limit") {
         Some(text) => number("limit", &text, PAGE_TASKS_MAX)?,
         None => PAGE_TASKS,
     };
-    let before = parameter(&parts, "cursor").map(|text| read_cursor(&text)).transpose()?;
+    let before = parameter(&parts, "cursor")
+        .filter(|text| !text.is_empty())
+        .map(|text| read_cursor(&text))
+        .transpose()?;
     let mut filter = TaskFilter {
         basic: read_filter(&parts)?,
         votes: parameter(&parts, "choice").map(|text| read_vote_filter(&text, &caller)).transpose()?,
         is_trash: read_is_trash(&parts)?,
     };
-    if let Some(name) = parameter(&parts, "miner").filter(|name| !name.is_empty()) {
+    if let Some(name) = parameter(&parts, "miner") {
         filter.basic.miner = Some(server.app.miner_filter(name.trim()).await?);
     }
-    let warnings = unknown_parameters(&parts);
 
     let tasks_max = usize::try_from(limit).unwrap_or(usize::MAX);
     let found = Box::pin(server.app.find_tasks(&caller, &filter, before, tasks_max)).await?;
     let next_cursor = found.next.map(|position| format!("{}.{}", position.created.0, position.task));
     let link = next_cursor.as_deref().and_then(|cursor| next_link(&parts, limit, cursor));
-    let mut response =
-        json(&Page { tasks: found.tasks.iter().map(body_of).collect(), next_cursor, warnings });
+    let mut response = json(&Page { tasks: found.tasks.iter().map(body_of).collect(), next_cursor });
     if let Some(link) = link {
         response.headers_mut().insert("link", link);
     }
@@ -117,6 +116,14 @@ fn read_filter(parts: &Parts) -> Result<Filter, Refusal> {
     let values = |wanted: &str| -> Vec<String> {
         pairs(parts).filter(|(name, _)| name == wanted).map(|(_, value)| value.into_owned()).collect()
     };
+    if values("q").iter().any(|text| fold(text).trim().is_empty()) {
+        return Err(wrong("q", "has no letter or digit to search for"));
+    }
+    let is_blank_tag = |tag| labels::read_tags([tag]).is_ok_and(|tags| tags.is_empty());
+    let tag_lists = values("tag");
+    if tag_lists.iter().flat_map(|list| list.split(',')).any(is_blank_tag) {
+        return Err(wrong("tag", "has an empty tag: give the tag, or remove its comma"));
+    }
     let mut words: Vec<String> = fold(&values("q").join(" ")).split_whitespace().map(str::to_owned).collect();
     // The longest first, since it rules out the most.
     words.sort_by(|one, other| other.len().cmp(&one.len()).then(one.cmp(other)));
@@ -127,7 +134,7 @@ fn read_filter(parts: &Parts) -> Result<Filter, Refusal> {
             format!("has {} different words: search for at most {WORDS_MAX}", words.len()),
         ));
     }
-    let tags = labels::read_tags(values("tag").iter().map(String::as_str));
+    let tags = labels::read_tags(tag_lists.iter().map(String::as_str));
     let day = |name: &str| {
         let read = |text: &str| read_day(text).ok_or_else(|| wrong(name, "must be a day such as 2027-01-31"));
         parameter(parts, name).map(|text| read(&text)).transpose()
@@ -172,36 +179,11 @@ fn read_progress(text: &str) -> Result<Progress, Refusal> {
     })
 }
 
-/// Released clients rely on unknown parameters being ignored. A misspelled filter lists every task, so the response warns about
-/// them. Names that begin with `_` only defeat caches.
-fn unknown_parameters(parts: &Parts) -> Vec<Warning> {
-    let mut names = parameter_names(parts);
-    names.retain(|name| !name.starts_with('_') && PARAMETERS.iter().all(|(known, _)| known != name));
-    names.iter().take(UNKNOWN_MAX).map(|name| unknown_parameter(name)).collect()
-}
-
-fn unknown_parameter(name: &str) -> Warning {
-    let advice = match meant(name, &PARAMETERS) {
-        Some(right) if name == "prompt" => format!(
-            "search with `{right}`, or create a task with `POST /v1/tasks` and the prompt in its JSON body"
-        ),
-        Some(right) => format!("did you mean `{right}`?"),
-        None => {
-            "the filters are `q`, `tag`, `miner`, `status`, `choice`, `trash`, `since` and `until`".to_owned()
-        }
-    };
-    Warning::new("unknown_parameter", format!("the parameter {name:?} was ignored; {advice}"))
-}
-
 fn next_link(parts: &Parts, limit: u64, cursor: &str) -> Option<HeaderValue> {
     let mut query = form_urlencoded::Serializer::new(String::new());
     query.append_pair("limit", &limit.to_string()).append_pair("cursor", cursor);
     query.extend_pairs(pairs(parts).filter(|(name, _)| name != "limit" && name != "cursor"));
     HeaderValue::try_from(format!("<{}?{}>; rel=\"next\"", paths::TASKS, query.finish())).ok()
-}
-
-fn pairs(parts: &Parts) -> form_urlencoded::Parse<'_> {
-    form_urlencoded::parse(parts.uri.query().unwrap_or_default().as_bytes())
 }
 
 fn read_cursor(text: &str) -> Result<OpenPosition, Refusal> {
@@ -210,8 +192,4 @@ fn read_cursor(text: &str) -> Result<OpenPosition, Refusal> {
         Some(OpenPosition { created: UnixMs(created.parse().ok()?), task: task.parse().ok()? })
     };
     read().ok_or_else(|| wrong("cursor", "is not a cursor from an earlier response"))
-}
-
-fn wrong(parameter: &str, detail: impl Into<String>) -> Refusal {
-    Refusal::field(WrongField { pointer: format!("?{parameter}"), detail: detail.into() })
 }

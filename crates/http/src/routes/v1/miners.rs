@@ -17,6 +17,7 @@ use sn17_wire::history::{MinerAlert, MinerReply, MinerVerdict, csv, feed};
 use sn17_wire::ss58;
 
 use super::number;
+use crate::listing_query::{self, BEFORE, LIMIT};
 use crate::refusal::Refusal;
 use crate::reply::{json, parameter};
 use crate::routes::page::safe;
@@ -55,6 +56,7 @@ pub(super) async fn miner(
 ) -> Result<Response, Refusal> {
     let (parts, _) = request.into_parts();
     let (app, hotkey) = (&server.app, read_hotkey(&address)?);
+    listing_query::check(&parts, &[BEFORE, LIMIT])?;
     let given = |name, most| parameter(&parts, name).map(|text| number(name, &text, most)).transpose();
     let (before, limit) = (given("before", NUMBER_MAX)?, given("limit", PAGE_MAX)?);
     let (verdicts, next) = page(app, hotkey, before.unwrap_or(u64::MAX), limit.unwrap_or(PAGE)).await?;
@@ -74,7 +76,9 @@ pub(super) async fn table(
     Path(address): Path<String>,
     request: Request,
 ) -> Result<Response, Refusal> {
+    let (parts, _) = request.into_parts();
     let (app, hotkey) = (Arc::clone(&server.app), read_hotkey(&address)?);
+    listing_query::check(&parts, &[])?;
     let lines = stream::try_unfold((app, Some(u64::MAX)), move |(app, before)| async move {
         let Some(before) = before else { return Ok(None) };
         let (verdicts, next) = page(&app, hotkey, before, CSV_PART).await?;
@@ -84,7 +88,7 @@ pub(super) async fn table(
         }
         Ok(Some((Bytes::from(lines), (app, next))))
     });
-    let body = server.send(BlobRead { bytes: 0, stream: lines.boxed() }, holder(request.extensions()))?;
+    let body = server.send(BlobRead { bytes: 0, stream: lines.boxed() }, holder(&parts.extensions))?;
     Ok(file(body, "text/csv; charset=utf-8"))
 }
 
