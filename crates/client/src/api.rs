@@ -11,6 +11,7 @@ use std::time::{Duration, SystemTime};
 
 use anyhow::Context as _;
 use reqwest::{Client, ClientBuilder, Method, RequestBuilder, Response, Url, redirect};
+use secrecy::{ExposeSecret as _, SecretString};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use sn17_core::TaskId;
@@ -49,7 +50,7 @@ pub struct Api {
     url: String,
     /// The address for messages.
     shown: String,
-    key: String,
+    key: SecretString,
     client: Client,
     trust: Trust,
     /// When the network last sent a file that its file store did not.
@@ -112,7 +113,7 @@ impl Api {
             client: client_for(url, trust)?.build()?,
             url: url.to_owned(),
             shown: sn17_outbound::address::shown(url),
-            key: key.to_owned(),
+            key: key.into(),
             trust: trust.clone(),
             store_failed_at: Mutex::default(),
             how_to_start: None,
@@ -201,7 +202,7 @@ impl Api {
 
     fn request(&self, method: Method, path: &str) -> anyhow::Result<RequestBuilder> {
         anyhow::ensure!(path.starts_with('/'), "the server returned a URL on another host: {path}");
-        Ok(self.client.request(method, format!("{}{path}", self.url)).bearer_auth(&self.key))
+        Ok(self.client.request(method, format!("{}{path}", self.url)).bearer_auth(self.key.expose_secret()))
     }
 
     async fn call<T: DeserializeOwned>(&self, request: RequestBuilder) -> anyhow::Result<T> {
@@ -268,7 +269,7 @@ impl Api {
             None => format!("the response has more than {ANSWER_BYTES_MAX} bytes"),
             Some(body) if status.is_success() => return Ok(body),
             Some(body) => match serde_json::from_slice::<Problem>(&body) {
-                Ok(problem) if status == 401 && !self.key.is_empty() => {
+                Ok(problem) if status == 401 && !self.key.expose_secret().is_empty() => {
                     format!("{}; run `sn17 login` to save another key", problem.detail)
                 }
                 Ok(problem) => {

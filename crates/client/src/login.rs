@@ -2,13 +2,14 @@
 
 mod own;
 
-use std::ffi::OsString;
 use std::io::{IsTerminal as _, stdin};
 use std::path::PathBuf;
 
 use anyhow::Context as _;
 use clap::Args;
-use serde::{Deserialize, Serialize};
+use clap::builder::{OsStringValueParser, TypedValueParser};
+use secrecy::{ExposeSecret, SecretString};
+use serde::{Deserialize, Serialize, Serializer};
 use sn17_core::typed::bare;
 use sn17_environment::{trimmed, unseen_within};
 use sn17_input_file::TextFile;
@@ -41,9 +42,8 @@ pub struct AccessArgs {
     url: Option<String>,
     /// Your API key. Prefer `sn17 login` or the environment variable, because other users of this machine can see
     /// command-line arguments.
-    #[arg(long, value_name = "KEY", env = "SN17_KEY", hide_env_values = true)]
-    // No `String`, which is checked with the command line: `mcp` must start, and tell the assistant what is wrong.
-    key: Option<OsString>,
+    #[arg(long, value_name = "KEY", env = "SN17_KEY", hide_env_values = true, value_parser = any_secret())]
+    key: Option<SecretString>,
     #[command(flatten)]
     trust: TrustArgs,
 }
@@ -51,7 +51,8 @@ pub struct AccessArgs {
 #[derive(Args, Debug)]
 pub struct LoginArgs {
     /// A single-use login link from `sn17 keys invite`, instead of a URL and an API key.
-    link: Option<String>,
+    #[arg(value_parser = any_secret())]
+    link: Option<SecretString>,
     #[command(flatten)]
     access: AccessArgs,
 }
@@ -59,12 +60,23 @@ pub struct LoginArgs {
 #[derive(Debug, Serialize, Deserialize)]
 struct Login {
     url: String,
-    key: String,
+    #[serde(serialize_with = "exposed")]
+    key: SecretString,
     /// What `--trust-certificate` named, in PEM.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     certificate: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     local: Option<LocalNetwork>,
+}
+
+/// Accepts every value, because `mcp` must start in order to tell the assistant what is wrong with the key.
+fn any_secret() -> impl TypedValueParser<Value = SecretString> {
+    OsStringValueParser::new().map(|text| SecretString::from(text.to_string_lossy().into_owned()))
+}
+
+/// Writes a key into a login file, which only its owner can read.
+fn exposed<S: Serializer>(key: &SecretString, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(key.expose_secret())
 }
 
 /// The network that a command uses unless it has `--data`.
@@ -80,28 +92,29 @@ pub fn run(LoginArgs { link, access: args }: &LoginArgs) -> anyhow::Result<()> {
     let file = file().context("there is no home folder: set XDG_CONFIG_HOME")?;
     // Before a link is used up.
     file.parent().map(check_folder).transpose()?;
-    let named_url = link.as_deref().filter(|link| !link.contains(LINK_MARK));
+    let named_url = link.as_ref().map(ExposeSecret::expose_secret).filter(|link| !link.contains(LINK_MARK));
     named_url.map(|url| check_named_url(url, args.url())).transpose()?;
     let url = named_url.map_or_else(|| args.network(saved().ok().flatten()).0, network_url);
     let named_certificate = args.trust.read()?.0;
     let secret = match link.clone().filter(|_| named_url.is_none()).or_else(|| args.key()) {
         Some(key) => key,
         None if stdin().is_terminal() => {
-            rpassword::prompt_password(format!("API key for {}: ", address::shown(&url)))?
+            rpassword::prompt_password(format!("API key for {}: ", address::shown(&url)))?.into()
         }
-        None => stdin().lines().next().context("give the API key on standard input, or in SN17_KEY")??,
+        None => stdin().lines().next().context("give the API key on standard input, or in SN17_KEY")??.into(),
     };
     // A link may also be pasted in place of the key, which keeps it out of the shell's history.
-    let link = meant(&secret).split_once(LINK_MARK);
+    let secret = meant(secret.expose_secret());
+    let link = secret.split_once(LINK_MARK);
     let url = link.map_or(url, |(address, _)| network_url(address));
     let earlier = saved().ok().flatten().filter(|saved| network_url(&saved.url) == url);
     let certificate = named_certificate.or(earlier.and_then(|earlier| earlier.certificate));
-    let mut login = Login { url, key: String::new(), certificate, local: None };
+    let mut login = Login { url, key: SecretString::default(), certificate, local: None };
     let Admission { key, owner, team } = runtime()?.block_on(async {
         if let Some((_, token)) = link {
             return login.api()?.redeem(token.trim_end_matches(['/', '.'])).await;
         }
-        login.key = meant(&secret).to_owned();
+        login.key = secret.into();
         let account = login.api()?.account().await?;
         Ok(Admission { key: login.key.clone(), owner: account.usage.key.owner, team: account.team })
     })?;
@@ -159,18 +172,18 @@ impl Login {
     }
 
     fn api(&self) -> anyhow::Result<Api> {
-        if let Some(unseen) = unseen_within(&self.key) {
+        let key = self.key.expose_secret();
+        if let Some(unseen) = unseen_within(key) {
             anyhow::bail!("the API key has an invisible character, {unseen}: copy it again");
         }
-        if let Some((position, letter)) =
-            (1_usize..).zip(self.key.chars()).find(|(_, letter)| !letter.is_ascii())
+        if let Some((position, letter)) = (1_usize..).zip(key.chars()).find(|(_, letter)| !letter.is_ascii())
         {
             let code = u32::from(letter);
             anyhow::bail!(
                 "the API key has the invalid character `{letter}`, U+{code:04X} at position {position}: copy it again"
             );
         }
-        Api::new(&self.url, &self.key, &Trust(self.certificate.clone()))
+        Api::new(&self.url, key, &Trust(self.certificate.clone()))
     }
 }
 
@@ -186,8 +199,8 @@ impl AccessArgs {
         Ok(self.with(own.or(saved))?.api()?.with_start_advice(how_to_start))
     }
 
-    pub(crate) fn direct(url: &str, key: &str) -> Self {
-        Self { url: Some(url.to_owned()), key: Some(key.into()), ..Self::default() }
+    pub(crate) fn direct(url: &str, key: SecretString) -> Self {
+        Self { url: Some(url.to_owned()), key: Some(key), ..Self::default() }
     }
 
     pub(crate) fn default_network(&self) -> DefaultNetwork {
@@ -226,8 +239,9 @@ impl AccessArgs {
         self.url.as_deref().filter(|url| !url.is_empty())
     }
 
-    fn key(&self) -> Option<String> {
-        Some(meant(&self.key.as_ref()?.to_string_lossy()).to_owned()).filter(|key| !key.is_empty())
+    fn key(&self) -> Option<SecretString> {
+        let key = meant(self.key.as_ref()?.expose_secret());
+        (!key.is_empty()).then(|| key.into())
     }
 }
 
@@ -252,17 +266,26 @@ mod tests {
     use super::*;
 
     #[test]
+    fn debug_output_has_no_key() {
+        let access = AccessArgs::direct("https://net.example", "planted".into());
+        let login = access.with(None).unwrap();
+        let shown = format!("{access:?} {login:?} {:?}", login.api().unwrap());
+        assert!(!shown.contains("planted"), "{shown}");
+        assert!(serde_json::to_string(&login).unwrap().contains(r#""key":"planted""#));
+    }
+
+    #[test]
     fn a_saved_key_is_for_its_own_network_however_that_is_written() {
         let key_for = |url: Option<&str>| {
             let saved = Login {
                 url: "https://net.example".to_owned(),
-                key: "saved".to_owned(),
+                key: "saved".into(),
                 certificate: None,
                 local: None,
             };
             AccessArgs { url: url.map(str::to_owned), ..AccessArgs::default() }
                 .with(Some(saved))
-                .map(|login| login.key)
+                .map(|login| login.key.expose_secret().to_owned())
         };
         for url in
             [None, Some("net.example"), Some("https://net.example/v1/"), Some("https://net.example/#/")]

@@ -1,6 +1,7 @@
 //! The calls about a network's library, its generators and its login links.
 
 use reqwest::{Method, Url};
+use secrecy::SecretString;
 use serde::Deserialize;
 use serde_json::json;
 use sn17_wire::v1::{GeneratorList, TaskReply, UsageReply};
@@ -26,7 +27,7 @@ pub(crate) struct Found {
 /// What a login link is exchanged for.
 #[derive(Deserialize)]
 pub(crate) struct Admission {
-    pub(crate) key: String,
+    pub(crate) key: SecretString,
     pub(crate) owner: String,
     pub(crate) team: Option<String>,
 }

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use anyhow::Context as _;
+use secrecy::SecretString;
 use serde::{Deserialize, Serialize};
 use sn17_input_file::TextFile;
 use sn17_program::network_url::network_url;
@@ -38,7 +39,7 @@ pub struct OwnLogin {
     /// The address of the network's validator.
     pub network: String,
     pub url: String,
-    pub key: String,
+    pub key: SecretString,
     /// None if only `sn17 serve` has ever started the network.
     pub local: Option<LocalNetwork>,
 }
@@ -56,7 +57,7 @@ pub fn own_logins() -> Vec<OwnLogin> {
 }
 
 /// The saved keys that may be this network's.
-pub fn saved_keys(network: &str) -> Vec<String> {
+pub fn saved_keys(network: &str) -> Vec<SecretString> {
     let own = read().into_iter().filter(|(other, _)| other == network).map(|(_, login)| login);
     saved().ok().flatten().into_iter().chain(own).map(|login| login.key).collect()
 }

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use secrecy::SecretString;
 use sn17_wire::v1::Generator;
 
 use super::MakeArgs;
@@ -16,7 +17,7 @@ pub const COUNTED_TASKS_MAX: usize = 100;
 #[derive(Debug)]
 pub struct Connection {
     pub url: String,
-    pub key: String,
+    pub key: SecretString,
     /// The folder in which an interrupted command records its task.
     pub markers: PathBuf,
     /// The miners' names for the values of `--generator`.
@@ -48,7 +49,7 @@ impl MakeArgs {
     }
 
     pub fn connect(&mut self, connection: Connection) {
-        self.access = AccessArgs::direct(&connection.url, &connection.key);
+        self.access = AccessArgs::direct(&connection.url, connection.key);
         self.generators = connection.generators;
         self.markers = Some(connection.markers);
         self.miner_start = connection.miner_start;
