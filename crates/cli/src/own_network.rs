@@ -182,7 +182,8 @@ async fn log_in(
     let found = operator_key::find_or_make(&server.app, folder, &network).await?;
     let key = found.text;
     let news = found.news.map(|news| format!("  key        {news}\n")).unwrap_or_default();
-    let next = match login::save_own(OwnLogin { network, url: url.clone(), key: key.clone(), local }) {
+    let next = match login::save_own(OwnLogin { network, url: url.clone(), key: key.as_str().into(), local })
+    {
         Ok(true) => "sn17 make \"a red wooden robot\"".to_owned(),
         Ok(false) => {
             format!("sn17 make \"a red wooden robot\" --url {url}   (your login is for another network)")

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::Args;
+use secrecy::ExposeSecret as _;
 use sn17_app::{App, Caller};
 use sn17_client::api::Api;
 use sn17_client::login::{self, LocalGenerator, LocalNetwork, OwnLogin};
@@ -87,7 +88,7 @@ pub(crate) fn run(MakeCommand { mut args, options }: MakeCommand) -> anyhow::Res
         if has_waited || unfinished > 0 {
             payment_notes::tell_total(&miners);
         }
-        let caller = app.authenticate(&key).await.ok().flatten();
+        let caller = app.authenticate(key.expose_secret()).await.ok().flatten();
         if let Some(caller) = &caller {
             payment_notes::warn_of_open_jobs(&miners, &app, caller).await;
         }
@@ -233,7 +234,12 @@ async fn start(
     let network = ss58::encode(&server.app.validator());
     let key = operator_key::find_or_make(&server.app, &folder, &network).await?.text;
     let local = Some(LocalNetwork { is_served: false, ..super::local_network(data, &wanted, &names)? });
-    login::save_own(OwnLogin { network: network.clone(), url: url.clone(), key: key.clone(), local })?;
+    login::save_own(OwnLogin {
+        network: network.clone(),
+        url: url.clone(),
+        key: key.as_str().into(),
+        local,
+    })?;
     let api = Api::new(&url, &key, &Trust::default())?;
     let unfinished = local::count_unfinished_tasks(&api).await?;
     announce(&server, data, &names);
@@ -252,7 +258,7 @@ async fn start(
         wait_for_miners(&api, &names).await?;
     }
     let markers = state_folder()?.join(network);
-    let connection = Connection { url, key, markers, generators: names, miner_start: None };
+    let connection = Connection { url, key: key.into(), markers, generators: names, miner_start: None };
     Ok(Started { server, connection, unfinished })
 }
 

@@ -5,6 +5,7 @@
 
 use std::cmp::Reverse;
 
+use secrecy::ExposeSecret as _;
 use sn17_app::{App, KeyLimits, KeyRow, OPERATOR_OWNER as OWNER};
 use sn17_client::login;
 use sn17_serve::data::DataFolder;
@@ -26,7 +27,8 @@ pub(super) async fn find_or_make(
     rows.sort_by_key(|row| Reverse(row.key.created));
     let recovered: Vec<String> = rows.iter().filter_map(|row| app.recover_key(row)).collect();
     let kept = folder.operator_key()?;
-    let saved = login::saved_keys(network);
+    let saved: Vec<String> =
+        login::saved_keys(network).iter().map(|key| key.expose_secret().to_owned()).collect();
     let was_logged_in = login::has_own(network);
 
     // A login that the user has chosen comes first.
