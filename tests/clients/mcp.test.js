@@ -279,7 +279,7 @@ test("a source mesh is exported with the mesh options, alone and in a list", opt
         assert.match(saved, /^v 6(\.0+)? 0/m);
     }
     assert.match(await call("save_object", { task, file: "two.obj", size: 5, ...shape }), /not both/);
-    assert.match(await call("save_object", { task, file: "splats.glb" }), /not a mesh; set `mesh`/);
+    assert.match(await call("save_object", { task, file: "splats.glb", mesh: false }), /not a mesh/);
 });
 
 test("a server that cannot work lists its tools, says what to do, and spends no task", options, async () => {

@@ -5,12 +5,13 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use sn17_program::terminal::printable;
+use sn17_splat::Export;
 use sn17_wire::v1::{Original, RefusedResult, TaskReply, TaskResult};
 use tokio::time::Instant;
 
 use crate::api::Api;
 use crate::export::{Fallback, MeshFile};
-use crate::mesh::Files;
+use crate::mesh::{Files, MeshArgs};
 use crate::saved::Saved;
 use crate::warnings::lacks_source_mesh;
 
@@ -175,8 +176,8 @@ pub(crate) async fn export(
 ) -> anyhow::Result<Files> {
     let mesh = match format {
         Saved::Mesh(format, shape) => MeshFile { format, shape, path },
-        Saved::Splats(format) => {
-            let main = format.convert(api.file(spz).await?, &sn17_splat_file::own_limits())?;
+        Saved::Splats(format, shape) => {
+            let main = convert_splats(api.file(spz).await?, format, shape)?;
             return Ok(Files { main, ..Files::default() });
         }
     };
@@ -195,6 +196,16 @@ pub(crate) async fn export(
         warning.hotkey = Some(hotkey.to_owned());
     }
     Ok(files)
+}
+
+fn convert_splats(file: Vec<u8>, format: Export, shape: MeshArgs) -> anyhow::Result<Vec<u8>> {
+    let limits = sn17_splat_file::own_limits();
+    if shape == MeshArgs::default() {
+        return Ok(format.convert(file, &limits)?);
+    }
+    let mut splats = sn17_splat::decode(&file, &limits)?;
+    sn17_export::place_splats(&mut splats, shape.options())?;
+    Ok(format.encode(&splats)?)
 }
 
 async fn rebuild(
@@ -222,7 +233,6 @@ mod tests {
 
     use super::*;
     use crate::examples::{task, tetrahedron, with_source_mesh};
-    use crate::mesh::MeshArgs;
 
     fn with_refused(original: Value) -> TaskReply {
         let refused = json!({
@@ -279,6 +289,24 @@ mod tests {
             );
             assert_eq!(SourceMesh::not_downloaded(&task, "5G"), SourceMesh::None);
         }
+    }
+
+    #[test]
+    fn scaled_splats_stand_on_their_base_and_ignore_invisible_strays() {
+        let mut ball = object("a red ball", Quality::Intact, 1);
+        (ball.positions[0], ball.opacities[0]) = ([0.0, 9.0, 0.0], -9.0);
+        let ply = Export::Ply.encode(&ball).unwrap();
+        let shape = MeshArgs { height: Some(90.0), ..MeshArgs::default() };
+        let scaled = convert_splats(ply, Export::Ply, shape).unwrap();
+        let scaled = sn17_splat::decode(&scaled, &sn17_splat_file::own_limits()).unwrap();
+        let levels = |splats: &sn17_splat::Splats| {
+            let levels = splats.positions[1..].iter().map(|position| position[1]);
+            (levels.clone().fold(f32::MAX, f32::min), levels.fold(f32::MIN, f32::max))
+        };
+        let ((bottom, top), (old_bottom, old_top)) = (levels(&scaled), levels(&ball));
+        assert!(bottom.abs() < 1e-5 && (top - 0.09).abs() < 1e-5, "{bottom} to {top}");
+        let growth = (scaled.scales[1][0] - ball.scales[1][0]).exp();
+        assert!((growth * (old_top - old_bottom) - 0.09).abs() < 1e-4, "{growth}");
     }
 
     async fn exported(glb: &[u8], format: MeshFormat) -> Files {

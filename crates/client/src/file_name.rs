@@ -26,9 +26,15 @@ impl TakenNames {
             self.0.extend(COMPANIONS.iter().find_map(|ending| name.strip_suffix(ending)).map(str::to_owned));
             // An OBJ may have any number of maps, whose names all begin with its own.
             self.0.extend(name.split_once(".obj.").map(|(stem, _)| format!("{stem}.obj")));
+            self.0.extend(name.rsplit_once(".input.").map(|(object, _)| object.to_owned()));
             self.0.insert(name);
         }
         Ok(())
+    }
+
+    /// Whether neither the file nor its companions exist. The file must be in a folder that was read.
+    pub(crate) fn has_room_for(&self, file: &Path) -> bool {
+        !self.0.contains(&folded(&file.file_name().unwrap_or_default().to_string_lossy()))
     }
 
     pub(crate) fn is_free(&self, stem: &str, extension: &str) -> bool {

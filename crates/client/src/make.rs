@@ -1,6 +1,7 @@
 //! `sn17 make`: from words, a picture or a list to files.
 
 mod arguments;
+mod free_file;
 mod generated_images;
 mod given_up;
 mod list;
@@ -19,7 +20,6 @@ use sn17_domain::model::cost;
 use sn17_program::output::{Output, check_file, check_folder};
 use sn17_program::terminal::{print_json, printable};
 use sn17_program::{runtime, stop_signal};
-use sn17_splat::Export;
 use sn17_teams::model::file_name;
 use sn17_wire::v1::{RefusedResult, Status, TaskReply, TaskResult, Warning};
 
@@ -37,6 +37,7 @@ use crate::names::Target;
 use crate::rejected;
 use crate::saved::Saved;
 pub use arguments::MakeArgs;
+use free_file::{ResultFiles, numbered};
 pub use given_up::GivenUp;
 use resume::Marker;
 
@@ -96,20 +97,15 @@ pub fn run(args: &MakeArgs) -> anyhow::Result<()> {
         };
         let task = &ordered.task;
         warnings::print(task, &ordered.warnings);
-        let name = name_for_file(args, task, &target);
-        let destination = Destination { format: format_for(args, name, &target)?, name: name.map(str::to_owned) };
-        if destination.format == Saved::Splats(Export::Glb) && args.to.is_none() {
-            eprintln!(
-                "the GLB will contain Gaussian splats, not a mesh; add --mesh for a mesh, or save this object's mesh with \
-                 `sn17 make --task {} --mesh`",
-                printable(&task.id)
-            );
-        }
         let again = if marker.is_some() {
             "running the same command again resumes the task".to_owned()
         } else {
             format!("`sn17 make --task {}` resumes the task", printable(&task.id))
         };
+        let name = name_for_file(args, task, &target);
+        let settings = target.mesh_settings(&api, task).await.with_context(|| again.clone())?;
+        let format = format_for(args, name, &target)?.with_default_mesh(settings);
+        let destination = Destination { format, name: name.map(str::to_owned) };
         tokio::select! {
             delivered = deliver(args, &api, ordered, &destination, &again, marker.as_ref()) => delivered,
             _ = stop_signal() => anyhow::bail!("stopped; {again}"),
@@ -180,12 +176,12 @@ fn format_for(args: &MakeArgs, name: Option<&str>, target: &Target) -> anyhow::R
         check_engine_format(file)?;
     }
     let is_named_after_object = name.is_some() && args.out.is_none();
-    let format = if is_named_after_object || args.format.is_some() {
-        args.format_of_named()?
-    } else {
-        Saved::of(file, args.to, args.mesh || target.is_mesh_in(file), args.shape)?
-    };
-    Ok(format.with_default_mesh(target.mesh))
+    if is_named_after_object || args.format.is_some() {
+        return args.format_of_named();
+    }
+    // Standard output has no extension, and an object's name means its mesh.
+    let is_mesh = args.mesh || (file.is_none() && target.file.is_some());
+    Saved::of(file, args.to, is_mesh, args.shape)
 }
 
 /// Fails if `--out` names only a format.
@@ -201,7 +197,7 @@ fn check_engine_format(file: &Path) -> anyhow::Result<()> {
     let extension = file.extension().unwrap_or_default().to_string_lossy().to_lowercase();
     anyhow::ensure!(
         !ENGINE_FORMATS.contains(&extension.as_str()),
-        ".{extension} files are not supported; for a game engine or Blender, save a GLB mesh with --mesh -o {}",
+        ".{extension} files are not supported; for a game engine or Blender, save a GLB mesh with -o {}",
         file.with_extension("glb").display()
     );
     Ok(())
@@ -277,11 +273,16 @@ fn check_output(args: &MakeArgs, image: Option<&Path>) -> anyhow::Result<()> {
     let made = first.parent().map(std::fs::create_dir_all).transpose();
     made.with_context(|| format!("cannot create the folder of {out}; choose another path"))?;
     for rank in 1..=results {
-        let file = numbered(out, rank);
+        let file = numbered(out, rank.into());
         file.check(image)?;
         picture_of(&file).as_deref().map(check_file).transpose()?;
     }
     Ok(())
+}
+
+fn result_files(args: &MakeArgs, task: &TaskReply, destination: &Destination) -> anyhow::Result<ResultFiles> {
+    let first = first_output(args, task, destination)?;
+    Ok(ResultFiles { first, is_named: args.out.is_some(), count: args.results.unwrap_or(1) })
 }
 
 fn first_output(args: &MakeArgs, task: &TaskReply, destination: &Destination) -> anyhow::Result<Output> {
@@ -324,8 +325,9 @@ async fn save_refused(
         };
         anyhow::bail!("{failure}; {}", printable(&remark));
     }
-    let file = first_output(args, task, destination)?;
-    download.refused(best, file.file()).await?.write(&file)?;
+    let fetch = async |path: Option<&Path>| download.refused(best, path).await;
+    let (file, fetched) = result_files(args, task, destination)?.fetch(1, fetch).await?;
+    fetched.write(&file)?;
     refresh_warnings(download).await;
     file.say(&printable(&format!("{file}  REFUSED: {}", best.reason)))
 }
@@ -373,12 +375,12 @@ async fn finish(
 ) -> anyhow::Result<()> {
     let api = download.api;
     let mut task = download.task.clone();
-    let first = first_output(args, &task, destination)?;
-    let say = |line: String| if args.json { Ok(()) } else { first.say(&printable(&line)) };
+    let outputs = result_files(args, &task, destination)?;
+    let say = |line: String| if args.json { Ok(()) } else { outputs.first.say(&printable(&line)) };
     let mut files = Vec::new();
-    for (rank, result) in (1..=args.results.unwrap_or(1)).zip(&task.results) {
-        let file = numbered(&first, rank);
-        let fetched = download.result(result, file.file()).await?;
+    for (rank, result) in (1..=outputs.count).zip(&task.results) {
+        let fetch = async |path: Option<&Path>| download.result(result, path).await;
+        let (file, fetched) = outputs.fetch(rank, fetch).await?;
         files.push(save(download, result, &fetched, &file).await?);
         own_warnings.extend(fetched.warnings);
         say(format!("{file}  {}", describe(&task, result)))?;
@@ -449,11 +451,4 @@ fn picture_of(output: &Output) -> Option<PathBuf> {
 /// `None` for a pipe or a device.
 fn regular_file(output: &Output) -> Option<&Path> {
     output.file().filter(|file| file.is_file() || !file.exists())
-}
-
-fn numbered(first: &Output, rank: u8) -> Output {
-    let Some(file) = first.file().filter(|_| rank > 1) else { return first.clone() };
-    let mut name = file.file_stem().unwrap_or_default().to_owned();
-    name.push(format!("-{rank}"));
-    Output::File(file.with_file_name(name).with_added_extension(file.extension().unwrap_or_default()))
 }

@@ -25,7 +25,8 @@ use serde_json::json;
 use sn17_program::output::check_file;
 use sn17_program::runtime;
 use sn17_program::terminal::printable;
-use sn17_splat::Export;
+use sn17_splat::{Export, MeshFormat};
+use sn17_wire::names::{Name, meant};
 
 use super::api::{Api, warning};
 use super::login::AccessArgs;
@@ -35,7 +36,7 @@ use crate::assets::{describe_asset, redo};
 use crate::choices::decision::Decision;
 use crate::choices::remarks::{about_best, receipt};
 use crate::download::Download;
-use crate::mesh::{Files, MeshArgs};
+use crate::mesh::{Files, MeshArgs, by_ending};
 use crate::names::{Target, find_asset, find_task, find_trashed_task};
 use crate::objects::{self, Relabelling, Search};
 use crate::saved::Saved;
@@ -50,6 +51,17 @@ use single::Single;
 const TOOLS: &str = include_str!("tools.json");
 /// How long a call waits for a source mesh. This leaves time to rebuild a mesh from the splats.
 const ORIGINAL_WITHIN: Duration = Duration::from_secs(40);
+
+/// The filters of `find_objects`, and what assistants take for them. A search that ignored a filter would find too much.
+const FILTERS: [Name; 7] = [
+    ("words", &["q", "query", "search", "text", "name", "prompt"]),
+    ("tags", &["label", "labels"]),
+    ("generator", &["miner", "miners"]),
+    ("status", &["state"]),
+    ("trash", &["trashed", "deleted"]),
+    ("since", &["from", "after", "date"]),
+    ("until", &["to", "before"]),
+];
 
 #[derive(Args, Debug)]
 pub struct McpArgs {
@@ -147,11 +159,6 @@ pub fn run(args: McpArgs) -> anyhow::Result<()> {
     })
 }
 
-/// Whether an unknown argument is meant as the words of a search, which would find everything without them.
-fn is_search(name: &str) -> bool {
-    ["q", "query", "search", "text", "name", "prompt"].contains(&name)
-}
-
 fn tools() -> serde_json::Result<Vec<Tool>> {
     serde_json::from_str(TOOLS)
 }
@@ -204,9 +211,9 @@ impl Tools {
         })?;
         let given = arguments::read(tool, request.arguments.unwrap_or_default())?;
         let call = serde_json::from_value(json!({ "name": request.name, "arguments": given.taken }))?;
-        if let (Call::Find { .. }, Some(unknown)) = (&call, given.ignored.iter().find(|name| is_search(name)))
-        {
-            anyhow::bail!("there is no argument `{unknown}`: did you mean `words`?");
+        let misnamed = given.ignored.iter().find_map(|name| Some((name, meant(name, &FILTERS)?)));
+        if let (Call::Find { .. }, Some((unknown, filter))) = (&call, misnamed) {
+            anyhow::bail!("there is no argument `{unknown}`: did you mean `{filter}`?");
         }
         let mut said = Box::pin(self.dispatch(call, context)).await?;
         if !given.ignored.is_empty() {
@@ -324,13 +331,17 @@ impl Tools {
         let folder = Folder::open(self.folder.as_deref())?;
         let file = picture::path_of(file).and_then(|file| folder.inside(&file)).context("`file`")?;
         let target = Target::to_save(api, task).await.context("`task`")?;
-        let is_mesh = is_mesh.unwrap_or_else(|| target.is_mesh_in(Some(&file)));
-        let format = Saved::of(Some(&file), None, is_mesh, shape).context("`file`")?;
-        let format = format.with_default_mesh(target.mesh);
+        let is_glb = by_ending(&file) == Some(MeshFormat::Glb);
+        let format = if is_glb && is_mesh == Some(false) && shape == MeshArgs::default() {
+            Saved::splats(Export::Glb)
+        } else {
+            Saved::of(Some(&file), None, is_mesh == Some(true), shape).context("`file`")?
+        };
         let taken = || format!("cannot write {}; choose another name for `file`", file.display());
         anyhow::ensure!(!file.exists(), "{}: the file exists, and files are never replaced", taken());
         let task = api.task(&target.task).await.context("`task`")?;
         let result = ranked(&task, rank)?;
+        let format = format.with_default_mesh(target.mesh_settings(api, &task).await?);
         file.parent().map(std::fs::create_dir_all).transpose().with_context(taken)?;
         check_file(&file).context("`file`")?;
         let download = Download { api, task: &task, format, original_within: Some(ORIGINAL_WITHIN) };
@@ -352,10 +363,9 @@ impl Tools {
         }
         lines.extend(target.note);
         lines.extend(note);
-        if format == Saved::Splats(Export::Glb) {
-            lines.push(
-                "the GLB contains Gaussian splats, not a mesh; set `mesh` to true for a mesh".to_owned(),
-            );
+        if is_glb && !format.is_mesh() {
+            lines
+                .push("the GLB contains Gaussian splats, not a mesh; leave out `mesh` for a mesh".to_owned());
         }
         let network_warnings = warnings::latest(api, &task).await;
         lines.extend(warnings::lines(&task, network_warnings.iter().chain(&own_warnings)));

@@ -4,18 +4,17 @@ mod ambiguity;
 mod object;
 mod search;
 
-use std::path::Path;
-
 use anyhow::Context as _;
 use sn17_domain::model::id::AssetId;
 use sn17_program::terminal::printable;
 use sn17_teams::model::asset::MeshSettings;
 use sn17_teams::model::batch::responses::AssetBody;
 use sn17_teams::model::file_name::folded;
+use sn17_wire::v1::TaskReply;
 
+use crate::api::error::CallError;
 use crate::api::new_task::TaskRequest;
 use crate::api::{Api, task_id};
-use crate::mesh::by_ending;
 use object::{Need, Object};
 
 /// The task that a user's text stands for.
@@ -24,7 +23,8 @@ pub(crate) struct Target {
     pub(crate) task: String,
     /// The object's file name without an extension. None for a task's ID, whose download scripts rely on.
     pub(crate) file: Option<String>,
-    pub(crate) mesh: MeshSettings,
+    /// None for a task's ID.
+    mesh: Option<MeshSettings>,
     /// Tells the user which version the text stands for. None for a task's ID.
     pub(crate) note: Option<String>,
     asset: Option<AssetId>,
@@ -52,16 +52,25 @@ impl Target {
         Ok(Self {
             task: object.task().to_owned(),
             file: Some(object.file()),
-            mesh: object.mesh(),
+            mesh: Some(object.mesh()),
             note: Some(note),
             asset: object.asset().map(|asset| asset.id),
             given: text.to_owned(),
         })
     }
 
-    /// A name means the finished mesh, unless the file's extension is that of splats. `file` is None for standard output.
-    pub(crate) fn is_mesh_in(&self, file: Option<&Path>) -> bool {
-        self.file.is_some() && file.is_none_or(|file| by_ending(file).is_some())
+    /// The size and the other settings of the named asset, or else of the asset that `task` is a version of.
+    pub(crate) async fn mesh_settings(&self, api: &Api, task: &TaskReply) -> anyhow::Result<MeshSettings> {
+        let Some(asset) = task.asset.as_ref().filter(|_| self.mesh.is_none()) else {
+            return Ok(self.mesh.unwrap_or_default());
+        };
+        match api.asset(asset.parse()?).await {
+            // A deleted batch leaves tasks whose asset is gone.
+            Err(error) if CallError::of(&error).is_some_and(|call| call.status == Some(404)) => {
+                Ok(MeshSettings::default())
+            }
+            asset => Ok(asset?.mesh),
+        }
     }
 
     /// The request for the next version.

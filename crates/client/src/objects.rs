@@ -172,6 +172,11 @@ pub fn run(command: &ObjectsCommand) -> anyhow::Result<()> {
 }
 
 async fn list(api: &Api, words: &[String], search: &Search, as_json: bool) -> anyhow::Result<()> {
+    // A script's unset variable would list everything.
+    anyhow::ensure!(
+        words.iter().all(|word| !word.trim().is_empty()),
+        "a search term is empty: give a word, or leave the argument out"
+    );
     tell_warning(&api.account().await?);
     let Found { tasks, has_more } = search.run(api, &words.join(" ")).await?;
     if as_json {

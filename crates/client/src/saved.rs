@@ -17,12 +17,13 @@ pub(crate) const FORMATS: [&str; 9] = ["glb", "obj", "stl", "3mf", "usdz", "spz"
 /// What a result is saved as.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Saved {
-    Splats(Export),
+    /// Only the size, the height and the origin are ever set.
+    Splats(Export, MeshArgs),
     Mesh(MeshFormat, MeshArgs),
 }
 
 impl Saved {
-    /// By what is asked for, and else by the file's ending. `.glb` means splats unless a mesh is asked for.
+    /// By what is asked for, and else by the file's ending. `.glb` means a mesh unless a splat format is named.
     pub(crate) fn of(
         file: Option<&Path>,
         named: Option<Target>,
@@ -30,15 +31,20 @@ impl Saved {
         mesh: MeshArgs,
     ) -> anyhow::Result<Self> {
         anyhow::ensure!(mesh.size.is_none() || mesh.height.is_none(), "give `size` or `height`, not both");
-        let has_mesh_ending = file.and_then(by_ending).is_some_and(|format| format != MeshFormat::Glb);
+        let has_mesh_ending = file.and_then(by_ending).is_some();
         if named.is_none() && (is_mesh || has_mesh_ending || mesh != MeshArgs::default()) {
             let format = mesh_format_of(file)?;
             return Ok(Self::Mesh(format, mesh));
         }
         let format = format_of(named, file.unwrap_or(Path::new("object.spz")));
         format
-            .map(Self::Splats)
-            .map_err(|error| anyhow::anyhow!("{error}, or .obj, .stl, .3mf or .usdz for a mesh"))
+            .map(Self::splats)
+            .map_err(|error| anyhow::anyhow!("{error}, or .glb, .obj, .stl, .3mf or .usdz for a mesh"))
+    }
+
+    /// Splats at the size that they were generated in.
+    pub(crate) fn splats(format: Export) -> Self {
+        Self::Splats(format, MeshArgs::default())
     }
 
     /// For a file that is named after its object. That is a mesh in GLB unless something else is asked for.
@@ -49,15 +55,12 @@ impl Saved {
         mesh: MeshArgs,
     ) -> anyhow::Result<Self> {
         let extension = extension.unwrap_or("glb").trim_start_matches('.');
-        let is_mesh = is_mesh || extension.eq_ignore_ascii_case("glb");
         Self::of(Some(Path::new(&format!("object.{extension}"))), named, is_mesh, mesh)
     }
 
-    /// A row's own mesh settings take precedence over the command's options. Splats have no such settings.
+    /// A row's own settings take precedence over the command's options.
     pub(crate) fn with_mesh(self, settings: MeshSettings) -> Self {
-        let Self::Mesh(format, common) = self else {
-            return self;
-        };
+        let (Self::Splats(_, common) | Self::Mesh(_, common)) = self;
         let options = settings.applied_to(common.options());
         let (size, height) = match options.scale {
             Some(Scale::LongestSide(size)) => (Some(size), None),
@@ -67,14 +70,16 @@ impl Saved {
         let origin = options.origin.map(Origin::from);
         // `options` limits the budget, which would change the description of files that are already saved.
         let triangles = settings.triangles.or(common.triangles);
-        Self::Mesh(format, MeshArgs { triangles, size, height, origin, ..common })
+        let placed = MeshArgs { size, height, origin, ..common };
+        match self {
+            Self::Splats(format, _) => Self::Splats(format, placed),
+            Self::Mesh(format, _) => Self::Mesh(format, MeshArgs { triangles, ..placed }),
+        }
     }
 
     /// For one object, the command's options take precedence over the asset's settings.
     pub(crate) fn with_default_mesh(self, mut settings: MeshSettings) -> Self {
-        let Self::Mesh(_, given) = self else {
-            return self;
-        };
+        let (Self::Splats(_, given) | Self::Mesh(_, given)) = self;
         if given.triangles.is_some() {
             settings.triangles = None;
         }
@@ -90,14 +95,15 @@ impl Saved {
     /// It differs for all that gives another file. Lists' journals hold it.
     pub(crate) fn description(self) -> String {
         match self {
-            Self::Splats(format) => format!("splats {format:?}"),
+            Self::Splats(format, shape) if shape == MeshArgs::default() => format!("splats {format:?}"),
+            Self::Splats(format, shape) => format!("splats {format:?} {}", shape.description()),
             Self::Mesh(format, shape) => {
                 format!("mesh {} {}", format.ending(), shape.description())
             }
         }
     }
 
-    /// The inverse of [`description`](Self::description).
+    /// The inverse of [`description`](Self::description), for a command's format. Only rows give splats a size.
     pub(crate) fn described_by(description: &str) -> Option<Self> {
         let plain = MeshArgs::default();
         let Some(mesh) = description.strip_prefix("mesh ") else {
@@ -126,7 +132,7 @@ impl Saved {
 
     pub(crate) fn ending(self) -> &'static str {
         match self {
-            Self::Splats(format) => format.ending(),
+            Self::Splats(format, _) => format.ending(),
             Self::Mesh(format, _) => format.ending(),
         }
     }
@@ -144,7 +150,8 @@ mod tests {
     fn a_description_gives_its_format_back() {
         let plain = MeshArgs::default();
         for format in [
-            Saved::Splats(Export::Ply),
+            Saved::splats(Export::Ply),
+            Saved::splats(Export::Glb),
             Saved::Mesh(MeshFormat::Glb, MeshArgs { triangles: Some(500), height: Some(400.0), ..plain }),
             Saved::Mesh(MeshFormat::Stl, MeshArgs { size: Some(0.1), origin: Some(Origin::Base), ..plain }),
             Saved::Mesh(
@@ -168,16 +175,27 @@ mod tests {
     }
 
     #[test]
-    fn a_glb_holds_splats_unless_a_mesh_is_asked_for() {
+    fn a_rows_height_makes_another_file_of_splats_but_its_triangle_budget_does_not() {
+        let plain = Saved::splats(Export::Ply);
+        let described = |settings| plain.with_mesh(settings).description();
+        assert_eq!(described(MeshSettings { triangles: Some(500), ..MeshSettings::default() }), "splats Ply");
+        assert_ne!(described(MeshSettings { height: Some(90.0), ..MeshSettings::default() }), "splats Ply");
+    }
+
+    #[test]
+    fn a_glb_holds_a_mesh_unless_splats_are_asked_for() {
         let plain = MeshArgs::default();
-        assert_eq!(saved("a.glb", false, plain), Ok(Saved::Splats(Export::Glb)));
-        assert_eq!(saved("a.glb", true, plain), Ok(Saved::Mesh(MeshFormat::Glb, plain)));
+        assert_eq!(
+            Saved::of(Some(Path::new("a.glb")), Some(Target::Glb), false, plain).unwrap(),
+            Saved::splats(Export::Glb)
+        );
+        assert_eq!(saved("a.glb", false, plain), Ok(Saved::Mesh(MeshFormat::Glb, plain)));
         assert_eq!(saved("A.STL", false, plain), Ok(Saved::Mesh(MeshFormat::Stl, plain)));
         let few = MeshArgs { triangles: Some(500), ..plain };
         assert_eq!(saved("a.glb", false, few), Ok(Saved::Mesh(MeshFormat::Glb, few)));
         assert_eq!(
             Saved::of(Some(Path::new("a.stl")), Some(Target::Ply), false, plain).unwrap(),
-            Saved::Splats(Export::Ply)
+            Saved::splats(Export::Ply)
         );
         assert!(saved("a.ply", true, plain).unwrap_err().contains("unsupported extension .ply; use .glb"));
         assert!(saved("a.fbx", false, plain).unwrap_err().contains(".usdz"));

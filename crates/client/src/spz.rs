@@ -66,7 +66,8 @@ enum SpzCommand {
         #[arg(value_parser = Output::parser(), value_hint = ValueHint::FilePath)]
         output: Output,
         /// The output format. `network` is the SPZ variant that miners submit. `v2`, `v3` and `v4` are versions of
-        /// Niantic's standard SPZ format. By default, the file extension selects the format, and .spz selects `v2`.
+        /// Niantic's standard SPZ format. By default, the file extension selects the format, and .spz selects `v2`. A .glb
+        /// file requires `--to glb`, because that extension otherwise means a mesh.
         #[arg(long)]
         to: Option<Target>,
         /// Rotate the object 180° around the x axis. Most PLY scans need this rotation: their y axis points down, while
@@ -129,8 +130,14 @@ pub(crate) fn format_of(named: Option<Target>, file: &Path) -> anyhow::Result<Ex
         Some(Target::Splat) => Export::Records,
         Some(Target::Ply) => Export::Ply,
         None => {
-            file.extension().and_then(|ending| Export::of_ending(ending.to_str()?)).with_context(|| {
-                crate::extension::unsupported(file, ".spz, .glb, .sog, .splat or .ply for splats")
+            let format = file.extension().and_then(|ending| Export::of_ending(ending.to_str()?));
+            anyhow::ensure!(
+                format != Some(Export::Glb),
+                "{}: .glb means a mesh, so add `--to glb` for a GLB file of splats",
+                file.display()
+            );
+            format.with_context(|| {
+                crate::extension::unsupported(file, ".spz, .sog, .splat or .ply for splats")
             })?
         }
     })
@@ -343,9 +350,6 @@ mod tests {
     #[test]
     fn the_ending_names_the_standard_format() {
         let format = |name| format_of(None, Path::new(name)).ok();
-        assert_eq!(
-            ["a.spz", "a.GLB", "a.obj", "a"].map(format),
-            [Some(Export::SpzV2), Some(Export::Glb), None, None]
-        );
+        assert_eq!(["a.spz", "a.GLB", "a.obj", "a"].map(format), [Some(Export::SpzV2), None, None, None]);
     }
 }

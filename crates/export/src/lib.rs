@@ -23,6 +23,7 @@ mod reason;
 mod rebuild;
 mod scene;
 mod simplify;
+mod splats;
 pub mod stored;
 mod textures;
 
@@ -41,6 +42,7 @@ pub use rebuild::Rebuild;
 use rebuild::Rebuilt;
 use scene::Scene;
 use simplify::Simplified;
+pub use splats::place_splats;
 
 /// A browser draws this many triangles smoothly, even on a phone.
 const PREVIEW_TRIANGLES: u32 = 300_000;

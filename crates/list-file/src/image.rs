@@ -7,7 +7,7 @@ use sn17_environment::trimmed;
 use url::Url;
 
 /// The extensions of the images that the network accepts.
-const ACCEPTED_EXTENSIONS: [&str; 4] = ["png", "jpg", "jpeg", "webp"];
+pub const ACCEPTED_EXTENSIONS: [&str; 4] = ["png", "jpg", "jpeg", "webp"];
 /// The extensions of other images, from phones, cameras and drawing programs.
 pub const OTHER_EXTENSIONS: [&str; 22] = [
     "apng", "arw", "avif", "bmp", "cr2", "cr3", "dng", "exr", "gif", "heic", "heif", "ico", "jfif", "jp2",

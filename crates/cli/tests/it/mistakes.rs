@@ -53,7 +53,7 @@ fn login_takes_a_url_in_place_of_a_link() {
 #[test]
 fn fbx_is_answered_with_glb() {
     let line = format!("make 'a chair' -o chair.fbx --key k --url {}", closed_url());
-    new_user().is_refused(&line, &[".fbx files are not supported", "--mesh -o chair.glb"]);
+    new_user().is_refused(&line, &[".fbx files are not supported", "with -o chair.glb"]);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Commands and tools take a unique name instead of an ID, and a download by name applies the asset's settings.
+//! Commands and tools take a unique name instead of an ID, and a download applies the asset's settings.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails there")]
 
@@ -60,8 +60,51 @@ fn assert_extent(user: &User, file: &str, lowest: i32, highest: i32) {
     assert_eq!(extent(user, file), (lowest.to_string(), highest.to_string()), "{file}");
 }
 
+/// In millimetres.
+#[track_caller]
+fn assert_splat_extent(user: &User, file: &str, lowest: f32, highest: f32) {
+    let splats = sn17_splat::decode(&user.read(file), &sn17_splat::Limits::default()).unwrap();
+    let levels = splats.positions.iter().map(|position| 1000.0 * position[1]);
+    let (bottom, top) = (levels.clone().fold(f32::MAX, f32::min), levels.fold(f32::MIN, f32::max));
+    assert!((bottom - lowest).abs() < 1.0 && (top - highest).abs() < 1.0, "{file}: {bottom} to {top}");
+}
+
 #[test]
-fn a_download_by_name_is_the_batchs_file_and_a_download_by_id_is_not() {
+fn a_download_never_replaces_a_file_that_nobody_has_named() {
+    let (user, _server) = studio();
+    let make = format!("make --task {} --json", make_named(&user, "Lamp", "a lamp"));
+    let saved = || user.json(&make)["files"][0]["splat"].as_str().unwrap().to_owned();
+    let first = saved();
+    assert_eq!(saved(), first);
+    user.write(&first, "sculpted");
+    assert_eq!(saved(), first.replace(".spz", "-2.spz"));
+    assert_eq!(user.read(&first), b"sculpted");
+}
+
+#[test]
+fn a_missing_file_is_generated_only_on_purpose() {
+    let (user, _server) = studio();
+    for name in ["props.cvs", "'my props.csv' -o a.spz", "'props for level two.txt'", "photo.jpg"] {
+        user.is_told(&format!("make {name}"), 1, &["--prompt"]);
+    }
+    let mut server = Dialogue::with_mcp(&user, "objects");
+    let mut call =
+        |tool, arguments| server.request("tools/call", json!({ "name": tool, "arguments": arguments }));
+    assert!(call("make_object", json!({ "prompt": "props.cvs" })).contains("`verbatim`"));
+    assert!(
+        call("make_objects", json!({ "folder": "a", "objects": ["props.cvs"] })).contains("names a file")
+    );
+    assert!(call("find_objects", json!({ "label": "draft" })).contains("did you mean `tags`?"));
+    user.is_told("objects list ''", 1, &["a search term is empty"]);
+    assert!(ids(&user, "").is_empty());
+
+    call("make_object", json!({ "prompt": "photo.jpg", "verbatim": true }));
+    assert_eq!(user.json("make --prompt props.cvs --json")["prompt"], "props.cvs");
+    assert_eq!([ids(&user, "photo").len(), ids(&user, "").len()], [1, 2]);
+}
+
+#[test]
+fn a_download_by_name_or_id_has_the_rows_settings_in_every_format() {
     let (user, _server) = studio_with_roof();
     let finished = user.read("props-3d/Café-Roof.glb");
     user.is_told("make --task 'CAFE\u{301}: roof'", 0, &["is version 1 of 1"]);
@@ -78,8 +121,12 @@ fn a_download_by_name_is_the_batchs_file_and_a_download_by_id_is_not() {
 
     let id = &ids(&user, "")[0];
     user.is_told(&format!("make --task {id} --to network"), 0, &["object-"]);
-    user.is_told(&format!("make --task {id} -o plain.obj"), 0, &[]);
-    assert_extent(&user, "plain.obj", 0, 1000);
+    user.is_told(&format!("make --task {id} -o by-id.obj"), 0, &[]);
+    assert_extent(&user, "by-id.obj", -250, 250);
+    user.is_told("make props.csv --format spz", 0, &[]);
+    for file in ["roof.spz", "props-3d/Café-Roof.spz"] {
+        assert_splat_extent(&user, file, -250.0, 250.0);
+    }
 
     user.is_told(&format!("make --again {ROOF} --format obj"), 0, &[]);
     assert_extent(&user, "Café-Roof.obj", -250, 250);
@@ -198,9 +245,10 @@ fn a_name_is_not_taken_for_unique_if_the_search_was_cut_short() {
 fn an_assistant_uses_names() {
     let (user, _server) = studio_with_roof();
     let mut server = Dialogue::with_mcp(&user, "objects");
-    let name = "café: roof";
+    let (name, id) = ("café: roof", &ids(&user, "")[0]);
     for (tool, arguments, words) in [
         ("save_object", json!({ "task": name, "file": "roof.glb" }), "is version 1 of 1"),
+        ("save_object", json!({ "task": id, "file": "by-id.glb" }), "saved"),
         ("save_object", json!({ "task": name, "file": "splats.glb", "mesh": false }), "not a mesh"),
         ("look_at_object", json!({ "task": name }), "version 1 of asset"),
         ("label_object", json!({ "task": name, "tags": ["final"] }), "final"),
@@ -215,5 +263,7 @@ fn an_assistant_uses_names() {
         let said = server.request("tools/call", json!({ "name": tool, "arguments": arguments }));
         assert!(said.contains(words), "{tool}: {said}");
     }
-    assert_eq!(user.read("objects/roof.glb"), user.read("props-3d/Café-Roof.glb"));
+    for file in ["objects/roof.glb", "objects/by-id.glb"] {
+        assert_eq!(user.read(file), user.read("props-3d/Café-Roof.glb"), "{file}");
+    }
 }

@@ -91,8 +91,12 @@ fn make_exports_the_source_mesh_and_says_when_a_glb_has_splats() {
     let make = format!("make --task {}", task["id"].as_str().unwrap());
     assert!(!stderr_of(&user, &format!("{make} -o print.stl")).contains("warning"));
     assert_eq!(stl_triangles(&user, "print.stl"), 6);
-    assert!(stderr_of(&user, &format!("{make} -o splats.glb")).contains("not a mesh; add --mesh"));
-    assert!(!stderr_of(&user, &format!("{make} -o splats.glb --to glb")).contains("--mesh"));
+    let has_splats = |options: &str| {
+        user.is_told(&format!("{make} -o pyramid.glb {options}"), 0, &[]);
+        String::from_utf8_lossy(&user.read("pyramid.glb")).contains("KHR_gaussian_splatting")
+    };
+    assert_eq!([has_splats(""), has_splats("--to glb")], [false, true]);
+    user.is_refused("spz convert pyramid.glb copy.glb", &["--to glb", "sn17 spz mesh"]);
 }
 
 #[test]

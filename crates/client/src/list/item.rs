@@ -395,7 +395,7 @@ mod tests {
 
     fn item((name, prompt): (&str, &str)) -> Item {
         let row = Row { name: name.into(), prompt: prompt.into(), ..Row::default() };
-        Item::new(&row, &[], &|file| Ok(file.to_owned()), Saved::Splats(sn17_splat::Export::Ply))
+        Item::new(&row, &[], &|file| Ok(file.to_owned()), Saved::splats(sn17_splat::Export::Ply))
     }
 
     #[test]

@@ -1,8 +1,10 @@
 //! Tells the name of a file or a folder from a prompt.
 
+use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
 use sn17_list_file::EXTENSIONS as LISTS;
+use sn17_list_file::image::ACCEPTED_EXTENSIONS as IMAGES;
 
 use crate::picture;
 
@@ -11,8 +13,10 @@ const DOCUMENTS: [&str; 14] = [
     "doc", "docx", "gz", "json", "jsonl", "numbers", "ods", "odt", "pdf", "rtf", "xls", "yaml", "yml", "zip",
 ];
 const OBJECTS: [&str; 11] = ["3mf", "fbx", "glb", "gltf", "obj", "ply", "sog", "splat", "spz", "stl", "usdz"];
-/// Text with this many words is a prompt even if it ends with a file name.
-const SENTENCE_WORDS_MIN: usize = 4;
+/// Endings of names such as "node.js" and "amazon.com".
+const NAME_ENDINGS: [&str; 5] = ["com", "io", "js", "net", "org"];
+/// The lengths of what may be an extension.
+const EXTENSION_CHARS: RangeInclusive<usize> = 2..=5;
 
 fn has_extension(file: &Path, among: &[&str]) -> bool {
     file.extension().is_some_and(|extension| among.iter().any(|known| extension.eq_ignore_ascii_case(known)))
@@ -25,28 +29,35 @@ pub(crate) fn is_object_file(file: &Path) -> bool {
 /// Whether words are the name of a file other than a picture, by their look alone.
 pub(crate) fn looks_like_file(words: &str) -> bool {
     let words = picture::meant(words);
-    let file = Path::new(words);
+    if words.contains("://") {
+        return false;
+    }
     let is_one_word = !words.contains(char::is_whitespace);
     // "a chair as .glb" is a prompt.
-    let has_stem = !words.rsplit_once('.').is_some_and(|(stem, _)| stem.ends_with(' '));
-    let is_document = has_stem && (has_extension(file, &LISTS) || has_extension(file, &DOCUMENTS));
-    let is_other = is_one_word && (has_extension(file, &OBJECTS) || words.ends_with('/'));
-    (is_document || is_other) && !words.contains("://")
+    let parts = words.rsplit_once('.').filter(|(stem, _)| !stem.ends_with(' '));
+    let extension = parts.map(|(_, extension)| extension.to_ascii_lowercase()).unwrap_or_default();
+    let mut known = LISTS.iter().chain(&DOCUMENTS).chain(&OBJECTS);
+    if known.any(|known| *known == extension) || (is_one_word && words.ends_with('/')) {
+        return true;
+    }
+    let may_be_extension = EXTENSION_CHARS.contains(&extension.len())
+        && extension.starts_with(|letter: char| letter.is_ascii_alphabetic())
+        && extension.bytes().all(|byte| byte.is_ascii_alphanumeric())
+        && !NAME_ENDINGS.contains(&extension.as_str());
+    let is_mistyped = LISTS.iter().chain(&IMAGES).any(|known| strsim::osa_distance(known, &extension) == 1);
+    may_be_extension && (is_one_word || is_mistyped) && picture::named_by(words).is_none()
 }
 
-/// Tells "a floppy disk labelled secrets.txt" from a mistyped "Copy of props (1).csv", which must not be paid for.
+/// Tells "a floppy disk labelled secrets.txt" from a mistyped "props for level two.txt", which must not be paid for. Titles of
+/// files often begin with "The".
 pub(crate) fn is_sentence(text: &str) -> bool {
-    let words: Vec<&str> = picture::meant(text).split_whitespace().collect();
-    let Some(first) = words.first().filter(|first| !first.contains(['/', '\\'])) else {
-        return false;
-    };
-    let is_spreadsheet =
-        has_extension(Path::new(picture::meant(text)), &["csv", "tsv", "xls", "xlsx", "ods"]);
-    // Titles of spreadsheets often begin with "The".
-    let articles: &[&str] = if is_spreadsheet { &["a", "an"] } else { &["a", "an", "the"] };
-    articles.iter().any(|article| first.eq_ignore_ascii_case(article))
-        || !is_spreadsheet
-            && words.iter().filter(|word| word.starts_with(char::is_alphabetic)).count() >= SENTENCE_WORDS_MIN
+    let first = picture::meant(text).split_once(char::is_whitespace).map(|(first, _)| first);
+    first.is_some_and(|first| ["a", "an"].iter().any(|article| first.eq_ignore_ascii_case(article)))
+}
+
+/// Whether a text that should be a prompt is more likely the name of a file other than a picture.
+pub(crate) fn names_file(text: &str) -> bool {
+    looks_like_file(text) && !is_sentence(text)
 }
 
 /// The list that the words name. None if they are a prompt, or name a picture.
@@ -58,7 +69,14 @@ pub(crate) fn list_named_by(words: &str) -> anyhow::Result<Option<PathBuf>> {
         return Ok(Some(path));
     }
     if !path.is_file() {
-        anyhow::ensure!(!looks_like_file(words), "there is no file or folder {}", path.display());
+        // "AC/DC" is a prompt, unless there is a folder "AC".
+        let folder = path.parent().filter(|folder| folder.file_name().is_some());
+        let is_in_folder = folder.is_some_and(Path::is_dir) && picture::named_by(words).is_none();
+        anyhow::ensure!(
+            !is_in_folder && !looks_like_file(words),
+            "there is no file or folder {}",
+            path.display()
+        );
         return Ok(None);
     }
     // A cell may contain SVG, which would make the file look like an image.
@@ -93,14 +111,39 @@ pub(crate) fn check_is_list(path: &Path) -> anyhow::Result<()> {
 mod tests {
     use super::*;
 
+    const MISTYPED: [&str; 7] = [
+        "props.cvs",
+        "my props.cvs",
+        "props.xslx",
+        "my photo.jgp",
+        "scene.blend",
+        "my chair.glb",
+        "src/props",
+    ];
+
     #[test]
     fn a_missing_file_is_no_prompt() {
-        for name in ["props.csv", "'my props.TXT' ", "props.xlsx", "photos/", "chair.glb", "./a/b.csv"] {
+        for name in ["props.csv", "'my props.TXT' ", "props.xlsx", "photos/", "chair.glb", "./a/b.csv"]
+            .into_iter()
+            .chain(MISTYPED)
+        {
             assert!(list_named_by(name).unwrap_err().to_string().starts_with("there is no file"), "{name}");
         }
-        for words in
-            ["a chair", "node.js", "AC/DC", "an icon for .csv", "mug.png", "https://a.example/7/", ""]
-        {
+        for words in [
+            "a chair",
+            "node.js",
+            "No.2 pencil",
+            "web 2.0",
+            "a red robot.",
+            "1/2 inch bolt",
+            "/imagine a robot",
+            "sword from art.station",
+            "AC/DC",
+            "an icon for .csv",
+            "mug.png",
+            "https://a.example/7/",
+            "",
+        ] {
             assert_eq!(list_named_by(words).unwrap(), None, "{words}");
         }
     }
@@ -129,12 +172,12 @@ mod tests {
 
     #[test]
     fn a_sentence_may_end_with_a_file_name() {
-        for text in ["a floppy disk labelled secrets.txt", "An open report.pdf", "floppy disk labelled a.zip"]
-        {
+        for text in ["a floppy disk labelled secrets.txt", "An open report.pdf"] {
             assert!(is_sentence(text), "{text}");
         }
         for text in [
             "a.csv",
+            "props for level two.txt",
             "props for level two.csv",
             "The Tavern props.csv",
             "Copy of props (1).csv",

@@ -49,7 +49,7 @@ pub struct MakeArgs {
     pub(super) right: Option<OsString>,
     /// Download an existing object instead of creating a task. The command waits for an open task, and does not cancel
     /// the task if it stops early. An object's name or an asset's ID selects the current version, which is saved as a
-    /// mesh with the asset's settings and file name.
+    /// mesh under the asset's file name. Every version of an asset gets the asset's size and other mesh settings.
     #[arg(long, value_name = "NAME|ID", group = "wish")]
     pub(super) task: Option<String>,
     /// Repeat the task with this ID, using a new random seed. The new task has the same prompt, settings, name and
@@ -78,9 +78,9 @@ pub struct MakeArgs {
     /// task goes only to generators that have all of the options.
     #[arg(long = "option", value_name = "NAME=VALUE", value_parser = options::parse, conflicts_with_all = ["task", "again"])]
     pub(super) options: Vec<(String, Value)>,
-    /// The output file, or the output folder for a list of prompts. The extension selects the format: .spz, .glb, .sog,
-    /// .splat or .ply for splats, and .obj, .stl, .3mf or .usdz for a mesh. Use `-` for standard output. By default, a
-    /// single object is saved to a new .spz file named after the task. A list's default folder is named after the list,
+    /// The output file, or the output folder for a list of prompts. The extension selects the format: .glb, .obj,
+    /// .stl, .3mf or .usdz for a mesh, and .spz, .sog, .splat or .ply for splats. Use `-` for standard output. By default,
+    /// a single object is saved to a new .spz file named after the task. A list's default folder is named after the list,
     /// such as props-3d for props.csv.
     #[arg(long, short, value_name = "FILE", value_parser = Output::parser(), value_hint = ValueHint::FilePath)]
     pub(super) out: Option<Output>,
@@ -88,7 +88,8 @@ pub struct MakeArgs {
     /// you pass a list of prompts or --name, the default format is `glb`.
     #[arg(long, value_parser = FORMATS, ignore_case = true, conflicts_with = "to")]
     pub(super) format: Option<String>,
-    /// The splat format to write, overriding the file extension. `network` is the SPZ variant that miners submit. `v2`,
+    /// The splat format to write, overriding the file extension. `glb` saves splats in a GLB file.
+    /// `network` is the SPZ variant that miners submit. `v2`,
     /// `v3` and `v4` are versions of Niantic's standard SPZ format.
     #[arg(long, conflicts_with_all = ["mesh", "triangles", "size", "height", "origin", "texture_size", "texture_format", "rebuild"])]
     pub(super) to: Option<Target>,
@@ -99,7 +100,7 @@ pub struct MakeArgs {
     #[command(flatten)]
     pub(super) shape: MeshArgs,
     /// Request results from N miners and save all of them. The additional files get numbered names, such as chair-2.spz
-    /// after chair.spz. For a list of prompts, only each task's best result is saved. Without this option, only the
+    /// after chair.spz, and never replace an existing file. For a list of prompts, only each task's best result is saved. Without this option, only the
     /// best result is saved.
     #[arg(long, short = 'n', value_name = "N", value_parser = clap::value_parser!(u8).range(1..))]
     pub(super) results: Option<u8>,

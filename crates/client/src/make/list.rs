@@ -33,7 +33,7 @@ pub(super) fn named(args: &MakeArgs) -> anyhow::Result<Option<List>> {
         return Ok(None);
     }
     if !wants_list(args)
-        && let Some(note) = prompt_despite_file_name(args, picture::meant(words))
+        && let Some(note) = prompt_despite_file_name(picture::meant(words))
     {
         eprintln!("{}", printable(&note));
         return Ok(None);
@@ -64,12 +64,10 @@ fn wants_list(args: &MakeArgs) -> bool {
 }
 
 /// Returns a note for the user if the words could name a list, but are more likely a prompt.
-fn prompt_despite_file_name(args: &MakeArgs, words: &str) -> Option<String> {
+fn prompt_despite_file_name(words: &str) -> Option<String> {
     let path = Path::new(words);
     if !path.exists() {
-        let is_phrase = words.contains(char::is_whitespace);
-        let is_prompt = is_sentence(words) || (is_phrase && wants_one_object(args));
-        return (is_prompt && looks_like_file(words))
+        return (is_sentence(words) && looks_like_file(words))
             .then(|| format!("no file is called `{words}`, so that is the prompt"));
     }
     if !is_bare_name(words) || has_journal(&default_folder(words)) {

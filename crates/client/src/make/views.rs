@@ -14,9 +14,20 @@ pub(super) fn front(args: &MakeArgs) -> anyhow::Result<Option<Source>> {
     let named = match (args.image.as_ref().or(args.front.as_ref()), args.prompt.as_deref()) {
         (Some(image), _) => Some(path(image)),
         (None, Some(words)) if picture::is_picture(Path::new(words)) => Some(Path::new(words)),
-        (None, words) => words.and_then(picture::named_by).map(Path::new),
+        (None, words) => return words.and_then(picture::named_by).map(named_by_prompt).transpose(),
     };
     named.map(Source::of).transpose()
+}
+
+fn named_by_prompt(words: &str) -> anyhow::Result<Source> {
+    let source = Source::of(Path::new(words))?;
+    if let Some(file) = source.file().filter(|file| matches!(file.try_exists(), Ok(false))) {
+        anyhow::bail!(
+            "{} does not exist; check the path, or pass a text prompt with --prompt",
+            file.display()
+        );
+    }
+    Ok(source)
 }
 
 pub(super) fn sides(args: &MakeArgs) -> anyhow::Result<BTreeMap<&'static str, Source>> {

@@ -130,6 +130,13 @@ impl Several {
                 .context("`list`");
         }
         anyhow::ensure!(!self.objects.is_empty(), "give `objects` or `list`");
+        let mut prompts = self.objects.iter().filter_map(|object| object.prompt.as_deref());
+        if let Some(prompt) = prompts.find(|prompt| naming::names_file(prompt)) {
+            anyhow::bail!(
+                "the prompt `{prompt}` names a file: give a list as `list`. If this text is the prompt, begin it with \
+                 \"a\" or \"an\""
+            );
+        }
         let name = out.file_name().unwrap_or_default().to_string_lossy().into_owned();
         Ok(List::of_rows(name, self.objects.iter().map(Wanted::to_row).collect()))
     }

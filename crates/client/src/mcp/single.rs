@@ -11,13 +11,15 @@ use sn17_core::library::Labels;
 use super::folder::Folder;
 use crate::api::new_task::{Controls, FullQueue, TaskRequest, new_idempotency_key};
 use crate::api::{Api, Order, Ordered, remark};
-use crate::list::naming::{is_sentence, looks_like_file};
+use crate::list::naming::names_file;
 use crate::make::text_support;
 use crate::picture::{self, Source};
 
 #[derive(Debug, Deserialize)]
 pub(super) struct Single {
     prompt: Option<String>,
+    #[serde(default)]
+    verbatim: bool,
     image: Option<PathBuf>,
     front: Option<PathBuf>,
     left: Option<PathBuf>,
@@ -70,9 +72,11 @@ impl Single {
             (None, None) => anyhow::bail!("give `prompt` or `image`"),
             (Some(_), Some((argument, _))) => anyhow::bail!("give `prompt` or {argument}, not both"),
             (None, Some(image)) => image,
-            (Some(words), None) if looks_like_file(words) && !is_sentence(words) => {
-                anyhow::bail!("`prompt` names a file: describe one object, or give a list to make_objects")
-            }
+            (Some(_), None) if self.verbatim => return Ok(None),
+            (Some(words), None) if names_file(words) => anyhow::bail!(
+                "`prompt` names a file: describe one object, or give a list to make_objects. If this text is the \
+                 prompt, set `verbatim`"
+            ),
             (Some(words), None) => match picture::named_by(words) {
                 Some(named) => ("`prompt` names an image", Path::new(named)),
                 None => return Ok(None),
