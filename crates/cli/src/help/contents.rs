@@ -118,7 +118,7 @@ pub(super) const EXAMPLES: [(&str, &[&str]); 19] = [
     ("render", &["sn17 render robot.spz --contact-sheet -o robot.png"]),
     (
         "spz",
-        &["sn17 spz convert scan.ply scan.glb --upside-down", "sn17 spz mesh robot.spz robot.3mf --size 80"],
+        &["sn17 spz convert scan.ply scan.spz --upside-down", "sn17 spz mesh robot.spz robot.3mf --size 80"],
     ),
     ("keys", &["sn17 keys add --owner ann --daily 100", "sn17 keys invite Bo --team props"]),
     ("policy", &["sn17 policy small --changes"]),
