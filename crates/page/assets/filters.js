@@ -89,7 +89,7 @@ export class Filters {
     }
 
     #apply() {
-        const values = Object.entries(this.#inputs).map(([name, input]) => [name, input.value.trim()]);
+        const values = Object.entries(this.#inputs).map(([name, { value }]) => [name, filterOf(name, value)]);
         this.query = new URLSearchParams(values.filter(([, value]) => value));
         const inPanel = this.query.size - Number(this.query.has("q"));
         this.toggle.textContent = inPanel > 0 ? `Filters (${inPanel})` : "Filters";
@@ -97,6 +97,19 @@ export class Filters {
         history.replaceState(null, "", libraryAddress);
         this.#onChange();
     }
+}
+
+/**
+ * The API rejects an empty tag and a search without words, which both occur while the user types.
+ * @type {(name: string, typed: string) => string}
+ */
+function filterOf(name, typed) {
+    if (name === "tag") {
+        const tags = typed.split(",").filter((tag) => tag.trim());
+        return tags.join(",").trim();
+    }
+    const hasNoWords = name === "q" && /^[\s\p{P}\p{M}$+<=>^`|~¨´]*$/u.test(typed);
+    return hasNoWords ? "" : typed.trim();
 }
 
 /** @type {(select: HTMLSelectElement, value: string) => void} */

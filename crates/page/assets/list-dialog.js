@@ -75,8 +75,6 @@ class ListDialog {
     #found = null;
     /** @type {Batch[] | undefined} A list of corrections has no row in common with its batch, so the user selects the batch. */
     #recent;
-    /** @type {string | undefined} The batch of which the list may or may not be a correction. Only the first plan names it. */
-    #doubtful;
     /** @type {Outcome} */
     #outcome = { isComplete: false, destination: "" };
     #isSending = false;
@@ -187,7 +185,6 @@ class ListDialog {
         };
         const plan = list.items.length > 0 ? await this.#sender.plan(list.items, choice, signal) : EMPTY_PLAN;
         signal.throwIfAborted();
-        this.#doubtful = plan.may_correct?.id ?? this.#doubtful;
         // From now on the list continues this batch, so that a second attempt does not start another batch.
         if (plan.batch || this.#found === null) {
             this.#found = plan.batch;
@@ -251,18 +248,19 @@ class ListDialog {
     }
 
     /** @param {Plan} plan */
-    #describeTarget({ batch }) {
+    #describeTarget({ batch, may_correct }) {
         if (!this.#sender.keepsBatches) {
             return aside(
                 "This network stores no batches. If you send this list again later, every row is generated again.",
             );
         }
+        if (may_correct) {
+            return aside(
+                `This list starts a new batch. If it corrects “${may_correct.name}” by ${may_correct.created_by}, select that batch.`,
+            );
+        }
         const origin = batch && [`${batch.created_by} started this batch `, ago(batch.created_at), ". "];
-        const advice =
-            batch?.id === this.#doubtful
-                ? "This list corrects the batch for everybody. If it is another list, select “Start a new batch”."
-                : "Only new, changed and failed rows are generated.";
-        return origin && aside(origin, advice);
+        return origin && aside(origin, "Only new, changed and failed rows are generated.");
     }
 
     async #send() {
