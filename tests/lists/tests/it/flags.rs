@@ -2,7 +2,9 @@
 
 use sn17_list_model::{Field, Folder, State};
 
-use crate::steps::{buy, download, end_job, files, generate, list, make, start, submit, with_generator};
+use crate::steps::{
+    buy, correct, download, end_job, files, generate, list, make, start, submit, with_generator,
+};
 
 #[test]
 fn other_flags_buy_objects_only_for_a_folder_without_them() {
@@ -87,7 +89,7 @@ fn a_row_from_the_web_ui_does_not_split_the_script_s_batch() {
     let (mut team, mut ann, mut checkout) = start();
     let script = with_generator(&list("kit", "name,prompt;pot,pot;gem,red"), "alpha");
     make(&mut team, &mut ann, &script);
-    make(&mut team, &mut Folder::default(), &list("kit", "name,prompt;pot,pot;gem,blue;cup,cup"));
+    correct(&mut team, &mut Folder::default(), &list("kit", "name,prompt;pot,pot;gem,blue;cup,cup"));
     make(&mut team, &mut checkout, &script);
     assert_eq!(files(&team, &checkout), ["gem: blue", "pot: pot alpha"]);
 }
@@ -98,7 +100,7 @@ fn a_correction_without_flags_does_not_land_in_an_experiment() {
     make(&mut team, &mut ann, &list("kit", "name,prompt;pot,pot;gem,red"));
     let experiment = with_generator(&list("kit", "name,prompt;pot,pot;gem,red;cup,cup"), "beta");
     make(&mut team, &mut ben, &experiment);
-    make(&mut team, &mut Folder::default(), &list("kit", "name,prompt;pot,pot;gem,blue;cup,cup"));
+    correct(&mut team, &mut Folder::default(), &list("kit", "name,prompt;pot,pot;gem,blue;cup,cup"));
     download(&team, &mut ann);
     make(&mut team, &mut ben, &experiment);
     assert_eq!(files(&team, &ben), ["cup: cup beta", "gem: red beta", "pot: pot beta"]);

@@ -2,7 +2,7 @@
 
 use sn17_list_model::{Folder, Run, Target};
 
-use crate::steps::{download, files, list, make, start, submit};
+use crate::steps::{correct, download, files, list, make, start, submit};
 
 #[test]
 fn similar_lists_keep_their_objects_and_share_equal_rows() {
@@ -140,7 +140,7 @@ fn a_renamed_sheet_and_an_export_continue_their_batch() {
     make(&mut team, &mut folder, &gate("kit/castle", "oak"));
     let mut renamed = gate("kit/fort", "iron");
     renamed.list.other_sheets.retain(|sheet| sheet != "castle");
-    make(&mut team, &mut Folder::default(), &renamed);
-    make(&mut team, &mut Folder::default(), &gate("kit", "steel"));
+    correct(&mut team, &mut Folder::default(), &renamed);
+    correct(&mut team, &mut Folder::default(), &gate("kit", "steel"));
     assert_eq!(team.batches.len(), 1);
 }

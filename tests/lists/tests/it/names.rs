@@ -2,7 +2,7 @@
 
 use sn17_list_model::{Field, Folder, State};
 
-use crate::steps::{download, end_job, files, into_first_batch, list, make, start};
+use crate::steps::{correct, download, end_job, files, into_first_batch, list, make, start};
 
 #[test]
 fn a_numbered_row_is_reused_by_its_name() {
@@ -40,7 +40,7 @@ fn a_rename_elsewhere_outlasts_the_list() {
 fn a_list_in_the_web_ui_renames_an_asset() {
     let (mut team, mut zip, _) = start();
     make(&mut team, &mut Folder::default(), &list("kit", "name,prompt;bicycle,bike;pot,pot"));
-    make(&mut team, &mut Folder::default(), &list("kit", "name,prompt;bike,bike;pot,pot"));
+    correct(&mut team, &mut Folder::default(), &list("kit", "name,prompt;bike,bike;pot,pot"));
     download(&team, &mut zip);
     assert_eq!(files(&team, &zip), ["bike: bike", "pot: pot"]);
 }
@@ -119,7 +119,7 @@ fn a_namesake_renames_its_own_rows_but_no_addition() {
     make(&mut team, &mut ann, &list("kit", "name,prompt;pot,pot;bicycle,bike"));
     make(&mut team, &mut ann, &list("kit", "name,prompt;pot,pot"));
     make(&mut team, &mut ann, &into_first_batch(list("extra", "name,prompt;rock1,rock")));
-    make(&mut team, &mut ben, &list("kit", "name,prompt;pot,pot;bike,bike;rock2,rock"));
+    correct(&mut team, &mut ben, &list("kit", "name,prompt;pot,pot;bike,bike;rock2,rock"));
     download(&team, &mut ann);
     assert_eq!(files(&team, &ann), ["bike: bike", "pot: pot", "rock1: rock", "rock2: rock"]);
 }

@@ -2,7 +2,7 @@
 
 use sn17_list_model::{Field, Folder, Run};
 
-use crate::steps::{download, files, into_first_batch, list, make, start};
+use crate::steps::{correct, download, files, into_first_batch, list, make, start};
 
 #[test]
 fn corrections_keep_the_settings_and_outlast_the_main_list() {
@@ -73,7 +73,7 @@ fn a_newer_but_outdated_copy_does_not_undo_a_prompt() {
 fn an_empty_cell_clears_a_setting_without_a_folder() {
     let (mut team, _, _) = start();
     make(&mut team, &mut Folder::default(), &list("kit", "name,prompt,size;door,door,200"));
-    make(&mut team, &mut Folder::default(), &list("kit", "name,prompt,size;door,door,"));
+    correct(&mut team, &mut Folder::default(), &list("kit", "name,prompt,size;door,door,"));
     assert_eq!(team.assets[0].values[&Field::Size], "");
 }
 

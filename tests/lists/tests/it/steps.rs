@@ -57,6 +57,12 @@ pub(crate) fn make(team: &mut Team, folder: &mut Folder, run: &Run) -> Plan {
     plan
 }
 
+/// A run whose user confirms that the list corrects the first batch, which the plan must offer.
+pub(crate) fn correct(team: &mut Team, folder: &mut Folder, run: &Run) {
+    assert_eq!(team.plan(folder, run).may_correct, Some(0));
+    make(team, folder, &into_first_batch(run.clone()));
+}
+
 /// Each file as `NAME: REQUEST SIZE`, in the order of the names.
 pub(crate) fn files(team: &Team, folder: &Folder) -> Vec<String> {
     let mut described = Vec::new();
