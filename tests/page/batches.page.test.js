@@ -97,10 +97,14 @@ describe("a second day in the browser", { skip }, () => {
         await awaitCounts(first, props, "2 of 2 done");
 
         const page = await open(ben, "clay", PHONE);
-        const plan = await reviewList(
+        const firstPlan = await reviewList(
             page,
             file("props (1).csv", `${PROPS.replace("red", "blue")}Bad,#REF!,,,,\n`),
         );
+        assert.match(firstPlan, /starts a new batch. If it corrects “props” by Ann/);
+        await page.getByRole("combobox", { name: "Batch" }).selectOption(props);
+        await page.getByRole("row", { name: /Changed SM_Ball_A/ }).waitFor();
+        const plan = await page.getByRole("dialog").innerText();
         assert.match(plan, /Ann started this batch.*Problem: 1.*Changed: 1.*Unchanged: 1/s);
         await page.getByRole("row", { name: /^4 Problem Bad/ }).waitFor();
         await expectSoundView(page, "a plan");
