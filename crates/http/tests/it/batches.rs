@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use crate::on_demand::{present, pull};
 use crate::teams::{add_key, found, operate, post, text};
-use steps::{DAY_1, DAY_2, actions, list_of, many_rows, studio, submissions};
+use steps::{DAY_1, DAY_2, actions, correcting, list_of, many_rows, studio, submissions};
 
 #[tokio::test]
 async fn bt_1_a_colleague_pays_only_for_new_and_changed_rows() {
@@ -25,7 +25,11 @@ async fn bt_1_a_colleague_pays_only_for_new_and_changed_rows() {
     let download = world.run_list(list_of("props (1)", DAY_1)).await;
     assert_eq!(actions(&download), ["unchanged"; 3]);
     assert!(submissions(&download).is_empty());
-    let second = world.run_list(list_of("props (2)", DAY_2)).await;
+    let mut edited = list_of("props (2)", DAY_2);
+    edited["dry_run"] = true.into();
+    let doubtful = world.plan(edited).await;
+    assert_eq!((&doubtful["batch"], &doubtful["may_correct"]["id"]), (&Value::Null, &first["batch"]["id"]));
+    let second = world.run_list(correcting(&first, list_of("props (2)", DAY_2))).await;
     assert_eq!(actions(&second), ["changed", "unchanged", "new"]);
     assert_eq!((&second["batch"]["id"], &second["unlisted"]), (&first["batch"]["id"], &json!(["Pot"])));
     assert_eq!(world.generate_all().await, 2);

@@ -4,7 +4,7 @@ use axum::http::Method;
 use serde_json::{Value, json};
 use sn17_teams::decisions::asset::orders::ORDERS_MAX;
 
-use super::steps::{DAY_1, Folder, actions, list_of, studio, submissions};
+use super::steps::{DAY_1, Folder, actions, correcting, list_of, studio, submissions};
 use crate::teams::{found, text};
 use crate::world::World;
 
@@ -76,7 +76,7 @@ async fn a_row_that_would_make_an_edit_beyond_its_plan_is_skipped() {
     let [mut ann, mut ben] = <[Folder; 2]>::default();
     ann.run(&world, height(200)).await;
     let anns = ann.plan(&world, height(300)).await;
-    ben.run(&world, height(400)).await;
+    ben.run(&world, correcting(&anns, height(400))).await;
     let response = world.submit_rows(&anns, &submissions(&anns)).await.json();
     assert_eq!(response["rows"][0]["problem"]["status"], 409, "{response}");
     assert_eq!(mesh_of_door(&world, &anns).await, json!({ "height": 400.0 }));

@@ -3,7 +3,7 @@
 use axum::http::Method;
 use serde_json::{Value, json};
 
-use super::steps::{DAY_1, actions, list_of, path_of, studio};
+use super::steps::{DAY_1, actions, correcting, list_of, path_of, studio};
 use crate::teams::add_key;
 use crate::world::World;
 
@@ -122,14 +122,14 @@ async fn a_renamed_row_is_found_under_its_new_name_and_only_its_renamer_renames_
     let ann = world.key.clone();
     let old = list_of("props", &[("Mug", "a mug")]);
     let plan = world.run_list(old.clone()).await;
-    world.run_list(list_of("props", &[("Typo", "a mug")])).await;
+    world.run_list(correcting(&plan, list_of("props", &[("Typo", "a mug")]))).await;
     assert_eq!(actions(&world.plan(list_of("final", &[("Typo", "a mug")])).await), ["unchanged"]);
 
     world.key = add_key(&world, "bo", Some("Props")).await;
     world.run_list(old.clone()).await;
     assert_eq!(world.asset_named(&plan, "Typo").await["file"], "Typo");
     world.key = ann;
-    world.run_list(old).await;
+    world.run_list(correcting(&plan, old)).await;
     assert_eq!(world.asset_named(&plan, "Mug").await["file"], "Mug");
     assert_eq!(world.generate_all().await, 1);
 }

@@ -62,6 +62,12 @@ pub(crate) fn list_of(name: &str, rows: &[(&str, &str)]) -> Value {
     json!({ "name": name, "rows": rows })
 }
 
+/// The list as a correction of the batch of `plan`.
+pub(crate) fn correcting(plan: &Value, mut list: Value) -> Value {
+    list["batch"] = plan["batch"]["id"].clone();
+    list
+}
+
 pub(crate) fn many_rows(count: usize) -> Value {
     let rows: Vec<Value> =
         (1..=count).map(|number| json!({ "prompt": format!("crate number {number}") })).collect();

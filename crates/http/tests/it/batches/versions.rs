@@ -4,7 +4,7 @@ use axum::http::Method;
 use serde_json::{Value, json};
 use sn17_app::records::Records as _;
 
-use super::steps::{DAY_1, actions, list_of, studio, submissions};
+use super::steps::{DAY_1, actions, correcting, list_of, studio, submissions};
 use crate::teams::text;
 use crate::world::World;
 
@@ -134,7 +134,7 @@ async fn a_rows_new_name_tags_and_mesh_settings_cost_nothing_and_keep_colleagues
     world.succeed(Method::PATCH, &path, &json!({ "tags": ["props", "draft", "approved"] })).await;
 
     let row = json!({ "name": "SM_Mug", "prompt": "a mug", "tags": ["final"], "mesh": { "triangles": 500 } });
-    assert_eq!(actions(&world.run_list(list(row)).await), ["unchanged"]);
+    assert_eq!(actions(&world.run_list(correcting(&plan, list(row))).await), ["unchanged"]);
     let task = world.read_v1(&path).await.json();
     assert_eq!((&task["name"], &task["tags"]), (&json!("SM_Mug"), &json!(["props", "approved", "final"])));
     assert_eq!(world.asset_named(&plan, "SM_Mug").await["mesh"], json!({ "triangles": 500 }));
