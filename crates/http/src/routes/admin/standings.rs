@@ -27,12 +27,12 @@ pub(in crate::routes) fn routes() -> Vec<Route> {
 /// With `synthetic=true` they say when the last synthetic result was accepted. Release 0.1 refuses a document that does.
 async fn export(State(server): State<Arc<Server>>, request: Request) -> Result<Response, Refusal> {
     let (parts, _) = request.into_parts();
-    listing_query::check(&parts, &[("after", &["cursor", "next"]), ("synthetic", &[])])?;
     let after = match parameter(&parts, "after").map(|text| text.parse()) {
         None => None,
         Some(Ok(uid)) => Some(uid),
         Some(Err(_)) => return Err(Refusal::bad_request("query", "`after` must be a uid")),
     };
+    listing_query::check(&parts, &[("after", &["cursor", "next"]), ("synthetic", &[])])?;
     let mut standings = Standings::of(&server.app.export_standings(after).await?);
     if parameter(&parts, "synthetic").as_deref() != Some("true") {
         standings.miners.iter_mut().for_each(|miner| miner.last_synthetic = None);
