@@ -103,6 +103,10 @@ async def a_hung_function_fails_its_health_check():
         assert [*statuses, httpx.get(url).status_code] == [200, 503, 200]
 
 
+async def typescript_offline(folder):
+    run("node", "--test", "offline.test.js", cwd=folder)
+
+
 async def typescript_without_a_miner(network, folder):
     run("node", "--test", "waiting.test.js", cwd=folder, SN17_LIMITED_KEY=network.new_key(daily=1))
 
@@ -164,6 +168,7 @@ def main():
         install(folder)
         # Only the installed package may be tested, so the tests are imported after the installation.
         import python_client
+        import python_offline
 
         os.environ.update(PATH=os.pathsep.join(map(str, programs)), XDG_CONFIG_HOME=temporary)
         with deployed(Path(outputs), folder) if outputs else served(folder) as network:
@@ -180,6 +185,10 @@ def main():
                 runner.run(test, network, server=network)
             runner.run(typescript_without_a_miner, network, folder, server=network)
         if not outputs:
+            for test in python_offline.WITHOUT_ARGUMENTS:
+                runner.run(test)
+            for test in [*python_offline.WITH_A_FOLDER, typescript_offline]:
+                runner.run(test, folder)
             runner.run(the_clients_tutorial_runs_on_its_own_network, folder)
             runner.run(a_hung_function_fails_its_health_check)
             runner.run(the_miners_tutorial_mines_a_task, folder)

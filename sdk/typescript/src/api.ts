@@ -36,6 +36,12 @@ const FIRST_DELAY_SECS = 0.5;
 const DELAY_SECS_MAX = 30;
 /** A network that has never responded probably has a wrong URL, and status 500 rarely goes away. */
 const FEW_ATTEMPTS = 3;
+/** A network converts one mesh at a time, so many downloads at once wait for longer than an outage is retried. */
+const MESH_QUEUE_SECS = 3600;
+/** A shorter key is a placeholder, and may be an ordinary word of a message. */
+const SECRET_CHARS_MIN = 8;
+/** How many levels of an error's fields and causes are searched for the key. */
+const CAUSE_DEPTH_MAX = 6;
 /** `fetch` has no timeout of its own. This limit leaves time for a large file on a slow connection. */
 const REQUEST_TIMEOUT_MS = 900_000;
 /** A task's response is small, and a long poll ends sooner. */
@@ -82,20 +88,27 @@ export class Api {
         const url = `${this.#url}${withQuery(path, call.query)}`;
         const init = { method, headers: this.#headers(call), body: call.body && JSON.stringify(call.body) };
         let deadline = Number.POSITIVE_INFINITY;
+        const queueDeadline = performance.now() + 1000 * Math.max(this.#retrySecs, MESH_QUEUE_SECS);
         let mayHaveArrived = false;
         try {
             for (let attempts = 1; ; attempts++) {
                 const outcome = await this.send(url, init, call.signal, call.timeoutMs);
                 this.#hasResponded ||= !(outcome instanceof Sn17Error);
-                const error = outcome instanceof Sn17Error ? outcome : errorOf(outcome);
+                const error = outcome instanceof Sn17Error ? outcome : errorOf(outcome, this.#key);
                 if (!error) {
                     return outcome as Received;
                 }
                 // The time for retries starts at the first failure, which may itself have taken minutes.
-                deadline = Math.min(deadline, performance.now() + 1000 * this.#retrySecs);
+                const isQueued = this.#retrySecs > 0 && isMeshQueueFull(error);
+                deadline = isQueued
+                    ? Number.POSITIVE_INFINITY
+                    : Math.min(deadline, performance.now() + 1000 * this.#retrySecs);
                 mayHaveArrived ||= !(error instanceof ApiError) || error.status >= 500;
                 const delay = this.#retryDelay(error, attempts);
-                if (delay === undefined || performance.now() + 1000 * delay > deadline) {
+                if (
+                    delay === undefined ||
+                    performance.now() + 1000 * delay > (isQueued ? queueDeadline : deadline)
+                ) {
                     throw error;
                 }
                 this.warn(`${error.message}; retrying in ${Math.round(delay)} s`);
@@ -129,7 +142,7 @@ export class Api {
             });
             return { response, content: new Uint8Array(await response.arrayBuffer()) };
         } catch (cause) {
-            return signal?.aborted ? aborted(signal) : noResponse(url, cause);
+            return signal?.aborted ? aborted(signal) : noResponse(url, cause, this.#key);
         } finally {
             clearTimeout(timer);
         }
@@ -190,6 +203,21 @@ export function sleep(secs: number, signal?: AbortSignal): Promise<void> {
     });
 }
 
+/** Stops waiting for work that takes no signal. */
+export function unlessAborted<T>(work: Promise<T>, signal?: AbortSignal): Promise<T> {
+    if (!signal) {
+        return work;
+    }
+    return new Promise((resolve, reject) => {
+        const abort = () => reject(aborted(signal));
+        signal.addEventListener("abort", abort);
+        work.then(resolve, reject).finally(() => signal.removeEventListener("abort", abort));
+        if (signal.aborted) {
+            abort();
+        }
+    });
+}
+
 function aborted(signal: AbortSignal): AbortedError {
     return new AbortedError("the call was aborted, which cancels no task", { cause: signal.reason });
 }
@@ -210,15 +238,38 @@ function isBaseUrl(text: string): boolean {
 }
 
 /** Node.js hides the reason, such as an untrusted certificate, two levels down. */
-function noResponse(url: string, cause: unknown): NetworkError {
+function noResponse(url: string, cause: unknown, key: string): NetworkError {
     const code = (cause as { cause?: { code?: string } } | undefined)?.cause?.code;
-    return new NetworkError(`no response from ${url.split("/")[2]}${code ? `: ${code}` : ""}`, { cause });
+    const message = `no response from ${url.split("/")[2]}${code ? `: ${code}` : ""}`;
+    return new NetworkError(message, holdsKey(cause, key) ? {} : { cause });
 }
 
-function errorOf(received: Received): Sn17Error | undefined {
+/** A proxy may quote the request. */
+function withoutKey(text: string, key: string): string {
+    return key.length >= SECRET_CHARS_MIN ? text.replaceAll(key, "[API key]") : text;
+}
+
+/** `console.error` prints an error's fields and causes, where some HTTP libraries keep the request. */
+function holdsKey(value: unknown, key: string, depth = CAUSE_DEPTH_MAX): boolean {
+    if (typeof value === "string") {
+        return withoutKey(value, key) !== value;
+    }
+    if (typeof value !== "object" || !value || ArrayBuffer.isView(value) || depth === 0) {
+        return false;
+    }
+    const fields = Object.values(Object.getOwnPropertyDescriptors(value));
+    return fields.some((field) => holdsKey(field.value, key, depth - 1));
+}
+
+/** The problem's type is that of every 503, so only the text tells. */
+function isMeshQueueFull(error: Sn17Error): boolean {
+    return error instanceof ApiError && error.status === 503 && error.detail.startsWith("too many meshes");
+}
+
+function errorOf(received: Received, key: string): Sn17Error | undefined {
     const { ok, headers } = received.response;
     if (!ok) {
-        return apiError(received);
+        return apiError(received, key);
     }
     // A Lambda function URL renames the header, so `fetch` cannot notice that a streamed response was cut off.
     const length = headers.get("x-amzn-remapped-content-length");
@@ -226,9 +277,9 @@ function errorOf(received: Received): Sn17Error | undefined {
     return isCutOff ? new NetworkError("the response was cut off") : undefined;
 }
 
-function apiError(received: Received): ApiError {
+function apiError(received: Received, key: string): ApiError {
     const { status, headers } = received.response;
-    const problem = jsonOf<Problem>(received);
+    const problem: Partial<Problem> = JSON.parse(withoutKey(JSON.stringify(jsonOf(received)), key));
     const code = String(problem.type).split("/problems/")[1];
     const delay = retryAfter(headers.get("retry-after") ?? "");
     if (code) {

@@ -1,7 +1,8 @@
 // Chooses, downloads and signs for the files of results.
 
 import { type Api, jsonOf, sleep, taskPath, withQuery } from "./api.js";
-import { NetworkError, Sn17Error, TaskFailedError } from "./errors.js";
+import { checkJson } from "./arguments.js";
+import { ApiError, NetworkError, Sn17Error, TaskFailedError } from "./errors.js";
 import type { TaskBody } from "./types.js";
 
 export interface DownloadOptions {
@@ -45,7 +46,25 @@ export async function download(
     file: string,
     options: DownloadOptions,
 ): Promise<Content> {
-    return contentOf(api, await pathOf(api, task, file, options), options);
+    const path = await pathOf(api, task, file, options);
+    try {
+        return await contentOf(api, path, options);
+    } catch (error) {
+        if (!(path.endsWith(`/original.${file}`) && error instanceof ApiError && isCuredByRebuild(error))) {
+            throw error;
+        }
+        warnOfRebuild(api, task, error.detail);
+        return contentOf(api, path.replace(/[^/]*$/, `mesh.${file}`), options);
+    }
+}
+
+/** Whether the source mesh is gone or cannot be exported. A rebuild cannot give a flat object a height. */
+function isCuredByRebuild({ status, errors, detail }: ApiError): boolean {
+    return status === 404 || (status === 422 && errors.length === 0 && !detail.includes("is flat"));
+}
+
+function warnOfRebuild(api: Api, task: TaskBody, reason: string): void {
+    api.warn(`the mesh of task ${task.id} is rebuilt from splats: ${reason}`);
 }
 
 export async function signedUrl(
@@ -54,6 +73,7 @@ export async function signedUrl(
     file: string,
     options: SignedUrlOptions,
 ): Promise<string> {
+    checkJson("expiresIn", options.expiresIn);
     const path = withQuery(await pathOf(api, task, file, options), options.query);
     const body = { file: path, expires_in: options.expiresIn };
     const { url } = jsonOf<{ url: string }>(
@@ -90,7 +110,7 @@ async function pathOf(api: Api, known: TaskBody, file: string, options: Download
     return `${taskPath(task.id)}/results/${number}/${encodeURIComponent(name)}`;
 }
 
-/** A generator's own mesh arrives after its result, and may still be rejected. */
+/** A generator's own mesh arrives after its result. It may be rejected, or never arrive. */
 async function hasSourceMesh(
     api: Api,
     task: TaskBody,
@@ -98,17 +118,16 @@ async function hasSourceMesh(
     signal?: AbortSignal,
 ): Promise<boolean> {
     const deadline = performance.now() + SOURCE_MESH_WAIT_MS;
-    let original = task.originals?.[hotkey];
-    while (original && !original.ready) {
-        if (performance.now() > deadline) {
-            throw new Sn17Error(
-                "the source mesh has not arrived: try later, or download the file `mesh.glb`",
-            );
-        }
+    const announced = task.originals?.[hotkey];
+    let original = announced;
+    while (original && !original.ready && performance.now() < deadline) {
         await sleep(SOURCE_MESH_POLL_SECS, signal);
         original = (await api.task("GET", taskPath(task.id), { signal })).originals?.[hotkey];
     }
-    return original !== undefined;
+    if (announced && !original?.ready) {
+        warnOfRebuild(api, task, "the source mesh has not arrived");
+    }
+    return original?.ready ?? false;
 }
 
 async function contentOf(api: Api, path: string, { query, signal }: DownloadOptions): Promise<Content> {

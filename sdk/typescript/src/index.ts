@@ -1,5 +1,6 @@
 export type { ClientOptions } from "./api.js";
-export { Client, type SubmitOptions, type TaskRequest } from "./client.js";
+export type { Image, TaskRequest } from "./arguments.js";
+export { Client, type SubmitOptions } from "./client.js";
 export { AbortedError, ApiError, NetworkError, Sn17Error, TaskFailedError } from "./errors.js";
 export type { DownloadOptions, SignedUrlOptions } from "./files.js";
 export { Task, type WaitOptions } from "./task.js";

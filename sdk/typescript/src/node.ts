@@ -4,6 +4,7 @@ import { Sn17Error } from "./errors.js";
 
 interface FileSystem {
     mkdir(path: string, options: { recursive: true }): Promise<unknown>;
+    readFile(path: URL): Promise<Uint8Array>;
     writeFile(path: string, content: Uint8Array): Promise<void>;
     realpath(path: string): Promise<string>;
     stat(path: string): Promise<{ mode: number; isFile(): boolean }>;
@@ -24,12 +25,21 @@ export function variable(name: string): string | undefined {
     return process?.env?.[name];
 }
 
-/** Replaces the file in one step, so that a failure leaves an earlier file whole. A pipe is written directly. */
-export async function writeFile(path: string, content: Uint8Array): Promise<void> {
+function fileSystem(otherwise: string): FileSystem {
     const files = process?.getBuiltinModule?.("node:fs/promises") as FileSystem | undefined;
     if (!files) {
-        throw new Sn17Error("`save` needs Node.js 26 or later: use `download` here");
+        throw new Sn17Error(otherwise);
     }
+    return files;
+}
+
+export function readFile(url: URL): Promise<Uint8Array> {
+    return fileSystem("a `file:` URL needs Node.js 26 or later: pass a Blob here").readFile(url);
+}
+
+/** Replaces the file in one step, so that a failure leaves an earlier file whole. A pipe is written directly. */
+export async function writeFile(path: string, content: Uint8Array): Promise<void> {
+    const files = fileSystem("`save` needs Node.js 26 or later: use `download` here");
     const existing = await files.stat(path).catch(() => undefined);
     const target = await files.realpath(path).catch(() => path);
     const isUnresolvedLink = (await files.lstat(target).catch(() => undefined))?.isSymbolicLink();

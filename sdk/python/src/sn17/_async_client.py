@@ -4,15 +4,18 @@ import asyncio
 import contextlib
 import inspect
 import os
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 import httpx
 
 from . import _files, _tasks
+from ._arguments import Image
+from ._connections import AsyncConnections
 from ._errors import Sn17Error
 from ._requests import NO_DEADLINE, Api, Flow, T, deadline_after
-from ._tasks import Image, OnProgress
+from ._tasks import OnProgress
 from ._types import Status, TaskBody
 
 
@@ -25,11 +28,10 @@ class AsyncClient:
         key: str | None = None,
         *,
         retry_secs: float = 300,
-        http: httpx.AsyncClient | None = None,
+        http: httpx.AsyncClient | Callable[[], httpx.AsyncClient] | None = None,
     ) -> None:
         self._api = Api(url, key, retry_secs)
-        self._owns_http = http is None
-        self._http = http or httpx.AsyncClient()
+        self._connections = AsyncConnections(http or httpx.AsyncClient)
 
     async def generate(
         self,
@@ -62,8 +64,7 @@ class AsyncClient:
         return AsyncTask(self, await self._run(_tasks.fetch(self._api, task_id)))
 
     async def close(self) -> None:
-        if self._owns_http:
-            await self._http.aclose()
+        await self._connections.close()
 
     async def __aenter__(self) -> "AsyncClient":
         return self
@@ -72,6 +73,7 @@ class AsyncClient:
         await self.close()
 
     async def _run(self, flow: Flow[T]) -> T:
+        http = await self._connections.get()
         outcome = None
         # Closing an interrupted flow lets the flow log how to resume.
         with contextlib.closing(flow):
@@ -80,14 +82,16 @@ class AsyncClient:
                     step = flow.send(outcome)
                 except StopIteration as stop:
                     return stop.value  # type: ignore[no-any-return]
-                outcome = await self._perform(step)
+                outcome = await self._perform(http, step)
 
-    async def _perform(self, step: httpx.Request | float) -> httpx.Response | httpx.RequestError | None:
+    async def _perform(
+        self, http: httpx.AsyncClient, step: httpx.Request | float
+    ) -> httpx.Response | httpx.RequestError | None:
         if not isinstance(step, httpx.Request):
             await asyncio.sleep(step)
             return None
         try:
-            return await self._http.send(step, follow_redirects=False)
+            return await http.send(step, follow_redirects=False)
         except httpx.RequestError as error:
             return error
 

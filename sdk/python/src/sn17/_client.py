@@ -3,21 +3,27 @@
 import contextlib
 import os
 import time
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 import httpx
 
 from . import _files, _tasks
+from ._arguments import Image
+from ._connections import Connections
 from ._requests import NO_DEADLINE, Api, Flow, T, deadline_after
-from ._tasks import Image, OnProgress
+from ._tasks import OnProgress
 from ._types import Status, TaskBody
 
 
 class Client:
     """A connection to a network. `url` and `key` default to the variables `SN17_URL` and `SN17_KEY`.
 
-    A failed request is retried for up to `retry_secs`. `http` supplies only a proxy and certificates.
+    A failed request is retried for up to `retry_secs`. Each process opens its own connections.
+
+    `http` supplies only a proxy and certificates. Pass a function that creates the httpx client if several processes
+    or event loops use this client.
     """
 
     def __init__(
@@ -26,11 +32,10 @@ class Client:
         key: str | None = None,
         *,
         retry_secs: float = 300,
-        http: httpx.Client | None = None,
+        http: httpx.Client | Callable[[], httpx.Client] | None = None,
     ) -> None:
         self._api = Api(url, key, retry_secs)
-        self._owns_http = http is None
-        self._http = http or httpx.Client()
+        self._connections = Connections(http or httpx.Client)
 
     def generate(
         self,
@@ -57,7 +62,8 @@ class Client:
     ) -> "Task":
         """Creates a task without waiting.
 
-        `image` is bytes, a path or a URL. `fields` are further fields of `POST /v1/tasks`, such as `seed`.
+        `image` is bytes, a path, a binary file or a URL. `fields` are further fields of `POST /v1/tasks`, such as
+        `seed`.
         """
         return Task(self, self._run(_tasks.submit(self._api, prompt, image, idempotency_key, fields, NO_DEADLINE)))
 
@@ -66,8 +72,7 @@ class Client:
         return Task(self, self._run(_tasks.fetch(self._api, task_id)))
 
     def close(self) -> None:
-        if self._owns_http:
-            self._http.close()
+        self._connections.close()
 
     def __enter__(self) -> "Client":
         return self
@@ -76,6 +81,7 @@ class Client:
         self.close()
 
     def _run(self, flow: Flow[T]) -> T:
+        http = self._connections.get()
         outcome = None
         # Closing an interrupted flow lets the flow log how to resume.
         with contextlib.closing(flow):
@@ -84,14 +90,14 @@ class Client:
                     step = flow.send(outcome)
                 except StopIteration as stop:
                     return stop.value  # type: ignore[no-any-return]
-                outcome = self._perform(step)
+                outcome = self._perform(http, step)
 
-    def _perform(self, step: httpx.Request | float) -> httpx.Response | httpx.RequestError | None:
+    def _perform(self, http: httpx.Client, step: httpx.Request | float) -> httpx.Response | httpx.RequestError | None:
         if not isinstance(step, httpx.Request):
             time.sleep(step)
             return None
         try:
-            return self._http.send(step, follow_redirects=False)
+            return http.send(step, follow_redirects=False)
         except httpx.RequestError as error:
             return error
 

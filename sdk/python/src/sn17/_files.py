@@ -12,7 +12,8 @@ from urllib.parse import quote
 
 import httpx
 
-from ._errors import NetworkError, Sn17Error, WaitTimeoutError
+from ._arguments import json_value
+from ._errors import ApiError, NetworkError, Sn17Error
 from ._requests import Api, Flow, json_of, logger, new_request
 from ._tasks import fetch, logging_interruption, naming_task, succeeded, task_path
 from ._types import TaskBody
@@ -29,16 +30,30 @@ _OTHER_FORMATS = {
 _LINK_MEDIA_TYPE = "application/vnd.sn17.link+json"
 _SOURCE_MESH_WAIT_SECS = 300
 _SOURCE_MESH_POLL_SECS = 2.0
+_REBUILT = "the mesh of task %s is rebuilt from splats: %s"
 
 
 def download(api: Api, task: TaskBody, file: str, result: int, options: dict[str, Any]) -> Flow[bytes]:
     with naming_task(task["id"]), logging_interruption("the download from task %s was interrupted", task["id"]):
         path = yield from _path_of(api, task, file, result)
-        return (yield from _content(api, path, _query_of(options)))
+        try:
+            return (yield from _content(api, path, _query_of(options)))
+        except ApiError as error:
+            if not (path.endswith(f"/original.{file}") and _is_cured_by_a_rebuild(error)):
+                raise
+            logger.warning(_REBUILT, task["id"], error.detail)
+        rebuilt = f"{path.rpartition('/')[0]}/mesh.{file}"
+        return (yield from _content(api, rebuilt, _query_of(options)))
+
+
+def _is_cured_by_a_rebuild(error: ApiError) -> bool:
+    """Whether the source mesh is gone or cannot be exported. A rebuild cannot give a flat object a height."""
+    return error.status == 404 or (error.status == 422 and not error.errors and "is flat" not in error.detail)
 
 
 def signed_url(api: Api, task: TaskBody, file: str, result: int, expires_in: int, options: dict[str, Any]) -> Flow[str]:
     with naming_task(task["id"]):
+        expires_in = json_value("expires_in", expires_in)
         path = yield from _path_of(api, task, file, result)
         body = {"file": str(httpx.URL(path, params=_query_of(options))), "expires_in": expires_in}
         url = json_of((yield from api.call("POST", "/v1/signed-urls", body=body))).get("url")
@@ -95,14 +110,16 @@ def write(path: Path, content: bytes, task_id: str) -> None:
 
 
 def _has_source_mesh(api: Api, task: TaskBody, hotkey: str) -> Flow[bool]:
-    """A generator's own mesh arrives after its result, and may still be rejected."""
+    """A generator's own mesh arrives after its result. It may be rejected, or never arrive."""
     deadline = time.monotonic() + _SOURCE_MESH_WAIT_SECS
-    while (original := task.get("originals", {}).get(hotkey)) and not original["ready"]:
-        if time.monotonic() > deadline:
-            raise WaitTimeoutError("the source mesh has not arrived: try later, or download the file `mesh.glb`")
+    original = announced = task.get("originals", {}).get(hotkey)
+    while original and not original["ready"] and time.monotonic() < deadline:
         yield _SOURCE_MESH_POLL_SECS
-        task = yield from fetch(api, task["id"])
-    return original is not None
+        original = (yield from fetch(api, task["id"])).get("originals", {}).get(hotkey)
+    is_ready = original is not None and original["ready"]
+    if announced and not is_ready:
+        logger.warning(_REBUILT, task["id"], "the source mesh has not arrived")
+    return is_ready
 
 
 def _content(api: Api, path: str, query: dict[str, Any]) -> Flow[bytes]:

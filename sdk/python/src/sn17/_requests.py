@@ -1,6 +1,7 @@
 """Requests and their retries, without I/O, so that both clients share one implementation."""
 
 import email.utils
+import json
 import logging
 import os
 import random
@@ -31,6 +32,10 @@ _FIRST_DELAY_SECS = 0.5
 _DELAY_SECS_MAX = 30
 # A network that has never responded probably has a wrong URL, and status 500 rarely goes away.
 _FEW_ATTEMPTS = 3
+# A network converts one mesh at a time, so many downloads at once wait for longer than an outage is retried.
+_MESH_QUEUE_SECS = 3600
+# A shorter key is a placeholder, and may be an ordinary word of a message.
+_SECRET_CHARS_MIN = 8
 
 
 def deadline_after(secs: float | None) -> float:
@@ -43,16 +48,32 @@ def new_request(method: str, url: str, deadline: float = NO_DEADLINE, **argument
     return httpx.Request(method, url, extensions={"timeout": timeout.as_dict()}, **arguments)
 
 
+class _Key:
+    """Keeps the API key out of the variables that debuggers and error reports print."""
+
+    __slots__ = ("_text",)
+
+    def __init__(self, text: str) -> None:
+        if not (text.isascii() and text.isprintable()):
+            raise Sn17Error("the API key has invalid characters: copy the key again")
+        self._text = text
+
+    def headers(self) -> httpx.Headers:
+        return httpx.Headers({"authorization": f"Bearer {self._text}"})
+
+    def removed_from(self, message: str) -> str:
+        """A proxy may quote the request."""
+        return message.replace(self._text, "[API key]") if len(self._text) >= _SECRET_CHARS_MIN else message
+
+
 class Api:
     """Sends the API key only to the network's own URL."""
 
     def __init__(self, url: str | None, key: str | None, retry_secs: float) -> None:
         self._url = _setting(url, "SN17_URL", "url").rstrip("/")
-        self._key = _setting(key, "SN17_KEY", "key")
+        self._key = _Key(_setting(key, "SN17_KEY", "key"))
         if not _is_base_url(self._url):
             raise Sn17Error("the network's URL must look like https://HOST[:PORT], without a password or a query")
-        if not (self._key.isascii() and self._key.isprintable()):
-            raise Sn17Error("the API key has invalid characters: copy the key again")
         self._retry_secs = retry_secs
         self._has_responded = False
 
@@ -67,10 +88,11 @@ class Api:
         deadline: float = NO_DEADLINE,
     ) -> Flow[httpx.Response]:
         """Returns a successful response. Every request of this package is safe to repeat."""
-        headers = {"authorization": f"Bearer {self._key}"}
+        headers = self._key.headers()
         if idempotency_key:
             headers["idempotency-key"] = idempotency_key
         retry_until = NO_DEADLINE
+        queue_until = deadline_after(max(self._retry_secs, _MESH_QUEUE_SECS))
         attempts = 0
         may_have_arrived = False
         while True:
@@ -81,11 +103,12 @@ class Api:
             if error is None:
                 return outcome  # type: ignore[no-any-return]
             # The time for retries starts at the first failure, which may itself have taken minutes.
-            retry_until = min(retry_until, deadline_after(self._retry_secs))
+            is_queued = self._retry_secs > 0 and _is_mesh_queue_full(error)
+            retry_until = NO_DEADLINE if is_queued else min(retry_until, deadline_after(self._retry_secs))
             may_have_arrived |= _may_have_had_an_effect(outcome)
             delay = self._retry_delay(error, attempts)
             resume_with = idempotency_key if may_have_arrived else None
-            if delay is None or time.monotonic() + delay > retry_until:
+            if delay is None or time.monotonic() + delay > (queue_until if is_queued else retry_until):
                 error.idempotency_key = resume_with
                 raise error
             if time.monotonic() + delay > deadline:
@@ -98,11 +121,13 @@ class Api:
     def _error_of(self, outcome: httpx.Response | httpx.RequestError) -> Sn17Error | None:
         if isinstance(outcome, httpx.RequestError):
             host = httpx.URL(self._url).netloc.decode()
-            error = NetworkError(f"no response from {host}: {outcome or type(outcome).__name__}")
+            if (reason := self._key.removed_from(str(outcome))) != str(outcome):
+                outcome.args, outcome.__cause__ = (reason,), None
+            error = NetworkError(f"no response from {host}: {reason or type(outcome).__name__}")
             error.__cause__ = outcome
             return error
         if not outcome.is_success:
-            return _api_error(outcome)
+            return _api_error(outcome, self._key)
         # A Lambda function URL renames the header, so httpx cannot notice that a streamed response was cut off.
         length = outcome.headers.get("x-amzn-remapped-content-length")
         if length and "content-encoding" not in outcome.headers and length != str(len(outcome.content)):
@@ -148,8 +173,13 @@ def json_of(response: httpx.Response) -> dict[str, Any]:
     return body if isinstance(body, dict) else {}
 
 
-def _api_error(response: httpx.Response) -> ApiError:
-    problem = json_of(response)
+def _is_mesh_queue_full(error: Sn17Error) -> bool:
+    """The problem's type is that of every 503, so only the text tells."""
+    return isinstance(error, ApiError) and error.status == 503 and error.detail.startswith("too many meshes")
+
+
+def _api_error(response: httpx.Response, key: _Key) -> ApiError:
+    problem = json.loads(key.removed_from(json.dumps(json_of(response))))
     _, is_ours, code = str(problem.get("type")).partition("/problems/")
     if is_ours:
         detail = str(problem.get("detail"))

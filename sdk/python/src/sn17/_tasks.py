@@ -1,23 +1,20 @@
 """Creates tasks, and waits for tasks."""
 
-import base64
 import contextlib
-import os
 import re
 import time
 import uuid
 from collections.abc import Callable, Iterator
-from pathlib import Path
 from typing import Any, Protocol, cast
 from urllib.parse import quote
 
 import httpx
 
+from ._arguments import Image, task_fields
 from ._errors import NetworkError, Sn17Error, TaskFailedError, WaitTimeoutError
 from ._requests import NO_DEADLINE, Api, Flow, json_of, logger
 from ._types import TaskBody
 
-Image = bytes | str | os.PathLike[str]
 OnProgress = Callable[[TaskBody], object]
 
 # Below the idle timeouts of common proxies.
@@ -61,11 +58,7 @@ def submit(
     fields: dict[str, Any],
     deadline: float,
 ) -> Flow[TaskBody]:
-    body = dict(fields)
-    if prompt is not None:
-        body["prompt"] = prompt
-    if image is not None:
-        body["image"] = _encoded(image)
+    body = task_fields(prompt, image, fields)
     idempotency_key = str(idempotency_key or uuid.uuid4())
     if not re.fullmatch(r"[!-~]([ -~]*[!-~])?", idempotency_key):
         raise Sn17Error("the idempotency key must be printable ASCII, without a space at either end")
@@ -152,13 +145,3 @@ def _task_of(response: httpx.Response) -> TaskBody:
     if "id" not in body or "status" not in body:
         raise NetworkError("the response is not a task: check the network's URL")
     return cast(TaskBody, body)
-
-
-def _encoded(image: Image) -> str:
-    if isinstance(image, str) and image.startswith(("https://", "http://", "data:")):
-        return image
-    try:
-        content = Path(image).read_bytes() if isinstance(image, str | os.PathLike) else image
-    except OSError as error:
-        raise Sn17Error(f"cannot read the image {str(image)[:200]!r}: {error.strerror}") from None
-    return base64.b64encode(content).decode()
