@@ -6,7 +6,7 @@ import { contact } from "./contact.js";
 import { openDialog } from "./dialog.js";
 import { aside, bar, block, button, element, field, fill, paragraph } from "./dom.js";
 import { cost, count, duration, size } from "./format.js";
-import { changes, key } from "./key.js";
+import { key, logins } from "./key.js";
 import { attempts, loading, wordsOf } from "./parts.js";
 
 /** @typedef {import("./dom.js").Part} Part */
@@ -91,34 +91,24 @@ export function askForKey() {
 export function keyButton() {
     const made = button("", () => (key.get() ? showUsage() : askForKey()), "quiet");
     const update = async () => {
-        const shown = key.get();
-        made.textContent = shown ? "Account" : "Log in";
-        const usage = shown && (await loadUsage().catch(() => null));
-        if (usage && shown === key.get()) {
+        made.textContent = key.get() ? "Account" : "Log in";
+        const usage = key.get() && (await loadUsage().catch(() => null));
+        if (usage) {
             made.textContent = [usage.key.owner, usage.team].filter(Boolean).join(" · ");
         }
     };
-    changes.addEventListener("change", update);
+    logins.addEventListener("login", update);
     void update();
     return made;
 }
 
 async function showUsage() {
     const place = block("stack", loading());
-    const logOut = () => {
-        key.logOut();
-        dialog.close();
-    };
     const stay = element("input", { type: "checkbox", checked: key.lasts() });
     stay.onchange = () => key.set(key.get(), { lasts: stay.checked });
     const back = aside("After logging out, you need your key or a new link to come back.");
-    const dialog = openDialog(
-        "Your login",
-        place,
-        field(STAY, stay),
-        back,
-        button("Log out", logOut, "danger"),
-    );
+    const logOut = button("Log out", () => key.logOut(), "danger");
+    openDialog("Your login", place, field(STAY, stay), back, logOut);
     try {
         const {
             key: { owner, prefix },

@@ -2,7 +2,7 @@
 
 import { keyButton } from "./access.js";
 import { block, element, fill, link, NETWORK_NAME, paragraph } from "./dom.js";
-import { changes, takeFromAddress } from "./key.js";
+import { logins, takeFromAddress } from "./key.js";
 import { IS_ON_DEMAND, MAKER, MAKER_TITLE } from "./network.js";
 import { failure } from "./parts.js";
 
@@ -101,8 +101,7 @@ addEventListener("hashchange", () => {
     document.querySelector("dialog")?.close();
     void navigate();
 });
-// An object belongs to a key: another key, or none, must not see it.
-changes.addEventListener("change", () => navigate());
+logins.addEventListener("login", () => navigate());
 // The library and the batches return to the last task themselves.
 history.scrollRestoration = "manual";
 navigate(true);

@@ -3,17 +3,12 @@
 import { keyForm } from "./access.js";
 import { AskForm } from "./ask.js";
 import { aside, block, fill, heading, queryOf, section } from "./dom.js";
-import { changes, key } from "./key.js";
+import { key } from "./key.js";
 import { Library } from "./library.js";
 import { IS_ON_DEMAND, MAKER, MAKER_TITLE } from "./network.js";
 
 /** It outlives the view, so that a look at another one loses no draft and stops no batch. */
-let form = new AskForm();
-changes.addEventListener("change", () => {
-    if (!key.get()) {
-        form = new AskForm();
-    }
-});
+const form = new AskForm();
 
 /** @type {import("./app.js").View} */
 export async function show(place, signal) {

@@ -4,8 +4,8 @@ import { IS_ON_DEMAND } from "./network.js";
 
 const NAME = "sn17-key";
 
-/** Told whenever the key changes, also in another tab. */
-export const changes = new EventTarget();
+/** Told when a page that had no key gets one, also from another tab. Any other change loads the page again. */
+export const logins = new EventTarget();
 
 /**
  * A stored text. If the browser forbids storage, it lasts until the page is loaded again.
@@ -22,6 +22,7 @@ export function stored(storage, name) {
                 return unsaved;
             }
         },
+        isSaved: () => unsaved === "",
         /** @param {string} value empty to remove it */
         set(value) {
             unsaved = "";
@@ -37,31 +38,64 @@ export function stored(storage, name) {
 const ofTab = stored("sessionStorage", NAME);
 const lasting = stored("localStorage", NAME);
 
+/** The key to which everything in this page belongs. */
+let current = savedKey();
+let isEnding = false;
+
 export const key = {
     /** The key, or nothing. */
-    get: () => ofTab.get() || lasting.get(),
-    lasts: () => key.get() === lasting.get(),
-    /** @type {(value: string, options: { lasts: boolean }) => void} */
-    set(value, { lasts }) {
+    get: () => current,
+    lasts: () => current === lasting.get(),
+    /** False if the browser forbids storage. */
+    survivesReload: () => ofTab.isSaved() && lasting.isSaved(),
+    /** `address` is the view that follows if this ends a login. @type {(value: string, options: { lasts: boolean, address?: string }) => void} */
+    set(value, { lasts, address }) {
+        // A late 401 must not remove the next login.
+        if (isEnding) {
+            return;
+        }
         ofTab.set(lasts ? "" : value);
         if (lasts || lasting.get() === value) {
             lasting.set(lasts ? value : "");
         }
-        announce();
+        followSavedKey(address);
     },
     /** Drops a key that the network refuses. Another one that lasts takes its place. */
     forget: () => key.set("", { lasts: key.lasts() }),
-    logOut: () => key.set("", { lasts: true }),
+    logOut: (address = "#/") => key.set("", { lasts: true, address }),
 };
 
-let announced = key.get();
-addEventListener("storage", announce);
+addEventListener("storage", () => followSavedKey());
+// A page in the back/forward cache misses storage events.
+addEventListener("pageshow", () => followSavedKey());
+// Unsent work must not keep a login alive. This listener is the first, because the other modules import this one.
+addEventListener("beforeunload", (event) => isEnding && event.stopImmediatePropagation());
 
-function announce() {
-    if (announced !== key.get()) {
-        announced = key.get();
-        changes.dispatchEvent(new Event("change"));
+function savedKey() {
+    return ofTab.get() || lasting.get();
+}
+
+/** @param {string} [address] */
+function followSavedKey(address) {
+    if (isEnding || current === savedKey()) {
+        return;
     }
+    if (current) {
+        // The query may hold a search.
+        endLogin(address ?? location.hash.replace(/\?.*/, ""));
+    } else {
+        current = savedKey();
+        logins.dispatchEvent(new Event("login"));
+    }
+}
+
+/** A reload drops every module's state and every open request, so that the next user sees none of them. @param {string} address */
+function endLogin(address) {
+    isEnding = true;
+    current = "";
+    document.body.replaceChildren();
+    history.replaceState(null, "", address || "#/");
+    location.reload();
 }
 
 /**
@@ -78,6 +112,6 @@ export function takeFromAddress() {
         const given = decodeURIComponent(value);
         // It never replaces another login that lasts.
         const lasts = lasting.get() ? lasting.get() === given : IS_ON_DEMAND;
-        key.set(given, { lasts });
+        key.set(given, { lasts, address: location.hash });
     }
 }

@@ -3,7 +3,7 @@
 import { json, Problem, withPatience } from "./api.js";
 import { batchPath, changeAsset, post, problemsOf } from "./batch-api.js";
 import { duration, localTime, sentence } from "./format.js";
-import { lastRunOf, recordRun } from "./list-receipts.js";
+import { loadRuns } from "./list-receipts.js";
 import { wordsOf } from "./parts.js";
 import { uploadOf } from "./photo.js";
 import { sha256 } from "./sha256.js";
@@ -53,7 +53,7 @@ export class BatchSender {
             rows.push({ ...row, image_sha256, remake_deleted: remakesDeleted || undefined });
             signal.throwIfAborted();
         }
-        const lastRun = lastRunOf(list);
+        const lastRun = (await withPatience(loadRuns)).lastOf(list);
         const request = {
             name: name || this.#defaultName,
             sheet: list.sheet ?? undefined,
@@ -79,6 +79,7 @@ export class BatchSender {
         if (!batch) {
             return [];
         }
+        const runs = await withPatience(loadRuns);
         const pending = new Set(rows.filter((row) => row.submit));
         const ordersTask = (/** @type {PlannedRow} */ row) =>
             /** @type {Submission} */ (row.submit).may_generate;
@@ -91,8 +92,8 @@ export class BatchSender {
         try {
             return [...problems, ...(await this.#sendRows(upload, ordersTask))];
         } finally {
-            const receipts = receiptsAfter(rows, pending, batch.id, lastRunOf(list));
-            recordRun(list, batch.id, [...receipts, ...kept_receipts]);
+            const receipts = receiptsAfter(rows, pending, batch.id, runs.lastOf(list));
+            runs.record(list, batch.id, [...receipts, ...kept_receipts]);
         }
     }
 

@@ -5,7 +5,6 @@ import { Problem } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { aside, bar, block, button, element, field, fill, link, paragraph } from "./dom.js";
 import { ago, count, counted } from "./format.js";
-import { changes } from "./key.js";
 import { describePlan, hasConflict, problemTable } from "./list-plan.js";
 import { readList } from "./list-source.js";
 import { attempts, loading, wordsOf } from "./parts.js";
@@ -120,7 +119,6 @@ class ListDialog {
         this.#dialog.classList.add("wide");
         const closed = new AbortController();
         const { signal } = closed;
-        changes.addEventListener("change", () => this.#dialog.close(), { signal });
         addEventListener("beforeunload", (event) => this.#isSending && event.preventDefault(), { signal });
         /** @type {Promise<Outcome>} */
         this.outcome = new Promise((resolve) => {

@@ -41,7 +41,9 @@ export async function show(place, signal, token) {
     } else {
         const words =
             "The link would replace that login. To come back, you would need its key or a new link.";
-        const choice = block("row", button("Stay logged in", leave, "main"), button("Use the link", logIn));
+        // Replacing a login reloads the page, which would lose a new key that is only in memory.
+        const use = () => (key.survivesReload() ? logIn() : key.logOut(`#/login/${token}`));
+        const choice = block("row", button("Stay logged in", leave, "main"), button("Use the link", use));
         fill(place, title, note(`This browser is logged in as ${owner}.`, words), choice);
     }
 }

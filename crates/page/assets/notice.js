@@ -1,14 +1,12 @@
 // A message at the bottom of the window, which outlasts the view that caused it.
 
 import { button, element, fill, span } from "./dom.js";
-import { changes } from "./key.js";
 
 const SHOWN_MS = 20_000;
 
 const node = element("div", { class: "notice", role: "status" });
 let timer = 0;
 document.body.append(node);
-changes.addEventListener("change", dismiss);
 
 /** Replaces the previous notice. @type {(text: string, action?: { label: string, run: () => unknown }) => void} */
 export function notify(text, action) {

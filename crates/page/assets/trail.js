@@ -1,7 +1,5 @@
 // The list from which a task was opened, so that a review can go on to the next task and return to the same place.
 
-import { changes } from "./key.js";
-
 /** A tile stands for one task, or for all versions of an asset. @typedef {{ task: string, asset?: string }} Stop */
 /**
  * @typedef {object} Trail
@@ -13,10 +11,7 @@ import { changes } from "./key.js";
  */
 
 /** @type {Trail} */
-const NO_TRAIL = { title: "Library", address: "#/", stops: () => [] };
-
-export let trail = { ...NO_TRAIL };
-changes.addEventListener("change", () => setTrail({ ...NO_TRAIL }));
+export let trail = { title: "Library", address: "#/", stops: () => [] };
 
 /** @param {Trail} next */
 export function setTrail(next) {
