@@ -31,7 +31,7 @@ fn with_format_defaults(format: MeshFormat, options: ExportOptions) -> ExportOpt
 }
 
 /// The factor that gives a box with these sides the requested size in metres.
-pub(crate) fn scale_factor(extent: DVec3, scale: Scale) -> anyhow::Result<f64> {
+fn scale_factor(extent: DVec3, scale: Scale) -> anyhow::Result<f64> {
     match scale {
         Scale::LongestSide(millimetres) => Ok(f64::from(millimetres) / 1000.0 / extent.max_element()),
         Scale::Height(millimetres) => {

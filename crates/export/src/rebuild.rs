@@ -3,11 +3,11 @@
 use glam::Vec3;
 use sn17_mesh::{Mesh, MeshError};
 use sn17_splat::{MeshFormat, MeshOptions, Splats};
-use sn17_teams::model::mesh_export::{ExportOptions, MESH_REBUILT, Origin, Scale, TextureFormat};
+use sn17_teams::model::mesh_export::{ExportOptions, MESH_REBUILT, Origin, TextureFormat};
 use sn17_wire::v1::Warning;
 
 use crate::format::printing::is_printed;
-use crate::placement::{Placement, scale_factor};
+use crate::placement::Placement;
 use crate::reason::Reason;
 use crate::scene::Bounds;
 use crate::{Export, Request};
@@ -43,7 +43,7 @@ impl Rebuilt {
         let splat_bounds = points.fold(Bounds::EMPTY, Bounds::including);
         let triangles = request.options.triangles.unwrap_or(MeshOptions::DEFAULT.triangles);
         let mut options = MeshOptions::DEFAULT.with_triangles_max(triangles);
-        options.on_base = request.options.origin == Some(Origin::Base);
+        options.origin = request.options.origin.filter(|origin| *origin == Origin::Base);
         Ok(Self { mesh: Mesh::for_format(splats, options, request.format)?, splat_bounds })
     }
 
@@ -58,14 +58,7 @@ impl Rebuilt {
         if !is_printed(format) && (needs_source_scale || !is_supported_by_mesh_crate(options)) {
             return Ok(None);
         }
-        match options.scale {
-            Some(Scale::LongestSide(millimetres)) => self.mesh.set_size_mm(millimetres),
-            Some(scale @ Scale::Height(_)) => {
-                let extent = self.mesh.extent().as_dvec3();
-                self.mesh.set_size_mm((1000.0 * scale_factor(extent, scale)? * extent.max_element()) as f32);
-            }
-            None => {}
-        }
+        self.mesh.set_scale(options.scale);
         let mut export = Export { triangles: self.mesh.triangle_count(), ..Export::default() };
         match obj_name.filter(|_| format == MeshFormat::Obj) {
             Some(name) => {

@@ -11,12 +11,14 @@ use std::io::{self, Cursor, Write as _};
 use glam::{Vec2, Vec3};
 use image::DynamicImage;
 use image::codecs::jpeg::JpegDecoder;
-use sn17_splat::MeshFormat;
+use sn17_splat::{MeshFormat, Origin, Scale};
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
 use crate::atlas::SIDE;
 use crate::{Mesh, Options};
+
+const METRE_MM: f32 = 1000.0;
 
 pub(crate) fn encode(mesh: &Mesh, format: MeshFormat) -> io::Result<Vec<u8>> {
     match format {
@@ -34,19 +36,29 @@ pub(crate) fn encode(mesh: &Mesh, format: MeshFormat) -> io::Result<Vec<u8>> {
 }
 
 impl Mesh {
-    /// The vertices for formats that need no size: where the splats were, or in metres.
+    /// The vertices for formats that need no size: in the splats' units, or in metres if there is a scale.
     fn placed(&self) -> Vec<Vec3> {
-        let vertices = &self.surface.vertices;
-        let (low, high) = bounds(vertices);
-        match self.options.size_mm {
-            Some(size_mm) => standing(vertices, size_mm / 1000.0),
-            None if self.options.on_base => standing(vertices, (high - low).max_element() * self.cell),
-            None => vertices.iter().map(|vertex| self.origin + *vertex * self.cell).collect(),
-        }
+        self.placed_with(self.options.scale)
     }
 
-    fn size_mm(&self) -> f32 {
-        self.options.size_mm.unwrap_or(Options::SIZE_DEFAULT_MM)
+    fn placed_with(&self, scale: Option<Scale>) -> Vec<Vec3> {
+        let vertices = &self.surface.vertices;
+        let (low, high) = bounds(vertices);
+        let factor = scale.map_or(self.cell, |scale| scale_factor(high - low, scale, METRE_MM));
+        let pivot = match self.options.origin.unwrap_or(Origin::default_for(scale)) {
+            Origin::Base => low.midpoint(high).with_y(low.y),
+            Origin::Center => low.midpoint(high),
+            Origin::Source => {
+                let origin = self.origin * (factor / self.cell);
+                return vertices.iter().map(|vertex| origin + *vertex * factor).collect();
+            }
+        };
+        vertices.iter().map(|vertex| (*vertex - pivot) * factor).collect()
+    }
+
+    /// The scale for formats that need a size.
+    fn scale_or_default(&self) -> Scale {
+        self.options.scale.unwrap_or(Scale::LongestSide(Options::SIZE_DEFAULT_MM))
     }
 
     /// For each vertex the mean of the texture near it, from 0 to 1.
@@ -72,11 +84,12 @@ impl Mesh {
     }
 }
 
-/// The points with this longest side, standing on the origin with y up.
-fn standing(points: &[Vec3], size: f32) -> Vec<Vec3> {
-    let (low, high) = bounds(points);
-    let (foot, scale) = (low.midpoint(high).with_y(low.y), size / (high - low).max_element());
-    points.iter().map(|point| (*point - foot) * scale).collect()
+/// The factor that gives a box the requested length, in units of `unit_mm`. A closed surface always has a height.
+fn scale_factor(extent: Vec3, scale: Scale, unit_mm: f32) -> f32 {
+    match scale {
+        Scale::LongestSide(millimetres) => millimetres / unit_mm / extent.max_element(),
+        Scale::Height(millimetres) => millimetres / unit_mm / extent.y,
+    }
 }
 
 pub(crate) fn bounds(points: &[Vec3]) -> (Vec3, Vec3) {

@@ -55,7 +55,7 @@ pub use format::write_zip;
 use glam::Vec3;
 pub use simplify::simplify_solid;
 pub use sn17_splat::MeshOptions as Options;
-use sn17_splat::{MeshFormat, SplatError, Splats};
+use sn17_splat::{MeshFormat, Scale, SplatError, Splats};
 
 use atlas::Atlas;
 use cloud::Cloud;
@@ -134,16 +134,9 @@ impl Mesh {
         self.surface.triangles.len()
     }
 
-    /// The sides of its bounding box, in the splats' units.
-    #[must_use]
-    pub fn extent(&self) -> Vec3 {
-        let (low, high) = format::bounds(&self.surface.vertices);
-        (high - low) * self.cell
-    }
-
-    /// Sets the longest side for the files that are encoded later.
-    pub const fn set_size_mm(&mut self, size_mm: f32) {
-        self.options.size_mm = Some(size_mm);
+    /// Sets the scale of the files that are encoded later.
+    pub const fn set_scale(&mut self, scale: Option<Scale>) {
+        self.options.scale = scale;
     }
 
     /// What its user should know.

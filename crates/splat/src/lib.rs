@@ -53,7 +53,7 @@ pub use format::{Format, Info, decode, inspect, read, transcode_to_ply};
 pub use import::{Dialect, ImportError, Imported, LeftOut, Remark, has_plain_sizes, import};
 pub use limits::Limits;
 pub use mesh_format::MeshFormat;
-pub use mesh_options::MeshOptions;
+pub use mesh_options::{MeshOptions, Origin, Scale};
 pub use ply::{Normals, encode_ply, write_ply};
 pub use records::encode_records;
 pub use splats::{SH_C0, Splats};

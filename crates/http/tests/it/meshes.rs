@@ -8,6 +8,7 @@ use serde_json::json;
 use sn17_app::ports::BlobKey;
 use sn17_app::{App, Upload, WebhookMessage, WebhookOutcome, Webhooks};
 use sn17_core::policy::Policy;
+use sn17_splat::Scale;
 use sn17_wire::ss58;
 
 use crate::results::spz;
@@ -35,8 +36,12 @@ impl Maker {
             },
             move |surface, format, options| {
                 making.made.lock().unwrap().push(format.ending());
-                Ok(match options.size_mm {
-                    Some(size) => format!("{} at {size}", String::from_utf8_lossy(surface)).into(),
+                let surface = String::from_utf8_lossy(surface);
+                Ok(match options.scale {
+                    Some(Scale::LongestSide(size)) => format!("{surface} at {size}").into(),
+                    Some(Scale::Height(height)) => {
+                        format!("{surface}, {height} high, {:?}", options.origin).into()
+                    }
                     None => format.ending().replace("obj", "").into(),
                 })
             },
@@ -138,12 +143,15 @@ async fn choices_are_met_from_one_surface_or_refused() {
         ("glb", "glb"),
         ("3mf?origin=base", "3mf"),
         ("stl?size=60", "50000 at 60"),
+        ("stl?height=60", "50000, 60 high, None"),
+        ("stl?height=60&origin=center", "50000, 60 high, Some(Center)"),
         ("stl?triangles=2000&size=60", "2000 at 60"),
+        ("stl?triangles=200001&size=60", "200000 at 60"),
         ("glb?triangles=2000&size=7.5mm", "2000 at 7.5"),
     ] {
         assert_eq!(ask(&world, &path(&id, file)).await.text(), text);
     }
-    assert_eq!(*maker.surfaces.lock().unwrap(), [50_000, 2_000]);
+    assert_eq!(*maker.surfaces.lock().unwrap(), [50_000, 2_000, 200_000]);
     for query in [
         "triangles=0",
         "triangles=-5",
@@ -152,6 +160,8 @@ async fn choices_are_met_from_one_surface_or_refused() {
         "size=-1",
         "size=NaN",
         "size=1e30",
+        "height=0",
+        "height=60&size=60",
         "origin=top",
         "faces=500",
     ] {

@@ -5,7 +5,7 @@ use std::io::{self, Write as _};
 use glam::Vec3;
 use stl_io::{Triangle, Vector};
 
-use super::{base, bounds, standing, write_zip};
+use super::{base, bounds, scale_factor, write_zip};
 use crate::Mesh;
 
 const CONTENT_TYPES: &str = r#"<?xml version="1.0" encoding="UTF-8"?>
@@ -77,7 +77,10 @@ pub fn write_3mf(vertices: &[Vec3], triangles: &[[u32; 3]], colours: &[Vec3]) ->
 }
 
 fn levelled(mesh: &Mesh) -> Vec<Vec3> {
-    standing(&base::levelled(&mesh.surface), mesh.size_mm())
+    let vertices = base::levelled(&mesh.surface);
+    let (low, high) = bounds(&vertices);
+    let factor = scale_factor(high - low, mesh.scale_or_default(), 1.0);
+    vertices.into_iter().map(|vertex| (vertex - low) * factor).collect()
 }
 
 /// The object's front faces -y, as in a slicer. 3MF wants no coordinate below 0.

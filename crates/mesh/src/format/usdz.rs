@@ -7,7 +7,7 @@ use glam::Vec3;
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
-use super::{bounds, standing};
+use super::bounds;
 use crate::Mesh;
 
 /// Readers map the files straight from the archive, so the format asks for this.
@@ -39,7 +39,7 @@ pub fn write_usdz(
 /// Laid out as USD itself writes it, since three.js reads it line by line.
 fn layer(mesh: &Mesh) -> String {
     // In metres, since not every reader heeds `metersPerUnit`.
-    let vertices = standing(&mesh.surface.vertices, mesh.size_mm() / 1000.0);
+    let vertices = mesh.placed_with(Some(mesh.scale_or_default()));
     let point = |Vec3 { x, y, z }| format!("({x},{y},{z})");
     let extent = list(<[Vec3; 2]>::from(bounds(&vertices)).map(point));
     let points = list(vertices.into_iter().map(point));

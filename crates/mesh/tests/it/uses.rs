@@ -3,7 +3,7 @@
 use glam::{Vec2, Vec3};
 use sn17_mesh::{Mesh, Options, stored};
 use sn17_splat::procedural::{Quality, object};
-use sn17_splat::{Limits, MeshFormat, Splats, SpzDialect};
+use sn17_splat::{Limits, MeshFormat, Origin, Scale, Splats, SpzDialect};
 
 use crate::printed::Printed;
 use crate::shapes::{OPAQUE, add, add_ball, add_box, ball, directions};
@@ -95,6 +95,20 @@ fn with_a_size_a_prop_is_in_metres_and_stands_on_the_origin() {
         low.distance(Vec3::new(-0.2, 0.0, -0.2)) < 0.01 && high.distance(Vec3::new(0.2, 0.4, 0.2)) < 0.01,
         "{low} {high}"
     );
+}
+
+#[test]
+fn a_height_scales_the_vertical_side_around_the_origin() {
+    let mut table = Splats::default();
+    add_box(&mut table, Vec3::Y * 0.2, [100, 25, 50]);
+    for (origin, bottom) in [(None, 0.0), (Some(Origin::Center), -0.045), (Some(Origin::Source), 0.18)] {
+        let options = Options { triangles: 200, scale: Some(Scale::Height(90.0)), origin };
+        let mesh = Mesh::of(table.clone(), options).unwrap();
+        let places: Vec<Vec3> = corners(&mesh).iter().flat_map(|[places, ..]| *places).collect();
+        let [low, high] = [Vec3::min, Vec3::max].map(|pick| places.iter().copied().reduce(pick).unwrap());
+        assert!((high.y - low.y - 0.09).abs() < 1e-4 && high.x - low.x > 0.25, "{origin:?}: {low} {high}");
+        assert!((low.y - bottom).abs() < 0.03, "{origin:?}: {low}");
+    }
 }
 
 #[test]

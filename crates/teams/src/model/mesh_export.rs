@@ -5,6 +5,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 use sn17_splat::MeshOptions;
+pub use sn17_splat::{Origin, Scale};
 
 /// The allowed triangle budgets. A budget above a mesh's triangle count changes nothing.
 pub const TRIANGLES: RangeInclusive<u32> = 100..=10_000_000;
@@ -41,25 +42,6 @@ pub struct ExportOptions {
     pub rebuild: bool,
 }
 
-/// The length in millimetres to which a mesh is scaled uniformly.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Scale {
-    LongestSide(f32),
-    Height(f32),
-}
-
-/// The position of a mesh's origin (pivot point).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Origin {
-    /// The bottom centre of the bounding box.
-    Base,
-    /// The centre of the bounding box.
-    Center,
-    /// Wherever the generator has put the origin.
-    Source,
-}
-
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum TextureFormat {
@@ -81,29 +63,16 @@ impl ExportOptions {
 
     /// The origin, with its default applied.
     pub fn effective_origin(self) -> Origin {
-        self.origin.unwrap_or(if self.scale.is_some() { Origin::Base } else { Origin::Source })
+        self.origin.unwrap_or(Origin::default_for(self.scale))
     }
-}
 
-impl Origin {
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Base => "base",
-            Self::Center => "center",
-            Self::Source => "source",
-        }
-    }
-}
-
-impl FromStr for Origin {
-    type Err = &'static str;
-
-    fn from_str(text: &str) -> Result<Self, Self::Err> {
-        match text {
-            "base" => Ok(Self::Base),
-            "center" | "centre" => Ok(Self::Center),
-            "source" => Ok(Self::Source),
-            _ => Err("origin must be `base`, `center` or `source`"),
+    /// The options that apply to a mesh that a server rebuilds from splats. A larger triangle budget would gain no detail.
+    pub fn of_rebuilt_mesh(self) -> MeshOptions {
+        let triangles = self.triangles.unwrap_or(MeshOptions::DEFAULT.triangles);
+        MeshOptions {
+            triangles: triangles.min(*MeshOptions::TRIANGLES.end()),
+            scale: self.scale,
+            origin: self.origin,
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The blob keys of converted meshes, and the limit on mesh variants. A variant has a custom triangle count, size or origin.
 
 use sn17_core::{Hotkey, TaskId};
-use sn17_splat::{MeshFormat, MeshOptions};
+use sn17_splat::{MeshFormat, MeshOptions, Origin, Scale};
 use sn17_teams::model::keys;
 use sn17_teams::model::mesh_variants::MeshVariants;
 use sn17_wire::ss58;
@@ -30,12 +30,23 @@ impl MeshRequest {
 
     /// An empty blob records that the result has no surface, so that the conversion is not repeated.
     pub fn file_key(self, task: TaskId, hotkey: Hotkey) -> BlobKey {
-        let MeshOptions { triangles, size_mm, on_base, .. } = self.options;
+        let MeshOptions { triangles, scale, origin } = self.options;
         let extension = self.format.ending();
         if self.options == MeshOptions::DEFAULT {
             return mesh_key(task, hotkey, extension);
         }
-        mesh_key(task, hotkey, &format!("{triangles}-{}-{on_base}.{extension}", size_mm.unwrap_or(0.0)))
+        let length = match scale {
+            None => "0".to_owned(),
+            Some(Scale::LongestSide(millimetres)) => millimetres.to_string(),
+            Some(Scale::Height(millimetres)) => format!("{millimetres}high"),
+        };
+        // Stored keys have `false` for the default origin, and `true` for the base.
+        let origin = match origin {
+            None => "false",
+            Some(Origin::Base) => "true",
+            Some(origin @ (Origin::Center | Origin::Source)) => origin.name(),
+        };
+        mesh_key(task, hotkey, &format!("{triangles}-{length}-{origin}.{extension}"))
     }
 
     pub(super) fn surface_key(self, task: TaskId, hotkey: Hotkey) -> BlobKey {

@@ -28,21 +28,6 @@ const SYNONYMS: [[&str; 2]; 8] = [
     ["size_mm", "size"],
 ];
 
-/// The options of a mesh that is rebuilt from splats.
-pub(super) fn rebuild_options(parts: &Parts) -> Result<MeshOptions, Refusal> {
-    reject_synonyms(parts)?;
-    let mut options = MeshOptions::DEFAULT;
-    options.triangles =
-        whole_number(parts, "triangles", MeshOptions::TRIANGLES)?.unwrap_or(options.triangles);
-    options.size_mm = millimetres(parts, "size", "the longest side")?;
-    options.on_base = match given(parts, "origin").as_deref() {
-        None => false,
-        Some("base") => true,
-        Some(_) => return Err(wrong("origin", "origin must be `base`, or left out")),
-    };
-    Ok(options)
-}
-
 /// Whether a request for `original.glb` asks for an export rather than for the stored file.
 pub(super) fn has_export_options(parts: &Parts) -> bool {
     EXPORT_PARAMETERS.into_iter().any(|name| given(parts, name).is_some())
@@ -71,10 +56,9 @@ pub(super) fn export_options(parts: &Parts) -> Result<ExportOptions, Refusal> {
 
 /// Checks a URL that will be signed. Its visitors cannot correct a mistake, so an unknown parameter is an error too.
 pub(super) fn check_query(parts: &Parts) -> Result<(), Refusal> {
-    match parts.uri.path().rsplit('/').next().map(FileKind::named) {
-        Some(Ok(FileKind::Mesh(_))) => rebuild_options(parts).map(drop)?,
-        Some(Ok(FileKind::SourceMesh(_))) => export_options(parts).map(drop)?,
-        _ => {}
+    let file = parts.uri.path().rsplit('/').next().map(FileKind::named);
+    if matches!(file, Some(Ok(FileKind::Mesh(_) | FileKind::SourceMesh(_)))) {
+        export_options(parts)?;
     }
     let is_known =
         |name: &str| EXPORT_PARAMETERS.contains(&name) || ["direct", "link", EXPIRES].contains(&name);

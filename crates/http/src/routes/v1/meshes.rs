@@ -11,7 +11,7 @@ use sn17_splat::{MeshFormat, MeshOptions};
 use sn17_teams::model::mesh_export::{MESH_REBUILT, Scale};
 use sn17_wire::v1::Warning;
 
-use super::mesh_query::{export_options, has_export_options, rebuild_options};
+use super::mesh_query::{export_options, has_export_options};
 use super::results::FileOf;
 use crate::conversion::Content;
 use crate::file::About;
@@ -60,7 +60,8 @@ impl Server {
         of: FileOf<'_>,
         format: MeshFormat,
     ) -> Result<Response, Refusal> {
-        let request = MeshRequest { format, options: rebuild_options(parts)?, is_public: is_public(of) };
+        let options = export_options(parts)?.of_rebuilt_mesh();
+        let request = MeshRequest { format, options, is_public: is_public(of) };
         let mesh = match self.app.result_mesh(of.id, of.task, of.result, request).await? {
             Ok(mesh) => mesh,
             Err(reason) => return Err(missing_mesh(reason)),
@@ -68,10 +69,10 @@ impl Server {
         // A later version may make it again, and differently.
         let key = request.file_key(of.id, of.result.hotkey);
         let tag = of.tag(&key.0, &format!("mesh {}", mesh.bytes));
-        let MeshOptions { triangles, size_mm, .. } = request.options;
+        let MeshOptions { triangles, scale, .. } = options;
         let count = (triangles != MeshOptions::DEFAULT.triangles).then_some(triangles);
         // `splat.glb` is saved under the plain name.
-        let suffix = name_suffix(count, size_mm.map(Scale::LongestSide));
+        let suffix = name_suffix(count, scale);
         let filename = format!("{}-mesh{suffix}.{}", of.name, format.ending());
         let file = StoredFile { key: &key, bytes: mesh.bytes, filename: &filename };
         if let Some(response) = self.link_response(parts, file, of.holder).await? {

@@ -83,10 +83,10 @@ pub(super) async fn send_image(
     params(
         ("number" = u64, Path, description = "The result's number", example = 1),
         ("file" = String, Path, description = "`front.png`, `grid.png`, `turntable.webp`, `splat.v2.spz`, `splat.v4.spz`, `splat.glb`, `splat.sog`, `splat.spz`, `splat.ply`, `splat.splat`, `unpacked.spz`, `mesh.glb`, `mesh.obj`, `mesh.stl`, `mesh.3mf`, `mesh.usdz`, `mesh.zip`, `original.glb`, `original.obj`, `original.stl`, `original.3mf`, `original.usdz`, `original.zip` or `preview.glb`", example = "splat.spz"),
-        ("triangles" = Option<u32>, Query, description = "The maximum number of triangles. For `mesh.*`, 50,000 by default and at most 200,000", minimum = 100, maximum = 10_000_000),
+        ("triangles" = Option<u32>, Query, description = "The maximum number of triangles. For `mesh.*`, 50,000 by default, and a budget above 200,000 counts as 200,000", minimum = 100, maximum = 10_000_000),
         ("size" = Option<f32>, Query, description = "For `mesh.*` and `original.*`: the longest side in millimetres", minimum = 1, maximum = 1_000_000),
-        ("height" = Option<f32>, Query, description = "For `original.*`, instead of `size`: the height in millimetres", minimum = 1, maximum = 1_000_000),
-        ("origin" = Option<String>, Query, description = "`base` puts the origin under the object. `center` and `source` are for `original.*` only"),
+        ("height" = Option<f32>, Query, description = "For `mesh.*` and `original.*`, instead of `size`: the height in millimetres", minimum = 1, maximum = 1_000_000),
+        ("origin" = Option<String>, Query, description = "For `mesh.*` and `original.*`: `base` puts the origin under the object, `center` puts it in the middle, and `source` keeps the generator's origin"),
         ("texture_size" = Option<u32>, Query, description = "For `original.*`: the maximum side of a texture in pixels", minimum = 16, maximum = 8192),
         ("texture_format" = Option<String>, Query, description = "For `original.*`: `auto` converts every texture that is neither PNG nor JPEG to PNG; with `keep`, a GLB file keeps its WebP textures", pattern = "^(auto|png|jpeg|keep)$"),
         ("rebuild" = Option<String>, Query, description = "For `original.*`: `1` rebuilds a closed mesh from the splats, at the source mesh's scale", pattern = "^[01]$"),
