@@ -1,7 +1,7 @@
 // A result's Download button, and the menu of its other files.
 
 import { Problem } from "./api.js";
-import { button, element, fill, span, toggleFor } from "./dom.js";
+import { aside, button, element, fill, span, toggleFor } from "./dom.js";
 import { stemOfName, stemOfPrompt } from "./file-name.js";
 import { transferFile } from "./file-transfer.js";
 import { exportWarnings, MAKING } from "./mesh-file.js";
@@ -9,6 +9,7 @@ import { meshChoices, sourceChoices } from "./mesh-tools.js";
 import { IS_ON_DEMAND } from "./network.js";
 import { attempts } from "./parts.js";
 import { sourceFile } from "./source-mesh.js";
+import { describeMesh } from "./versions.js";
 import { warningBox } from "./warnings.js";
 
 /** @typedef {import("./api.js").Task} Task */
@@ -20,9 +21,8 @@ import { warningBox } from "./warnings.js";
 /** @typedef {{ response: Response, warnings: string[] }} Download */
 
 export const ON_ITS_WAY = "being sent and checked";
+const UNSCALED = "Splat files are not scaled: the row's size and height apply to meshes.";
 
-/** The largest triangle budget of a mesh that is rebuilt from splats. */
-const REBUILT_TRIANGLES_MAX = 200_000;
 /** Converts a source mesh's textures to PNG or JPEG, and changes nothing else. */
 const PLAIN_SOURCE = { texture_format: "auto" };
 
@@ -103,58 +103,61 @@ export async function fetchBest(task, format, mesh, signal) {
         throw new Problem(0, task.ended_at ? "It has no result." : "It is not made yet.");
     }
     if (format === "spz") {
-        return withWarnings(await transferFile(best.splats.spz_v2, {}, signal));
+        return fetchSplats(best.splats.spz_v2, mesh, signal);
     }
     const source = task.originals?.[best.hotkey];
-    const download = await fetchMesh(best, source, format === "stl" ? "stl" : "glb", mesh, signal);
+    const download = await fetchMesh(best, source, format, meshQuery(mesh), signal);
     if (source?.ready === false) {
         download.warnings.push("The mesh is rebuilt from splats: the source mesh has not arrived yet.");
     }
     return download;
 }
 
-/**
- * Applies an asset's mesh settings, with the exporter that `sn17 make` also uses.
- * @param {import("./api.js").Result} result
- * @param {import("./api.js").Original | undefined} source
- * @param {"glb" | "stl"} format
- * @param {MeshSettings} mesh
- * @param {AbortSignal} [signal]
- */
-async function fetchMesh(result, source, format, mesh, signal) {
-    const { path, query } = meshRequest(result, source, format, mesh);
-    if (source && query === PLAIN_SOURCE) {
-        return fetchSourceGlb(source, signal);
-    }
-    const download = withWarnings(await transferFile(path, query, signal));
-    if (!source?.ready && (mesh.height || (mesh.origin && !query.origin))) {
-        download.warnings.push(
-            "Without a source mesh, the web UI cannot apply the asset's height or origin. `sn17 make` can.",
-        );
-    }
-    return download;
+/** @type {(path: string, mesh: MeshSettings, signal?: AbortSignal) => Promise<Download>} */
+async function fetchSplats(path, mesh, signal) {
+    const response = await transferFile(path, {}, signal);
+    return { response, warnings: mesh.size || mesh.height ? [UNSCALED] : [] };
 }
 
 /**
- * Options that the network cannot apply are empty.
+ * An asset's mesh settings as query parameters. What the user has typed takes precedence.
+ * @type {(mesh: MeshSettings, typed?: Record<string, string>) => Record<string, string>}
+ */
+function meshQuery(mesh, typed = {}) {
+    const { size, height, ...unscaled } = mesh;
+    const settings = Object.entries(typed.size || typed.height ? unscaled : mesh);
+    return { ...Object.fromEntries(settings.map(([name, value]) => [name, String(value)])), ...typed };
+}
+
+/**
  * @param {import("./api.js").Result} result
  * @param {import("./api.js").Original | undefined} source
- * @param {"glb" | "stl"} format
- * @param {MeshSettings} mesh
+ * @param {string} format
+ * @param {Record<string, string>} options
+ * @param {AbortSignal} [signal]
+ */
+async function fetchMesh(result, source, format, options, signal) {
+    const { path, query } = meshRequest(result, source, format, options);
+    return source && query === PLAIN_SOURCE
+        ? fetchSourceGlb(source, signal)
+        : withWarnings(await transferFile(path, query, signal));
+}
+
+/**
+ * @param {import("./api.js").Result} result
+ * @param {import("./api.js").Original | undefined} source
+ * @param {string} format
+ * @param {Record<string, string>} query
  * @returns {FileRequest}
  */
-function meshRequest(result, source, format, mesh) {
-    const query = Object.fromEntries(Object.entries(mesh).map(([name, value]) => [name, String(value)]));
+function meshRequest(result, source, format, query) {
     if (source?.ready) {
         const isPlain = format === "glb" && Object.keys(query).length === 0;
         return { path: sourceFile(source, `original.${format}`), query: isPlain ? PLAIN_SOURCE : query };
     }
-    const supported = {
-        triangles: mesh.triangles ? String(Math.min(mesh.triangles, REBUILT_TRIANGLES_MAX)) : "",
-        size: query.size ?? "",
-        origin: mesh.origin === "base" ? "base" : "",
-    };
-    return { path: result.meshes?.[format] ?? "", query: supported };
+    /** @type {Record<string, string>} */
+    const rebuilt = result.meshes ?? {};
+    return { path: rebuilt[format] ?? "", query };
 }
 
 /** What the main button downloads. @type {(task: Task, result: import("./api.js").Result) => Offer} */
@@ -178,7 +181,7 @@ export function usualFile(task, result, asset) {
     if (usualOffer(task, result) === SPLATS) {
         return { path: result.splats?.spz_v2 ?? "", query: {}, name: `${stem}.spz` };
     }
-    const request = meshRequest(result, task.originals?.[result.hotkey], "glb", asset?.mesh ?? {});
+    const request = meshRequest(result, task.originals?.[result.hotkey], "glb", meshQuery(asset?.mesh ?? {}));
     return { ...request, name: `${stem}.glb` };
 }
 
@@ -190,6 +193,7 @@ export function usualFile(task, result, asset) {
 export function downloads(task, result, asset) {
     const original = task.originals?.[result.hotkey];
     const source = original?.ready ? original : undefined;
+    const mesh = asset?.mesh ?? {};
     /** @type {(offer: Offer) => string | undefined} */
     const pathOf = ({ group, format }) => {
         /** @type {Record<Group, Record<string, string> | null | undefined>} */
@@ -208,6 +212,15 @@ export function downloads(task, result, asset) {
     const warned = element("div", { class: "download-warnings", "aria-live": "polite" });
     const { error, attempt } = attempts();
 
+    /** @type {(offer: Offer, chosen: Record<string, string>) => Promise<Download>} */
+    const fetchOffer = async (offer, chosen) => {
+        if (offer === ORIGINAL) {
+            return withWarnings(await transferFile(pathOf(offer) ?? ""));
+        }
+        return offer.group === "splats"
+            ? fetchSplats(pathOf(offer) ?? "", mesh)
+            : fetchMesh(result, source, offer.format, meshQuery(mesh, chosen));
+    };
     /** @type {(offer: Offer, chosen: Record<string, string>) => Promise<void>} */
     const download = async (offer, chosen) => {
         const { group, format } = offer;
@@ -223,10 +236,7 @@ export function downloads(task, result, asset) {
         status.textContent = choices[group] ? MAKING : "Downloading…";
         fill(warned);
         try {
-            const { response, warnings } =
-                (offer === SOURCE || offer === MESH) && Object.keys(chosen).length === 0
-                    ? await fetchMesh(result, source, "glb", asset?.mesh ?? {})
-                    : withWarnings(await transferFile(pathOf(offer) ?? "", chosen));
+            const { response, warnings } = await fetchOffer(offer, chosen);
             save(await response.blob(), `${parts.filter(Boolean).join("-")}.${format.split("_")[0]}`);
             fill(warned, warningBox(warnings, "About this download"));
         } finally {
@@ -249,7 +259,10 @@ export function downloads(task, result, asset) {
     const groups = Object.entries(GROUPS).flatMap(([group, { title }]) => {
         const items = OFFERS.filter((offer) => offer.group === group && pathOf(offer)).map(item);
         const fields = choices[/** @type {Group} */ (group)];
-        return items.length > 0 ? [element("h2", {}, title), fields?.node, ...items] : [];
+        fields?.showDefaults(mesh);
+        const defaults =
+            fields && describeMesh(mesh) && aside(`Unless you change it: ${describeMesh(mesh)}.`);
+        return items.length > 0 ? [element("h2", {}, title), defaults, fields?.node, ...items] : [];
     });
     const menu = element("div", { class: "downloads", tabindex: -1 }, groups);
     const toggle = toggleFor("", menu);

@@ -38,13 +38,20 @@ export function sourceChoices() {
 
 /**
  * @param {HTMLElement[]} fields
- * @param {HTMLInputElement[]} numbers
+ * @param {[triangles: HTMLInputElement, length: HTMLInputElement]} numbers
  * @param {() => Record<string, string>} values by query parameter
  */
 function choicesOf(fields, numbers, values) {
     const typed = () => Object.fromEntries(Object.entries(values()).filter(([, value]) => value));
+    const [triangles, length] = numbers;
+    const usual = { triangles: triangles.placeholder, length: length.placeholder };
     return {
         typed,
+        /** Shows what an empty field stands for. @param {import("./batch-api.js").MeshSettings} mesh */
+        showDefaults(mesh) {
+            triangles.placeholder = String(mesh.triangles ?? usual.triangles);
+            length.placeholder = mesh.height ? `${mesh.height} high` : String(mesh.size ?? usual.length);
+        },
         node: block("choices", fields),
         /** @returns {Record<string, string> | null} null if the browser shows what is wrong */
         read: () => (numbers.every((input) => input.reportValidity()) ? typed() : null),

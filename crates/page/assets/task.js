@@ -72,6 +72,8 @@ class TaskView {
     #asset;
     /** What the task was like when its asset was last loaded. */
     #assetState = "";
+    /** Whether the network has said what the asset is, or that it is gone. */
+    #isAssetKnown = false;
     /** Set if the link names an asset, because several batches can share a task. */
     #linkedAsset = queryOf().get("asset") ?? undefined;
     #signal;
@@ -163,20 +165,28 @@ class TaskView {
         }
         this.#assetState = state;
         await repeat(ASSET_POLL_MS, this.#signal, async () => {
-            // A deleted batch leaves tasks whose asset is gone.
-            const asset = await loadAsset(id, this.#signal).catch(() => undefined);
-            const own = asset?.versions.find((version) => version.task === task.id);
-            if (state !== this.#assetState || !asset || !own) {
-                return false;
+            // A deleted batch leaves tasks whose asset is gone. Any other failure may pass.
+            const asset = await loadAsset(id, this.#signal).catch((error) =>
+                [401, 404].includes(statusOf(error)) ? undefined : null,
+            );
+            if (state !== this.#assetState || asset === null) {
+                return state === this.#assetState;
             }
-            this.#showAsset(asset);
+            const own = asset?.versions.find((version) => version.task === task.id);
+            this.#showAsset(own ? asset : this.#asset);
             // An asset learns of its task's end a moment later.
-            return own.status === "open" && hasEnded(task);
+            return own?.status === "open" && hasEnded(task);
         });
     }
 
-    /** @param {Asset} asset */
+    /** A file that is downloaded meanwhile would lack its row's size. @param {Task} task */
+    #awaitsAsset(task) {
+        return Boolean(this.#linkedAsset ?? task.asset) && !this.#isAssetKnown;
+    }
+
+    /** @param {Asset | undefined} asset */
     #showAsset(asset) {
+        this.#isAssetKnown = true;
         this.#asset = asset;
         if (this.task && !this.#signal.aborted) {
             this.#show(this.task);
@@ -238,7 +248,7 @@ class TaskView {
         );
         this.#trashed.show(task.trashed_at, () => task.trashed_at && trashNote(task));
         this.#removal.show(task.trashed_at, () => !task.trashed_at && this.#removalOf(task));
-        this.#command.set(commandFor(task, result, this.#asset));
+        this.#command.set(commandFor(task, this.#awaitsAsset(task) ? undefined : result, this.#asset));
     }
 
     /** @type {(task: Task, result: Result | undefined) => void} */
@@ -262,11 +272,14 @@ class TaskView {
         side.warnings.show(warnings, () => warningBox(warnings));
         const whose = result && task.results.length > 1 && `Files of ${makerName(result.hotkey, result.uid)}`;
         side.selected.show(whose, () => whose && element("h2", {}, whose));
-        side.download.show([result?.splats, original, rank, task.name, asset?.file, asset?.mesh], () =>
-            result?.splats
-                ? downloads(task, result, asset)
-                : result && aside(`The files can be downloaded once all ${MAKER}s are done.`),
-        );
+        const awaitsAsset = this.#awaitsAsset(task);
+        const files = [result?.splats, original, rank, task.name, asset?.file, asset?.mesh, awaitsAsset];
+        side.download.show(files, () => {
+            if (!result?.splats) {
+                return result && aside(`The files can be downloaded once all ${MAKER}s are done.`);
+            }
+            return awaitsAsset ? aside("Loading the object's settings…") : downloads(task, result, asset);
+        });
         side.versions.show(
             asset,
             () => asset && versionList(asset, task.id, (changed) => this.#showAsset(changed)),

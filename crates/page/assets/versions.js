@@ -49,17 +49,21 @@ export function statusLabel(status) {
     return status !== "done" && span(`label ${status}`, ASSET_STATUSES[status]);
 }
 
-/** The rows that a task's facts gain from its asset. @param {Asset | undefined} asset */
-export function assetFacts(asset) {
-    const { triangles, size, height, origin } = asset?.mesh ?? {};
-    const mesh = [
+/** Empty without settings. @param {import("./batch-api.js").MeshSettings} mesh */
+export function describeMesh({ triangles, size, height, origin }) {
+    const parts = [
         triangles && `at most ${count(triangles)} triangles`,
         size && `${size} mm long`,
         height && `${height} mm high`,
         origin && `origin: ${origin}`,
     ];
+    return parts.filter(Boolean).join(", ");
+}
+
+/** The rows that a task's facts gain from its asset. @param {Asset | undefined} asset */
+export function assetFacts(asset) {
     return {
         Batch: asset?.batch && link(`#/batches/${asset.batch}`, `Line ${asset.position}`),
-        Mesh: mesh.filter(Boolean).join(", "),
+        Mesh: describeMesh(asset?.mesh ?? {}),
     };
 }
