@@ -98,7 +98,7 @@ impl Revocations {
                 // The record keeps the key revoked if a newer backup is restored next.
                 (false, true) => self.changes.push(change),
                 (true, false) if is_later && has_left_team => {
-                    self.add(change, format!("{name} has left its team"))
+                    self.add(change, format!("{name} has left its team"));
                 }
                 (false, false) if backup.knows(later.account) => {
                     self.add(change, format!("{name} replaces an earlier key"));
