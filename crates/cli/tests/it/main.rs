@@ -33,6 +33,8 @@ mod paid_queue;
 #[cfg(unix)]
 mod paths;
 #[cfg(unix)]
+mod secrets;
+#[cfg(unix)]
 mod service_manager;
 #[cfg(unix)]
 mod source_meshes;
@@ -132,36 +134,12 @@ fn an_empty_variable_and_a_switch_that_is_off_count_as_unset() {
     user.set_variable("SN17_NO_WORKER", "0");
     user.set_variable("SN17_SIMULATE", "yes");
     let mut network = user.serve("");
-    network.process.wait_for(" INFO ");
-    // The user's proxy cannot be reached, so these commands must bypass it for this machine.
+    // The user's proxy cannot be reached, so the command must bypass it for this machine.
     user.set_variable("SN17_ADMIN_KEY", user.admin_key() + "\n");
     user.stdout(&format!("keys list --url {}", network.url));
-}
-
-#[cfg(unix)]
-#[test]
-fn no_command_shows_the_secrets_of_an_address() {
-    let mut user = user::new_user();
-    let url = sn17_test_support::harness::closed_url().replace("//", "//me:hidden@") + "/?token=hidden";
-    for name in ["SN17_URL", "SN17_PEERS", "SN17_COLLECTOR"] {
-        user.set_variable(name, &url);
-    }
-    user.is_told("miner new-key hotkey", 0, &[]);
-    for line in [
-        "make --help",
-        "serve --help",
-        "make 'a red lamp'",
-        "login --key k",
-        "prompts collect --hotkey hotkey",
-        &format!("status --admin-key k --url {url}"),
-        &format!("miner doctor --generator {url}"),
-        &format!("bench --generator {url}"),
-        &format!("bench --generator builtin:noise --against {url}"),
-    ] {
-        let ended = user.run(line);
-        let said = String::from_utf8([ended.stdout, ended.stderr].concat()).unwrap();
-        assert!(ended.status.code() != Some(2) && !said.contains("hidden"), "sn17 {line}: {said}");
-    }
+    network.process.signal("TERM");
+    network.process.wait();
+    assert!(network.process.stderr().contains(" INFO "), "the default log level applies");
 }
 
 /// As with `sn17 … | head`: the script is longer than a pipe holds, and nobody reads it to its end.
