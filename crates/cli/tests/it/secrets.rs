@@ -11,7 +11,7 @@ use std::path::Path;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD_NO_PAD;
 use serde_json::{Value, json};
-use sn17_test_support::harness::{Client, Network, Process, User, closed_url};
+use sn17_test_support::harness::{Client, Network, Process, User, closed_url, until};
 use sn17_test_support::mock_server::{Mock, answer};
 
 use crate::user::new_user;
@@ -66,7 +66,7 @@ const USES: &[(&str, &str, &str)] = &[
     ("SN17_PEERS", "SERVE", SERVING),
     ("SN17_PICTURE_KEY", "DOCTOR_WITH_IMAGES --image-server ECHO", ENDS),
     ("SN17_PICTURE_SERVER", "DOCTOR_WITH_IMAGES", ENDS),
-    ("SN17_PROMPTS_KEY", "prompts generate --bundled --count 1 --submit ECHO/missing --key k", ENDS),
+    ("SN17_PROMPTS_KEY", "prompts generate --bundled --count 1 --submit ECHO", ENDS),
     ("SN17_PROMPT_EXTRA_BODY", "SERVE --competition --prompt-model m@ECHO", WARNED),
     ("SN17_PROMPT_IMAGE_MODEL", "SERVE --competition", SERVING),
     ("SN17_PROMPT_MODELS", "SERVE --competition", WARNED),
@@ -430,6 +430,23 @@ fn run_network(markers: &mut Markers, scene: &Scene) {
     }
 }
 
+/// A generator's output is not for clients, whether or not it looks like a key.
+fn print_secrets_as_generator(markers: &mut Markers, scene: &Scene) {
+    let key = markers.plant("a generator's key");
+    let error = json!({ "error": format!("wrong key {key}") }).to_string();
+    markers.add("a generator's output", "purple walrus juggling turnips");
+    for output in [&scene.hotkey, error.as_bytes(), b"purple walrus juggling turnips"] {
+        let mut user = scene.user();
+        user.set_variable("SERVICE_API_KEY", &key);
+        user.write("output", output);
+        let network = user.serve(r#"--no-worker --generator "/bin/sh -c '/bin/cat output' {prompt}""#);
+        let client = network.client(&user.saved_key());
+        let task = client.post("/v1/tasks", &json!({ "prompt": "a red lamp" })).unwrap();
+        until(|| client.get("/v1/generators").unwrap()["generators"][0]["state"] == "paused");
+        markers.search("a response", &read_as_client(&client, task["id"].as_str().unwrap()));
+    }
+}
+
 /// Passes a secret file in place of another file, passes its content in place of its path, and damages it.
 fn misuse_file(markers: &mut Markers, user: &mut User, file: &str) {
     for line in ["policy FILE", "spz info FILE", "make FILE --dry-run", "signer --hotkey FILE missing/socket"]
@@ -477,6 +494,7 @@ fn no_secret_appears_in_any_output() {
         &|markers| use_variables(markers, &variables, &scene, last_uses),
         &|markers| make_mistakes(markers, &scene),
         &|markers| run_network(markers, &scene),
+        &|markers| print_secrets_as_generator(markers, &scene),
     ];
     std::thread::scope(|threads| {
         for part in parts {
