@@ -299,7 +299,9 @@ mod tests {
             policy
         };
         assert_eq!(request.clone().on_demand().policy, with_settings(FullPolicy::on_demand()));
-        assert_eq!(request.competition().unwrap().on_demand().policy, with_settings(FullPolicy::default()));
+        let mut competition = with_settings(FullPolicy::default());
+        competition.base.tasks.fit_few_miners = false;
+        assert_eq!(request.competition().unwrap().on_demand().policy, competition);
     }
 
     #[test]
