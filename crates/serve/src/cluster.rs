@@ -147,7 +147,7 @@ mod tests {
 
     #[test]
     fn debug_output_has_no_password() {
-        let url = "https://me:hidden@gateway.example";
+        let url = "http://me:hidden@127.0.0.1:4443";
         let args = ClusterArgs { peers: vec![read_url(url).unwrap()], ..ClusterArgs::default() };
         sn17_program::choose_tls_library();
         let link = GatewayLink::named(&url.parse().unwrap()).unwrap();
