@@ -66,7 +66,9 @@ impl GatewayLink {
     }
 
     fn new(url: &Url, client: Client) -> anyhow::Result<Self> {
-        let name = GatewayName::of_url(url.as_str()).context("the URL names no host")?;
+        // The origin has no user and no password.
+        let name =
+            GatewayName::of_url(&url.origin().ascii_serialization()).context("the URL names no host")?;
         let base = url.as_str().trim_end_matches('/').to_owned();
         Ok(Self { url: address::shown(&base), base: base.into(), name, client })
     }
