@@ -81,7 +81,7 @@ fn spz_mesh_announces_a_rebuild_and_keeps_the_scale() {
 }
 
 #[test]
-fn make_exports_the_source_mesh_and_says_when_a_glb_has_splats() {
+fn make_exports_the_source_mesh_and_a_glb_has_splats_only_on_request() {
     let user = user_with_pyramid();
     let _server = serve_pyramid(&user);
     let task = user.json("make 'a pyramid' --height 500 -o small.obj --json");
@@ -96,7 +96,8 @@ fn make_exports_the_source_mesh_and_says_when_a_glb_has_splats() {
         String::from_utf8_lossy(&user.read("pyramid.glb")).contains("KHR_gaussian_splatting")
     };
     assert_eq!([has_splats(""), has_splats("--to glb")], [false, true]);
-    user.is_refused("spz convert pyramid.glb copy.glb", &["--to glb", "sn17 spz mesh"]);
+    user.is_told("spz convert pyramid.glb copy.glb", 1, &["--to glb", "sn17 spz mesh"]);
+    assert!(!user.path("copy.glb").exists());
 }
 
 #[test]

@@ -173,11 +173,13 @@ fn a_list_continues_a_batch_by_its_rows_together_with_its_name_or_its_folder() {
     };
     let corrected = &[&[("chair", "a red chair")], &same[1..]].concat();
     let other: Rows<'_> = &[("chair", "a pilot's chair"), ("mug", "a steel mug"), ("door", "an airlock")];
-    assert!(continues(request_of(corrected)) && !continues(request_of(other)));
+    let at_home = |rows| PlanRequest { folder_batches: vec![batch().id], ..request_of(rows) };
+    assert!(continues(request_of(same)) && !continues(request_of(corrected)));
+    assert!(continues(at_home(corrected)) && !continues(at_home(other)));
 
     let renamed = |rows| PlanRequest { name: "winter".into(), ..request_of(rows) };
     let in_folder = |rows| PlanRequest { folder_batches: vec![batch().id], ..renamed(rows) };
-    assert!(!continues(renamed(same)) && continues(in_folder(same)) && continues(in_folder(corrected)));
+    assert!(!continues(renamed(same)) && continues(in_folder(same)) && !continues(in_folder(corrected)));
 
     let previous = |rows| PlanRequest { previous_batch: Some(batch().id), ..renamed(rows) };
     assert!(continues(previous(&[("chair", "a red chair")])));
