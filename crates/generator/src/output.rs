@@ -42,7 +42,12 @@ fn outline(value: &Value, pointer: &str, depth: usize, pointers: &mut Vec<String
     let members: Vec<(&str, &Value)> = match value {
         Value::Object(members) if depth > 0 => members.iter().map(|(name, one)| (&**name, one)).collect(),
         Value::Array(items) if depth > 0 => items.iter().take(1).map(|first| ("0", first)).collect(),
-        _ => Vec::new(),
+        Value::Null
+        | Value::Bool(_)
+        | Value::Number(_)
+        | Value::String(_)
+        | Value::Array(_)
+        | Value::Object(_) => Vec::new(),
     };
     if members.is_empty() && !pointer.is_empty() && pointers.len() < OUTLINE_MEMBERS_MAX {
         pointers.push(pointer.to_owned());
