@@ -11,6 +11,7 @@ mod lists;
 mod newer_version;
 mod on_demand;
 mod paid_job;
+mod recorded;
 mod team;
 
 use std::collections::BTreeMap;
