@@ -83,12 +83,12 @@ pub(super) fn note(watch: &mut Watch, ending: &Ending, answer: &MinerFeedback) -
 
 /// The reason for a rejection may have a score, which `models` have made.
 pub(super) fn labelled(alert: Alert, models: Option<&str>) -> Alert {
-    match alert {
-        Alert::Refusals { reason } if models == Some(ModelSet::Synthetic.name()) => {
-            Alert::Refusals { reason: format!("{reason} (the scores are synthetic, and mean nothing)") }
-        }
-        alert => alert,
+    if let Alert::Refusals { reason } = &alert
+        && models == Some(ModelSet::Synthetic.name())
+    {
+        return Alert::Refusals { reason: format!("{reason} (the scores are synthetic, and mean nothing)") };
     }
+    alert
 }
 
 /// None if the verdict is pending, or scoring has failed.

@@ -82,7 +82,7 @@ impl Part {
 impl Server {
     /// Opens the data folder, starts scoring and listens.
     pub async fn start(config: &Config) -> anyhow::Result<Self> {
-        Ok(Self::start_with(config, || ()).await?.0)
+        Ok(Box::pin(Self::start_with(config, || ())).await?.0)
     }
 
     /// Starts a network, lets `announce` say so, and runs it until it is told to stop. Whoever can reach it can stop it in
