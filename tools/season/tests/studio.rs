@@ -42,8 +42,7 @@ fn share_of_best(usual: u64, later: u64) -> anyhow::Result<u32> {
 #[test]
 fn od_7_occasional_failures_in_a_batch_do_not_cost_the_best_generator_its_lead() -> anyhow::Result<()> {
     let shares = [share_of_best(50, 50)?, share_of_best(200, 200)?];
-    println!("{shares:?} {}", share_of_best(50, 300)?); // EXPERIMENT
-    assert!(shares.iter().all(|percent| *percent >= 75), "{shares:?}");
+    assert!(shares.iter().all(|percent| *percent >= 85), "{shares:?}");
     Ok(())
 }
 

@@ -325,6 +325,11 @@ async fn tk_2_the_better_miner_takes_single_tasks_before_the_rows_that_are_left_
 #[tokio::test]
 async fn od_8_two_rejections_in_twenty_leave_no_generator_idle() {
     let world = network(2).await;
+    // One comparison gives a large lead, which is not significant.
+    let compared = ask(&world, 2).await;
+    assert!(pull(&world, 1).await.is_some() && pull(&world, 2).await.is_some());
+    deliver(&world, 1, &compared, 0.1).await;
+    deliver(&world, 2, &compared, 0.9).await;
     order_batch(&world, 60, &json!({ "results": 1 })).await;
     for round in 0..16 {
         let ids = [pull(&world, 1).await.unwrap(), pull(&world, 2).await.unwrap()];

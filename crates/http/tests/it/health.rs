@@ -25,7 +25,7 @@ async fn create(world: &World) -> Value {
 async fn end_tasks(world: &mut World) {
     world.key = world.app.add_key("limited", KeyLimits { hourly: None, daily: Some(3) }).await.unwrap().text;
     create(world).await;
-    world.advance(world.app.policy().tasks.deadline_secs);
+    world.advance(world.app.policy().tasks_among(2).deadline_secs);
     world.fire_timers().await;
     create(world).await;
     world.advance(12);
