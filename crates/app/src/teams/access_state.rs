@@ -28,6 +28,8 @@ pub struct AccessState {
     roster_revision: u64,
     /// When the network last ran or changed a key. No deletion lowers this time.
     active_at: UnixMs,
+    /// When a restore may have filled this store. The store has not seen what the network did between that backup and this time.
+    pub restored_at: UnixMs,
 }
 
 /// The time in a stored [`Uptime`].
@@ -92,7 +94,11 @@ impl AccessState {
 
     /// Whether this state has come from `backup`, so that what it lacks was removed. A store that is older than the backup, or
     /// was restored from an earlier backup, lacks things that it never had.
-    pub fn continues(&self, backup: &Self) -> bool {
+    pub(super) fn continues(&self, backup: &Self) -> bool {
+        self.restored_at <= backup.active_at && self.is_as_recent_as(backup)
+    }
+
+    pub fn is_as_recent_as(&self, backup: &Self) -> bool {
         let is_known = |(hash, key): (&KeyHash, &ApiKey)| key.owner == SMOKE_OWNER || self.knows(*hash);
         self.active_at >= backup.active_at
             && self.roster_revision >= backup.roster_revision

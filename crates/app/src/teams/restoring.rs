@@ -45,7 +45,9 @@ impl Revocations {
             found.compare_links(backup, other, is_later);
             found.compare_members(backup, other, is_later);
         }
-        if !others.iter().any(|other| other.continues(backup)) {
+        // Only the store that was restored last has seen the latest revocations.
+        let last_restore = others.iter().map(|other| other.restored_at).max();
+        if !others.iter().any(|other| Some(other.restored_at) == last_restore && other.continues(backup)) {
             found.list_unchecked(backup);
         }
         found

@@ -112,7 +112,9 @@ pub(super) fn access(folder: &DataFolder, scratch: &Path, now: UnixMs) -> anyhow
     let copy = scratch.path().join(LEDGER);
     sn17_store::copy_to_read(&folder.ledger(), &copy)?;
     let store = Embedded::open(&copy, Clock::system(), Options::default())?;
-    Ok(store.access(now)?)
+    let mut access = store.access(now)?;
+    access.restored_at = folder.restored_at();
+    Ok(access)
 }
 
 /// Each move is durable before the next begins.

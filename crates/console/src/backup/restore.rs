@@ -202,7 +202,7 @@ impl Restore<'_> {
         for other in self.previous.folders() {
             match previous::access(&other, draft, now) {
                 Ok(access) => {
-                    latest = latest.or(access.continues(&backup).then_some(other));
+                    latest = latest.or(access.is_as_recent_as(&backup).then_some(other));
                     others.push(access);
                 }
                 Err(error) => notes.push(format!(
@@ -217,6 +217,7 @@ impl Restore<'_> {
             self.runtime.block_on(app.carry_over(&revocations))?;
         }
         notes.extend(revocations.report());
+        folder.note_restore(now)?;
         for name in latest.map(|latest| folder.take_access_files(&latest)).transpose()?.unwrap_or_default() {
             notes.push(format!("{name} has changed since the backup, and the newer file is kept"));
         }

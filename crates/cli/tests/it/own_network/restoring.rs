@@ -133,6 +133,21 @@ fn a_folder_that_is_older_than_the_backup_removes_nothing() {
 }
 
 #[test]
+fn a_network_that_was_restored_from_an_older_backup_removes_nothing() {
+    let (operator, _) = with_revoked_key();
+    add_miner(&operator, "late");
+    operator.stdout("backup newer");
+    restore(&operator, "saved");
+    add_miner(&operator, "other");
+    add_key(&operator, "--owner other");
+
+    let said = restore(&operator, "newer");
+    assert!(said.contains("no later state") && !said.contains("is removed"), "{said}");
+    let _network = operator.serve("--no-worker");
+    assert_eq!(Vec::from_iter(miners(&operator).into_keys()), ["late"]);
+}
+
+#[test]
 fn the_replaced_network_and_the_operators_files_are_kept() {
     let (operator, revoked) = with_revoked_key();
     let later = add_key(&operator, "--owner later");
