@@ -56,7 +56,7 @@ pub const SAVED_POLICY: &str = "saved-policy";
 const SCORED_BY: &str = "scored-by";
 const SECRET: &str = "api-key-secret";
 const SECRET_HASH: &str = "api-key-secret-hash";
-const TLS: &str = "tls";
+pub const TLS: &str = "tls";
 const TRUSTED_TIME: &str = "trusted-time";
 /// What a backup has of a data folder besides the store, as far as it is there.
 pub const COPIED: [&str; 15] = [

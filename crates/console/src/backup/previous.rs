@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use sn17_app::AccessState;
 use sn17_core::UnixMs;
-use sn17_serve::data::{DataFolder, LEDGER, REPLACED, RESTORING, inside};
+use sn17_serve::data::{DataFolder, LEDGER, REPLACED, RESTORING, TLS, inside};
 use sn17_store::{Clock, Embedded, Found, Options};
 
 use super::files;
@@ -77,10 +77,12 @@ impl Previous {
     pub(super) fn replace_with(&self, draft: &Path, subfolder: Option<&str>) -> anyhow::Result<()> {
         let (data, mut moves) = (&self.data, Vec::new());
         let mut new = names(draft);
-        new.retain(|name| Some(&**name) != subfolder);
+        // A linked certificate is renewed elsewhere, so the backup's copy may have expired.
+        let stays = |name: &String| name == TLS && data.join(name).is_symlink();
+        new.retain(|name| Some(&**name) != subfolder && !stays(name));
         if let Some(subfolder) = subfolder {
             let mut old = names(data);
-            old.retain(|name| DataFolder::is_network_file(name) || new.contains(name));
+            old.retain(|name| (DataFolder::is_network_file(name) && !stays(name)) || new.contains(name));
             old.sort_by_key(|name| name != LEDGER);
             moves.push((draft.join(subfolder), data.join(subfolder)));
             moves.extend(old.iter().map(|name| (data.join(name), data.join(subfolder).join(name))));
@@ -96,6 +98,15 @@ impl Previous {
                     })?;
                 }
                 anyhow::bail!("cannot move {} to {}: {error}", from.display(), to.display());
+            }
+        }
+        for link in subfolder.into_iter().flat_map(|subfolder| inside(&data.join(subfolder))) {
+            // A relative link is now one level deeper.
+            if let Ok(target) = fs::read_link(&link)
+                && target.is_relative()
+            {
+                fs::remove_file(&link)?;
+                std::os::unix::fs::symlink(Path::new("..").join(target), &link)?;
             }
         }
         // This restore holds the data folder's lock, so every other draft is left from a restore that was killed.

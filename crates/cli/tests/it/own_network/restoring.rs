@@ -160,6 +160,19 @@ fn the_replaced_network_and_the_operators_files_are_kept() {
 }
 
 #[test]
+fn links_in_the_data_folder_keep_their_targets() {
+    let (operator, revoked) = with_revoked_key();
+    for name in ["ledger", "tls"] {
+        fs::rename(operator.path("data").join(name), operator.path(name)).unwrap();
+        std::os::unix::fs::symlink(format!("../{name}"), operator.path("data").join(name)).unwrap();
+    }
+    restore(&operator, "saved");
+    let resolved = |path| operator.path(path).canonicalize().unwrap();
+    assert_eq!(["data/before-restore-1/ledger", "data/tls"].map(resolved), ["ledger", "tls"].map(resolved));
+    assert!(!works(&operator.serve("--no-worker"), &revoked));
+}
+
+#[test]
 fn a_restore_that_was_killed_while_it_moved_files_can_be_repeated() {
     let (operator, revoked) = with_revoked_key();
     for folder in ["data/.restoring-killed", "data/before-restore-1"] {
