@@ -97,9 +97,7 @@ impl NetworkArgs {
 
     fn generators(&self) -> anyhow::Result<Vec<Generator>> {
         let options = self.generating.for_each(self.generator.len())?;
-        let named =
-            self.generator.iter().zip(&options).map(|(name, options)| Generator::named(name, options));
-        named.map(|generator| generator.map(Generator::with_earlier_jobs)).collect()
+        self.generator.iter().zip(&options).map(|(name, options)| Generator::named(name, options)).collect()
     }
 }
 
@@ -112,11 +110,12 @@ fn local_network(data: &Path, wanted: &[Wanted], names: &[String]) -> anyhow::Re
 }
 
 /// Includes the generators' open paid jobs in backups, and gives the generators those of a restored backup.
-fn use_paid_jobs(folder: &DataFolder, generators: &[Generator]) -> anyhow::Result<()> {
-    generators
-        .iter()
-        .find_map(Generator::state_folder)
-        .map_or(Ok(()), |jobs| folder.use_paid_jobs(&jobs.path))
+fn use_paid_jobs(folder: &DataFolder, generators: Vec<Generator>) -> anyhow::Result<Vec<Generator>> {
+    if let Some(jobs) = generators.iter().find_map(Generator::state_folder) {
+        folder.use_paid_jobs(&jobs.path)?;
+    }
+    // Only now are the backup's journals in the folder.
+    Ok(generators.into_iter().map(Generator::with_earlier_jobs).collect())
 }
 
 /// Registers and starts a miner for each generator. Returns their names, and what the summary says of them.
@@ -128,7 +127,7 @@ async fn start_miners(
     generators: Vec<Generator>,
     miners: &mut Miners,
 ) -> anyhow::Result<(Vec<String>, String)> {
-    use_paid_jobs(folder, &generators)?;
+    let generators = use_paid_jobs(folder, generators)?;
     let own = identities::settle(&server.app, folder, wanted).await?;
     let names = names::register(&server.app, wanted, &own).await?;
     if let Some(warning) = text_warning::warning(&generators, &names) {
@@ -149,11 +148,7 @@ async fn start_miners(
         lines += &format!("  own        {} (in the order of --generator)\n", names.join(", "));
     }
     let registered = server.app.miner_names().await?;
-    for miner in own.replaced {
-        if let Some(name) = registered.get(&miner.identity) {
-            miners.finish_jobs_of(server, name, miner)?;
-        }
-    }
+    miners.finish_jobs(server, own.replaced).await?;
     let idle: Vec<&str> =
         own.idle.iter().filter_map(|hotkey| registered.get(hotkey)).map(String::as_str).collect();
     if !idle.is_empty() {

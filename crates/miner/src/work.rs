@@ -118,9 +118,11 @@ async fn mine_alone(
     mine_at(&place, start, link, generator, options).await;
 }
 
-/// Whether the generator has an open paid job for the miner and the network of `link`.
-pub fn has_paid_jobs(link: &Link, generator: &Generator) -> bool {
-    !generator.paid_tasks(&task_prefix(link)).is_empty()
+/// Whether the generator has an open paid job, or a source mesh to upload, for the miner and the network of `link`.
+pub fn has_paid_work(link: &Link, generator: &Generator) -> bool {
+    let prefix = task_prefix(link);
+    let outbox = Outbox::open(generator.state_folder().map(|folder| outbox::folder_of(folder, &prefix)));
+    !(generator.paid_tasks(&prefix).is_empty() && outbox.waiting().is_empty())
 }
 
 /// The tasks whose paid jobs are open at a service, for the miner and the network of `link`.

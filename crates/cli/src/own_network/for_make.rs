@@ -223,7 +223,7 @@ async fn start(
     }
     let server = started?;
     let folder = DataFolder::at(data);
-    super::use_paid_jobs(&folder, &generators)?;
+    let generators = super::use_paid_jobs(&folder, generators)?;
     let own = identities::settle(&server.app, &folder, &wanted).await?;
     let names = names::register(&server.app, &wanted, &own).await?;
     for (name, Price(price)) in names.iter().zip(prices) {
@@ -252,6 +252,7 @@ async fn start(
         for ((miner, generator), name) in own.started.into_iter().zip(generators).zip(&names) {
             miners.start(&server, name, miner, generator).await?;
         }
+        miners.finish_jobs(&server, own.replaced).await?;
         if !args.is_dry_run() {
             payment_notes::announce_unfinished(unfinished, miners);
         }

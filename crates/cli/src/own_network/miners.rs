@@ -77,18 +77,27 @@ impl Miners {
         Ok(())
     }
 
-    /// Runs a miner that this start does not ask for until its paid jobs are delivered, so that no other miner pays for their
+    /// Runs the miners that this start does not ask for until their paid jobs are delivered, so that no other miner pays for their
     /// tasks again. Every running generator knows the jobs of earlier generators.
-    pub(super) fn finish_jobs_of(
+    pub(super) async fn finish_jobs(
         &mut self,
         server: &Server,
-        name: &str,
-        miner: OwnMiner,
+        replaced: Vec<OwnMiner>,
     ) -> anyhow::Result<()> {
+        let names = server.app.miner_names().await?;
+        for miner in replaced {
+            if let Some(name) = names.get(&miner.identity) {
+                self.finish_jobs_of(server, name, miner)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn finish_jobs_of(&mut self, server: &Server, name: &str, miner: OwnMiner) -> anyhow::Result<()> {
         let identity = miner.identity;
         let link = linker(server, miner)()?;
         let mut generators = self.running.iter().map(|miner| &miner.generator);
-        let found = generators.find(|generator| work::has_paid_jobs(&link, generator));
+        let found = generators.find(|generator| work::has_paid_work(&link, generator));
         let Some(generator) = found.filter(|_| server.app.on_demand().is_some()).cloned() else {
             return Ok(());
         };

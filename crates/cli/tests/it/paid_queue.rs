@@ -141,6 +141,50 @@ fn a_job_outlasts_a_change_of_the_generators_url() {
 
 #[test]
 #[ignore = "makes meshes on a running network; `cargo xtask ci guards` runs it"]
+fn a_restored_job_outlasts_a_change_of_the_generators_url() {
+    let mut studio = Studio::new();
+    studio.finish_jobs(1);
+    let network = studio.serve("--name studio");
+    let id = network.ask_for("a chair");
+    studio.wait_for_job(1, |job| job.polls > 0);
+    studio.user.is_told("backup saved", 0, &["is written and checked"]);
+    drop(network);
+    ["data", "jobs"].into_iter().for_each(|folder| fs::remove_dir_all(studio.user.path(folder)).unwrap());
+    studio.user.is_told("restore saved", 0, &["is restored"]);
+
+    let other = MockService::start(meshy::API_V1, Vec::new());
+    studio.generator = format!("--generator preset:meshy.json@{}", other.url());
+    studio.finish_jobs(2);
+    let _network = studio.serve("--name studio");
+    studio.assert_gets_the_original(&id);
+    assert!(other.paid_requests().is_empty());
+}
+
+#[test]
+#[ignore = "makes meshes on a running network; `cargo xtask ci guards` runs it"]
+fn a_replaced_generator_uploads_the_source_mesh_of_a_result_that_waited_for_its_score() {
+    let mut studio = Studio::new();
+    studio.finish_jobs(2);
+    let network = studio.serve("--no-worker");
+    let id = network.ask_for("a chair");
+    let is_submitted = |note: &std::path::Path| {
+        fs::read_to_string(note).is_ok_and(|note| note.to_lowercase().contains(r#""submitted""#))
+    };
+    let inside = |folder: std::path::PathBuf| fs::read_dir(folder).into_iter().flatten().flatten();
+    until(|| {
+        let mut files = inside(studio.user.path("jobs/originals")).flat_map(|outbox| inside(outbox.path()));
+        files.any(|file| is_submitted(&file.path()))
+    });
+    drop(network);
+
+    let other = MockService::start(meshy::API_V1, Vec::new());
+    studio.generator = format!("--generator preset:meshy.json@{}", other.url());
+    let _network = studio.serve("");
+    studio.assert_gets_the_original(&id);
+}
+
+#[test]
+#[ignore = "makes meshes on a running network; `cargo xtask ci guards` runs it"]
 fn a_queue_outlasts_an_outage_and_stops_at_the_daily_limit_between_two_objects() {
     let studio = Studio::new();
     studio.finish_jobs(usize::MAX);

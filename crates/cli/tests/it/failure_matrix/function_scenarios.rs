@@ -145,7 +145,7 @@ fn the_key_for_a_new_host_is_not_sent_to_the_old_host(rig: &mut Rig) -> Result<(
     let mut keys = rig.service.requests().into_iter().filter_map(|request| request.authorization);
     ensure!(!keys.any(|key| key.contains("new-host")), "the old host has got the new key");
     rig.quirks.lock().slow = None;
-    deploy(rig, rig.service.url().to_owned(), KEY);
+    deploy(rig, rig.service.url(), KEY);
     rig.expect_delivery(slow)
 }
 
