@@ -37,6 +37,9 @@ RIGHTLY_REFUSED = [
     "supported only by on-demand networks",  # the description is the same for a competition
     "has a tag of",  # a comma separates two, so no length of the text says it
     "has more than 32 tags",
+    "has an empty tag",
+    "is empty: give a value",
+    "has no letter or digit to search for",
     "different words: search for at most",
     "of the names that `GET /v1/generators` lists",
     "no result of this task is by that generator",

@@ -130,7 +130,12 @@ async fn idle_on_demand() -> Operation {
 /// Every operation, in the order of a task's life.
 pub(crate) async fn measure() -> Vec<Operation> {
     // Every miner counts as active, so that a task waits for all its copies.
-    let mut network = Network::start(|policy| policy.duels.inactive_secs = u64::MAX).await;
+    let mut network = Network::start(|policy| {
+        policy.duels.inactive_secs = u64::MAX;
+        // The costs are those of a large network.
+        policy.duels.few_miners.below = 0;
+    })
+    .await;
     let app = Arc::clone(&network.app);
     let mut operations = Vec::new();
     let (quota, free) = (key(&network, Some(1000)).await, key(&network, None).await);

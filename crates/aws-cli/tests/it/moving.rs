@@ -120,3 +120,59 @@ fn a_key_that_one_stack_has_revoked_stays_revoked_in_the_next() {
     next.succeeds(&format!("sn17-aws restore {} Worker=none", saved.display()), "is revoked");
     assert_eq!(next.deployed().send("GET /v1/usage", ("x-api-key", OF_FOLDER.key), &Value::Null).0, 401);
 }
+
+#[test]
+#[ignore = "needs the emulator; `cargo xtask ci aws-operations` runs it"]
+fn the_released_table_is_backed_up_for_serve_and_a_deleted_file_comes_back() {
+    let operator = Operator::of("released", "eu-central-1").with_released("803c31f-aws");
+    operator.succeeds("sn17-aws deploy Worker=none --policy policy.json", "nobody gets alarms");
+    let (stack, sdk, parsed) =
+        (operator.stack(), &operator.account.sdk, |text: &str| serde_json::from_str::<Value>(text).unwrap());
+    let [table, bucket, secret] =
+        ["Table", "Bucket", "ApiKeySecret"].map(|id| stack.physical_id(&operator.account, id).unwrap());
+    for line in operator.read("table.jsonl").lines() {
+        sdk.call("dynamodb", "put_item", json!({ "TableName": table, "Item": parsed(line)["Item"] }))
+            .unwrap();
+    }
+    let objects = parsed(&operator.read("objects.json"));
+    let names: Vec<&str> =
+        objects.as_array().unwrap().iter().map(|object| object["Key"].as_str().unwrap()).collect();
+    for name in &names {
+        sdk.call(
+            "s3",
+            "upload_file",
+            json!({ "Bucket": bucket, "Key": name, "Filename": operator.path("bucket").join(name) }),
+        )
+        .unwrap();
+    }
+    operator
+        .account
+        .set_secret(&secret, parsed(&operator.read("stack.json"))["ApiKeySecret"].as_str().unwrap())
+        .unwrap();
+
+    operator.succeeds("sn17-aws backup whole", "whole is written and checked");
+    operator.succeeds("sn17 restore whole --data data", "is restored");
+    verify_indexes(&operator, "data");
+    let served = operator.serve("data");
+    let ratings = &OF_TABLE.visit(&served)["ratings"];
+    assert_eq!(ratings[0]["rating"], 1_662.236_729_916_490_7);
+    assert_eq!(ratings[1]["rating"], 1_337.763_270_083_509_3);
+    assert!(String::from_utf8_lossy(&served.get("/duels/gallery", "")).contains("a blue glazed teapot"));
+    assert_eq!(operator.read("data/scored-by"), "open-2\n");
+
+    let kept = names.iter().find(|name| name.starts_with("kept/") && name.ends_with("/1")).unwrap();
+    sdk.call("s3", "delete_object", json!({ "Bucket": bucket, "Key": kept })).unwrap();
+    operator.fails("sn17-aws delete --backup lacking --wait 0 --yes", &format!("{kept} is missing"));
+    operator.succeeds(
+        &format!("sn17-aws backup mended --table {table} --bucket {bucket} --secret {secret}"),
+        "mended is written",
+    );
+    std::fs::remove_file(operator.path("mended/blobs").join(kept)).unwrap();
+    operator.fails("sn17-aws restore mended", "nothing is restored");
+}
+
+fn verify_indexes(operator: &Operator, data: &str) {
+    let store =
+        Embedded::open(&operator.path(data).join("ledger"), Clock::system(), Options::default()).unwrap();
+    sn17_program::runtime().unwrap().block_on(store.verify()).unwrap();
+}
