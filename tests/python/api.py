@@ -85,7 +85,7 @@ def make_exact(description: dict) -> None:
             fields = {field: schema for field, schema in body["properties"].items() if field != other}
             kinds.append(body | {"properties": fields, "required": [needed]})
         schemas[name] = {"oneOf": kinds}
-    # A released parameter may not gain another pattern, so only its description names these values.
+    # Only the parameter's description names these values.
     vote_filter = next(one for one in paths["/v1/tasks"]["get"]["parameters"] if one["name"] == "choice")
     vote_filter["schema"] = {"enum": ["decided", "undecided", "undecided-by-me", "rejected"]}
     choice = schemas["ChoiceRequest"]

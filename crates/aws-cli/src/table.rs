@@ -58,7 +58,7 @@ impl<'a> Table<'a> {
     }
 
     pub(crate) fn created(&self) -> anyhow::Result<UnixMs> {
-        let request = self.client.describe_table().table_name(self.name.to_owned());
+        let request = self.client.describe_table().table_name(&self.name);
         let table = self.cloud.runtime.block_on(request.send())?.table;
         let created =
             table.and_then(|table| table.creation_date_time).context("the table has no creation time")?;
