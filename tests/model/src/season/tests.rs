@@ -110,14 +110,15 @@ fn a_small_network_needs_rules_of_its_own() {
         assert!(results >= 95 && duels >= 150, "{miners} miners: {results} %, {duels} duels");
     }
     let (results, duels) = served(usual(5, 2, 24).policy, 2, 20);
-    assert!(results < 90 && duels == 0, "by default {results} %, {duels} duels");
+    assert!(results >= 90 && duels == 0, "by default {results} %, {duels} duels");
 }
 
-/// `docs/reference/policy.md` says how many miners so many tasks need: here 42 for 120 an hour, as a turn takes 316 seconds.
+/// `docs/reference/policy.md` says how many miners so many tasks need: here 42 for 120 an hour, as a turn takes 316 seconds. Few
+/// miners serve first copies first (TK-2), so half of them still give nearly every task a result.
 #[test]
 fn the_miners_that_the_policys_page_asks_for_are_enough() {
     let [enough, half] = [42, 21].map(|miners| served(Policy::default(), miners, 120).0);
-    assert!(enough >= 97 && (60..90).contains(&half), "{enough} %, with half of them {half} %");
+    assert!(enough >= 97 && half >= 95, "{enough} %, with half of them {half} %");
 }
 
 #[test]
@@ -332,9 +333,20 @@ fn tk_1_a_task_is_open_after_its_deadline() {
 fn as_1_a_side_neither_holds_its_task_nor_has_handed_it_in() {
     let mut season = season();
     let now = season.now;
+    // A hidden duel does not record its pulls, so a side that looks idle may have the task.
+    let taken_by = |(key, item): (&Key, &Item)| match (key, item) {
+        (Key::Session(hotkey), Item::Session(session)) => Some((session.assignment.as_ref()?.task, *hotkey)),
+        (Key::Submission(task, hotkey), _) => Some((*task, *hotkey)),
+        (_, _) => None,
+    };
+    let taken: Vec<_> =
+        season.ledger.items().filter_map(|(key, stored)| taken_by((key, &stored.item))).collect();
     let law = law_broken_after(&mut season, |_, item| {
         let Item::Duel(duel) = item else { return false };
-        let is_waited_for = |side: &Side| side.pulled.is_none() && side.entry == Entry::Awaited;
+        let task = duel.task;
+        let is_waited_for = |side: &Side| {
+            side.pulled.is_none() && side.entry == Entry::Awaited && !taken.contains(&(task, side.hotkey))
+        };
         let is_forgeable = duel.state == DuelState::Open && now < duel.closes && is_waited_for(&duel.left);
         duel.left.pulled = Some(duel.created);
         is_forgeable
