@@ -9,7 +9,7 @@ use crate::service::{POLL_TIMEOUT, Service};
 /// All later requests to the app have the cookies that this gives.
 pub(super) async fn log_in(service: &Service) -> anyhow::Result<()> {
     let Some(password) = service.base.password() else {
-        return Err(service.failure("requires a login; write its URL as http://NAME:PASSWORD@HOST:PORT"));
+        return Err(service.failure("requires a login; put NAME:PASSWORD@ before the host in its URL"));
     };
     let [name, password] =
         [service.base.username(), password].map(|part| percent_decode_str(part).decode_utf8_lossy());

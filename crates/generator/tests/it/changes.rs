@@ -54,7 +54,8 @@ async fn a_job_is_cancelled_at_its_old_url_and_only_by_its_own_miner() {
 #[tokio::test]
 async fn the_key_for_a_new_host_is_not_sent_to_the_old_host() {
     let (old, new) = services().await;
-    let requests = old.api.asked().len();
+    // This clears the record of requests.
+    old.api.asked();
     let generator = restarted(&old, &new.name(), "key-for-the-new-host");
     let error = attempt(&generator, "a").await.unwrap_err();
     assert!(
@@ -63,7 +64,7 @@ async fn the_key_for_a_new_host_is_not_sent_to_the_old_host() {
     );
     assert!(generator.paid_tasks("").contains("a") && generator.probe("a").await.running_for.is_none());
     generator.release("a", None).await;
-    assert_eq!((old.api.asked().len(), new.api.asked().len()), (requests, 0));
+    assert_eq!((old.api.asked().len(), new.api.asked().len()), (0, 0));
 }
 
 #[tokio::test]
@@ -91,19 +92,20 @@ async fn a_journal_that_does_not_name_its_generator_holds_its_task_until_that_ge
 
 #[tokio::test]
 async fn neither_the_image_nor_the_object_of_another_model_is_bought_again() {
-    for (finished, models) in [(0, ["flux/schnell", "new"]), (1, ["flux/schnell", "old"])] {
+    let (old, new) = ("fal-ai/trellis", "owner/model");
+    for (finished, bought) in [(0, new), (1, old)] {
         let home = Service::start().await;
         let fal = MockService::start(fal::API, lamp());
         fal.set_images(|_| image(70));
-        let with_model = |model| restarted(&home, &format!("fal:fal-ai/{model}@{}", fal.url()), FAL_KEY);
+        let with_model = |model| restarted(&home, &format!("fal:{model}@{}", fal.url()), FAL_KEY);
         fal.set_status(
             move |job: &Job| if job.number < finished { Status::Succeeded } else { Status::Running },
         );
-        attempt(&with_model("old"), "a").await.unwrap_err();
+        attempt(&with_model(old), "a").await.unwrap_err();
 
         fal.set_status(|_| Status::Succeeded);
-        with_model("new").make(&task("a")).await.unwrap();
+        with_model(new).make(&task("a")).await.unwrap();
         let paid = Vec::from_iter(fal.paid_requests().into_iter().map(|request| request.line));
-        assert_eq!(paid, models.map(|model| format!("POST /fal-ai/{model}")));
+        assert_eq!(paid, ["fal-ai/flux/schnell", bought].map(|model| format!("POST /{model}")));
     }
 }

@@ -65,7 +65,7 @@ async fn commands_and_servers_share_the_redaction() {
     let seed = "0123456789abcdef".repeat(4);
     let error = format!("no access with made-up-password and 0x{seed}");
     let command = format!("sh -c 'echo {error} >&2; exit 1' {{prompt}} --password made-up-password");
-    let server = Mock::start(move |_| answer(401, "", error.as_bytes())).await;
+    let server = Mock::start(move |_| answer(400, "", error.as_bytes())).await;
     let url = format!("http://me:made-up-password@{}", server.address);
     for name in [command, format!("cog:{url}"), format!("trellis-text:{url}"), url] {
         let generator = service.named(&name).unwrap();

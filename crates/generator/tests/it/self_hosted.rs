@@ -44,7 +44,7 @@ async fn gradio_works_below_a_path_behind_a_login_and_without_its_heartbeat() {
     let as_user =
         async |user: &str| made_by(&format!("trellis-text:http://{user}{}/gen", app.address), None).await;
     as_user("ann:a%40b@").await.unwrap();
-    assert!(as_user("").await.unwrap_err().contains("http://NAME:PASSWORD@HOST"));
+    assert!(as_user("").await.unwrap_err().contains("NAME:PASSWORD@ before the host"));
     let said = as_user("ann:made-up@").await.unwrap_err();
     assert!(said.contains("rejected the name or the password") && !said.contains("made-up"), "{said}");
 }

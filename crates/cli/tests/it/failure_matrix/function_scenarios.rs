@@ -139,9 +139,9 @@ fn the_key_for_a_new_host_is_not_sent_to_the_old_host(rig: &mut Rig) -> Result<(
         });
     };
     deploy(rig, rig.service.url().replace("127.0.0.1", "localhost"), "key-for-the-new-host");
-    rig.wait_until("the generator pauses", |rig| {
-        Ok(rig.task(slow)?.to_string().contains("need the earlier key"))
-    })?;
+    rig.wait_until("the generator pauses", |rig| Ok(rig.generator()?["state"] == "paused"))?;
+    let listed = String::from_utf8(rig.user.run("miners list").stdout)?;
+    ensure!(listed.contains("need the earlier key"), "the operator is not told why: {listed}");
     let mut keys = rig.service.requests().into_iter().filter_map(|request| request.authorization);
     ensure!(!keys.any(|key| key.contains("new-host")), "the old host has got the new key");
     rig.quirks.lock().slow = None;
