@@ -8,7 +8,7 @@ use std::sync::Arc;
 use aws_sdk_dynamodb::types::AttributeValue;
 use axum::Router;
 use axum::body::{Body, Bytes};
-use axum::http::Request;
+use axum::http::{Request, StatusCode, Uri};
 use serde_json::{Value, json};
 use sn17_app::ports::Ledger;
 use sn17_app::{App, Host, Ports, PromptBook, sha256};
@@ -18,6 +18,7 @@ use sn17_aws::settings::key_secret;
 use sn17_core::ledger::LoadSpec;
 use sn17_core::state::Key;
 use sn17_core::{TaskId, UnixMs};
+use sn17_domain::model::generated_images::GeneratedImages;
 use sn17_domain::model::slowdown::Slowdown;
 use sn17_domain::model::stored;
 use sn17_domain::model::task::metadata::TaskMetadata;
@@ -27,6 +28,7 @@ use sn17_store::{Embedded, Options};
 use sn17_teams::model::stack_generator::GeneratorState;
 use sn17_test_support::fixtures::assert_contains;
 use sn17_wire::policy::full_from_json;
+use sn17_wire::prompts::GetPrompts;
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::ss58;
 use sn17_wire::synapse::{self, Axon, Signing};
@@ -304,6 +306,85 @@ async fn the_slowdown_of_cc9e435f_is_read() {
     assert!((slowdown.cooldown_factor - 1.039_835).abs() < 1e-6, "{slowdown:?}");
 }
 
+/// A competition that `open-6` has scored, with a deduction and generated prompts.
+const COMPETITION: Release = Release {
+    folder: "72308dad-aws",
+    api_key: "e495dfc5-4b14-49a4-9601-bc898885c102",
+    validator: "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY",
+    now: UnixMs(1_799_501_569_767),
+};
+
+#[tokio::test]
+async fn the_table_of_72308dad_opens_whole() {
+    const KEPT: &str = "01a2faa1-a90b-7e10-92fc-0609d79f825e";
+    const CHARGED: &str = "5EaA3UkRb7wfN8wd2KzbL6CaK7PwKMREn9pV4Qr4u4UBfAkK";
+    let stack = Stack::load(COMPETITION).await;
+
+    for (path, file, pointer) in [
+        (format!("/v1/tasks/{KEPT}").as_str(), "kept-task", ""),
+        ("/v1/tasks", "tasks", ""),
+        ("/v1/usage", "usage", "/storage"),
+        ("/duels", "duels", ""),
+        ("/duels/gallery", "gallery", "/winners"),
+        ("/leaderboard", "leaderboard", "/rows"),
+        (format!("/leaderboard/{CHARGED}/history").as_str(), "duel-history", "/duels"),
+        (format!("/v1/miners/{CHARGED}").as_str(), "verdicts", "/verdicts"),
+        (format!("/v1/miners/{CHARGED}").as_str(), "verdicts", "/alerts"),
+        ("/admin/standings", "standings", "/miners"),
+        ("/admin/status", "status", "/health/history"),
+        ("/admin/status", "status", "/health/last_day"),
+    ] {
+        stack.assert_answers_as_released(path, file, pointer).await;
+    }
+    for (path, hash) in read(stack.files.path(), "expected/files.json").as_object().unwrap() {
+        assert_eq!(stack.sha256_of(path).await, *hash, "{path}");
+    }
+
+    let order = json!({ "prompt": "a red mushroom with white dots on its cap", "seed": 7, "results": 2 });
+    assert_eq!(stack.order_again("released-aws-8", &order).await["id"], KEPT);
+}
+
+#[tokio::test]
+async fn the_open_duel_of_72308dad_is_assigned() {
+    let stack = Stack::load(COMPETITION).await;
+    for miner in ["a", "b"] {
+        assert_eq!(
+            stack.pull(&stack.wallet(miner)).await["task"]["prompt"],
+            "red mushroom with spotted cap",
+            "{miner}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn the_generated_prompts_of_72308dad_keep_their_budgets() {
+    let stack = Stack::load(COMPETITION).await;
+    for pointer in ["/prompt_models/used_today", "/prompt_models/per_day", "/image_model"] {
+        stack.assert_answers_as_released("/admin/status", "status", pointer).await;
+    }
+
+    let signed = GetPrompts::sign(&stack.wallet("a"), COMPETITION.now.0 * 1_000_000, [0; 32]);
+    let request = Request::post("/get").header("content-type", "application/json");
+    let batch = parsed(&stack.send(request, json!(signed).to_string().into()).await);
+    assert_contains(&batch, &read(stack.files.path(), "expected/prompts.json"), "/get");
+
+    let images = stack.app.record::<GeneratedImages>("only").await.unwrap().unwrap();
+    let [image] = images.live[..] else { panic!("{images:?}") };
+    assert!(image.is_live(COMPETITION.now) && images.has_had(&image.sha256), "{images:?}");
+}
+
+#[tokio::test]
+async fn the_table_of_72308dad_admits_a_signed_url_and_no_revoked_key() {
+    const REVOKED_KEY: &str = "10f22798-149f-4933-a7dd-63905bbdd6a9";
+    let stack = Stack::load(COMPETITION).await;
+    let signed = read(stack.files.path(), "expected/signed-url.json");
+    let url: Uri = signed["url"].as_str().unwrap().parse().unwrap();
+
+    assert_eq!(stack.status_of(Request::get(url.path_and_query().unwrap().as_str())).await, 200);
+    assert_eq!(stack.status_of(Request::get(url.path())).await, 401);
+    assert_eq!(stack.status_of(Request::get("/v1/usage").header("x-api-key", REVOKED_KEY)).await, 401);
+}
+
 /// This version's routes over a release's table and bucket.
 struct Stack {
     release: Release,
@@ -416,6 +497,11 @@ impl Stack {
 
     async fn get(&self, path: &str) -> Bytes {
         self.send(Request::get(path), Vec::new()).await
+    }
+
+    /// Sends the request without the stack's keys.
+    async fn status_of(&self, request: axum::http::request::Builder) -> StatusCode {
+        self.router.clone().oneshot(request.body(Body::empty()).unwrap()).await.unwrap().status()
     }
 
     async fn send(&self, request: axum::http::request::Builder, body: Vec<u8>) -> Bytes {
