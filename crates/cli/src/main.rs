@@ -86,7 +86,7 @@ enum Command {
     Admin(admin::AdminArgs),
     /// Create and verify a backup of a data folder, even while the network is running.
     Backup(backup::BackupArgs),
-    /// Restore a backup into an empty data folder.
+    /// Restore a backup into a data folder.
     Restore(backup::RestoreArgs),
     /// Print a policy (a network's rules and limits) as JSON, to copy and edit.
     Policy(policy::PolicyArgs),
