@@ -58,7 +58,7 @@ pub fn network_url(copied: &str) -> String {
 fn is_route(path: &[&str]) -> bool {
     match path {
         ["v1", "generators" | "login" | "miners" | "rules" | "tasks" | "usage", ..]
-        | ["v1", "assets" | "batches" | "lists", ..]
+        | ["v1", "assets" | "batches" | "lists" | "signed-urls", ..]
         | ["admin", "dead-letters" | "dump" | "keys" | "metagraph" | "standings" | "status", ..]
         | ["admin", "invitations" | "library" | "miners" | "tasks" | "teams", ..]
         | ["duels" | "leaderboard" | "originals" | "problems", _, ..]
