@@ -15,8 +15,8 @@ use super::network::Network;
 use crate::plan::Make;
 use crate::workers::scripted_score;
 
-/// The miners from this number on make the backlog.
-const IDLE_MINERS: usize = 20;
+/// The miners from this number on make the backlog. With fewer miners, first copies always go first.
+const IDLE_MINERS: usize = 64;
 const BACKLOG: usize = 40;
 const SCORING_SECS: u64 = 4;
 

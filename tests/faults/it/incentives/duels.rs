@@ -109,6 +109,7 @@ async fn du_4_among_many_a_miner_cannot_avoid_its_duel_by_ordering_a_task_before
 async fn du_4_among_few_a_task_is_not_left_to_a_miner_that_may_never_come() {
     let (network, _) = after_three_own_tasks(63).await;
     let task = network.add_task().await;
+    network.pass(1);
     assert_eq!(network.pull(0).await.id, task);
 }
 
@@ -236,13 +237,23 @@ async fn du_5_a_run_of_surprises_raises_the_deviation() {
 #[tokio::test]
 async fn du_4_an_extra_copy_goes_to_a_task_that_can_still_use_it() {
     for (lead_secs, gets_older) in [(15, true), (16, false), (90, false), (91, true)] {
-        let network = Network::of(2).await;
+        let network = Network::of(64).await;
         let older = network.add_task().await;
         network.pull(0).await;
         network.pass(lead_secs);
         network.add_task().await;
         assert_eq!(network.pull(1).await.id == older, gets_older, "after {lead_secs} s");
     }
+}
+
+#[tokio::test]
+async fn tk_2_among_few_a_first_copy_precedes_a_timely_extra_copy() {
+    let network = Network::of(63).await;
+    network.add_task().await;
+    network.pull(0).await;
+    network.pass(1);
+    let unserved = network.add_task().await;
+    assert_eq!(network.pull(1).await.id, unserved);
 }
 
 #[tokio::test]

@@ -25,7 +25,8 @@ async fn serve_client(network: &Network, scores: &[f64]) -> TaskId {
     for (miner, score) in scores.iter().enumerate() {
         network.deliver(miner, *score).await;
     }
-    network.pass(300);
+    // Among few miners, a task closes after two cooldowns.
+    network.pass(600);
     network.fire_timer(id).await;
     id
 }
@@ -93,7 +94,7 @@ async fn rw_2_one_miner_is_the_witness_for_at_most_a_tenth_of_a_window() {
             network.pull(0).await;
             network.deliver(victim, 0.62).await;
             network.deliver(0, 0.9).await;
-            network.pass(300);
+            network.pass(600);
             network.fire_timer(id).await;
         }
     }
