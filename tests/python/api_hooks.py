@@ -38,6 +38,7 @@ RIGHTLY_REFUSED = [
     "has a tag of",  # a comma separates two, so no length of the text says it
     "has more than 32 tags",
     "has an empty tag",
+    "replaces all tags",  # together with `add_tags` or `remove_tags`
     "is empty: give a value",
     "has no letter or digit to search for",
     "different words: search for at most",
