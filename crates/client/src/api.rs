@@ -129,6 +129,11 @@ impl Api {
         Ok(self.account().await?.usage)
     }
 
+    /// Reads the JSON at a path of the API.
+    pub async fn get<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {
+        self.call(self.request(Method::GET, path)?).await
+    }
+
     /// Adds a task. It is made once, however often the request is repeated with this key.
     pub(super) async fn create_once(
         &self,

@@ -316,8 +316,7 @@ impl<'a> Journey<'a> {
     }
 
     async fn get<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {
-        let body = self.api.file(path).await.with_context(|| format!("cannot get {path}"))?;
-        serde_json::from_slice(&body).with_context(|| format!("{path} returned an unexpected response"))
+        self.api.get(path).await.with_context(|| format!("cannot get {path}"))
     }
 }
 

@@ -66,8 +66,7 @@ impl Api {
         let mut batches = Vec::new();
         let mut cursor = None;
         loop {
-            let page =
-                self.call(self.request(Method::GET, &self.page_path(&first_page, cursor.as_deref())?)?).await;
+            let page = self.get(&self.page_path(&first_page, cursor.as_deref())?).await;
             anyhow::ensure!(page.as_ref().err().and_then(status_of) != Some(404), NO_BATCHES);
             let page: BatchPage = page?;
             batches.extend(page.batches);
@@ -102,7 +101,7 @@ impl Api {
     }
 
     pub(crate) async fn batch(&self, id: BatchId) -> anyhow::Result<BatchSummary> {
-        self.call(self.request(Method::GET, &format!("/v1/batches/{id}"))?).await
+        self.get(&format!("/v1/batches/{id}")).await
     }
 
     pub(crate) async fn has_batch(&self, id: BatchId) -> anyhow::Result<bool> {
@@ -119,7 +118,7 @@ impl Api {
         let mut cursor = None;
         loop {
             let path = self.page_path(&first_page, cursor.as_deref())?;
-            let page: AssetPage = self.call(self.request(Method::GET, &path)?).await?;
+            let page: AssetPage = self.get(&path).await?;
             assets.extend(page.assets);
             if !self.advance(&mut cursor, page.next_cursor)? {
                 assets.sort_by_key(|asset| asset.position);
@@ -181,7 +180,7 @@ impl Api {
     }
 
     pub(crate) async fn asset(&self, id: AssetId) -> anyhow::Result<AssetBody> {
-        self.call(self.request(Method::GET, &format!("/v1/assets/{id}"))?).await
+        self.get(&format!("/v1/assets/{id}")).await
     }
 
     pub(crate) async fn change_asset(&self, id: AssetId, change: &AssetChange) -> anyhow::Result<AssetBody> {

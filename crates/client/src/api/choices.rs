@@ -12,8 +12,7 @@ impl Api {
     /// Whether the network keeps choices. One that does not either refuses the filter, or lists undecided tasks too.
     pub(crate) async fn has_choices(&self) -> anyhow::Result<bool> {
         let is_refusal = |call: &CallError| matches!(call.status, Some(400 | 422));
-        let page: Page = match self.call(self.request(Method::GET, "/v1/tasks?choice=decided&limit=1")?).await
-        {
+        let page: Page = match self.get("/v1/tasks?choice=decided&limit=1").await {
             Err(error) if CallError::of(&error).is_some_and(is_refusal) => return Ok(false),
             answer => answer?,
         };
@@ -49,7 +48,7 @@ impl Api {
 
     /// Empty if the leaderboard is closed, as behind a proxy that passes only `/v1` on.
     pub(crate) async fn ratings(&self) -> anyhow::Result<Ratings> {
-        match self.call(self.request(Method::GET, "/leaderboard")?).await {
+        match self.get("/leaderboard").await {
             Err(error) if !CallError::may_pass(&error) => Ok(Ratings::default()),
             answer => answer,
         }

@@ -49,7 +49,7 @@ impl Api {
 
     /// None if the network is of a release without a library.
     pub(crate) async fn generators(&self) -> anyhow::Result<Option<GeneratorList>> {
-        match self.call(self.request(Method::GET, "/v1/generators")?).await {
+        match self.get("/v1/generators").await {
             Err(error) if CallError::of(&error).is_some_and(|call| call.status == Some(404)) => Ok(None),
             answer => answer.map(Some),
         }
@@ -88,7 +88,7 @@ impl Api {
                 .append_pair("limit", &page_tasks)
                 .extend_pairs(cursor.iter().map(|cursor| ("cursor", cursor)));
             let path = format!("/v1/tasks?{}", url.query().unwrap_or_default());
-            let page: Page = self.call(self.request(Method::GET, &path)?).await?;
+            let page: Page = self.get(&path).await?;
             tasks.extend(page.tasks);
             let has_more = tasks.len() > limit;
             if has_more || page.next_cursor.is_none() {
