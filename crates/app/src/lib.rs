@@ -103,9 +103,10 @@ pub use sn17_teams::decisions::library::quota::LibraryChange;
 pub use sn17_teams::decisions::members::MemberRejection;
 pub use sn17_teams::decisions::source_meshes::SourceMeshOffer;
 pub use sn17_teams::decisions::teams::LoginError;
+pub use sn17_teams::decisions::teams::revocations::Revocations;
 pub use sn17_teams::model::access::{Caller, KeyLimits, OPERATOR_OWNER};
+pub use sn17_teams::model::access_state::AccessState;
 pub use sn17_teams::model::miner::pull::PullOptions;
-pub use teams::access_state::AccessState;
 pub use teams::api_keys::{AddKeyError, CheckedCaller, KeyRow, KeySecret, NewKey, OWNER_CHARS_MAX};
 pub use teams::error::KeyError;
 pub use teams::links::{LINK_ID_START, LINK_SECS_MAX, LinkRequest, LoggedIn, NewLink, OpenLink, link_id};
@@ -113,7 +114,6 @@ pub use teams::listing::{ListedKey, ListedTeam, TeamList};
 pub use teams::moving::{KeyMove, MovedKey, MovedTasks, TaskMove};
 pub use teams::names::read_team_name;
 pub use teams::removing::{Person, PersonRemoval, RemovedKey, RemovedPerson};
-pub use teams::restoring::Revocations;
 pub use teams::revoking::{Replacement, Revoked, Unreachable};
 
 /// The host's clock and random source. They are functions because not every target has its own.

@@ -1,6 +1,5 @@
 //! API keys, teams and login links. `sn17_teams::decisions::teams` has the decisions.
 
-pub(crate) mod access_state;
 pub(crate) mod api_keys;
 pub(crate) mod error;
 pub(crate) mod finding;

@@ -1,6 +1,7 @@
 //! The teams' types, and the rules that need no store. Start with [`miner`], [`asset`] and [`batch`]. [`keys`] lists the records.
 
 pub mod access;
+pub mod access_state;
 pub mod asset;
 pub mod audience;
 pub mod batch;

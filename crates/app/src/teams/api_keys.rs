@@ -31,10 +31,6 @@ pub(crate) const PREFIX_CHARS: usize = 8;
 /// Maximum length of the name of a key's owner, in characters.
 pub const OWNER_CHARS_MAX: usize = 128;
 
-pub(crate) fn key_of_membership(id: &str) -> Option<KeyHash> {
-    Some(KeyHash(blake3::Hash::from_hex(id).ok()?.into()))
-}
-
 /// The secret that API keys are hashed with: 32 bytes, never a default.
 #[derive(Clone, Debug)]
 pub struct KeySecret(Arc<SecretBox<[u8; 32]>>);

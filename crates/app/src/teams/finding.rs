@@ -5,10 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use sn17_core::state::KeyHash;
 use sn17_core::teams::{Membership, Revocation};
 use sn17_teams::decisions::teams::{self, FoundKey};
+use sn17_teams::model::access::key_of_membership;
 
 use super::error::KeyError;
 use crate::ports::PortResult;
-use crate::teams::api_keys::{PREFIX_CHARS, key_of_membership};
+use crate::teams::api_keys::PREFIX_CHARS;
 use crate::transaction::transact;
 use crate::{App, records};
 

@@ -2,6 +2,7 @@
 
 pub mod removal;
 pub mod restoring;
+pub mod revocations;
 
 use sn17_core::TaskId;
 use sn17_core::library::Asker;

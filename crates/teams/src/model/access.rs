@@ -15,6 +15,11 @@ pub const SMOKE_OWNER: &str = "smoke";
 /// The owner of the API keys that may submit prompts. A colon and a suffix may follow the name.
 const GENERATOR: &str = "prompts";
 
+/// The key whose [`Membership`] is stored under this id.
+pub fn key_of_membership(id: &str) -> Option<KeyHash> {
+    hex::FromHex::from_hex(id).ok().map(KeyHash)
+}
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Caller {
     /// The key's hash, which is the caller's identity.

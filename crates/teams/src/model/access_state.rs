@@ -8,23 +8,21 @@ use sn17_core::on_demand::uptime::Uptime;
 use sn17_core::state::{ApiKey, Item, Key, KeyHash, ShareName};
 use sn17_core::teams::Membership;
 use sn17_core::{TaskId, UnixMs};
-use sn17_domain::model::record::{Record as _, parse};
-use sn17_teams::model::access::{LoginLink, SMOKE_OWNER};
-use sn17_teams::model::miner::member::Member;
+use sn17_domain::model::record::{CorruptRecord, Record as _, parse};
 
-use super::api_keys::key_of_membership;
-use crate::ports::PortResult;
+use crate::model::access::{LoginLink, SMOKE_OWNER, key_of_membership};
+use crate::model::miner::member::Member;
 
 /// The API keys, login links, named miners and shared pages that have not expired.
 #[derive(Debug, Default)]
 pub struct AccessState {
     now: UnixMs,
     /// The valid keys.
-    pub(super) keys: BTreeMap<KeyHash, ApiKey>,
-    pub(super) memberships: BTreeMap<KeyHash, Membership>,
-    pub(super) links: BTreeMap<String, LoginLink>,
-    pub(super) members: BTreeMap<String, Member>,
-    pub(super) pages: BTreeMap<ShareName, TaskId>,
+    pub(crate) keys: BTreeMap<KeyHash, ApiKey>,
+    pub(crate) memberships: BTreeMap<KeyHash, Membership>,
+    pub(crate) links: BTreeMap<String, LoginLink>,
+    pub(crate) members: BTreeMap<String, Member>,
+    pub(crate) pages: BTreeMap<ShareName, TaskId>,
     roster_revision: u64,
     /// When the network last ran or changed a key. No deletion lowers this time.
     active_at: UnixMs,
@@ -69,7 +67,7 @@ impl AccessState {
         id: &str,
         json: &str,
         expires: Option<UnixMs>,
-    ) -> PortResult<()> {
+    ) -> Result<(), CorruptRecord> {
         if kind == Uptime::KIND {
             self.note_activity(
                 serde_json::from_str::<Heartbeat>(json).map(|beat| beat.seen).unwrap_or_default(),
@@ -94,7 +92,7 @@ impl AccessState {
 
     /// Whether this state has come from `backup`, so that what it lacks was removed. A store that is older than the backup, or
     /// was restored from an earlier backup, lacks things that it never had.
-    pub(super) fn continues(&self, backup: &Self) -> bool {
+    pub(crate) fn continues(&self, backup: &Self) -> bool {
         self.restored_at <= backup.active_at && self.is_as_recent_as(backup)
     }
 
@@ -105,11 +103,11 @@ impl AccessState {
             && backup.keys.iter().all(is_known)
     }
 
-    pub(super) fn knows(&self, key: KeyHash) -> bool {
+    pub(crate) fn knows(&self, key: KeyHash) -> bool {
         self.keys.contains_key(&key) || self.memberships.contains_key(&key)
     }
 
-    pub(super) fn membership(&self, key: KeyHash) -> Membership {
+    pub(crate) fn membership(&self, key: KeyHash) -> Membership {
         self.memberships.get(&key).cloned().unwrap_or(Membership::alone(key))
     }
 
