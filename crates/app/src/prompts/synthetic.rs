@@ -176,7 +176,8 @@ impl PromptBook {
     /// Whether other processes draw from other texts.
     fn holds_a_part(&self) -> bool {
         let (own, page) = (self.own.lock(), self.page());
-        own.pages > 1 || (page.window.is_part && (own.texts.is_empty() || page.window.weight > 0))
+        let draws_from_window = own.texts.is_empty() || page.window.weight > 0;
+        own.pages > 1 || (draws_from_window && page.window.is_part)
     }
 
     /// Draws a generated image, an image of the operator or a text. Of the last two kinds, it picks a random prompt and takes the

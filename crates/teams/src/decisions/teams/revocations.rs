@@ -44,7 +44,8 @@ impl Revocations {
         }
         // Only the store that was restored last has seen the latest revocations.
         let last_restore = others.iter().map(|other| other.restored_at).max();
-        if !others.iter().any(|other| Some(other.restored_at) == last_restore && other.continues(backup)) {
+        let mut restored_last = others.iter().filter(|other| Some(other.restored_at) == last_restore);
+        if !restored_last.any(|other| other.continues(backup)) {
             found.list_unchecked(backup);
         }
         found
@@ -132,7 +133,8 @@ impl Revocations {
             match member {
                 Member::Invited { proof, .. } => {
                     let is_used = joined().any(|later| later.proof == Some(*proof));
-                    if is_used || (is_later && other.members.get(name) != Some(member)) {
+                    let is_withdrawn = is_later && other.members.get(name) != Some(member);
+                    if is_used || is_withdrawn {
                         self.add(removal(), format!("the invitation of the miner {name} is revoked or used"));
                     }
                 }
@@ -153,10 +155,13 @@ impl Revocations {
                 .is_some_and(|key| new.signing_key() != Some(key) && new.former_keys.contains(&key))
         };
         // A miner that has returned to an earlier key seems to have replaced its key in both directions.
-        if has_replaced(later, earlier) && (is_later || !has_replaced(earlier, later)) {
+        let is_order_known = is_later || !has_replaced(earlier, later);
+        let is_invitation_closed =
+            is_later && earlier.new_link.is_some() && earlier.new_link != later.new_link;
+        if is_order_known && has_replaced(later, earlier) {
             let change = Change::ReplaceMinerKey(name.to_owned(), later.clone());
             self.add(change, format!("the key of the miner {name} is replaced"));
-        } else if is_later && earlier.new_link.is_some() && earlier.new_link != later.new_link {
+        } else if is_invitation_closed {
             let change = Change::CloseInvitation(name.to_owned(), later.clone());
             self.add(change, format!("the invitation of the miner {name} is revoked or used"));
         }
