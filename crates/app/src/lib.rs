@@ -105,7 +105,7 @@ pub use sn17_teams::decisions::source_meshes::SourceMeshOffer;
 pub use sn17_teams::decisions::teams::LoginError;
 pub use sn17_teams::decisions::teams::revocations::Revocations;
 pub use sn17_teams::model::access::{Caller, KeyLimits, OPERATOR_OWNER};
-pub use sn17_teams::model::access_state::AccessState;
+pub use sn17_teams::model::access_state::{AccessState, LastRestore};
 pub use sn17_teams::model::miner::pull::PullOptions;
 pub use teams::api_keys::{AddKeyError, CheckedCaller, KeyRow, KeySecret, NewKey, OWNER_CHARS_MAX};
 pub use teams::error::KeyError;

@@ -8,7 +8,7 @@ use anyhow::Context;
 use clap::Args;
 use serde::{Deserialize, Serialize};
 use sn17_app::records::Record;
-use sn17_app::{KeySecret, Mode, PolicyKind, PolicyTraces};
+use sn17_app::{KeySecret, LastRestore, Mode, PolicyKind, PolicyTraces};
 use sn17_aws::ledger::LedgerOptions;
 use sn17_aws::native;
 use sn17_aws::queue::{QueueUrls, SqsQueue};
@@ -108,6 +108,7 @@ pub(crate) fn run(release: &Release, RestoreArgs { backup, mut deploy }: Restore
         Bucket::new(cloud, stack.output("BucketName")?).upload(&backup.join(BLOBS), &blobs(&backup)?)?;
         note_writer(cloud, table, &backup)?;
         fill(table, &backup, earlier.unwrap_or(start), progress)?;
+        table.update(|_| LastRestore { at: (native::host().now)() })?;
         revocations::carry_over(cloud, options, queue(cloud, &stack)?, secret_of(&backup)?, &revocations)?;
         progress
             .during("queues", "sending the pending messages", |_| send_messages(cloud, &stack, &backup))?;

@@ -52,7 +52,6 @@ fn access_of(
         return Ok(None);
     }
     let mut access = AccessState::new(now);
-    access.restored_at = table.created()?;
     cloud.progress.during("keys", &format!("reading the revocations of {name}"), |_| {
         table.read(|entries| Ok(entries.iter().try_for_each(|entry| entry.add_to(&mut access))?))
     })?;

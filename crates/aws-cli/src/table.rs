@@ -57,14 +57,6 @@ impl<'a> Table<'a> {
         Self { cloud, client, ledger, name }
     }
 
-    pub(crate) fn created(&self) -> anyhow::Result<UnixMs> {
-        let request = self.client.describe_table().table_name(&self.name);
-        let table = self.cloud.runtime.block_on(request.send())?.table;
-        let created =
-            table.and_then(|table| table.creation_date_time).context("the table has no creation time")?;
-        Ok(UnixMs(created.to_millis()?.try_into()?))
-    }
-
     pub(crate) fn record<T: Record>(&self) -> anyhow::Result<Option<T>> {
         Ok(self.cloud.runtime.block_on(records::read(&self.ledger, now(), ONLY))?.map(|found| found.value))
     }

@@ -123,9 +123,7 @@ pub(super) fn access(folder: &DataFolder, scratch: &Path, now: UnixMs) -> anyhow
     let copy = scratch.path().join(LEDGER);
     sn17_store::copy_to_read(&folder.ledger(), &copy)?;
     let store = Embedded::open(&copy, Clock::system(), Options::default())?;
-    let mut access = store.access(now)?;
-    access.restored_at = folder.restored_at();
-    Ok(access)
+    Ok(store.access(now)?)
 }
 
 /// Each move is durable before the next begins.

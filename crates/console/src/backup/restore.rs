@@ -6,12 +6,14 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::Args;
-use sn17_app::Revocations;
+use sn17_app::records::{self, ONLY};
+use sn17_app::{LastRestore, Revocations};
 use sn17_program::host::SystemClock;
 use sn17_program::runtime;
 use sn17_program::terminal::printable;
 use sn17_program::whole_file::write_whole;
 use sn17_serve::data::{BLOBS, DUMP, DataFolder, Finding, LEDGER, Leftovers, RESTORING, SAVED_POLICY};
+use sn17_store::{Clock, Embedded, Options};
 use tokio::runtime::Runtime;
 
 use super::check::Contents;
@@ -188,8 +190,16 @@ impl Restore<'_> {
         files::sync_folders(draft, sums)?;
         let store = draft.join(LEDGER);
         let items = check::make_store(&backup.join(DUMP), &store, stop)?;
+        self.note_restore(&store)?;
         fs::set_permissions(&store, files::private())?;
         Ok(items)
+    }
+
+    fn note_restore(&self, store: &Path) -> anyhow::Result<()> {
+        let store = Embedded::open(store, Clock::system(), Options::default())?;
+        let at = SystemClock::default().now();
+        self.runtime.block_on(records::update(&store, at, ONLY, |_| Some(LastRestore { at })))?;
+        Ok(())
     }
 
     /// Revokes what the previous network has revoked. A damaged store does not stop the restore, because it is the usual
@@ -217,7 +227,6 @@ impl Restore<'_> {
             self.runtime.block_on(app.carry_over(&revocations))?;
         }
         notes.extend(revocations.report());
-        folder.note_restore(now)?;
         for name in latest.map(|latest| folder.take_access_files(&latest)).transpose()?.unwrap_or_default() {
             notes.push(format!("{name} has changed since the backup, and the newer file is kept"));
         }

@@ -1,6 +1,5 @@
 //! What a restore needs to know about the network that it replaces.
 
-use sn17_core::UnixMs;
 use sn17_program::whole_file::write_secret;
 
 use super::kind::UPGRADE;
@@ -11,24 +10,13 @@ use crate::metagraph;
 
 /// How the name of a subfolder begins to which a restore has moved the earlier network.
 pub const REPLACED: &str = "before-restore-";
-const RESTORED_AT: &str = "restored-at";
 
 impl DataFolder {
     /// Whether an entry of a data folder belongs to its network. The operator may keep other files there.
     pub fn is_network_file(name: &str) -> bool {
         COPIED.contains(&name)
-            || [LEDGER, UPGRADE, RUNNING, TRUSTED_TIME, RESTORED_AT].contains(&name)
+            || [LEDGER, UPGRADE, RUNNING, TRUSTED_TIME].contains(&name)
             || name.starts_with("ledger-format-")
-    }
-
-    /// The time of the restore that has filled this folder, or zero.
-    pub fn restored_at(&self) -> UnixMs {
-        UnixMs(self.read(RESTORED_AT).ok().and_then(|text| text.parse().ok()).unwrap_or_default())
-    }
-
-    pub fn note_restore(&self, now: UnixMs) -> anyhow::Result<()> {
-        write_secret(&self.root.join(RESTORED_AT), format!("{}\n", now.0).as_bytes())?;
-        Ok(())
     }
 
     /// Whether this folder has the API keys' secret of `backup`. One of the secret's two files may be damaged.

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use sn17_core::ledger::Stored;
 use sn17_core::on_demand::uptime::Uptime;
 use sn17_core::state::{ApiKey, Item, Key, KeyHash, ShareName};
 use sn17_core::teams::Membership;
 use sn17_core::{TaskId, UnixMs};
-use sn17_domain::model::record::{CorruptRecord, Record as _, parse};
+use sn17_domain::model::record::{CorruptRecord, Record, parse};
 
 use crate::model::access::{LoginLink, SMOKE_OWNER, key_of_membership};
 use crate::model::miner::member::Member;
@@ -26,8 +26,18 @@ pub struct AccessState {
     roster_revision: u64,
     /// When the network last ran or changed a key. No deletion lowers this time.
     active_at: UnixMs,
-    /// When a restore may have filled this store. The store has not seen what the network did between that backup and this time.
-    pub restored_at: UnixMs,
+    pub(crate) last_restore: LastRestore,
+}
+
+/// The restore that has filled a store. Each restore starts a new branch of the network's history, and backups carry this record,
+/// so the record tells whether a store and a backup are on the same branch. The default stands for the network's first store.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct LastRestore {
+    pub at: UnixMs,
+}
+
+impl Record for LastRestore {
+    const KIND: &'static str = "last-restore";
 }
 
 /// The time in a stored [`Uptime`].
@@ -78,6 +88,8 @@ impl AccessState {
         }
         if kind == LoginLink::KIND {
             self.links.insert(id.to_owned(), parse(id, json)?);
+        } else if kind == LastRestore::KIND {
+            self.last_restore = parse(id, json)?;
         } else if kind == Member::KIND {
             self.members.insert(id.to_owned(), parse(id, json)?);
         } else if kind == Membership::KIND
@@ -91,9 +103,9 @@ impl AccessState {
     }
 
     /// Whether this state has come from `backup`, so that what it lacks was removed. A store that is older than the backup, or
-    /// was restored from an earlier backup, lacks things that it never had.
+    /// is on another branch, lacks things that it never had.
     pub(crate) fn continues(&self, backup: &Self) -> bool {
-        self.restored_at <= backup.active_at && self.is_as_recent_as(backup)
+        self.last_restore == backup.last_restore && self.is_as_recent_as(backup)
     }
 
     pub fn is_as_recent_as(&self, backup: &Self) -> bool {

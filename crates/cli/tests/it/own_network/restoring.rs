@@ -148,6 +148,21 @@ fn a_network_that_was_restored_from_an_older_backup_removes_nothing() {
 }
 
 #[test]
+fn a_replaced_network_that_has_run_again_removes_nothing() {
+    let (operator, _) = with_revoked_key();
+    add_miner(&operator, "lost");
+    restore(&operator, "saved");
+    add_miner(&operator, "late");
+    operator.stdout("backup newer");
+    add_key(&operator, "--owner visitor --data data/before-restore-1");
+
+    let said = restore(&operator, "newer");
+    assert!(!said.contains("is removed"), "{said}");
+    let _network = operator.serve("--no-worker");
+    assert_eq!(Vec::from_iter(miners(&operator).into_keys()), ["late"]);
+}
+
+#[test]
 fn the_replaced_network_and_the_operators_files_are_kept() {
     let (operator, revoked) = with_revoked_key();
     let later = add_key(&operator, "--owner later");

@@ -43,8 +43,8 @@ impl Revocations {
             found.compare_members(backup, other, is_later);
         }
         // Only the store that was restored last has seen the latest revocations.
-        let last_restore = others.iter().map(|other| other.restored_at).max();
-        let mut restored_last = others.iter().filter(|other| Some(other.restored_at) == last_restore);
+        let last_restore = others.iter().map(|other| other.last_restore).max();
+        let mut restored_last = others.iter().filter(|other| Some(other.last_restore) == last_restore);
         if !restored_last.any(|other| other.continues(backup)) {
             found.list_unchecked(backup);
         }
