@@ -45,10 +45,10 @@ use writer::WRITTEN_BY;
 
 pub const LEDGER: &str = "ledger";
 pub const BLOBS: &str = "blobs";
-const ADMIN_KEY: &str = "admin-key";
+pub const ADMIN_KEY: &str = "admin-key";
 const HOTKEY: &str = "validator-hotkey";
 const JUDGED_BY: &str = "judged-by";
-const METAGRAPH: &str = "metagraph.json";
+pub const METAGRAPH: &str = "metagraph.json";
 const OPERATOR_KEY: &str = "operator-key";
 const POLICY_KIND: &str = "policy-kind";
 const RUNNING: &str = "running.json";

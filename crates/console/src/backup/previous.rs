@@ -4,12 +4,13 @@
 
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
+use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use sn17_app::AccessState;
 use sn17_core::UnixMs;
-use sn17_serve::data::{DataFolder, LEDGER, REPLACED, RESTORING, TLS, inside};
+use sn17_serve::data::{ADMIN_KEY, DataFolder, LEDGER, METAGRAPH, REPLACED, RESTORING, TLS, inside};
 use sn17_store::{Clock, Embedded, Found, Options};
 
 use super::files;
@@ -77,8 +78,10 @@ impl Previous {
     pub(super) fn replace_with(&self, draft: &Path, subfolder: Option<&str>) -> anyhow::Result<()> {
         let (data, mut moves) = (&self.data, Vec::new());
         let mut new = names(draft);
-        // A linked certificate is renewed elsewhere, so the backup's copy may have expired.
-        let stays = |name: &String| name == TLS && data.join(name).is_symlink();
+        // The target of such a link is kept up to date elsewhere, which a copy from the backup would not be.
+        let is_linked = |name: &&str| data.join(name).is_symlink() && data.join(name).exists();
+        let linked: Vec<&str> = [TLS, ADMIN_KEY, METAGRAPH].into_iter().filter(is_linked).collect();
+        let stays = |name: &String| linked.contains(&name.as_str());
         new.retain(|name| Some(&**name) != subfolder && !stays(name));
         if let Some(subfolder) = subfolder {
             let mut old = names(data);
@@ -100,14 +103,8 @@ impl Previous {
                 anyhow::bail!("cannot move {} to {}: {error}", from.display(), to.display());
             }
         }
-        for link in subfolder.into_iter().flat_map(|subfolder| inside(&data.join(subfolder))) {
-            // A relative link is now one level deeper.
-            if let Ok(target) = fs::read_link(&link)
-                && target.is_relative()
-            {
-                fs::remove_file(&link)?;
-                std::os::unix::fs::symlink(Path::new("..").join(target), &link)?;
-            }
+        if let Some(subfolder) = subfolder {
+            mend_links(&data.join(subfolder), &linked)?;
         }
         // This restore holds the data folder's lock, so every other draft is left from a restore that was killed.
         for stale in drafts(data).filter(|other| other.file_name() != draft.file_name()) {
@@ -124,6 +121,20 @@ pub(super) fn access(folder: &DataFolder, scratch: &Path, now: UnixMs) -> anyhow
     sn17_store::copy_to_read(&folder.ledger(), &copy)?;
     let store = Embedded::open(&copy, Clock::system(), Options::default())?;
     Ok(store.access(now)?)
+}
+
+/// Makes the links of a network work that has moved one level down, and gives it the `shared` entries that have stayed above.
+fn mend_links(moved: &Path, shared: &[&str]) -> io::Result<()> {
+    let above = Path::new("..");
+    for link in inside(moved).collect::<Vec<_>>() {
+        if let Ok(target) = fs::read_link(&link)
+            && target.is_relative()
+        {
+            fs::remove_file(&link)?;
+            symlink(above.join(target), &link)?;
+        }
+    }
+    shared.iter().try_for_each(|name| symlink(above.join(name), moved.join(name)))
 }
 
 /// Each move is durable before the next begins.

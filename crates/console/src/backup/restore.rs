@@ -215,10 +215,12 @@ impl Restore<'_> {
                     latest = latest.or(access.is_as_recent_as(&backup).then_some(other));
                     others.push(access);
                 }
-                Err(error) => notes.push(format!(
-                    "warning: the revocations in {} cannot be read: {error:#}",
-                    other.ledger().display()
-                )),
+                Err(error) => {
+                    let store = other.ledger().display().to_string();
+                    notes.push(format!("warning: the revocations in {store} cannot be read: {error:#}"));
+                    // The network that is being replaced most likely ran after its backup.
+                    latest = latest.or(others.is_empty().then_some(other));
+                }
             }
         }
         let revocations = Revocations::since(&backup, &others);

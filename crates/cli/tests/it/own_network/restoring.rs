@@ -177,13 +177,19 @@ fn the_replaced_network_and_the_operators_files_are_kept() {
 #[test]
 fn links_in_the_data_folder_keep_their_targets() {
     let (operator, revoked) = with_revoked_key();
-    for name in ["ledger", "tls"] {
+    operator.write("data/metagraph.json", r#"{"neurons":[]}"#);
+    let shared = ["tls", "admin-key", "metagraph.json"];
+    for name in shared.into_iter().chain(["ledger"]) {
         fs::rename(operator.path("data").join(name), operator.path(name)).unwrap();
         std::os::unix::fs::symlink(format!("../{name}"), operator.path("data").join(name)).unwrap();
     }
     restore(&operator, "saved");
-    let resolved = |path| operator.path(path).canonicalize().unwrap();
-    assert_eq!(["data/before-restore-1/ledger", "data/tls"].map(resolved), ["ledger", "tls"].map(resolved));
+    let resolved = |path: &str| operator.path(path).canonicalize().unwrap();
+    assert_eq!(resolved("data/before-restore-1/ledger"), resolved("ledger"));
+    for name in shared {
+        let places = [format!("data/{name}"), format!("data/before-restore-1/{name}")];
+        assert_eq!(places.map(|place| resolved(&place)), [resolved(name), resolved(name)]);
+    }
     assert!(!works(&operator.serve("--no-worker"), &revoked));
 }
 
@@ -209,6 +215,16 @@ fn without_a_readable_store_the_keys_that_work_are_listed() {
         assert!(said.contains(&format!("the API key {} of leaver", &revoked[..8])), "{said}");
         assert_eq!(said.contains("cannot be read"), data == "data", "{said}");
     }
+}
+
+#[test]
+fn a_replaced_admin_key_stays_replaced_although_the_store_is_damaged() {
+    let (operator, _) = with_revoked_key();
+    let replaced = "7".repeat(64);
+    operator.write("data/admin-key", &replaced);
+    operator.write("data/ledger/version", "damaged");
+    assert!(restore(&operator, "saved").contains("admin-key has changed since the backup"));
+    assert_eq!(operator.read_text("data/admin-key"), replaced);
 }
 
 #[test]
