@@ -13,13 +13,17 @@ use std::time::{Duration, UNIX_EPOCH};
 use anyhow::Context as _;
 use sn17_program::whole_file::write_whole;
 
-use super::{DUMP, DataFolder, LEDGER, inside};
+use super::{DataFolder, inside};
 
 pub(super) const SAVED_PAID_JOBS: &str = "saved-paid-jobs";
 /// The path of the last start's `--paid-jobs` folder. A backup omits this file.
 const PAID_JOBS_AT: &str = "paid-jobs-at";
+/// The folder of the meshes that wait for their upload.
+const MESHES: &str = "originals";
+/// A journal's folder is named `HOST-HASH`.
+const HASH_DIGITS: usize = 24;
 /// Files that no task waits for, and locks.
-const NOT_OPEN: [&str; 3] = ["kept", "refused", "lock"];
+const NOT_OPEN: [&str; 2] = ["refused", "lock"];
 
 /// A file of the `--paid-jobs` folder.
 #[derive(Debug)]
@@ -35,8 +39,8 @@ impl PaidFile {
     pub fn list(folder: &Path) -> io::Result<Vec<Self>> {
         let mut files = Vec::new();
         for (path, metadata) in files_below(folder)? {
-            // Journals are subfolders, and a `.new` file is unfinished.
-            if path.iter().count() > 1 && path.extension().is_none_or(|extension| extension != "new") {
+            // A `.new` file is unfinished.
+            if path.extension().is_none_or(|extension| extension != "new") {
                 let written = metadata.modified()?.duration_since(UNIX_EPOCH).unwrap_or_default();
                 files.push(Self {
                     path,
@@ -100,13 +104,14 @@ fn put_back(saved: &Path, folder: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Follows no links, and skips networks and backups, which may share a folder with the journals.
+/// Follows no links, and enters only the miners' own subfolders, because `root` may hold the operator's files too.
 fn files_below(root: &Path) -> io::Result<Vec<(PathBuf, fs::Metadata)>> {
     let (mut files, mut folders) = (Vec::new(), vec![PathBuf::new()]);
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(root.join(&folder))? {
             let entry = entry?;
             let name = entry.file_name();
+            let is_wanted = if folder.as_os_str().is_empty() { is_miners_folder } else { is_open_work };
             if !name.to_str().is_some_and(is_wanted) {
                 continue;
             }
@@ -115,19 +120,21 @@ fn files_below(root: &Path) -> io::Result<Vec<(PathBuf, fs::Metadata)>> {
                 Err(error) if error.kind() == ErrorKind::NotFound => {}
                 Err(error) => return Err(error),
                 Ok(found) if found.is_file() => files.push((folder.join(name), found)),
-                Ok(found) => {
-                    let is_network = [LEDGER, DUMP].iter().any(|part| entry.path().join(part).exists());
-                    folders.extend((found.is_dir() && !is_network).then(|| folder.join(name)));
-                }
+                Ok(found) => folders.extend(found.is_dir().then(|| folder.join(name))),
             }
         }
     }
     Ok(files)
 }
 
-fn is_wanted(name: &str) -> bool {
-    let is_plain = !name.starts_with('.') && !name.contains(char::is_control) && name != "lost+found";
-    is_plain && !NOT_OPEN.contains(&name) && !DataFolder::is_network_file(name)
+fn is_miners_folder(name: &str) -> bool {
+    let is_hash =
+        |hash: &str| hash.len() == HASH_DIGITS && hash.bytes().all(|digit| digit.is_ascii_hexdigit());
+    name == MESHES || name.rsplit_once('-').is_some_and(|(_, hash)| is_hash(hash))
+}
+
+fn is_open_work(name: &str) -> bool {
+    !name.starts_with('.') && !name.contains(char::is_control) && !NOT_OPEN.contains(&name)
 }
 
 fn create_folders(folder: &Path) -> io::Result<()> {
@@ -138,6 +145,8 @@ fn create_folders(folder: &Path) -> io::Result<()> {
 mod tests {
     use super::*;
 
+    const JOURNAL: &str = "example.com-0123456789abcdef01234567";
+
     fn write(file: &Path, text: &str, secs: u64) {
         create_folders(file.parent().unwrap()).unwrap();
         fs::write(file, text).unwrap();
@@ -147,10 +156,12 @@ mod tests {
     #[test]
     fn only_open_work_is_listed() {
         let jobs = tempfile::tempdir().unwrap();
-        let open = ["a/1.job", "a/calls.json", "originals/b/1.glb"];
+        let open = [&format!("{JOURNAL}/1.job"), &format!("{JOURNAL}/calls.json"), "originals/b/1.glb"];
         let others = [
-            "a/lock",
-            "a/2.new",
+            &format!("{JOURNAL}/lock"),
+            &format!("{JOURNAL}/2.new"),
+            "private/notes.txt",
+            "build-2027/notes.txt",
             "kept/1.glb",
             "originals/b/refused/1.glb",
             "data/ledger/0.jnl",
@@ -169,14 +180,14 @@ mod tests {
         let (data, jobs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         for name in ["lost", "older", "newer"] {
             // The copies' own times must not count.
-            write(&data.path().join("saved-paid-jobs/20000/a").join(name), "saved", 99);
-            write(&data.path().join("saved-paid-jobs/15000/a").join(name), "saved earlier", 100);
+            write(&data.path().join("saved-paid-jobs/20000").join(JOURNAL).join(name), "saved", 99);
+            write(&data.path().join("saved-paid-jobs/15000").join(JOURNAL).join(name), "saved earlier", 100);
         }
-        write(&jobs.path().join("a/older"), "present", 10);
-        write(&jobs.path().join("a/newer"), "present", 30);
+        write(&jobs.path().join(JOURNAL).join("older"), "present", 10);
+        write(&jobs.path().join(JOURNAL).join("newer"), "present", 30);
         let folder = DataFolder::at(data.path());
         folder.use_paid_jobs(jobs.path()).unwrap();
-        let read = |name| fs::read_to_string(jobs.path().join("a").join(name)).unwrap();
+        let read = |name| fs::read_to_string(jobs.path().join(JOURNAL).join(name)).unwrap();
         assert_eq!(["lost", "older", "newer"].map(read), ["saved", "saved", "present"]);
         assert_eq!(folder.paid_jobs().as_deref(), Some(jobs.path()));
         assert!(
