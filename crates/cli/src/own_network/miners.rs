@@ -22,6 +22,8 @@ use super::restarts;
 #[derive(Default)]
 pub(super) struct Miners {
     running: Vec<Miner>,
+    /// Replaced miners that only deliver their paid jobs. Each shares the generator of a running miner.
+    finishing: Vec<Miner>,
     /// If set, the miners take no task before this is true.
     start: Option<watch::Receiver<bool>>,
     /// The tasks that copy open jobs to the store. Each ends once its sender is dropped.
@@ -95,7 +97,8 @@ impl Miners {
 
     fn finish_jobs_of(&mut self, server: &Server, name: &str, miner: OwnMiner) -> anyhow::Result<()> {
         let identity = miner.identity;
-        let link = linker(server, miner)()?;
+        let new_link = linker(server, miner);
+        let link = new_link()?;
         let mut generators = self.running.iter().map(|miner| &miner.generator);
         let found = generators.find(|generator| work::has_paid_work(&link, generator));
         let Some(generator) = found.filter(|_| server.app.on_demand().is_some()).cloned() else {
@@ -106,6 +109,11 @@ impl Miners {
             let (sender, stop) = oneshot::channel();
             self.exports.push((sender, tokio::spawn(handover.keep_exporting(stop))));
         }
+        self.finishing.push(Miner {
+            name: name.to_owned(),
+            link: new_link()?,
+            generator: Arc::clone(&generator),
+        });
         let (app, start) = (Arc::clone(&server.app), until_started(self.start.clone()));
         let finish = async move {
             let options = work::Options { submissions_max: None, report: events::log_without_prompts() };
@@ -146,7 +154,7 @@ impl Miners {
 
     /// Each miner's name, with the tasks whose paid jobs are open at its service.
     pub(super) fn open_jobs(&self) -> Vec<(&str, Vec<TaskId>)> {
-        let miners = self.running.iter();
+        let miners = self.running.iter().chain(&self.finishing);
         miners
             .map(|miner| (&*miner.name, work::tasks_with_open_jobs(&miner.link, &miner.generator)))
             .collect()
