@@ -30,8 +30,10 @@ use super::picture::Source;
 use error::CallError;
 use new_task::{Controls, FullQueue, TaskRequest};
 
-pub(crate) const NO_CHOICE: &str = "this network is a competition or an older release, and has no generators to choose from: do not name a generator";
-pub(crate) const OWN_CLOCK: &str = "this network is a competition or an older release, and uses its own task deadlines: leave out --wait-for";
+pub(crate) const NO_CHOICE: &str =
+    "this network is a competition, and has no generators to choose from: do not name a generator";
+pub(crate) const OWN_CLOCK: &str =
+    "this network is a competition, and uses its own task deadlines: leave out --wait-for";
 
 /// Maximum size of an answer: eight times the largest result by the default policy.
 const ANSWER_BYTES_MAX: usize = 256 << 20;
@@ -311,9 +313,7 @@ pub(super) fn tell_warning(account: &UsageReply) {
 /// What a user should know who asks for a task with these labels.
 pub(super) fn remark(account: &UsageReply, labels: &Labels) -> Option<String> {
     if account.library.is_none() && *labels != Labels::default() {
-        return Some(
-            "this network is a competition or an older release, and keeps no names or tags".to_owned(),
-        );
+        return Some("this network is a competition, and keeps no names or tags".to_owned());
     }
     warning(account)
 }

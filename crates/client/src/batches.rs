@@ -258,8 +258,8 @@ async fn tag(args: &OneBatch, added: &[String], removed: &[String]) -> anyhow::R
     let mut failures = 0;
     for asset in api.assets(batch.id, 0).await?.into_iter().filter(|asset| !asset.removed) {
         for version in asset.versions.into_iter().filter(|version| version.status != Status::Deleted) {
-            match api.change_tags_of(&version.task, added, removed).await {
-                Ok(()) => tagged.push(version.task),
+            match api.relabel(&version.task, None, added, removed).await {
+                Ok(_) => tagged.push(version.task),
                 Err(error) if CallError::may_pass(&error) => return Err(error),
                 Err(error) => {
                     eprintln!(

@@ -112,7 +112,7 @@ pub(crate) async fn follow(api: &Api, mut task: TaskReply, terms: Terms) -> anyh
 async fn give_up(api: &Api, task: TaskReply) -> anyhow::Result<Followed> {
     let reason =
         blocked(&task).map(|waiting| printable(&obstacle::explain(waiting)).into_owned()).unwrap_or_default();
-    let generators = api.generators().await.ok().flatten();
+    let generators = api.generators().await.ok();
     if generators.is_none_or(|generators| may_be_paid_for(&task, &generators)) {
         return Ok(Followed::new(task, Some(reason)));
     }

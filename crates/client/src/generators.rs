@@ -1,6 +1,5 @@
 //! `sn17 generators`: what a client can choose from.
 
-use anyhow::Context as _;
 use clap::Args;
 use serde_json::{Value, json};
 use sn17_domain::model::cost;
@@ -8,7 +7,7 @@ use sn17_program::runtime;
 use sn17_program::terminal::{print, print_json, printable};
 use sn17_wire::v1::{Cost, Generator, GeneratorList, GeneratorOption};
 
-use crate::api::{Api, NO_CHOICE};
+use crate::api::Api;
 use crate::login::AccessArgs;
 use crate::ratings::{Ratings, with_margin};
 use crate::wording::{counted, table};
@@ -33,10 +32,8 @@ pub fn run(args: &GeneratorsArgs) -> anyhow::Result<()> {
 }
 
 pub(crate) async fn fetch(api: &Api) -> anyhow::Result<Generators> {
-    // A wrong address is told at once, not after all tries.
-    api.account().await?;
-    let list = api.generators().await?.context(NO_CHOICE)?;
-    Ok(Generators { list, ratings: api.ratings().await? })
+    api.check_access().await?;
+    Ok(Generators { list: api.generators().await?, ratings: api.ratings().await? })
 }
 
 /// The list, with the members that the leaderboard adds.

@@ -142,7 +142,7 @@ async fn create(
         eprintln!("{}", printable(&warning));
     }
     let request = if args.again.is_some() {
-        repeated.repetition(api, args.same_seed, args.new_prompt.as_deref()).await?
+        repeated.repetition(args.same_seed, args.new_prompt.as_deref())?
     } else {
         TaskRequest::for_network(order, controls, &account)?
     };

@@ -240,7 +240,7 @@ impl Tools {
                 Folder::open(self.folder.as_deref())?.check_writable()?;
                 let notes = Vec::from_iter(warning(&api.account().await?));
                 let target = Target::to_repeat(&api, &task).await?;
-                let request = target.repetition(&api, same_seed == Some(true), prompt.as_deref()).await?;
+                let request = target.repetition(same_seed == Some(true), prompt.as_deref())?;
                 look_at_new(
                     &api,
                     api.submit(&request, &new_idempotency_key(), FullQueue::Retry).await?,

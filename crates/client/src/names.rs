@@ -74,13 +74,8 @@ impl Target {
     }
 
     /// The request for the next version.
-    pub(crate) async fn repetition(
-        &self,
-        api: &Api,
-        same_seed: bool,
-        prompt: Option<&str>,
-    ) -> anyhow::Result<TaskRequest> {
-        let request = TaskRequest::repeating(api, &self.task, same_seed, prompt).await?;
+    pub(crate) fn repetition(&self, same_seed: bool, prompt: Option<&str>) -> anyhow::Result<TaskRequest> {
+        let request = TaskRequest::repeating(&self.task, same_seed, prompt)?;
         Ok(if self.file.is_some() { request.by_name(&self.given, self.asset) } else { request })
     }
 }
@@ -161,7 +156,7 @@ async fn find_object(api: &Api, text: &str, need: Need) -> anyhow::Result<Object
     // Reports a wrong URL or key at once, without retries.
     anyhow::ensure!(
         api.account().await?.library.is_some(),
-        "{text} is not a task ID, and this network has no names: it is a competition or an older release"
+        "{text} is not a task ID, and this network has no names: it is a competition"
     );
     if let Ok(id) = text.trim().parse() {
         return search::by_asset_id(api, id, need).await;

@@ -6,7 +6,7 @@ mod table;
 use clap::{Args, Subcommand};
 use serde::Deserialize;
 use serde_json::json;
-use sn17_core::library::labels::{is_same_tag, read_tags};
+use sn17_core::library::labels::read_tags;
 use sn17_program::runtime;
 use sn17_program::terminal::{print, print_json};
 use sn17_wire::v1::{TaskReply, read_day};
@@ -205,14 +205,8 @@ impl Search {
             ("until", self.until.clone().unwrap_or_default()),
         ];
         filters.retain(|(_, value)| !value.is_empty());
-        // An older release would ignore these filters.
-        anyhow::ensure!(
-            filters.is_empty() || api.generators().await?.is_some(),
-            "this network is an older release, and filters only by status: leave out the other filters"
-        );
         filters.extend(self.status.clone().map(|status| ("status", status)));
         if self.undecided {
-            api.ensure_choices().await?;
             filters.push(("choice", "undecided".to_owned()));
         }
         if self.rejected {
@@ -220,14 +214,9 @@ impl Search {
                 !self.undecided,
                 "a rejected object is never undecided: use only one of the two filters"
             );
-            anyhow::ensure!(
-                api.knows_vote_filter("rejected").await?,
-                "this network is an older release, and cannot list rejected objects: ask its operator to upgrade it"
-            );
             filters.push(("choice", "rejected".to_owned()));
         }
         if self.trash {
-            api.ensure_trash().await?;
             filters.push(("trash", "only".to_owned()));
         }
         api.find(&filters, self.limit.map_or(LISTED, |limit| limit as usize)).await
@@ -246,22 +235,15 @@ impl Relabelling<'_> {
     pub(crate) async fn apply_to(self, api: &Api, name_or_id: &str) -> anyhow::Result<TaskReply> {
         anyhow::ensure!(
             api.account().await?.library.is_some(),
-            "this network is a competition or an older release, and has no names or tags"
+            "this network is a competition, and has no names or tags"
         );
-        let id = find_task(api, name_or_id).await?;
-        self.apply(api, &api.task_now(&id).await?).await
+        self.apply(api, &find_task(api, name_or_id).await?).await
     }
 
-    pub(crate) async fn apply(self, api: &Api, task: &TaskReply) -> anyhow::Result<TaskReply> {
+    pub(crate) async fn apply(self, api: &Api, id: &str) -> anyhow::Result<TaskReply> {
         let wrong = |error| anyhow::anyhow!("the object {error}");
         let removed = read_tags(self.removed.iter().map(String::as_str)).map_err(wrong)?;
         let added = read_tags(self.added.iter().map(String::as_str)).map_err(wrong)?;
-        if let Some(task) = api.change_tags(&task.id, self.name, &added, &removed).await? {
-            return Ok(task);
-        }
-        // An older release only replaces all tags, which loses a tag that a colleague has just added.
-        let kept = task.tags.iter().filter(|tag| !removed.iter().any(|other| is_same_tag(tag, other)));
-        let tags = read_tags(kept.chain(&added).map(String::as_str)).map_err(wrong)?;
-        api.label(&task.id, self.name, (tags != task.tags).then_some(tags.as_slice())).await
+        api.relabel(id, self.name, &added, &removed).await
     }
 }

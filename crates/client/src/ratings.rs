@@ -11,7 +11,7 @@ use crate::wording::{counted, table};
 /// Maximum number of pairs in a sentence or a table: those of six generators.
 const PAIRS_MAX: usize = 15;
 
-/// What a leaderboard on demand says of the ratings. That of a competition or an older release has only names.
+/// What a leaderboard on demand says of the ratings. That of a competition has only names.
 #[derive(Debug, Default, Deserialize)]
 pub struct Ratings {
     pub rows: Vec<Rated>,

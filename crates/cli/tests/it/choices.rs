@@ -14,7 +14,7 @@ use sn17_test_support::judge_server::{ModelServer, Picture, greener};
 use sn17_test_support::mock_server::{Mock, answer};
 use tokio::runtime::Runtime;
 
-use crate::lists::{forwarded, found};
+use crate::lists::found;
 use crate::user::new_user;
 
 const MAKE_LIST: &str = "make props.csv --to network";
@@ -278,31 +278,6 @@ fn an_assistant_is_told_of_a_close_call_and_records_the_users_choice() {
     ] {
         let said = server.request("tools/call", json!({ "name": tool, "arguments": arguments }));
         assert!(said.contains(words), "{said}");
-    }
-}
-
-#[test]
-fn an_older_network_is_said_to_keep_no_choices_and_still_serves_a_list() {
-    let studio = Studio::new("--simulate");
-    let user = &studio.user;
-    user.write("props.csv", "prompt\na pot\n");
-    user.is_told(MAKE_LIST, 0, &[]);
-    let tasks = found(user, "");
-    let prefer = format!("choices prefer {} red", tasks[0]["id"]);
-    let ignored_filter = answer(200, "", json!({ "tasks": tasks }).to_string().as_bytes());
-    let refused_filter = answer(400, "", b"");
-    for page in [ignored_filter, refused_filter] {
-        let url = studio.server.url.clone();
-        let older = studio.runtime.block_on(Mock::start(move |asked| {
-            if asked.line.starts_with("GET /v1/tasks?") { page.clone() } else { forwarded(asked, &url) }
-        }));
-        let access = format!("--url {} --key {}", older.url(), user.saved_key());
-        for command in
-            [&prefer, "choices blind", "choices export", "objects list --undecided", "judge try --choices"]
-        {
-            user.is_told(&format!("{command} {access}"), 1, &["older release, and stores no votes"]);
-        }
-        user.is_told(&format!("{MAKE_LIST} {access}"), 0, &["1 row, 1 saved"]);
     }
 }
 

@@ -204,8 +204,7 @@ fn a_list_keeps_one_task_in_a_competitions_queue() {
         if asked.line.starts_with("GET /v1/tasks/") {
             let _ = looked.send(());
         }
-        // As an older release answers.
-        if asked.line == "GET /v1/generators" { answer(404, "", b"") } else { forwarded(asked, &url) }
+        forwarded(asked, &url)
     }));
     user.is_told(&format!("login --url {} --key {key}", relay.url()), 0, &[]);
     user.write("props.csv", "name,prompt\npot,a pot\ncup,a cup\n");
@@ -214,7 +213,6 @@ fn a_list_keeps_one_task_in_a_competitions_queue() {
         has_looked.recv_timeout(PATIENCE).unwrap();
     }
     assert_eq!(found(&user, "").len(), 1);
-    user.is_told("objects list cup", 1, &["older release"]);
     user.is_told("make 'a pot' --generator studio", 1, &["no generators to choose from"]);
 }
 
@@ -259,7 +257,7 @@ fn make_lists_and_objects_show_the_warnings_of_the_network_and_the_client() {
     let url = studio.server.url.clone();
     let relay = studio.runtime.block_on(Mock::start(move |asked| {
         let body = match asked.line.as_str() {
-            "POST /v1/batches" => return answer(404, "", b""),
+            "POST /v1/batches" => return answer(409, "", b""),
             "POST /v1/tasks" => &pending,
             line if line.starts_with("GET /v1/tasks?") => &json!({ "tasks": [task] }),
             line if line.starts_with("GET /v1/tasks/") && !line.contains("/results/") => &task,

@@ -3,10 +3,8 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails there")]
 
 use sn17_test_support::harness::User;
-use sn17_test_support::mock_server::{Mock, answer};
-use tokio::runtime::Runtime;
 
-use crate::lists::{forwarded, found};
+use crate::lists::found;
 use crate::user::new_user;
 
 const NETWORK: &str = "--generator builtin:procedural --simulate";
@@ -18,7 +16,7 @@ fn make(user: &User, prompt: &str) -> String {
 #[test]
 fn an_object_is_rejected_trashed_restored_and_finally_deleted() {
     let user = new_user();
-    let server = user.serve(NETWORK);
+    let _server = user.serve(NETWORK);
     let id = make(&user, "a red robot");
     let kept = make(&user, "a blue robot");
     user.is_told(&format!("votes neither {id}"), 0, &["finds no result good"]);
@@ -37,22 +35,8 @@ fn an_object_is_rejected_trashed_restored_and_finally_deleted() {
     user.is_told(&format!("objects restore {id}"), 1, &["no such task"]);
     assert_eq!(found(&user, "")[0]["id"], kept);
 
-    // Release 0.6.0 ignores the parameter `trash`, and rejects the field `add_tags`.
-    let url = server.url;
-    let runtime = Runtime::new().unwrap();
-    let older = runtime.block_on(Mock::start(move |asked| {
-        if asked.line.contains("trash=") {
-            answer(200, "", br#"{"tasks": [], "next_cursor": null}"#)
-        } else if String::from_utf8_lossy(&asked.body).contains("add_tags") {
-            answer(400, "", b"")
-        } else {
-            forwarded(asked, &url)
-        }
-    }));
-    let access = format!("--url {} --key {}", older.url(), user.saved_key());
-    user.is_told(&format!("objects empty-trash --yes {access}"), 1, &["has no trash"]);
     user.is_told(&format!("objects tag {kept} hall draft"), 0, &["hall, draft"]);
-    user.is_told(&format!("objects tag {kept} final --remove draft {access}"), 0, &["hall, final"]);
+    user.is_told(&format!("objects tag {kept} final --remove draft"), 0, &["hall, final"]);
 }
 
 #[test]

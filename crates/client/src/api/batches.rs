@@ -20,31 +20,20 @@ use sn17_wire::v1::TaskReply;
 use super::Api;
 use super::error::CallError;
 
-pub(crate) const NO_BATCHES: &str =
-    "this network stores no batches: it is a competition, has no library, or is an older release";
+pub(crate) const NO_BATCHES: &str = "this network stores no batches: it is a competition, or has no library";
 pub(crate) const TOO_LARGE: &str = "the list is too large for one batch: split it into several lists";
 
 /// The largest page of `GET /v1/batches`.
 const PAGE_BATCHES_MAX: usize = 100;
-/// A cancellation gives up after this many responses that report no progress.
-const STALLED_CANCELS_MAX: u32 = 5;
 /// Each attempt advances a cancellation by up to 140 assets, so a batch of 10,000 rows needs at least 72.
 const CANCELLATION_WAITS_MAX: usize = 300;
 
 impl Api {
-    /// Returns `None` if the network stores no batches. For an older network, the request loses its newer fields.
-    pub(crate) async fn plan_batch(&self, request: &mut PlanRequest) -> anyhow::Result<Option<PlanResponse>> {
-        let mut planned = self.call(self.request(Method::POST, "/v1/batches")?.json(request)).await;
-        // Release 0.8.0 knows every other field.
-        if planned.as_ref().is_err_and(is_unknown_field) && std::mem::take(&mut request.keeps_images) {
-            planned = self.call(self.request(Method::POST, "/v1/batches")?.json(request)).await;
-        }
-        if request.binding && planned.as_ref().is_err_and(is_unknown_field) {
-            remove_newer_fields(request);
-            planned = self.call(self.request(Method::POST, "/v1/batches")?.json(request)).await;
-        }
+    /// Returns `None` if the network stores no batches.
+    pub(crate) async fn plan_batch(&self, request: &PlanRequest) -> anyhow::Result<Option<PlanResponse>> {
+        let planned = self.call(self.request(Method::POST, "/v1/batches")?.json(request)).await;
         match planned.as_ref().err().and_then(status_of) {
-            Some(404 | 405 | 409) if request.batch.is_none() => Ok(None),
+            Some(409) if request.batch.is_none() => Ok(None),
             Some(413) => anyhow::bail!(TOO_LARGE),
             _ => planned.map(Some),
         }
@@ -60,15 +49,12 @@ impl Api {
 
     /// The latest `limit` batches of the key or its team.
     pub(crate) async fn batches(&self, limit: usize) -> anyhow::Result<Vec<BatchSummary>> {
-        // Reports a wrong URL at once, without retries.
-        self.account().await?;
+        self.check_access().await?;
         let first_page = format!("/v1/batches?limit={}", limit.clamp(1, PAGE_BATCHES_MAX));
         let mut batches = Vec::new();
         let mut cursor = None;
         loop {
-            let page = self.get(&self.page_path(&first_page, cursor.as_deref())?).await;
-            anyhow::ensure!(page.as_ref().err().and_then(status_of) != Some(404), NO_BATCHES);
-            let page: BatchPage = page?;
+            let page: BatchPage = self.get(&self.page_path(&first_page, cursor.as_deref())?).await?;
             batches.extend(page.batches);
             if batches.len() >= limit || !self.advance(&mut cursor, page.next_cursor)? {
                 batches.truncate(limit);
@@ -130,32 +116,13 @@ impl Api {
     /// Cancels the batch, and returns once the network has counted its tasks or leaves that to the background.
     /// With `running`, also cancels the tasks that generators are working on.
     pub(crate) async fn cancel_batch(&self, id: BatchId, running: bool) -> anyhow::Result<CancelResponse> {
-        let mut fewest = u32::MAX;
-        let mut stalled = 0;
-        loop {
-            let request = self.request(Method::POST, &format!("/v1/batches/{id}/cancel"))?;
-            let response: CancelResponse = self.call(request.json(&CancelRequest { running })).await?;
-            let remaining = response.remaining;
-            // A network of release 0.7.0 stops only some tasks in each request.
-            if remaining == 0 || response.finishes_alone {
-                return Ok(response);
-            }
-            stalled += u32::from(remaining >= fewest);
-            fewest = fewest.min(remaining);
-            anyhow::ensure!(
-                stalled < STALLED_CANCELS_MAX,
-                "{remaining} tasks are not cancelled yet: cancel the batch again"
-            );
-        }
+        let request = self.request(Method::POST, &format!("/v1/batches/{id}/cancel"))?;
+        self.call(request.json(&CancelRequest { running })).await
     }
 
     /// What [`retry_batch`](Self::retry_batch) would cost.
     pub(crate) async fn estimate_retry(&self, id: BatchId) -> anyhow::Result<RetryResponse> {
-        let request = RetryRequest { dry_run: true, ..RetryRequest::default() };
-        match self.retry_page(id, &RetryRequest { binding: true, ..request.clone() }).await {
-            Err(error) if is_unknown_field(&error) => self.retry_page(id, &request).await,
-            response => response,
-        }
+        self.retry_page(id, &RetryRequest { dry_run: true, binding: true, ..RetryRequest::default() }).await
     }
 
     /// Adds a version to every failed or cancelled asset, within the `limit` of the estimate.
@@ -201,18 +168,6 @@ impl Api {
         let request =
             self.about(Method::POST, task, "/again")?.json(&json!({ "asset": id, "prompt": prompt }));
         self.call(request.header("idempotency-key", format!("{:x}", host::random()))).await
-    }
-
-    /// Leaves the task's other tags unchanged.
-    pub(crate) async fn change_tags_of(
-        &self,
-        task: &str,
-        added: &[String],
-        removed: &[String],
-    ) -> anyhow::Result<()> {
-        let request =
-            self.about(Method::PATCH, task, "")?.json(&json!({ "add_tags": added, "remove_tags": removed }));
-        self.send_often(request, 0).await.map(drop)
     }
 
     /// Waits for an unfinished cancellation, which each attempt advances.
@@ -261,32 +216,11 @@ pub(crate) fn shorten_retries(limit: &mut Limit, excess: u64) -> bool {
     left.is_some()
 }
 
-fn is_unknown_field(error: &anyhow::Error) -> bool {
-    CallError::of(error)
-        .is_some_and(|call| matches!(call.status, Some(400 | 422)) && call.words.contains("unknown field"))
-}
-
 /// Only the short `Retry-After` tells an unfinished cancellation from an outage or a paused network.
 fn waits_for_cancellation(error: &anyhow::Error, waits: usize) -> bool {
     let is_unfinished =
         |call: &CallError| call.status == Some(503) && call.retry_secs == Some(UNFINISHED_RETRY_SECS);
     waits < CANCELLATION_WAITS_MAX && CallError::of(error).is_some_and(is_unfinished)
-}
-
-fn remove_newer_fields(request: &mut PlanRequest) {
-    let PlanRequest { name, mut rows, defaults, batch, previous_batch, new_batch, dry_run, .. } =
-        std::mem::take(request);
-    rows.iter_mut().for_each(|row| row.clear.clear());
-    *request = PlanRequest {
-        name,
-        rows,
-        defaults,
-        batch,
-        previous_batch,
-        new_batch,
-        dry_run,
-        ..PlanRequest::default()
-    };
 }
 
 fn status_of(error: &anyhow::Error) -> Option<u16> {

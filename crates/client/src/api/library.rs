@@ -13,8 +13,8 @@ use super::error::CallError;
 const PAGE_TASKS_MAX: usize = 100;
 
 #[derive(Deserialize)]
-pub(super) struct Page {
-    pub(super) tasks: Vec<TaskReply>,
+struct Page {
+    tasks: Vec<TaskReply>,
     next_cursor: Option<String>,
 }
 
@@ -47,12 +47,14 @@ impl Api {
         self.parse(&self.send_often(self.request(Method::GET, "/v1/usage")?, 1).await?)
     }
 
-    /// None if the network is of a release without a library.
-    pub(crate) async fn generators(&self) -> anyhow::Result<Option<GeneratorList>> {
-        match self.get("/v1/generators").await {
-            Err(error) if CallError::of(&error).is_some_and(|call| call.status == Some(404)) => Ok(None),
-            answer => answer.map(Some),
-        }
+    /// Reports a wrong URL or key at once, where another call would first use up its retries.
+    pub(crate) async fn check_access(&self) -> anyhow::Result<()> {
+        self.account().await.map(drop)
+    }
+
+    /// Empty in a competition.
+    pub(crate) async fn generators(&self) -> anyhow::Result<GeneratorList> {
+        self.get("/v1/generators").await
     }
 
     /// A task as it is now. The request is not held open, which costs money on AWS.
@@ -100,67 +102,24 @@ impl Api {
         }
     }
 
-    /// What is none stays as it is, and an empty name removes the name.
-    pub(crate) async fn label(
-        &self,
-        id: &str,
-        name: Option<&str>,
-        tags: Option<&[String]>,
-    ) -> anyhow::Result<TaskReply> {
-        self.call(self.about(Method::PATCH, id, "")?.json(&json!({ "name": name, "tags": tags }))).await
-    }
-
-    /// Adds and removes tags in one step. Returns `None`, and changes nothing, if the network is an older release.
-    pub(crate) async fn change_tags(
+    /// Changes the name and the tags in one step. Other tags stay, and an empty name removes the name.
+    pub(crate) async fn relabel(
         &self,
         id: &str,
         name: Option<&str>,
         added: &[String],
         removed: &[String],
-    ) -> anyhow::Result<Option<TaskReply>> {
+    ) -> anyhow::Result<TaskReply> {
         let change = json!({ "name": name, "add_tags": added, "remove_tags": removed });
-        match self.call(self.about(Method::PATCH, id, "")?.json(&change)).await {
-            Err(error) if CallError::of(&error).is_some_and(|call| call.status == Some(400)) => Ok(None),
-            response => response.map(Some),
-        }
-    }
-
-    /// An older release ignores the parameter `trash`, and would list all tasks. A current release rejects an unknown value.
-    pub(crate) async fn ensure_trash(&self) -> anyhow::Result<()> {
-        anyhow::ensure!(
-            !self.accepts_search("trash=probe").await?,
-            "this network is an older release, and has no trash; `sn17 objects delete` deletes permanently"
-        );
-        Ok(())
-    }
-
-    /// Whether the network takes this query for `GET /v1/tasks`.
-    pub(super) async fn accepts_search(&self, query: &str) -> anyhow::Result<bool> {
-        let is_refusal = |call: &CallError| matches!(call.status, Some(400 | 422));
-        match self.send_often(self.request(Method::GET, &format!("/v1/tasks?{query}&limit=1"))?, 0).await {
-            Err(error) if CallError::of(&error).is_some_and(is_refusal) => Ok(false),
-            response => response.map(|_| true),
-        }
+        self.call(self.about(Method::PATCH, id, "")?.json(&change)).await
     }
 
     pub(crate) async fn trash(&self, id: &str) -> anyhow::Result<TaskReply> {
-        self.change_trash(id, "/trash").await
+        self.call(self.about(Method::POST, id, "/trash")?).await
     }
 
     pub(crate) async fn restore(&self, id: &str) -> anyhow::Result<TaskReply> {
-        self.change_trash(id, "/restore").await
-    }
-
-    async fn change_trash(&self, id: &str, action: &str) -> anyhow::Result<TaskReply> {
-        let response = self.call(self.about(Method::POST, id, action)?).await;
-        // An older release responds with 404 too.
-        if response
-            .as_ref()
-            .is_err_and(|error| CallError::of(error).is_some_and(|call| call.status == Some(404)))
-        {
-            self.ensure_trash().await?;
-        }
-        response
+        self.call(self.about(Method::POST, id, "/restore")?).await
     }
 
     /// Deletes a task only if the task is still in the trash.

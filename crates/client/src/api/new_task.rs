@@ -15,8 +15,6 @@ use super::error::CallError;
 use super::{Api, Failure, NO_CHOICE, OWN_CLOCK, Order, Ordered, task_id};
 use crate::picture::{IMAGES_BYTES_MAX, Source, frame_of};
 
-const UNKNOWN_FIELD: &str = "there is no such field";
-
 /// What a request does if the network's queue is full.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FullQueue {
@@ -26,7 +24,7 @@ pub(crate) enum FullQueue {
     Fail,
 }
 
-/// The views and options of a task. Only an on-demand network of this release or later accepts them.
+/// The views and options of a task. Only an on-demand network accepts them.
 #[derive(Debug, Default)]
 pub(crate) struct Controls {
     /// The views other than the front, which is the task's image.
@@ -41,7 +39,7 @@ pub(crate) struct TaskRequest {
     body: Value,
     /// Stands for `path` and `body` in the fingerprint.
     identity: Option<String>,
-    /// The body with its images at the default limits, if the network has other limits. Release 0.7.0 always sent this body.
+    /// The body with its images at the default limits, if the network has other limits. It keeps the fingerprint stable.
     default_body: Option<Value>,
     has_image_url: bool,
     warnings: Vec<Warning>,
@@ -83,7 +81,7 @@ impl TaskRequest {
         let mut warnings = Vec::from_iter(scaled.flatten());
         let mut body =
             json!({ "prompt": prompt, "image": image, "results": results, "seed": seed, "webhook": webhook });
-        // Older networks reject these fields even if they are null.
+        // Unused fields stay out: an interrupted command finds its paid task by a hash of this body.
         if let Some(secs) = queue_secs {
             body["queue_secs"] = secs.into();
         }
@@ -116,17 +114,8 @@ impl TaskRequest {
     }
 
     /// Repeats a task, optionally with an edited prompt. In a library, the new task is the next version of the same asset.
-    pub(crate) async fn repeating(
-        api: &Api,
-        task: &str,
-        same_seed: bool,
-        prompt: Option<&str>,
-    ) -> anyhow::Result<Self> {
+    pub(crate) fn repeating(task: &str, same_seed: bool, prompt: Option<&str>) -> anyhow::Result<Self> {
         let path = format!("/v1/tasks/{}/again", task_id(task)?);
-        anyhow::ensure!(
-            api.generators().await?.is_some(),
-            "this network is an older release, and cannot repeat a task: give its prompt or image again"
-        );
         let mut body = json!({ "same_seed": same_seed });
         if let Some(prompt) = prompt {
             body["prompt"] = prompt.into();
@@ -164,15 +153,6 @@ impl TaskRequest {
         if message.starts_with("`#/queue_secs`: ") {
             return anyhow::anyhow!(OWN_CLOCK);
         }
-        let is_unknown = |field: &&str| message.contains(&format!("`#/{field}`: {UNKNOWN_FIELD}"));
-        if let Some(field) = ["views", "options"].into_iter().find(is_unknown) {
-            return anyhow::anyhow!(unsupported(field));
-        }
-        if self.path.ends_with("/again") && message.contains("unknown field `prompt`") {
-            return anyhow::anyhow!(
-                "this network is an older release, and cannot edit a prompt; create a new task"
-            );
-        }
         match message.strip_prefix("`#/image`: ") {
             Some(reason) if self.has_image_url => anyhow::anyhow!(
                 "the network cannot use this URL; download the image, and pass the file instead: {reason}"
@@ -183,9 +163,7 @@ impl TaskRequest {
 }
 
 fn unsupported(feature: &str) -> String {
-    format!(
-        "this network is a competition or an older release, and does not support {feature}; remove them from the request"
-    )
+    format!("this network is a competition, and does not support {feature}; remove them from the request")
 }
 
 pub(crate) fn new_idempotency_key() -> String {
@@ -228,8 +206,6 @@ mod tests {
 
     use base64::Engine as _;
     use base64::prelude::BASE64_STANDARD;
-    use sn17_program::trust::Trust;
-    use sn17_test_support::mock_server::{Mock, answer};
 
     use super::*;
 
@@ -255,22 +231,5 @@ mod tests {
                 .unwrap();
         assert_eq!(request.body["views"].as_object().unwrap().len(), 3);
         assert!(BASE64_STANDARD.encode(request.body.to_string()).len() < 6_000_000);
-    }
-
-    #[tokio::test]
-    async fn an_older_network_is_reported_as_older() {
-        let detail = format!("`#/options`: {UNKNOWN_FIELD}; there are `prompt` and `image`");
-        let problem = json!({ "type": "invalid", "title": "Invalid", "status": 422, "detail": detail });
-        let server = Mock::start(move |_| answer(422, "", problem.to_string().as_bytes())).await;
-        let api = Api::new(&server.url(), "key", &Trust::default()).unwrap();
-        let controls = Controls { options: [("pbr".to_owned(), json!(true))].into(), ..Controls::default() };
-        let request = TaskRequest::within(
-            Order { prompt: Some("a mug"), ..Order::default() },
-            &controls,
-            frame_of(None),
-        )
-        .unwrap();
-        let error = api.submit(&request, "key", FullQueue::Fail).await.err().unwrap();
-        assert_eq!(error.to_string(), unsupported("options"));
     }
 }

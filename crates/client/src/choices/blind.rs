@@ -108,7 +108,7 @@ pub(super) async fn run(args: &BlindArgs) -> anyhow::Result<()> {
     anyhow::ensure!(is_png, "--save-image is written as PNG: give a name that ends with .png");
     check_file(&picture).context("--save-image")?;
     let api = args.access.api()?;
-    api.ensure_choices().await?;
+    api.check_access().await?;
     let ids = tasks_to_show(args, &api).await?;
     if ids.is_empty() {
         return print("no undecided task found; only a task with two or more results needs a vote\n");
@@ -136,10 +136,7 @@ async fn tasks_to_show(args: &BlindArgs, api: &Api) -> anyhow::Result<Vec<String
         let tasks = find_tasks(api, &args.tasks).await?;
         return tasks.iter().map(|text| Ok(task_id(text)?.to_string())).collect();
     }
-    // An older release can list only the tasks on which nobody has voted.
-    let undecided =
-        if api.knows_vote_filter("undecided-by-me").await? { "undecided-by-me" } else { "undecided" };
-    let mut filters = vec![("choice", undecided.to_owned())];
+    let mut filters = vec![("choice", "undecided-by-me".to_owned())];
     filters.extend(tag_filter(&args.tags)?);
     let found = api.find(&filters, usize::from(args.limit)).await?;
     if found.has_more {

@@ -80,7 +80,7 @@ impl Dataset {
     pub(super) async fn fetch(api: &Api, tags: &[String]) -> anyhow::Result<Self> {
         let mut filters = vec![("choice", "decided".to_owned())];
         filters.extend(tag_filter(tags)?);
-        api.ensure_choices().await?;
+        api.check_access().await?;
         let found = api.find(&filters, usize::MAX).await?;
         Ok(Self { tasks: found.tasks.iter().map(DecidedTask::of).collect() })
     }

@@ -31,7 +31,7 @@ impl<'a> Decision<'a> {
     }
 
     pub(crate) async fn record(self, api: &Api, name_or_id: &str) -> anyhow::Result<TaskReply> {
-        api.ensure_choices().await?;
+        api.check_access().await?;
         let id = &find_task(api, name_or_id).await?;
         match self {
             Self::Prefer(generator) => prefer(api, id, generator.trim()).await,

@@ -21,10 +21,10 @@ impl Catalogue {
     pub(super) async fn load(api: &Api, with_trash: bool) -> anyhow::Result<Self> {
         let mut tasks = api.find(&[], usize::MAX).await?.tasks;
         if with_trash {
-            // An older release ignores the filter, and lists the same tasks again.
             tasks.extend(api.find(&[("trash", "only".to_owned())], usize::MAX).await?.tasks);
         }
         tasks.sort_by(|one, other| (&one.created_at, &one.id).cmp(&(&other.created_at, &other.id)));
+        // A task that is trashed between the two searches is in both.
         tasks.dedup_by(|one, other| one.id == other.id);
         let mut catalogue =
             Self { task_ids: tasks.iter().map(|task| task.id.clone()).collect(), ..Self::default() };

@@ -14,7 +14,7 @@ use crate::examples::{task, with_source_mesh};
 
 const PNG: &[u8] = b"\x89PNG\r\n\x1a\n";
 
-/// A network of an older release: it has no batches, and ignores the `trash` filter.
+/// A network without batches, which lists all its tasks for every search.
 #[derive(Default)]
 struct Library {
     tasks: Vec<Value>,

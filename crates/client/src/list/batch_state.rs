@@ -26,7 +26,7 @@ pub(super) struct Batch {
     pub(super) dropped: Vec<DroppedRow>,
     /// The receipts of the list's rows that the plan does not have.
     pub(super) kept_receipts: Vec<Receipt>,
-    /// `None` on a network of release 0.7.0.
+    /// `None` if the batch is downloaded without a list.
     pub(super) limit: Option<Limit>,
     /// Whether the network has created the batch and knows the list's sheet.
     pub(super) is_opened: bool,

@@ -37,9 +37,6 @@ pub(super) async fn changed_tasks(api: &Api, items: &[Item]) -> anyhow::Result<B
 
 /// The decided tasks from the day of this one on, by id.
 async fn decided_since(api: &Api, oldest: &str) -> anyhow::Result<BTreeMap<String, TaskReply>> {
-    if !api.has_choices().await? {
-        return Ok(BTreeMap::new());
-    }
     // The first 48 bits of a UUID of version 7.
     let created_ms = u64::try_from(task_id(oldest)?.0 >> 80)?;
     let time = timestamp(UnixMs(created_ms));

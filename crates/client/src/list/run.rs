@@ -80,7 +80,7 @@ pub(crate) struct ListRun<'a> {
     pub(super) account: UsageReply,
     /// `None` if the network has no batches.
     pub(super) batch: Option<Batch>,
-    /// `None` if the network does not report costs.
+    /// `None` if the batch is downloaded without a list.
     pub(super) estimate: Option<Estimate>,
     /// Why no generator could work in the last round.
     pub(crate) blocked_by: Option<String>,
@@ -265,11 +265,10 @@ impl<'a> ListRun<'a> {
                 ));
             }
         }
-        match &self.estimate {
-            _ if to_make == 0 => lines.push("no new tasks are needed".to_owned()),
-            Some(estimate) => lines.extend(estimate_lines(estimate)),
-            None => lines
-                .push("this network is an older release, and does not say which calls are paid".to_owned()),
+        if to_make == 0 {
+            lines.push("no new tasks are needed".to_owned());
+        } else {
+            lines.extend(self.estimate.iter().flat_map(estimate_lines));
         }
         lines
     }

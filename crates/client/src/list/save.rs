@@ -240,7 +240,7 @@ impl ListRun<'_> {
         };
         let object = download::Object { hotkey: pick.hotkey, spz: pick.spz, source };
         let mut files = download::export(self.api, item.format, object, Some(Path::new(&item.file))).await?;
-        // Scripts for 0.6.0 read these two cases from the `note` column.
+        // These two cases concern the file itself, so the `note` column shows them too.
         let incomplete = files.warnings.iter().find(|warning| warning.code == MESH_INCOMPLETE);
         files.note = incomplete.map(|warning| warnings::line(&warning.message));
         if pick.original.is_some_and(|original| !original.ready) {

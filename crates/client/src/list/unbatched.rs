@@ -41,7 +41,7 @@ impl ListRun<'_> {
         }
         self.note_rowless_tasks().await?;
         self.note_long_prompts();
-        self.estimate_cost(self.api.generators().await?)?;
+        self.estimate_cost(&self.api.generators().await?)?;
         self.name_files();
         Ok(())
     }
@@ -109,13 +109,11 @@ impl ListRun<'_> {
         }
     }
 
-    fn estimate_cost(&mut self, generators: Option<GeneratorList>) -> anyhow::Result<()> {
+    fn estimate_cost(&mut self, generators: &GeneratorList) -> anyhow::Result<()> {
         let can_choose = self.has_library();
         anyhow::ensure!(can_choose || self.settings.generators.is_empty(), NO_CHOICE);
-        let is_known = generators.is_some();
-        let generators = generators.unwrap_or_default();
-        estimate::chosen(&generators, &self.settings.generators).map_err(anyhow::Error::msg)?;
-        let mut estimator = Estimator::new(&generators);
+        estimate::chosen(generators, &self.settings.generators).map_err(anyhow::Error::msg)?;
+        let mut estimator = Estimator::new(generators);
         for item in self.items.iter_mut().filter(|item| item.state == State::ToMake) {
             let request = self.settings.request_for(item);
             let order = asset::Order {
@@ -131,7 +129,7 @@ impl ListRun<'_> {
                 item.state = State::Failed(message);
             }
         }
-        self.estimate = is_known.then(|| estimator.finish(self.settings.queue_secs));
+        self.estimate = Some(estimator.finish(self.settings.queue_secs));
         Ok(())
     }
 
@@ -148,7 +146,7 @@ impl ListRun<'_> {
             if has_library && let Some(task) = self.api.task_if_any(id).await? {
                 let name = (old.name != new.name).then(|| new.name.as_deref().unwrap_or_default());
                 let change = Relabelling { name, added: &new.tags, removed: &old.tags };
-                if let Err(error) = change.apply(self.api, &task).await {
+                if let Err(error) = change.apply(self.api, &task.id).await {
                     eprintln!("row {} keeps its name and tags: {}", item.line, printable(&error.to_string()));
                     continue;
                 }

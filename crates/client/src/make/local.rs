@@ -57,7 +57,7 @@ impl MakeArgs {
 }
 
 pub async fn generators(api: &Api) -> anyhow::Result<Vec<Generator>> {
-    Ok(api.generators().await?.unwrap_or_default().generators)
+    Ok(api.generators().await?.generators)
 }
 
 pub async fn count_unfinished_tasks(api: &Api) -> anyhow::Result<usize> {

@@ -10,7 +10,7 @@ const REMEDY: &str = "Pass an image, use a generator that accepts text (such as 
 /// Checks a text prompt for the `chosen` generators, or for all generators if none is chosen. Returns a warning, if any.
 pub(crate) async fn check(api: &Api, chosen: &[String]) -> anyhow::Result<Option<String>> {
     // The network's response to the task itself is authoritative, so this request may fail.
-    let Ok(Some(list)) = api.generators().await else { return Ok(None) };
+    let Ok(list) = api.generators().await else { return Ok(None) };
     assess(&list.generators, chosen)
 }
 

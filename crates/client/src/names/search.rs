@@ -47,7 +47,7 @@ pub(super) async fn by_name(api: &Api, text: &str, need: Need) -> anyhow::Result
     }
     let assets = assets_of(api, &tasks, &name, need).await?;
     let mut matches: Vec<Object> = assets.into_iter().filter_map(Object::of_asset).collect();
-    // Release 0.7.0 could rename one version alone. That version's name must not stand for another version.
+    // A stored version may have a name of its own, which must not stand for another version.
     matches.retain(|object| {
         object.asset().is_some_and(|asset| comparable(&asset.name) == name)
             || tasks.iter().any(|task| task.id == object.task())
@@ -83,7 +83,6 @@ async fn tasks_named(api: &Api, name: &str, need: Need) -> anyhow::Result<Vec<Ta
     );
     let mut filters = vec![("q", name.to_owned())];
     if need == Need::TrashedTask {
-        api.ensure_trash().await?;
         filters.push(("trash", "only".to_owned()));
     }
     let mut found = api.find(&filters, CANDIDATES_MAX).await?;

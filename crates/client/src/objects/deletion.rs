@@ -13,7 +13,7 @@ use crate::names::{find_tasks, find_trashed_tasks};
 use crate::wording::counted;
 
 pub(super) async fn trash(api: &Api, objects: &[String]) -> anyhow::Result<()> {
-    check_access(api).await?;
+    api.check_access().await?;
     for id in &find_tasks(api, objects).await? {
         let task = api.trash(id).await.with_context(|| format!("cannot move {id} to the trash"))?;
         let day = task.purge_at.as_deref().map(day_of).unwrap_or_default();
@@ -24,7 +24,7 @@ pub(super) async fn trash(api: &Api, objects: &[String]) -> anyhow::Result<()> {
 }
 
 pub(super) async fn restore(api: &Api, objects: &[String]) -> anyhow::Result<()> {
-    check_access(api).await?;
+    api.check_access().await?;
     for id in &find_trashed_tasks(api, objects).await? {
         let before = api.task_if_any(id).await.with_context(|| format!("cannot restore {id}"))?;
         let task = api.restore(id).await.with_context(|| format!("cannot restore {id}"))?;
@@ -40,8 +40,7 @@ pub(super) async fn restore(api: &Api, objects: &[String]) -> anyhow::Result<()>
 }
 
 pub(super) async fn empty_trash(api: &Api, is_confirmed: bool) -> anyhow::Result<()> {
-    api.account().await?;
-    api.ensure_trash().await?;
+    api.check_access().await?;
     let tasks = api.find(&[("trash", "only".to_owned())], usize::MAX).await?.tasks;
     if tasks.is_empty() {
         return print("the trash is empty\n");
@@ -67,9 +66,9 @@ pub(super) async fn empty_trash(api: &Api, is_confirmed: bool) -> anyhow::Result
     Ok(())
 }
 
-/// Asks only a person at a terminal, because released scripts expect no question.
+/// Asks only a person at a terminal, because a script cannot answer.
 pub(super) async fn delete(api: &Api, objects: &[String], is_confirmed: bool) -> anyhow::Result<()> {
-    check_access(api).await?;
+    api.check_access().await?;
     let ids = &find_tasks(api, objects).await?;
     if !is_confirmed && stdin().is_terminal() && stdout().is_terminal() {
         confirm_for_colleagues(api, ids).await?;
@@ -100,9 +99,4 @@ async fn confirm_for_colleagues(api: &Api, ids: &[String]) -> anyhow::Result<()>
         "nothing was deleted; `sn17 objects trash` keeps objects for 30 days"
     );
     Ok(())
-}
-
-/// Reports a wrong URL or key without retrying.
-async fn check_access(api: &Api) -> anyhow::Result<()> {
-    api.account().await.map(drop)
 }

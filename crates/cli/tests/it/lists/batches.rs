@@ -93,7 +93,7 @@ fn two_colleagues_pay_once_for_each_version_and_lose_no_file() {
 fn network_without_batches(studio: &Studio) -> Mock {
     let url = studio.server.url.clone();
     studio.runtime.block_on(Mock::start(move |asked| {
-        if asked.line.contains("/v1/batches") { answer(404, "", b"") } else { forwarded(asked, &url) }
+        if asked.line == "POST /v1/batches" { answer(409, "", b"") } else { forwarded(asked, &url) }
     }))
 }
 
@@ -119,23 +119,23 @@ fn downgrade(user: &User, folder: &str) {
 fn a_folder_from_before_batches_is_adopted_without_paying_or_downloading_again() {
     let studio = Studio::new();
     let user = &studio.user;
-    // An older network, which accepts the table but whose response gets lost.
+    // A network without batches, which accepts the table but whose response gets lost.
     let (accepted, was_accepted) = mpsc::channel();
     let url = studio.server.url.clone();
-    let older = studio.runtime.block_on(Mock::start(move |asked| {
-        if asked.line.contains("/v1/batches") {
-            return answer(404, "", b"");
+    let unbatched = studio.runtime.block_on(Mock::start(move |asked| {
+        if asked.line == "POST /v1/batches" {
+            return answer(409, "", b"");
         }
         let reply = forwarded(asked, &url);
         if asked.has("a table") && accepted.send(()).is_ok() { Vec::new() } else { reply }
     }));
-    let make_older = format!("{MAKE} --url {} --key {}", older.url(), user.saved_key());
+    let make_unbatched = format!("{MAKE} --url {} --key {}", unbatched.url(), user.saved_key());
     let list = "name,prompt\nGreen Chair,a green chair\nOld Lamp,a lamp\n";
     user.write("props.csv", list);
-    user.is_told(&make_older, 0, &[]);
+    user.is_told(&make_unbatched, 0, &[]);
     let list = format!("{list}Table,a table\n");
     user.write("props.csv", &list);
-    let killed = user.start(&make_older);
+    let killed = user.start(&make_unbatched);
     was_accepted.recv_timeout(PATIENCE).unwrap();
     drop(killed);
     downgrade(user, "props-3d");
@@ -154,10 +154,14 @@ fn a_folder_from_before_batches_is_adopted_without_paying_or_downloading_again()
 fn an_adopted_correction_gets_the_plain_name_and_is_not_undone_by_an_old_list() {
     let studio = Studio::new();
     let user = &studio.user;
-    let older = network_without_batches(&studio);
+    let unbatched = network_without_batches(&studio);
     for (folder, colour) in [("props-3d", "red"), ("second", "blue")] {
         user.write("props.csv", format!("name,prompt\nChair,a {colour} chair\n"));
-        user.is_told(&format!("{MAKE} -o {folder} --url {} --key {}", older.url(), user.saved_key()), 0, &[]);
+        user.is_told(
+            &format!("{MAKE} -o {folder} --url {} --key {}", unbatched.url(), user.saved_key()),
+            0,
+            &[],
+        );
         downgrade(user, folder);
     }
     // Release 0.6.0 saved the correction as `chair-2`.
@@ -189,10 +193,10 @@ fn an_adopted_correction_gets_the_plain_name_and_is_not_undone_by_an_old_list() 
 fn a_checklist_from_before_batches_is_not_paid_for_again() {
     let studio = Studio::new();
     let user = &studio.user;
-    let older = network_without_batches(&studio);
+    let unbatched = network_without_batches(&studio);
     // In a table, the marks stay in the prompts, as they did in any list of release 0.6.0.
     user.write("props.csv", "name,prompt\n,[x] a kettle\n,+ a spoon\n");
-    user.is_told(&format!("{MAKE} --url {} --key {}", older.url(), user.saved_key()), 0, &[]);
+    user.is_told(&format!("{MAKE} --url {} --key {}", unbatched.url(), user.saved_key()), 0, &[]);
     downgrade(user, "props-3d");
 
     user.write("props.md", "- [x] a kettle\n+ a spoon\n");
@@ -245,10 +249,10 @@ fn a_new_batch_takes_over_the_files_of_a_deleted_batch() {
 fn an_adopted_mesh_is_not_rescaled_until_its_rows_settings_change() {
     let studio = Studio::new();
     let user = &studio.user;
-    let older = network_without_batches(&studio);
+    let unbatched = network_without_batches(&studio);
     let make = "make props.csv --format stl --triangles 500";
     user.write("props.csv", "name,prompt\nchair,a chair\n");
-    user.is_told(&format!("{make} --url {} --key {}", older.url(), user.saved_key()), 0, &[]);
+    user.is_told(&format!("{make} --url {} --key {}", unbatched.url(), user.saved_key()), 0, &[]);
     downgrade(user, "props-3d");
     user.write("props-3d/chair.stl", "sculpted");
 

@@ -2,9 +2,8 @@
 
 use serde_json::json;
 use sn17_test_support::harness::until;
-use sn17_test_support::mock_server::{Mock, answer};
 
-use super::{MAKE, Studio, forwarded, found};
+use super::{MAKE, Studio, found};
 use crate::choices::Dialogue;
 
 const KIT: &str = "name,prompt\nCup,a cup\nJug,a jug\nPot,a pot\n";
@@ -49,20 +48,6 @@ fn a_list_without_an_image_or_prompt_column_keeps_the_images_and_prompts() {
     user.write("props.csv", "name,prompt,image\nMug,a mug,\n");
     user.is_told(MAKE, 0, &["prompt an image → a mug"]);
     assert_eq!(studio.objects(), ["Mug", "Pot"]);
-}
-
-#[test]
-fn a_network_of_release_0_8_still_gets_a_binding_plan() {
-    let studio = Studio::new();
-    let url = studio.server.url.clone();
-    let older = studio.runtime.block_on(Mock::start(move |asked| {
-        let refusal =
-            br#"{"type": "", "title": "", "status": 400, "detail": "unknown field `keeps_images`"}"#;
-        if asked.has("keeps_images") { answer(400, "", refusal) } else { forwarded(asked, &url) }
-    }));
-    studio.user.write("props.csv", KIT);
-    let make = format!("{MAKE} --overwrite --url {} --key {}", older.url(), studio.user.saved_key());
-    studio.user.is_told(&make, 0, &["3 saved"]);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! A list that is too large for a batch runs without a batch, as in release 0.6.0, unless rows would then be paid for twice.
+//! A list that is too large for a batch runs without a batch, unless rows would then be paid for twice.
 
 use std::collections::BTreeSet;
 
@@ -18,8 +18,8 @@ const NO_BATCH_MESSAGE: &str = "the list is too large for one batch, so only thi
                                 are paid for; split the list to share it with your team";
 const LIST_REDUCED: &str = "list_reduced";
 
-/// Removes details from the request until it fits into a batch, so that a list at the limit continues the batch that release
-/// 0.7.0 has started for it. Returns what the list then cannot do, or `None` if the request does not fit.
+/// Removes details from the request until it fits into a batch, so that a list at the limit continues its existing
+/// batch. Returns what the list then cannot do, or `None` if the request does not fit.
 fn reduce(request: &mut PlanRequest) -> anyhow::Result<Option<Vec<&'static str>>> {
     let mut losses = Vec::new();
     if is_oversized(request)? {
@@ -78,7 +78,7 @@ impl ListRun<'_> {
         anyhow::ensure!(!needs_batch, TOO_LARGE);
         for rows in std::mem::take(&mut request.rows).chunks(ROWS_PER_LOOKUP) {
             request.rows = rows.to_vec();
-            let Some(plan) = self.api.plan_batch(&mut request).await? else {
+            let Some(plan) = self.api.plan_batch(&request).await? else {
                 return Ok(());
             };
             let has_paid_rows = rows.iter().zip(&plan.rows).any(is_paid_in_a_batch);

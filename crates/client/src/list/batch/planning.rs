@@ -28,9 +28,7 @@ type Assets = BTreeMap<AssetId, AssetBody>;
 /// The code of the warning that rows keep objects which were generated with other flags.
 const FLAGS_IGNORED: &str = "flags_ignored";
 const NO_ASSETS: &str = "the list has no prompt and no image, so it can only change the assets of a batch: select the \
-                         batch with --batch, or name a column `prompt` or `image`; a network before 0.9.0 needs such a column";
-const OLDER_NETWORK: &str = "this network is an older release: the estimate is not a limit, an absent column clears a \
-                             setting, and only `sn17 assets use` returns to an earlier version";
+                         batch with --batch, or name a column `prompt` or `image`";
 
 impl ListRun<'_> {
     /// Plans the list in a dry run. Returns false if the list runs without a batch.
@@ -52,13 +50,9 @@ impl ListRun<'_> {
             self.allow_without_batch(request).await?;
             return Ok(false);
         }
-        let Some(mut plan) = self.api.plan_batch(&mut request).await? else {
+        let Some(mut plan) = self.api.plan_batch(&request).await? else {
             return Ok(false);
         };
-        anyhow::ensure!(
-            request.binding || !self.settings.overwrites,
-            "--overwrite needs a newer network: upgrade the network, or select a version with `sn17 assets use`"
-        );
         anyhow::ensure!(plan.batch.is_some() || request.rows.iter().any(ListRow::has_content), NO_ASSETS);
         let mut assets = self.assets_of(&plan).await?;
         if self.spare_rows(&mut places, &mut request, &plan, &assets).await? {
@@ -66,11 +60,10 @@ impl ListRun<'_> {
                 plan.rows.clear();
                 plan.estimate = Default::default();
             } else {
-                plan = self.api.plan_batch(&mut request).await?.context(NO_BATCHES)?;
+                plan = self.api.plan_batch(&request).await?.context(NO_BATCHES)?;
                 assets = self.assets_of(&plan).await?;
             }
         }
-        self.notes.extend((!request.binding).then(|| OLDER_NETWORK.to_owned()));
         self.warn_of_ignored_flags(&plan.ignore_defaults);
         self.batch = Some(Batch { request, places, ..Batch::default() });
         self.apply_plan(plan, assets)?;
@@ -90,9 +83,9 @@ impl ListRun<'_> {
             if batch.request.sheet.as_ref().is_some_and(|sheet| !summary.sheets.contains(sheet)) {
                 // The confirmed plan stays, so one row is enough.
                 let rows = batch.request.rows[..1].to_vec();
-                let mut request =
+                let request =
                     PlanRequest { batch: Some(summary.id), new_batch: false, rows, ..batch.request.clone() };
-                self.api.plan_batch(&mut request).await?;
+                self.api.plan_batch(&request).await?;
             }
             batch.is_opened = true;
             return Ok(());
@@ -101,7 +94,7 @@ impl ListRun<'_> {
             return Ok(());
         }
         let confirmed_limit = batch.limit;
-        let mut plan = self.api.plan_batch(&mut batch.request).await?.context(NO_BATCHES)?;
+        let mut plan = self.api.plan_batch(&batch.request).await?.context(NO_BATCHES)?;
         plan.limit = confirmed_limit;
         anyhow::ensure!(plan.batch.is_some(), "the network has not created the batch");
         anyhow::ensure!(
@@ -186,7 +179,7 @@ impl ListRun<'_> {
         batches
     }
 
-    /// Without receipts, as in a folder of release 0.7.0: the batch of most of the files that a list with this name has saved.
+    /// For a folder without receipts: the batch of most of the files that a list with this name has saved.
     fn batch_of_jobs(&self) -> Option<BatchId> {
         let tag = list_tag(&self.name);
         let names: BTreeSet<&String> =
@@ -240,8 +233,7 @@ impl ListRun<'_> {
                 places.push(place);
                 request.rows.push(row);
             } else {
-                // A network of release 0.7.0 rejects omitted rows.
-                request.omitted.extend(request.binding.then_some(row));
+                request.omitted.push(row);
                 has_changed = true;
             }
         }
@@ -377,12 +369,8 @@ fn link(item: &mut Item, planned: PlannedRow, assets: &mut Assets, format: Saved
         return;
     };
     let body = assets.remove(&id);
-    match body.as_ref().filter(|_| planned.submit.is_none()) {
-        Some(asset) => item.format = format.with_mesh(asset.mesh),
-        None if planned.receipt.is_some() => item.format = format.with_mesh(planned.mesh.unwrap_or_default()),
-        // A network of release 0.7.0 gives the asset the row's settings.
-        None => {}
-    }
+    let unchanged = body.as_ref().filter(|_| planned.submit.is_none());
+    item.format = format.with_mesh(unchanged.map_or(planned.mesh.unwrap_or_default(), |asset| asset.mesh));
     if !item.wish.has_content() {
         let version = body.as_ref().and_then(|asset| asset.current_version().or(asset.versions.last()));
         item.subject = version.and_then(|version| version.prompt.clone()).unwrap_or_default();

@@ -128,9 +128,7 @@ impl AssetLink {
     /// Says that the row's file does not have all of the row's values.
     pub(in crate::list) fn conflicts(&self) -> Option<Warning> {
         let conflicts = self.changes.iter().filter(|change| change.conflict).map(Change::describe);
-        // A network of release 0.7.0 reports no changes.
-        let superseded = self.message.clone().filter(|_| self.action == Some(RowAction::Superseded));
-        let conflicts = conflicts.reduce(|all, conflict| format!("{all}; {conflict}")).or(superseded)?;
+        let conflicts = conflicts.reduce(|all, conflict| format!("{all}; {conflict}"))?;
         Some(Warning::new(ROW_OUTDATED, format!("the asset has newer values than the row: {conflicts}")))
     }
 

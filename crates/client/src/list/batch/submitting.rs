@@ -84,7 +84,7 @@ impl ListRun<'_> {
     /// Records the rows that the network has accepted. The other rows keep their earlier receipts.
     fn write_receipts(&mut self) -> anyhow::Result<()> {
         let (Some(id), Some(batch)) = (self.batch_id(), &self.batch) else { return Ok(()) };
-        // The next run finds the dropped rows by their receipts.
+        // A download has no plan, and so no receipts. The next run finds the dropped rows by their receipts.
         if !batch.request.binding || !batch.dropped.is_empty() {
             return Ok(());
         }

@@ -40,6 +40,10 @@ impl Network {
             let row = match (asked.line.as_str(), asked.line.split_once(ID_PREFIX)) {
                 (_, Some((_, row))) => row.parse().unwrap(),
                 ("POST /v1/tasks", _) => created.fetch_add(1, Ordering::SeqCst),
+                ("POST /v1/batches", _) => return answer(409, "", b""),
+                ("GET /v1/generators", _) => {
+                    return answer(200, "", br#"{"generators": [], "results_max": 4}"#);
+                }
                 ("GET /v1/usage", _) => return answer(200, "", usage().to_string().as_bytes()),
                 ("GET /original.glb?link=1", _) => return answer(200, "", &tetrahedron()),
                 (line, _) if line.starts_with("GET /v1/tasks?") => {
