@@ -105,7 +105,7 @@ impl Download<'_> {
             Some(limit) => tokio::time::timeout(limit, ready).await.ok().with_context(late)?,
             None => ready.await,
         };
-        self.api.source_mesh(&original?.glb).await
+        self.api.file(&original?.glb).await
     }
 
     async fn ready_original(self, hotkey: &str) -> anyhow::Result<Original> {
@@ -250,7 +250,7 @@ mod tests {
         let later = serde_json::to_vec(&with_refused(later)).unwrap();
         let server = Mock::start(move |asked| match asked.line.as_str() {
             "GET /original.glb?link=1" => answer(200, "", b"glTF"),
-            "GET /splat.spz?direct=1&link=1" => answer(200, "", b"no splats"),
+            "GET /splat.spz?link=1" => answer(200, "", b"no splats"),
             _ => answer(200, "", &later),
         })
         .await;

@@ -3,52 +3,35 @@
 use std::time::Duration;
 
 use anyhow::anyhow;
-use reqwest::header::{CONTENT_RANGE, CONTENT_TYPE, LOCATION, RANGE};
+use reqwest::header::{CONTENT_RANGE, CONTENT_TYPE, RANGE};
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
 use serde::Deserialize;
 use sn17_core::originals::BYTES_MAX;
 use tokio::time::Instant;
 
+use super::error::CallError;
 use super::{Api, Failure, PAUSE_SECS_MAX, PAUSES_SECS, client_for};
 
-const GLB_MAGIC: &[u8] = b"glTF";
 const LINK_MEDIA_TYPE: &str = "application/vnd.sn17.link+json";
 /// A firewall may drop connections to the file store instead of refusing them.
 const STORE_CONNECT_MAX: Duration = Duration::from_secs(10);
 /// How long the file store is avoided after a failure, so that a list does not wait for it again for each file.
 const STORE_AVOIDED_FOR: Duration = Duration::from_secs(300);
-const DIRECT: &str = "direct=1";
+/// A link expires, so a second link may work where the first has failed.
+const LINKS_MAX: u32 = 2;
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Kind {
-    /// Older servers redirect to the file store for these. The GLB header tells that from a proxy's redirect.
-    SourceMesh,
-    Other,
-}
-
-impl Kind {
-    /// The query that asks for a link. Older servers ignore `link`.
-    const fn link_query(self) -> &'static str {
-        match self {
-            Self::SourceMesh => "link=1",
-            Self::Other => "direct=1&link=1",
-        }
-    }
-}
-
-/// A signed URL of the file store. A redirect gives neither the size nor the checksum.
+/// A signed URL of the file store.
 #[derive(Deserialize)]
 struct Link {
     url: String,
-    bytes: Option<u64>,
+    bytes: u64,
     crc32: Option<u32>,
 }
 
 impl Link {
     /// Empties a file that is not the one that the network has described.
     fn verify(&self, file: &mut Vec<u8>) -> Result<(), Failure> {
-        let has_size = self.bytes.is_none_or(|bytes| bytes == file.len() as u64);
-        if has_size && self.crc32.is_none_or(|crc32| crc32 == crc32fast::hash(file)) {
+        if self.bytes == file.len() as u64 && self.crc32.is_none_or(|crc32| crc32 == crc32fast::hash(file)) {
             return Ok(());
         }
         file.clear();
@@ -62,20 +45,16 @@ impl Link {
 impl Api {
     /// Downloads a file at a path that a task names.
     pub async fn file(&self, path: &str) -> anyhow::Result<Vec<u8>> {
-        Box::pin(self.download(path, Kind::Other)).await
-    }
-
-    pub(crate) async fn source_mesh(&self, path: &str) -> anyhow::Result<Vec<u8>> {
-        Box::pin(self.download(path, Kind::SourceMesh)).await
+        Box::pin(self.download(path)).await
     }
 
     /// Retries for as long as each series of attempts gets further than the last.
-    async fn download(&self, path: &str, kind: Kind) -> anyhow::Result<Vec<u8>> {
+    async fn download(&self, path: &str) -> anyhow::Result<Vec<u8>> {
         let mut file = Vec::new();
         let mut furthest = 0;
         let mut pauses = PAUSES_SECS.into_iter();
         loop {
-            let Err(Failure { error, retry_secs }) = self.resume(path, kind, &mut file).await else {
+            let Err(Failure { error, retry_secs }) = self.resume(path, &mut file).await else {
                 return Ok(file);
             };
             if file.len() > furthest {
@@ -90,22 +69,35 @@ impl Api {
         }
     }
 
-    /// Appends the rest of the file. Tries two links, since a link expires, and then the network's own host, since a
-    /// firewall may allow no other.
-    async fn resume(&self, path: &str, kind: Kind, file: &mut Vec<u8>) -> Result<(), Failure> {
+    /// Appends the rest of the file. Tries the file store, and then the network's own host, since a firewall may allow no other.
+    async fn resume(&self, path: &str, file: &mut Vec<u8>) -> Result<(), Failure> {
         let is_store_avoided =
             self.store_failed_at.lock().await.is_some_and(|at| at.elapsed() < STORE_AVOIDED_FOR);
-        let mut links_left = if is_store_avoided { 0 } else { 2 };
+        let mut links_left = if is_store_avoided { 0 } else { LINKS_MAX };
         let mut failed: Option<(Link, Failure)> = None;
         loop {
-            let query = if links_left > 0 { kind.link_query() } else { DIRECT };
-            let link = match (self.receive(&format!("{path}?{query}"), kind, file).await, failed) {
+            let query = if links_left > 0 { "link=1" } else { "direct=1" };
+            let response = self.receive(&format!("{path}?{query}"), file).await;
+            // The network redirects a direct request only if the file is too large for it.
+            let is_too_large = links_left == 0 && response.as_ref().is_err_and(is_redirect);
+            let link = match (response, failed.take()) {
                 (Ok(Some(link)), _) => link,
                 (Ok(None), None) => return Ok(()),
                 (Ok(None), Some((link, _))) => {
                     link.verify(file)?;
                     *self.store_failed_at.lock().await = Some(Instant::now());
                     return Ok(());
+                }
+                (Err(_), None) if is_too_large => {
+                    links_left = LINKS_MAX;
+                    continue;
+                }
+                (Err(_), Some((link, failure))) if is_too_large => {
+                    let store = sn17_outbound::address::shown(&link.url);
+                    let message = format!(
+                        "the file is too large for the network to send itself; allow access to {store}"
+                    );
+                    return Err(Failure { error: failure.error.context(message), ..failure });
                 }
                 (Err(failure), None) => return Err(failure),
                 (Err(direct), Some((_, store))) => {
@@ -115,15 +107,9 @@ impl Api {
                 }
             };
             let received = file.len();
-            let Err(failure) = self.receive_from_store(&link, kind, file).await else { return Ok(()) };
-            if file.len() > received {
+            let Err(failure) = self.receive_from_store(&link, file).await else { return Ok(()) };
+            if file.len() > received || links_left == 0 {
                 return Err(failure);
-            }
-            if links_left == 0 {
-                let store = sn17_outbound::address::shown(&link.url);
-                let message =
-                    format!("the file is too large for the network to send itself; allow access to {store}");
-                return Err(Failure { error: failure.error.context(message), ..failure });
             }
             links_left -= 1;
             failed = Some((link, failure));
@@ -131,27 +117,21 @@ impl Api {
     }
 
     /// Asks the network, which either sends the rest of the file or a link.
-    async fn receive(&self, path: &str, kind: Kind, file: &mut Vec<u8>) -> Result<Option<Link>, Failure> {
+    async fn receive(&self, path: &str, file: &mut Vec<u8>) -> Result<Option<Link>, Failure> {
         let request = self.request(Method::GET, path).map_err(permanent)?;
         let response = with_range(request, file).send().await.map_err(|error| self.lost(error))?;
         let headers = response.headers();
-        if kind == Kind::SourceMesh
-            && response.status().is_redirection()
-            && let Some(url) = headers.get(LOCATION).and_then(|location| location.to_str().ok())
-        {
-            return Ok(Some(Link { url: url.to_owned(), bytes: None, crc32: None }));
-        }
         let is_link = headers.get(CONTENT_TYPE).is_some_and(|media_type| media_type == LINK_MEDIA_TYPE);
         if response.status().is_success() && !is_link {
             return append(response, file, |error| self.lost(error)).await.map(|()| None);
         }
         let link: Link = self.parse(&self.read(response).await?).map_err(permanent)?;
-        check_size(link.bytes.unwrap_or(0))?;
+        check_size(link.bytes)?;
         Ok(Some(link))
     }
 
     /// The request has no API key: the URL is signed.
-    async fn receive_from_store(&self, link: &Link, kind: Kind, file: &mut Vec<u8>) -> Result<(), Failure> {
+    async fn receive_from_store(&self, link: &Link, file: &mut Vec<u8>) -> Result<(), Failure> {
         let client = client_for(&link.url, &self.trust)
             .map_err(|_| permanent(anyhow!("the network's file store does not use HTTPS")))?;
         let client = client.connect_timeout(STORE_CONNECT_MAX).build().map_err(store_lost)?;
@@ -162,13 +142,12 @@ impl Api {
             return Err(Failure { error, retry_secs: status.is_server_error().then_some(0) });
         }
         append(response, file, store_lost).await?;
-        // A proxy may have redirected the request to its login page.
-        if kind == Kind::SourceMesh && !file.starts_with(GLB_MAGIC) {
-            file.clear();
-            return Err(permanent(anyhow!("the network redirects to a file that is not a GLB")));
-        }
         link.verify(file)
     }
+}
+
+fn is_redirect(failure: &Failure) -> bool {
+    CallError::of(&failure.error).is_some_and(|call| matches!(call.status, Some(300..400)))
 }
 
 fn with_range(request: RequestBuilder, received: &[u8]) -> RequestBuilder {
@@ -225,16 +204,7 @@ mod tests {
     const FILE: &[u8] = b"glTF and more";
 
     async fn download(network: &Mock) -> anyhow::Result<Vec<u8>> {
-        Api::new(&network.url(), "secret", &Trust::default())?.source_mesh("/original.glb").await
-    }
-
-    /// A network that redirects to its store, and has this response for `direct=1`.
-    async fn network_with(store: &Mock, direct: Vec<u8>) -> Mock {
-        let redirect = answer(302, &format!("location: {}/blob?signature=hidden\r\n", store.url()), b"");
-        Mock::start(
-            move |asked| if asked.line.ends_with("direct=1") { direct.clone() } else { redirect.clone() },
-        )
-        .await
+        api_of(network).file("/original.glb").await
     }
 
     /// Breaks off after five bytes, unless only the rest is requested.
@@ -251,7 +221,7 @@ mod tests {
         assert_eq!(download(&Mock::start(interrupted).await).await.unwrap(), FILE);
 
         let store = Mock::start(interrupted).await;
-        let network = network_with(&store, answer(404, "", b"")).await;
+        let network = network_linking_to(&store, answer(404, "", b"")).await;
         assert_eq!(download(&network).await.unwrap(), FILE);
         let requests = store.asked();
         assert!(requests.len() == 2 && requests.iter().all(|asked| !asked.headers.contains("secret")));
@@ -261,10 +231,13 @@ mod tests {
     async fn the_network_sends_the_file_itself_if_its_store_does_not() {
         for response in [answer(403, "", b""), answer(200, "", b"<html>"), Vec::new()] {
             let store = Mock::start(move |_| response.clone()).await;
-            assert_eq!(download(&network_with(&store, answer(200, "", FILE)).await).await.unwrap(), FILE);
+            assert_eq!(
+                download(&network_linking_to(&store, answer(200, "", FILE)).await).await.unwrap(),
+                FILE
+            );
         }
         let store = Mock::start(|_| answer(403, "", b"")).await;
-        let error = download(&network_with(&store, answer(404, "", b"")).await).await.unwrap_err();
+        let error = download(&network_linking_to(&store, answer(404, "", b"")).await).await.unwrap_err();
         let message = format!("{error:#}");
         assert!(message.contains("responds with 403") && !message.contains("hidden"), "{message}");
     }
@@ -298,7 +271,7 @@ mod tests {
             let store = Mock::start(move |_| response.clone()).await;
             let network = network_linking_to(&store, answer(200, "", FILE)).await;
             let api = api_of(&network);
-            assert_eq!(api.source_mesh("/original.glb").await.unwrap(), FILE);
+            assert_eq!(api.file("/original.glb").await.unwrap(), FILE);
             assert_eq!(api.file("/splat.spz").await.unwrap(), FILE);
             assert_eq!((network.asked().len(), store.asked().len()), (4, 2));
         }
@@ -312,6 +285,16 @@ mod tests {
         let message = format!("{error:#}");
         assert!(message.contains(&format!("allow access to {}", store.url())), "{message}");
         assert!(!message.contains("hidden"), "{message}");
+    }
+
+    #[tokio::test]
+    async fn an_avoided_store_is_asked_for_a_file_that_the_network_cannot_send() {
+        let store = Mock::start(|_| answer(200, "", FILE)).await;
+        let network = network_linking_to(&store, answer(302, "location: /unverified\r\n", b"")).await;
+        let api = api_of(&network);
+        *api.store_failed_at.lock().await = Some(Instant::now());
+        assert_eq!(api.file("/splat.spz").await.unwrap(), FILE);
+        assert_eq!((network.asked().len(), store.asked().len()), (2, 1));
     }
 
     #[tokio::test]

@@ -213,7 +213,7 @@ fn label_of(name: &str) -> String {
 /// Returns the file's content and extension.
 async fn download(api: &Api, kind: Kind, url: &str) -> anyhow::Result<(Vec<u8>, &'static str)> {
     Ok(match kind {
-        Kind::SourceMesh => (api.source_mesh(url).await?, "glb"),
+        Kind::SourceMesh => (api.file(url).await?, "glb"),
         Kind::Splat => {
             // Other programs cannot read the network's compression. A broken submission is saved as it is.
             let stored = api.file(url).await?;

@@ -235,7 +235,7 @@ impl ListRun<'_> {
 
     async fn fetch(&self, task: &TaskReply, pick: &Pick<'_>, item: &Item) -> anyhow::Result<Files> {
         let source = match pick.original.filter(|original| original.ready) {
-            Some(original) => SourceMesh::Downloaded(self.api.source_mesh(&original.glb).await?),
+            Some(original) => SourceMesh::Downloaded(self.api.file(&original.glb).await?),
             None => SourceMesh::not_downloaded(task, pick.hotkey),
         };
         let object = download::Object { hotkey: pick.hotkey, spz: pick.spz, source };
