@@ -21,7 +21,7 @@ const PROBED_EARLY_BY: Duration = Duration::from_millis(250);
 #[serde(default)]
 pub(crate) struct OpenJobs {
     schedules: BTreeMap<TaskId, Schedule>,
-    /// The job's task that is still the miner's assignment. A network of 0.6.0 never frees the miner from a parked task.
+    /// The job's task that is still the miner's assignment.
     held: Option<TaskId>,
     /// Whether the next pull is for a new task, so that due jobs cannot starve the queue.
     yields_to_queue: bool,
@@ -51,7 +51,7 @@ enum Stage {
     Probed,
     /// An attempt is due next, because the job may have ended.
     Resumable,
-    /// The job is slow or failing, and does not count towards the concurrency. Release 0.7.0 stored only such jobs.
+    /// The job is slow or failing, and does not count towards the concurrency. A stored job without a stage is parked.
     #[default]
     Parked,
 }

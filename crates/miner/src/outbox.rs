@@ -135,7 +135,7 @@ impl Outbox {
         if let Some(folder) = self.folder.as_ref().filter(|_| original.unsaved.is_none())
             && let Err(error) = write_note(folder, &original)
         {
-            // The earlier note has the same ticket, unless the network is of release 0.5.
+            // The earlier note has the same ticket, so the upload survives a restart all the same.
             tracing::warn!("{error:#}");
         }
         let original = self.save(original);

@@ -42,8 +42,6 @@ pub struct Link {
     pub(crate) is_invited: bool,
     /// Seconds without a request after which an on-demand network marks the miner offline; 0 for other networks.
     pub(super) offline_after_secs: AtomicU64,
-    /// Whether the last response to a pull has said that the network tells running jobs from parked jobs.
-    pub(crate) knows_running_jobs: AtomicBool,
     pub(crate) client: Client,
     pub(super) uuid: String,
     pub(super) nonce: AtomicU64,
@@ -109,7 +107,6 @@ impl Link {
             base,
             is_invited: false,
             offline_after_secs,
-            knows_running_jobs: AtomicBool::new(false),
             client,
             uuid,
             nonce,

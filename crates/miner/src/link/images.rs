@@ -31,11 +31,9 @@ impl Link {
             request.headers.push(("content-type", BINARY.to_owned()));
             DendriteRequest { body: image.to_vec(), ..request }
         };
-        match self.send_signed(build, PULL_TIMEOUT).await {
-            // An older network has no such route.
-            Ok((200 | 404, ..)) | Err(LinkError::Foreign { status: 404, .. }) => Ok(()),
-            Ok((status, _, body)) => Err(refused(status, &body)),
-            Err(error) => Err(error),
+        match self.send_signed(build, PULL_TIMEOUT).await? {
+            (200, ..) => Ok(()),
+            (status, _, body) => Err(refused(status, &body)),
         }
     }
 

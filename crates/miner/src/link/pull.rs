@@ -6,7 +6,7 @@ use reqwest::header::HeaderValue;
 use sn17_core::TaskId;
 use sn17_domain::model::task::inputs::{INPUTS_HEADER, TaskInputs};
 use sn17_generator::Generator;
-use sn17_teams::model::concurrency::{OPEN_JOBS_HEADER, WITHDRAWN_JOBS_HEADER};
+use sn17_teams::model::concurrency::WITHDRAWN_JOBS_HEADER;
 use sn17_teams::model::miner::capabilities::CAPABILITIES_HEADER;
 use sn17_teams::model::report::Report;
 use sn17_wire::report::{LATE_HEADER, REPORT_HEADER};
@@ -64,7 +64,6 @@ impl Link {
         let is_withdrawn = lookup("x-sn17-task").map(|state| state == b"withdrawn");
         let reply = synapse::parse_pull_task(status, lookup, &body)?.0;
         self.offline_after_secs.store(parse_offline_after(&headers).unwrap_or(0), Ordering::Relaxed);
-        self.knows_running_jobs.store(headers.contains_key(OPEN_JOBS_HEADER), Ordering::Relaxed);
         let withdrawn_jobs = String::from_utf8_lossy(lookup(WITHDRAWN_JOBS_HEADER).unwrap_or_default());
         let inputs = lookup(INPUTS_HEADER).map(serde_json::from_slice).transpose();
         let inputs = inputs.map_err(|error| AnswerError::Malformed(format!("{INPUTS_HEADER}: {error}")))?;

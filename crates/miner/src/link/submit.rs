@@ -103,7 +103,7 @@ impl Link {
     ) -> Result<MinerFeedback, LinkError> {
         let Submission { task_id, results: splat, .. } = full;
         let header = format!("{task_id} {} {}", splat.len(), hex::encode(sn17_app::sha256(splat)));
-        // During an upgrade, a server may ignore the header. It must not take the empty result as skipping the task.
+        // A server that does not get or use the header must not take the empty result as skipping the task.
         let no_task = TaskId(0).to_string();
         let submission = Submission { task_id: &no_task, results: &[], ..full };
         let mut is_uploaded = false;

@@ -123,7 +123,7 @@ async fn a_splat_is_thinned_to_fit_a_request_if_the_server_cannot_stage_it() {
     assert_eq!(
         names_task,
         [false, false, false, false, false, true],
-        "an old server must not see a skipped task"
+        "the server must not see a skipped task"
     );
 }
 

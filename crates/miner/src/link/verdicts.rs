@@ -9,7 +9,7 @@ use super::error::LinkError;
 use super::images::refused;
 
 impl Link {
-    /// `None` if the validator has no such route, as upstream's validators and earlier releases.
+    /// `None` if the validator has no such route, like upstream's validators.
     pub(crate) async fn pull_verdicts(&self, tasks: &[String]) -> Result<Option<Feedback>, LinkError> {
         let build = |signing: &Signing<'_>| {
             let mut request =

@@ -1,6 +1,5 @@
 //! What the on-demand loop needs from its network, which is either behind HTTP or in the same process.
 
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -40,9 +39,6 @@ pub(crate) trait Network: Sync {
     /// `None` if the network is not on demand.
     fn heartbeat_interval(&self) -> Option<Duration>;
 
-    /// Whether the network keeps a running job's task for a miner that takes other tasks meanwhile.
-    fn knows_running_jobs(&self) -> bool;
-
     /// Sends one heartbeat, without a retry.
     async fn send_heartbeat(&self, generator: &Generator, report: &Report) -> Result<Pulled, LinkError>;
 
@@ -79,10 +75,6 @@ impl Network for Link {
 
     fn heartbeat_interval(&self) -> Option<Duration> {
         Self::heartbeat_interval(self)
-    }
-
-    fn knows_running_jobs(&self) -> bool {
-        self.knows_running_jobs.load(Ordering::Relaxed)
     }
 
     async fn send_heartbeat(&self, generator: &Generator, report: &Report) -> Result<Pulled, LinkError> {

@@ -20,7 +20,7 @@ pub(super) const DOWNLOAD_CHECK_GAP: Duration = Duration::from_millis(200);
 
 impl<N: Network> Shift<'_, N> {
     pub(super) fn is_concurrent(&self) -> bool {
-        self.generator.concurrency() > 1 && self.link.knows_running_jobs()
+        self.generator.concurrency() > 1
     }
 
     /// Whether an attempt ends while the service is still working.

@@ -94,10 +94,6 @@ impl Network for LocalNetwork<'_> {
         self.app.on_demand().map(|rules| Duration::from_secs(rules.absent_secs) / 6)
     }
 
-    fn knows_running_jobs(&self) -> bool {
-        true
-    }
-
     async fn send_heartbeat(&self, generator: &Generator, report: &Report) -> Result<Pulled, LinkError> {
         self.pull(Some(generator), true, report).await
     }
