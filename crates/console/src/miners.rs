@@ -382,7 +382,7 @@ fn activity_lines(
 }
 
 fn ratings_of(ranking: &Ranking) -> Ratings {
-    // A competition and an older release have none of this.
+    // A competition has none of this.
     let Some(people) = ranking.people.clone() else { return Ratings::default() };
     let rated = |RankedMiner { row, name, work }: &RankedMiner| {
         let work = work.as_ref()?;

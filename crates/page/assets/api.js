@@ -310,7 +310,7 @@ function problemOf(response, text) {
             words = `${field === "miners" ? "the selection of generators" : `the field “${field}”`} ${words}`;
         }
     } catch {
-        // Older routes answer with plain text, and proxies with pages of their own.
+        // Upstream's routes answer with plain text, and proxies with pages of their own.
         words = text.startsWith("<") ? "" : text;
     }
     words ||=

@@ -44,18 +44,16 @@ pub struct SignerArgs {
 /// What the signer sends to each connection.
 #[derive(Serialize, Deserialize)]
 struct Signatures {
-    /// Flattened, because older servers read the whole response as a proof.
     #[serde(flatten)]
     proof: Proof,
-    /// Older signers do not send this field.
-    prompts: Option<GetPrompts>,
+    prompts: GetPrompts,
 }
 
 fn sign(keypair: &Keypair) -> Signatures {
     let now = SystemClock::default().now();
     Signatures {
         proof: Proof::sign(keypair, now, host::random_secret()),
-        prompts: Some(GetPrompts::sign(keypair, now.0 * 1_000_000, host::random_secret())),
+        prompts: GetPrompts::sign(keypair, now.0 * 1_000_000, host::random_secret()),
     }
 }
 
@@ -121,10 +119,7 @@ pub(crate) async fn proof(socket: &Path) -> anyhow::Result<Proof> {
 }
 
 pub(crate) async fn prompts_request(socket: &Path) -> anyhow::Result<GetPrompts> {
-    signatures(socket)
-        .await?
-        .prompts
-        .context("`sn17 signer` is too old to sign for a collector: restart it with this version")
+    Ok(signatures(socket).await?.prompts)
 }
 
 async fn signatures(socket: &Path) -> anyhow::Result<Signatures> {
@@ -146,13 +141,6 @@ mod tests {
     use sn17_core::policy::LendingRules;
 
     use super::*;
-
-    #[test]
-    fn signers_and_servers_of_different_versions_understand_each_other() {
-        let new = serde_json::to_vec(&sign(&Keypair::from_mini_secret(&[7; 32]))).unwrap();
-        let old = serde_json::to_vec(&serde_json::from_slice::<Proof>(&new).unwrap()).unwrap();
-        assert!(serde_json::from_slice::<Signatures>(&old).unwrap().prompts.is_none());
-    }
 
     #[tokio::test]
     async fn a_signer_signs_the_time_for_whoever_may_connect() {

@@ -2,9 +2,6 @@
 
 use serde::{Deserialize, Serialize};
 
-// They were released under this path.
-pub use crate::history::{MinerReply, MinerVerdict};
-
 /// The figures of a network. A host leaves out those that it cannot know.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Status {

@@ -140,17 +140,10 @@ impl AdminClient {
         action: &str,
         body: &impl Serialize,
     ) -> anyhow::Result<T> {
-        let response =
-            self.response_to(self.client.post(self.url(&format!("keys/{action}"))).json(body)).await?;
-        // An earlier release takes the action for a key's prefix, which it can only delete.
-        anyhow::ensure!(
-            response.status() != StatusCode::METHOD_NOT_ALLOWED,
-            "the network runs a release without `keys {action}`: upgrade it first"
-        );
-        self.read(response).await
+        self.send(self.client.post(self.url(&format!("keys/{action}"))).json(body)).await
     }
 
-    /// A collector, and a network of an earlier release, have none.
+    /// A collector has none.
     pub(super) async fn teams(&self) -> anyhow::Result<TeamList> {
         let response = self.response_to(self.client.get(self.url("teams"))).await?;
         if response.status() == StatusCode::NOT_FOUND {
@@ -165,7 +158,8 @@ impl AdminClient {
     }
 
     pub(crate) async fn invite_again(&self, name: &str, valid_secs: u64) -> anyhow::Result<Invitation> {
-        self.post_again("invitations", serde_json::json!({ "name": name, "valid_secs": valid_secs })).await
+        let body = serde_json::json!({ "name": name, "valid_secs": valid_secs, "again": true });
+        self.send(self.client.post(self.url("invitations")).json(&body)).await
     }
 
     pub(crate) async fn replace_miner_key(
@@ -173,24 +167,8 @@ impl AdminClient {
         name: &str,
         hotkey: &str,
     ) -> anyhow::Result<Option<PaidJobs>> {
-        let body = serde_json::json!({ "name": name, "hotkey": hotkey });
-        Ok(self.post_again::<MinerChanged>("miners", body).await?.paid_jobs)
-    }
-
-    async fn post_again<T: DeserializeOwned>(
-        &self,
-        path: &str,
-        mut body: serde_json::Value,
-    ) -> anyhow::Result<T> {
-        body["again"] = true.into();
-        match self.send(self.client.post(self.url(path)).json(&body)).await {
-            Err(error) if error.to_string().contains("unknown field `again`") => {
-                anyhow::bail!(
-                    "the network runs a release that cannot replace a miner's key: upgrade it first"
-                )
-            }
-            result => result,
-        }
+        let body = serde_json::json!({ "name": name, "hotkey": hotkey, "again": true });
+        Ok(self.send::<MinerChanged>(self.client.post(self.url("miners")).json(&body)).await?.paid_jobs)
     }
 
     pub(crate) async fn miners(&self) -> anyhow::Result<MinerList> {
@@ -281,10 +259,6 @@ impl AdminClient {
             .map_err(address::shown_by)
             .context("cannot reach the network's admin API")?;
         let status = response.status();
-        anyhow::ensure!(
-            status != StatusCode::NOT_FOUND,
-            "the running version does not support backups: stop it, and copy its folder"
-        );
         anyhow::ensure!(
             status != StatusCode::UNAUTHORIZED,
             "the data folder's admin-key has changed since the network started: put it back, or restart the network"

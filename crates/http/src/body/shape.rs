@@ -42,7 +42,6 @@ pub(super) fn describe_value<T: DeserializeOwned>(error: &serde_json::Error, jso
     serde_json::from_str::<T>(&text).err().map_or(message, |error| describe(&error, &text))
 }
 
-/// Serde's words stay at the start, because released clients look for them.
 fn with_remedy(mut message: String) -> String {
     if message.starts_with("unknown field ") {
         message.push_str("; remove the field, or correct its name");
@@ -168,7 +167,6 @@ mod tests {
         }
     }
 
-    /// Released clients look for these words.
     #[test]
     fn an_unknown_field_keeps_its_message() {
         assert!(error_of(r#"{"row": []}"#).starts_with("unknown field `row`"));

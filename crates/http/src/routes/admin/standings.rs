@@ -24,7 +24,7 @@ pub(in crate::routes) fn routes() -> Vec<Route> {
 
 /// `GET /admin/standings?after=UID`: the standings of registered miners with a uid above this one, a page of them.
 ///
-/// With `synthetic=true` they say when the last synthetic result was accepted. Release 0.1 refuses a document that does.
+/// With `synthetic=true` they say when the last synthetic result was accepted.
 async fn export(State(server): State<Arc<Server>>, request: Request) -> Result<Response, Refusal> {
     let (parts, _) = request.into_parts();
     let after = match parameter(&parts, "after").map(|text| text.parse()) {
