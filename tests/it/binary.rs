@@ -50,7 +50,7 @@ pub(crate) fn need_onnx_runtime() {
         let folder = tempfile::tempdir().unwrap();
         let folder = folder.path().to_str().unwrap();
         stdout(&["models", "synthetic", folder]);
-        let verified = run(&["models", "verify", folder]);
+        let verified = run(&["models", "check", folder]);
         let words = String::from_utf8_lossy(&verified.stderr).trim().to_owned();
         (!verified.status.success()).then_some(words)
     });

@@ -83,7 +83,7 @@ impl Rented {
             answer(200, "", body.to_string().as_bytes())
         })
         .await;
-        miner.args(["--generator", &format!("fal:a/b@{}", fal.url()), "--picture-server", &pictures.url()]);
+        miner.args(["--generator", &format!("fal:a/b@{}", fal.url()), "--image-server", &pictures.url()]);
         miner.args(["--up", "z", "--calls-per-day", "1", "--paid-jobs", "jobs"]).env("FAL_KEY", "made-up");
         Self { fal, pictures, polled, is_done }
     }

@@ -59,7 +59,7 @@ impl Team {
 
     /// Returns the command with which the guest joins.
     fn invite(&self, name: &str) -> String {
-        self.administer(&format!("invite {name}")).strip_prefix("sn17 ").unwrap().to_owned()
+        self.administer(&format!("miners invite {name}")).strip_prefix("sn17 ").unwrap().to_owned()
     }
 
     /// Starts a guest's miner. A first run only joins, so that the miner is online when this returns.
@@ -130,7 +130,7 @@ fn the_client_votes(team: &Team) {
     let task = team.latest_task("--undecided");
     let (id, runner_up) = (text(&task["id"]), text(&task["results"][1]["hotkey"]));
     let judges_best = team.download(id, "undecided.spz", "--json");
-    let voted = team.user.json(&format!("choices prefer {id} {runner_up} --json"));
+    let voted = team.user.json(&format!("votes prefer {id} {runner_up} --json"));
     assert_eq!(voted["results"][0]["hotkey"], runner_up, "{voted}");
     assert!(team.download(id, "preferred.spz", "--json") != judges_best, "the download ignores the vote");
 
@@ -141,7 +141,7 @@ fn the_client_votes(team: &Team) {
     let rejected = rows.iter().find(|row| row["name"] == "Cleo").unwrap();
     assert!(rejected["duels"] == 2 && rejected["win_rate"] == 0.0, "{leaderboard}");
 
-    team.user.json(&format!("choices withdraw {id} --json"));
+    team.user.json(&format!("votes withdraw {id} --json"));
     assert!(team.download(id, "withdrawn.spz", "--json") == judges_best, "a withdrawn vote still counts");
     for (name, _) in guests {
         team.administer(&format!("miners remove {name}"));

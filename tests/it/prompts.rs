@@ -188,7 +188,7 @@ async fn a_network_without_pictures_draws_its_own() {
         let out = folder.path().join(name);
         let said = stdout(&[
             "prompts",
-            "pictures",
+            "images",
             "--out",
             &text(&out),
             "--count",
@@ -239,7 +239,7 @@ fn pictures_are_fetched_from_the_public_internet_only() {
         assert!(said.contains("no URL in") && said.contains(reason), "{url}: {said}");
     }
     let out = text(&folder.path().join("pictures"));
-    let said = failure(&["prompts", "pictures", "--urls", &text(&list), "--out", &out]);
+    let said = failure(&["prompts", "images", "--urls", &text(&list), "--out", &out]);
     assert!(said.contains("for example, line 2"), "{said}");
     assert!(own.accept().is_err(), "somebody has connected");
 }

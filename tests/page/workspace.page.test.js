@@ -366,7 +366,7 @@ describe("the workspace", { skip }, () => {
         await button(page, "Try again").click();
         await page.waitForURL((url) => !url.hash.includes(failed.id));
 
-        studio.run("library", "--room", "1kB");
+        studio.run("storage", "--quota", "1kB");
         await until(async () => (await studio.call(ann, "/v1/usage")).library.warning !== null);
         const full = await open(ann);
         await full.getByRole("status").getByText("The library is full").waitFor();

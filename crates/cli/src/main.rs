@@ -46,9 +46,6 @@ enum Command {
     Demo(demo::DemoArgs),
     /// Run a network on this machine, optionally with your own generators.
     Serve(Box<own_network::NetworkArgs>),
-    /// An alias of `sn17 miners invite`.
-    #[command(hide = true)]
-    Invite(miners::InviteArgs),
     /// Invite, list and manage the miners of your network.
     Miners(miners::MinersArgs),
     /// Generate 3D objects from text or images and save them as files.
@@ -63,7 +60,7 @@ enum Command {
     #[command(subcommand)]
     Objects(objects::ObjectsCommand),
     /// Vote for the best result of a task, or export your team's votes.
-    #[command(subcommand, alias = "choices")]
+    #[command(subcommand)]
     Votes(choices::ChoicesCommand),
     /// List the generators that you can use, with status, rating and price.
     Generators(generators::GeneratorsArgs),
@@ -78,10 +75,9 @@ enum Command {
     /// Manage a network's API keys and teams.
     Keys(keys::KeysArgs),
     /// Show or set an on-demand network's storage quota, and whether objects expire.
-    #[command(alias = "library")]
     Storage(library::LibraryArgs),
     /// Show a network's queues, miners and latest scoring results.
-    Status(admin::ShortStatusArgs),
+    Status(admin::StatusArgs),
     /// Run maintenance commands on a local or remote network.
     Admin(admin::AdminArgs),
     /// Create and verify a backup of a data folder, even while the network is running.
@@ -153,7 +149,6 @@ fn main() -> ExitCode {
     let result = match command {
         Command::Demo(args) => demo::run(&args),
         Command::Serve(args) => own_network::run(*args),
-        Command::Invite(args) => miners::run(args.into()),
         Command::Miners(args) => miners::run(args),
         Command::Make(args) => own_network::make(*args),
         Command::Batches(args) => batches::run(&args),
@@ -167,7 +162,7 @@ fn main() -> ExitCode {
         Command::Bench(args) => bench::run(&args),
         Command::Keys(args) => keys::run(args),
         Command::Storage(args) => library::run(args),
-        Command::Status(args) => admin::run(args.into()),
+        Command::Status(args) => admin::show_status(args),
         Command::Admin(args) => admin::run(args),
         Command::Backup(args) => backup::back_up(&args),
         Command::Restore(args) => backup::restore(&args),
@@ -249,27 +244,7 @@ mod tests {
 
     /// Returns the parsed command in its `Debug` form, because the argument types do not implement `PartialEq`.
     fn parsed(line: &str) -> String {
-        let command = Cli::try_parse_from(line.split(' ')).unwrap().command;
-        if let Command::Invite(args) = command {
-            return format!("{:?}", Command::Miners(args.into()));
-        }
-        format!("{command:?}")
-    }
-
-    #[test]
-    fn old_names_parse_like_the_new_names() {
-        for (old, new) in [
-            ("sn17 library --room 5GB", "sn17 storage --quota 5GB"),
-            ("sn17 choices prefer TASK meshy", "sn17 votes prefer TASK meshy"),
-            ("sn17 choices blind --picture a.png", "sn17 votes blind --save-image a.png"),
-            ("sn17 judge try --choices", "sn17 judge try --votes"),
-            ("sn17 judge try --choices folder", "sn17 judge try --votes folder"),
-            ("sn17 invite ann --hours 2", "sn17 miners invite ann --hours 2"),
-            ("sn17 miner doctor --picture a.png", "sn17 miner doctor --save-image a.png"),
-            ("sn17 prompts pictures --out folder", "sn17 prompts images --out folder"),
-        ] {
-            assert_eq!(parsed(old), parsed(new));
-        }
+        format!("{:?}", Cli::try_parse_from(line.split(' ')).unwrap().command)
     }
 
     #[test]
@@ -283,17 +258,8 @@ mod tests {
         }
     }
 
-    #[test]
-    fn old_names_of_the_image_server_flags_parse_like_the_new_names() {
-        let flags = "--picture-server http://localhost --picture-model small --picture-size 512x512";
-        for command in ["serve", "miner", "miner doctor", "bench"] {
-            let old = format!("sn17 {command} --generator meshy {flags}");
-            assert_eq!(parsed(&old), parsed(&old.replace("--picture-", "--image-")));
-        }
-    }
-
     /// Commands whose output is no list for people: nothing, one line, a log, a script, or JSON in any case.
-    const WITHOUT_A_LIST: [&str; 43] = [
+    const WITHOUT_A_LIST: [&str; 41] = [
         "sn17 miners invite",
         "sn17 miners add",
         "sn17 miners remove",
@@ -330,9 +296,7 @@ mod tests {
         "sn17 render",
         "sn17 serve",
         "sn17 signer",
-        "sn17 spz compress",
         "sn17 spz convert",
-        "sn17 spz decompress",
         "sn17 spz mesh",
         // It prints JSON anyway.
         "sn17 policy",

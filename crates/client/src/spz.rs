@@ -10,10 +10,7 @@ use anyhow::Context;
 use clap::ValueHint;
 use sn17_program::output::Output;
 use sn17_program::terminal::print;
-use sn17_splat::{
-    Container, Export, Format, Imported, Info, Normals, SplatError, Splats, SpzDialect, encode_spz, inspect,
-    write_ply,
-};
+use sn17_splat::{Container, Export, Format, Imported, Info, Normals, Splats, inspect, write_ply};
 use sn17_splat_file::Up;
 
 use crate::export::MeshFile;
@@ -38,25 +35,6 @@ enum SpzCommand {
         /// Print the report as JSON.
         #[arg(long)]
         json: bool,
-    },
-    /// Compress a splat file to the SPZ format that miners submit (`compression: 2` in a submission).
-    Compress {
-        /// A splat file (PLY, SPZ, .splat, .ksplat, .sog, glTF) or mesh (GLB, glTF, OBJ, PLY).
-        input: PathBuf,
-        /// The SPZ file to write, or `-` for standard output.
-        #[arg(value_parser = Output::parser(), value_hint = ValueHint::FilePath)]
-        output: Output,
-        /// The zstd compression level, from 1 to 22.
-        #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(i32).range(1..=22))]
-        level: i32,
-    },
-    /// Convert a splat file to uncompressed PLY.
-    Decompress {
-        /// A splat file (PLY, SPZ, .splat, .ksplat, .sog, glTF) or mesh (GLB, glTF, OBJ, PLY).
-        input: PathBuf,
-        /// The PLY file to write, or `-` for standard output.
-        #[arg(value_parser = Output::parser(), value_hint = ValueHint::FilePath)]
-        output: Output,
     },
     /// Convert a splat file to another splat format.
     Convert {
@@ -149,22 +127,12 @@ pub(crate) fn format_of(named: Option<Target>, file: &Path) -> anyhow::Result<Ex
 ///
 /// A file cannot be read, is no splat, or cannot be written; the message says what to do next.
 pub fn run(args: &SpzArgs) -> anyhow::Result<()> {
-    if let SpzCommand::Compress { input, output, .. }
-    | SpzCommand::Decompress { input, output }
-    | SpzCommand::Convert { input, output, .. }
-    | SpzCommand::Mesh { input, output, .. } = &args.command
+    if let SpzCommand::Convert { input, output, .. } | SpzCommand::Mesh { input, output, .. } = &args.command
     {
         output.check(Some(input))?;
     }
     match &args.command {
         SpzCommand::Info { file, json } => info(file, *json),
-        SpzCommand::Compress { input, output, level } => {
-            let splats = sn17_splat_file::read_and_tell(input)?.splats;
-            write(&splats, encode_spz(&splats, SpzDialect::Network, *level), output)
-        }
-        SpzCommand::Decompress { input, output } => {
-            write_as(&sn17_splat_file::read_and_tell(input)?.splats, Export::Ply, output)
-        }
         SpzCommand::Convert { input, output, to, upside_down, up } => {
             anyhow::ensure!(
                 to.is_some() || output.file().is_some(),
@@ -288,19 +256,16 @@ fn write_as(splats: &Splats, format: Export, output: &Output) -> anyhow::Result<
         eprintln!("{output}: view-dependent colours are left out; `--to v3` and `--to ply` keep them");
     }
     if format != Export::Ply {
-        return write(splats, format.encode(splats), output);
+        let bytes = format
+            .encode(splats)
+            .context("cannot encode in this format; `--to v3` or `--to ply` may still hold this splat")?;
+        output.write(&bytes)?;
+        return report(splats, output, bytes.len() as u64);
     }
     // The largest format is not held in memory.
     let file = output.create()?;
     write_ply(splats, Normals::Omit, &file).map_err(|error| output.failure(error.into()))?;
     report(splats, output, file.metadata().map(|metadata| metadata.len()).unwrap_or_default())
-}
-
-fn write(splats: &Splats, encoded: Result<Vec<u8>, SplatError>, output: &Output) -> anyhow::Result<()> {
-    let bytes =
-        encoded.context("cannot encode in this format; `--to v3` or `--to ply` may still hold this splat")?;
-    output.write(&bytes)?;
-    report(splats, output, bytes.len() as u64)
 }
 
 fn report(splats: &Splats, output: &Output, bytes: u64) -> anyhow::Result<()> {

@@ -1,4 +1,4 @@
-//! `sn17 admin`: the operator's commands.
+//! `sn17 admin` and `sn17 status`: the operator's commands.
 //!
 //! For a network on this machine they use the server that runs over the data folder or, if none runs, open its store
 //! directly. For a network elsewhere they use its URL and admin key.
@@ -29,6 +29,7 @@ use sn17_wire::ss58;
 
 use server::AdminClient;
 pub(crate) use status::library_text;
+pub use status::{StatusArgs, show_status};
 pub(crate) use target::Target;
 
 #[derive(Args, Debug)]
@@ -42,8 +43,6 @@ pub struct AdminArgs {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// Show a network's queues, miners and latest scoring results.
-    Status(status::StatusArgs),
     /// List dead letters: submissions that were set aside after repeated scoring errors.
     DeadLetters {
         /// Print JSON, in the response format of `GET /admin/dead-letters`.
@@ -77,27 +76,10 @@ enum Action {
     Smoke(smoke::SmokeArgs),
 }
 
-/// `sn17 status`, which is short for `sn17 admin status`.
-#[derive(Args, Debug)]
-pub struct ShortStatusArgs {
-    /// The network's data folder.
-    #[arg(long, default_value = "data", env = "SN17_DATA")]
-    data: PathBuf,
-    #[command(flatten)]
-    status: status::StatusArgs,
-}
-
-impl From<ShortStatusArgs> for AdminArgs {
-    fn from(args: ShortStatusArgs) -> Self {
-        Self { data: args.data, action: Action::Status(args.status) }
-    }
-}
-
 pub fn run(args: AdminArgs) -> anyhow::Result<()> {
     let AdminArgs { data, action } = args;
     runtime()?.block_on(async {
         match action {
-            Action::Status(args) => status::run(args, &data).await?,
             Action::DeadLetters { json: true, network } => {
                 print_json(&network.open(&data)?.dead_letters().await?)?;
             }

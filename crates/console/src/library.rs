@@ -17,7 +17,7 @@ const PROGRESS_TASKS: usize = 500;
 pub struct LibraryArgs {
     /// Set the storage quota that all teams share, such as 500GB. When the quota is reached, new tasks are rejected and
     /// nothing is deleted.
-    #[arg(long, alias = "room", value_name = "SIZE", value_parser = read_size)]
+    #[arg(long, value_name = "SIZE", value_parser = read_size)]
     quota: Option<u64>,
     /// Keep existing and future objects until someone deletes them. This is the default for a new on-demand network.
     #[arg(long)]

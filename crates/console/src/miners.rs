@@ -41,7 +41,7 @@ impl NetworkArgs {
 }
 
 #[derive(Args, Debug)]
-pub struct InviteArgs {
+struct InviteArgs {
     /// The miner's name on the leaderboard.
     #[arg(value_parser = read_name)]
     name: String,
@@ -64,12 +64,6 @@ pub struct InviteArgs {
 pub struct MinersArgs {
     #[command(subcommand)]
     action: Action,
-}
-
-impl From<InviteArgs> for MinersArgs {
-    fn from(args: InviteArgs) -> Self {
-        Self { action: Action::Invite(args) }
-    }
 }
 
 #[derive(Debug, Subcommand)]

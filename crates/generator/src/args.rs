@@ -35,20 +35,14 @@ pub struct GeneratorArgs {
     /// The URL of an OpenAI-compatible text-to-image server, which lets image-only generators handle text prompts. If
     /// the server needs an API key, set `SN17_PICTURE_KEY`. For OpenAI's own server, you can set `OPENAI_API_KEY`
     /// instead.
-    #[arg(
-        long = "image-server",
-        alias = "picture-server",
-        value_name = "URL",
-        env = "SN17_PICTURE_SERVER",
-        hide_env_values = true
-    )]
+    #[arg(long = "image-server", value_name = "URL", env = "SN17_PICTURE_SERVER", hide_env_values = true)]
     pub picture_server: Option<String>,
     /// The text-to-image model to request from --image-server, such as `gpt-image-2.6-flare`. Required for OpenAI
     /// [default: the server's default model].
-    #[arg(long = "image-model", alias = "picture-model", value_name = "NAME", requires = "picture_server")]
+    #[arg(long = "image-model", value_name = "NAME", requires = "picture_server")]
     pub picture_model: Option<String>,
     /// The image size to request from --image-server, in pixels.
-    #[arg(long = "image-size", alias = "picture-size", value_name = "WIDTHxHEIGHT", default_value = PICTURE_SIZE)]
+    #[arg(long = "image-size", value_name = "WIDTHxHEIGHT", default_value = PICTURE_SIZE)]
     pub picture_size: String,
     /// The maximum number of paid calls per UTC day to each hosted generator. The same limit applies to the
     /// text-to-image service at --image-server.

@@ -50,7 +50,7 @@ pub(super) struct DoctorArgs {
     prompt: Option<String>,
     /// Save an image of the object generated during the check to this PNG file. With several generators, the additional
     /// files are numbered.
-    #[arg(long = "save-image", alias = "picture", value_name = "FILE", default_value = "sn17-doctor.png")]
+    #[arg(long = "save-image", value_name = "FILE", default_value = "sn17-doctor.png")]
     picture: PathBuf,
     #[command(flatten)]
     consent: ConsentArgs,

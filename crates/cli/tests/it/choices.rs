@@ -130,17 +130,13 @@ fn a_choice_is_what_make_gives_and_is_rated_exported_changed_and_withdrawn() {
     let fetch = format!("make --task {id} --to network");
     user.is_told(&fetch, 0, &["too close to call", &format!("sn17 votes blind {id}")]);
     user.is_told("objects list --undecided", 0, &[&id, "too close to call"]);
-    user.is_told("judge try --choices", 1, &["no result is preferred"]);
-    user.is_told("choices blind", 1, &["1 task had to be skipped"]);
-    user.is_told(
-        &format!("choices prefer {id} blue"),
-        1,
-        &[&format!("`blue`: choose among {best}, {second}")],
-    );
+    user.is_told("judge try --votes", 1, &["no result is preferred"]);
+    user.is_told("votes blind", 1, &["1 task had to be skipped"]);
+    user.is_told(&format!("votes prefer {id} blue"), 1, &[&format!("`blue`: choose among {best}, {second}")]);
 
     for _repeat in 0..2 {
         user.is_told(
-            &format!("choices prefer {id} {second}"),
+            &format!("votes prefer {id} {second}"),
             0,
             &[&format!("downloads the result of {second}")],
         );
@@ -157,7 +153,7 @@ fn a_choice_is_what_make_gives_and_is_rated_exported_changed_and_withdrawn() {
         user.is_told(command, 0, &[&rating, "People cannot yet tell", "0 of 1 preference.", &head_to_head]);
     }
 
-    let table = String::from_utf8(user.run("choices export --tag pots").stdout).unwrap().replace('"', "");
+    let table = String::from_utf8(user.run("votes export --tag pots").stdout).unwrap().replace('"', "");
     let rows: Vec<Vec<&str>> = table.lines().map(|line| line.split(',').collect()).collect();
     let column = |name: &str| {
         let place = rows[0].iter().position(|heading| *heading == name).unwrap();
@@ -167,19 +163,15 @@ fn a_choice_is_what_make_gives_and_is_rated_exported_changed_and_withdrawn() {
     assert_eq!(column("generator"), [second.as_str(), best.as_str()]);
     assert_eq!([column("chosen"), column("judges_best")], [["true", "false"], ["false", "true"]]);
     assert!(column("iqa")[0].parse::<f64>().is_ok());
-    assert_eq!(user.json("choices export --json")["tasks"][0]["name"], "=1+1");
-    user.is_told("choices export --tag cups", 0, &["0 votes"]);
-    user.is_told("choices export --tag ''", 1, &["a tag is empty"]);
+    assert_eq!(user.json("votes export --json")["tasks"][0]["name"], "=1+1");
+    user.is_told("votes export --tag cups", 0, &["0 votes"]);
+    user.is_told("votes export --tag ''", 1, &["a tag is empty"]);
     user.write("mine/choices.json", "[1]");
-    user.is_told("choices export --objects mine", 1, &["not an earlier export"]);
+    user.is_told("votes export --objects mine", 1, &["not an earlier export"]);
 
-    user.is_told(
-        &format!("choices equal {id}"),
-        0,
-        &["finds the results equal", &format!("result of {best}")],
-    );
-    user.is_told(&format!("choices neither {id}"), 0, &["finds no result good"]);
-    user.is_told(&format!("choices withdraw {id}"), 0, &["nobody has voted"]);
+    user.is_told(&format!("votes equal {id}"), 0, &["finds the results equal", &format!("result of {best}")]);
+    user.is_told(&format!("votes neither {id}"), 0, &["finds no result good"]);
+    user.is_told(&format!("votes withdraw {id}"), 0, &["nobody has voted"]);
     assert_eq!(found(user, "--undecided").len(), 1);
 }
 
@@ -189,7 +181,7 @@ fn a_blind_run_goes_on_after_a_task_with_one_result() {
     let user = &studio.user;
     let single = &user.json("make 'a cup' --results 1 --to network --json")["id"];
     let pair = studio.make("'a pot'");
-    user.is_told(&format!("choices blind {single} {pair}"), 1, &["two or more results", "[2/2] a pot"]);
+    user.is_told(&format!("votes blind {single} {pair}"), 1, &["two or more results", "[2/2] a pot"]);
 }
 
 #[test]
@@ -198,14 +190,14 @@ fn an_exported_folder_keeps_other_tags_and_deleted_tasks_but_no_withdrawn_choice
     let user = &studio.user;
     let [pot, cup] = ["'a pot' --tag pots", "'a cup' --tag cups"].map(|wish| studio.make(wish));
     for id in [&pot, &cup] {
-        user.is_told(&format!("choices prefer {id} red"), 0, &[]);
+        user.is_told(&format!("votes prefer {id} red"), 0, &[]);
     }
-    user.is_told("choices export --objects chosen --tag pots", 0, &["1 vote of 1 task"]);
-    user.is_told("choices export --objects chosen --tag cups", 0, &["2 votes of 2 tasks"]);
+    user.is_told("votes export --objects chosen --tag pots", 0, &["1 vote of 1 task"]);
+    user.is_told("votes export --objects chosen --tag cups", 0, &["2 votes of 2 tasks"]);
 
     user.is_told(&format!("objects delete {pot}"), 0, &[]);
-    user.is_told(&format!("choices withdraw {cup}"), 0, &[]);
-    user.is_told("choices export --objects chosen", 0, &["1 vote of 1 task"]);
+    user.is_told(&format!("votes withdraw {cup}"), 0, &[]);
+    user.is_told("votes export --objects chosen", 0, &["1 vote of 1 task"]);
     assert!(user.read_text("chosen/choices.json").contains(&pot));
 }
 
@@ -220,7 +212,7 @@ fn who_was_overruled_by_a_colleague_can_prefer_the_same_result_again() {
     });
     let id = studio.make(&format!("'a pot' {ann}"));
     for (access, generator) in [(&ann, "red"), (&ben, "green"), (&ann, "red")] {
-        let prefer = format!("choices prefer {id} {generator} {access}");
+        let prefer = format!("votes prefer {id} {generator} {access}");
         user.is_told(&prefer, 0, &[&format!("downloads the result of {generator}")]);
     }
 }
@@ -240,12 +232,12 @@ fn a_list_follows_a_choice_and_its_withdrawal_without_losing_a_file_or_paying() 
     let [best, second] = ranking(user);
     let first_file = read("pot.spz");
 
-    user.is_told(&format!("choices prefer {id} {best}"), 0, &[]);
+    user.is_told(&format!("votes prefer {id} {best}"), 0, &[]);
     assert_eq!(run_again(), format!("pot.spz, {best}, preferred by operator"));
     for _round in 0..2 {
-        user.is_told(&format!("choices withdraw {id}"), 0, &[]);
+        user.is_told(&format!("votes withdraw {id}"), 0, &[]);
         assert_eq!(run_again(), format!("pot.spz, {best}, too close to call"));
-        user.is_told(&format!("choices prefer {id} {second}"), 0, &[]);
+        user.is_told(&format!("votes prefer {id} {second}"), 0, &[]);
         assert_eq!(run_again(), format!("pot.spz, {second}, preferred by operator"));
     }
     user.is_told(&format!("objects delete {id}"), 0, &[]);
@@ -287,7 +279,7 @@ fn an_undo_that_fails_does_not_skip_the_task_that_is_shown() {
     let studio = Studio::new("--models synthetic");
     let user = &studio.user;
     let [pot, cup] = ["'a pot'", "'a cup'"].map(|wish| studio.make(wish));
-    let mut blind = Dialogue::start(user, &format!("choices blind {pot} {cup}"));
+    let mut blind = Dialogue::start(user, &format!("votes blind {pot} {cup}"));
     blind.say("n");
     blind.read_until("[2/2] a cup");
 
@@ -305,12 +297,12 @@ fn blind_choices_are_made_by_pictures_and_measure_a_judge_also_from_a_folder() {
     let user = &studio.user;
     studio.make("'a pot' --tag props -o pot.spz");
     let from_picture = studio.make("--image pot.spz.png --tag props");
-    user.is_told("choices blind --tag sets", 0, &["no undecided task"]);
-    let mut mistaken = Dialogue::start(user, "choices blind");
+    user.is_told("votes blind --tag sets", 0, &["no undecided task"]);
+    let mut mistaken = Dialogue::start(user, "votes blind");
     mistaken.say("3\nn\nu\ns");
     assert!(mistaken.read_until("0 votes cast").contains("is withdrawn"));
 
-    let mut blind = Dialogue::start(user, "choices blind --tag props --picture seen.png");
+    let mut blind = Dialogue::start(user, "votes blind --tag props --save-image seen.png");
     assert_eq!(blind.read_until("seen.png"), "[1/2] generated from the unnumbered image\nsee seen.png\n");
     blind.say(3 - green_number(user));
     assert!(blind.read_until("seen.png").ends_with("the result of red\n\n[2/2] a pot\nsee seen.png\n"));
@@ -324,26 +316,22 @@ fn blind_choices_are_made_by_pictures_and_measure_a_judge_also_from_a_folder() {
 
     let address = "127.0.0.1:0".parse().unwrap();
     let judge = studio.runtime.block_on(ModelServer::start(address, None, greener)).unwrap();
-    let trial = format!("judge try --judge-url {} --choices", judge.url());
+    let trial = format!("judge try --judge-url {} --votes", judge.url());
     user.is_told(&trial, 0, &["makes 4 calls", "50 % (1 of 2)", &from_picture, "prefer red to green"]);
     assert_eq!(judge.received().iter().map(|asked| asked.pictures.len()).collect::<Vec<_>>(), [3, 3, 2, 2]);
     assert_eq!(user.files("sn17-judge").len(), 1);
 
-    user.is_told("choices export --objects chosen", 0, &["2 votes of 2 tasks"]);
+    user.is_told("votes export --objects chosen", 0, &["2 votes of 2 tasks"]);
     drop(studio.server);
     assert_eq!(user.files(format!("chosen/{from_picture}")).len(), 5);
     let latest = user.json(&format!("{trial} chosen --pairs 1 --json"));
     assert!(latest["pairs"] == 1 && latest["verdicts"][0]["verdict"] == "wrong", "{latest}");
-    user.is_told(
-        "judge try --choices chosen --models synthetic",
-        0,
-        &["makes 0 calls", "SYNTHETIC", "of 2)"],
-    );
+    user.is_told("judge try --votes chosen --models synthetic", 0, &["makes 0 calls", "SYNTHETIC", "of 2)"]);
 
     let biased = ModelServer::start(address, None, |_| Ok(r#"{"issues": "", "worst": 2}"#.to_owned()));
     let biased = studio.runtime.block_on(biased).unwrap();
     user.is_told(
-        &format!("judge try --choices chosen --judge-url {}", biased.url()),
+        &format!("judge try --votes chosen --judge-url {}", biased.url()),
         0,
         &["drawn            100 %"],
     );
@@ -354,7 +342,7 @@ fn blind_choices_are_made_by_pictures_and_measure_a_judge_also_from_a_folder() {
     let broken =
         studio.runtime.block_on(ModelServer::start(address, None, |_| Err("no credit".to_owned()))).unwrap();
     user.is_told(
-        &format!("judge try --choices chosen --judge-url {}", broken.url()),
+        &format!("judge try --votes chosen --judge-url {}", broken.url()),
         1,
         &["(3 of 3)", "responded with 400"],
     );

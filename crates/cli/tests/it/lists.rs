@@ -185,8 +185,8 @@ fn a_list_fetches_what_was_accepted_when_quota_or_library_end_it() {
         &["allows 2 more tasks", "2 saved, 998 to make", "error: the key's quota is used up"],
     );
 
-    user.is_told("library --room 1kB", 0, &[]);
-    until(|| user.json("library --json")["warning"].is_string());
+    user.is_told("storage --quota 1kB", 0, &[]);
+    until(|| user.json("storage --json")["warning"].is_string());
     user.is_told(MAKE, 1, &["2 saved, 998 to make", "error: the library is full"]);
     assert_eq!(studio.objects(), ["pot-1", "pot-2"]);
     assert_eq!(studio.calls(), 2);

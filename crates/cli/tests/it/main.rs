@@ -74,7 +74,7 @@ fn onnx_runtime_reports_to_nobody() {
     sn17_models::synthetic::write(&models).unwrap();
     let library = sn17_score::runtime::ensure_library().unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_sn17"));
-    command.args(["models", "verify", "--json"]).arg(&models);
+    command.args(["models", "check", "--json"]).arg(&models);
     let output =
         command.env_clear().env("HOME", home.path()).env("ORT_DYLIB_PATH", library).output().unwrap();
     assert!(output.status.success(), "{output:?}");

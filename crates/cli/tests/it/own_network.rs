@@ -82,7 +82,7 @@ fn one_command_is_a_network_that_guests_join_and_that_outlasts_a_kill() {
     let server = serve(&operator);
     operator.is_told("make 'a red robot'", 0, &["by miner procedural"]);
 
-    let line = String::from_utf8(operator.run("invite Zoë").stdout).unwrap();
+    let line = String::from_utf8(operator.run("miners invite Zoë").stdout).unwrap();
     let join = format!("{} --procedural --submissions 0", line.trim().strip_prefix("sn17 ").unwrap());
     guest.is_told(&join, 0, &["joined https://127.0.0.1"]);
     new_user().is_told(&join, 1, &["works only once"]);
@@ -122,8 +122,8 @@ fn an_own_miner_moves_to_a_guests_machine_and_back_with_its_identity() {
 
     // Without a generator, only `--open` logs the operator in.
     let server = operator.serve("--simulate --open");
-    operator.is_told("invite files", 1, &["409", "--again"]);
-    let line = String::from_utf8(operator.run("invite files --again").stdout).unwrap();
+    operator.is_told("miners invite files", 1, &["409", "--again"]);
+    let line = String::from_utf8(operator.run("miners invite files --again").stdout).unwrap();
     let join = format!("{} --procedural", line.trim().strip_prefix("sn17 ").unwrap());
     let miner = guest.start(&join);
     operator.is_told("make 'a chair' --generator files", 0, &["by miner files"]);

@@ -94,7 +94,7 @@ fn an_output_is_tried_before_the_work() {
     for line in [
         "render none.spz -o robot.spz/a.png",
         "spz convert none.spz robot.spz/a.glb",
-        "spz compress none.spz .",
+        "spz convert none.spz . --to network",
         "judge try --models none --out robot.spz/a",
         "demo --models none --out robot.spz/a",
         "prompts generate --endpoint none --report robot.spz/a.json",

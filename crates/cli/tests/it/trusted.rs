@@ -61,7 +61,7 @@ fn the_doctor_follows_the_kind_of_its_network() {
     user.is_told(&format!("miner doctor {GENERATOR}"), 1, &[TOO_FEW]);
 
     let _server = user.serve("--simulate --policy policy.json");
-    let invitation = String::from_utf8(user.run("invite guest").stdout).unwrap();
+    let invitation = String::from_utf8(user.run("miners invite guest").stdout).unwrap();
     let link = invitation.split_whitespace().skip_while(|word| *word != "--join").nth(1).unwrap();
 
     user.is_told(&format!("miner doctor --join {link} {GENERATOR}"), 0, &["splats in"]);

@@ -36,7 +36,7 @@ pub struct BlindArgs {
     limit: u16,
     /// Save the comparison image to this PNG file. The image shows each result from four sides and is overwritten for
     /// each task [default: a temporary file].
-    #[arg(long = "save-image", alias = "picture", value_name = "FILE")]
+    #[arg(long = "save-image", value_name = "FILE")]
     picture: Option<PathBuf>,
     /// Open an image of each task's results in your image viewer.
     #[arg(long)]

@@ -1,7 +1,7 @@
-//! `sn17 admin status`: the network at a glance.
+//! `sn17 status`: the network at a glance.
 
 use std::fmt::Write as _;
-use std::path::Path;
+use std::path::PathBuf;
 
 use bytesize::ByteSize;
 use clap::Args;
@@ -9,6 +9,7 @@ use sn17_app::ports::DiskSpace;
 use sn17_app::{ChainWeights, FullStatus, ModelUsage, StatusScope};
 use sn17_domain::model::health::Health;
 use sn17_program::host::SystemClock;
+use sn17_program::runtime;
 use sn17_program::table::{Column, table_lines};
 use sn17_program::terminal::{print_json, printable};
 use sn17_wire::status::{SettledSubmission, Status};
@@ -20,7 +21,10 @@ use super::{Admin, Target};
 const CAUSES_MAX: usize = 10;
 
 #[derive(Args, Debug)]
-pub(super) struct StatusArgs {
+pub struct StatusArgs {
+    /// The network's data folder.
+    #[arg(long, default_value = "data", env = "SN17_DATA")]
+    data: PathBuf,
     /// Print JSON, in the response format of `GET /admin/status`.
     #[arg(long)]
     json: bool,
@@ -28,8 +32,8 @@ pub(super) struct StatusArgs {
     network: Target,
 }
 
-pub(super) async fn run(args: StatusArgs, data: &Path) -> anyhow::Result<()> {
-    let status = args.network.open(data)?.status().await?;
+pub fn show_status(args: StatusArgs) -> anyhow::Result<()> {
+    let status = runtime()?.block_on(async { args.network.open(&args.data)?.status().await })?;
     if args.json {
         return print_json(&status);
     }
@@ -200,13 +204,8 @@ fn verdict_table(verdicts: &[SettledSubmission], now: u64) -> String {
     table_lines(columns, rows).iter().flat_map(|line| [line.trim_end(), "\n"]).collect()
 }
 
-/// The age has two labels, because scripts for 0.5.0 read the first and scripts for 0.6.0 the second.
 fn weights_text(weights: &ChainWeights, now: u64) -> String {
-    let lines = [
-        ("weights on the chain", age(weights, now)),
-        ("weights committed", age(weights, now)),
-        ("weights applied", applied(weights, now)),
-    ];
+    let lines = [("weights committed", age(weights, now)), ("weights applied", applied(weights, now))];
     lines.map(|(label, value)| format!("{label:<24} {value}\n")).concat()
 }
 
@@ -278,9 +277,7 @@ mod tests {
         let dropped = ChainWeights { applied_at: Some(40), problem: Some("dropped".to_owned()), ..*weights };
         assert_eq!(applied(&dropped, 3700), "1h 1m ago; dropped");
         assert_eq!(age(weights, 3700), "1h 0m old, expire in 15h 40m");
-        for label in ["weights on the chain", "weights committed"] {
-            assert!(weights_text(weights, 3700).contains(&format!("{label:<24} 1h 0m old")));
-        }
+        assert!(weights_text(weights, 3700).starts_with("weights committed        1h 0m old"));
         assert!(age(weights, 60_101).starts_with("16h 40m old and EXPIRED"));
     }
 

@@ -28,7 +28,7 @@ const FAILURES_MAX: usize = 3;
 pub(super) struct ChoicesArgs {
     /// Test the judge against your team's latest votes. DIR is a folder written by `sn17 votes export --objects`.
     /// Without DIR, the votes come from the network that you are logged in to.
-    #[arg(long = "votes", alias = "choices", value_name = "DIR")]
+    #[arg(long = "votes", value_name = "DIR")]
     choices: Option<Option<PathBuf>>,
     #[command(flatten)]
     access: AccessArgs,

@@ -26,7 +26,6 @@ enum Action {
     /// Run a standalone prompt collector, which receives prompts and serves them to validators.
     Serve(serve::CollectorArgs),
     /// Create prompt images for image-to-3D tasks, by rendering simple objects or downloading URLs.
-    #[command(alias = "pictures")]
     Images(pictures::PicturesArgs),
 }
 

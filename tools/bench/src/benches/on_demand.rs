@@ -124,7 +124,7 @@ impl Studio {
         let mut add_key = studio.command(&["keys", "add", "--owner", GUEST, "--url", &url]);
         let key = output(add_key.env("SN17_ADMIN_KEY", &deployment.admin_key))?;
         studio.deployment = Some((deployment, key));
-        let link = studio.run(&["invite", GUEST, "--url", &url])?;
+        let link = studio.run(&["miners", "invite", GUEST, "--url", &url])?;
         studio.start(&["miner", "--join", &link, "--generator", AT_ONCE], "joined")
     }
 

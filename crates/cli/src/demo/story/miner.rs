@@ -115,7 +115,7 @@ fn words_of(verdict: &MinerVerdict) -> anyhow::Result<String> {
         }
         ("empty", _) => Ok("skipped    the miner submitted nothing".to_owned()),
         (other, _) => {
-            anyhow::bail!("its verdict is `{other}`: {reason}; `sn17 models verify` checks the models")
+            anyhow::bail!("its verdict is `{other}`: {reason}; `sn17 models check` checks the models")
         }
     }
 }

@@ -91,7 +91,7 @@ fn links_invitations_miners_and_pages_stay_revoked() {
     let [open_link, revoked_link] =
         ["Ann", "Bo"].map(link).map(|link| link["id"].as_str().unwrap().to_owned());
     ["stays", "leaves", "leaks"].into_iter().for_each(|name| add_miner(&operator, name));
-    let invitation = operator.stdout("invite guest");
+    let invitation = operator.stdout("miners invite guest");
     operator.stdout("backup saved");
 
     client.send("DELETE", &unshared, None).unwrap();

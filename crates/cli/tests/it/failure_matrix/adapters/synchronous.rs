@@ -22,7 +22,7 @@ pub(super) const HUNYUAN3D: Adapter =
     Adapter::new("hunyuan3d", "--generator hunyuan3d:{url}", &[HUNYUAN3D_CHECK, HUNYUAN3D_GENERATE])
         .for_images();
 pub(crate) const PAID_IMAGE: Adapter =
-    Adapter::new("paid-image", "--generator hunyuan3d:{url} --picture-server {url}/v1", PAID_IMAGE_ROUTES)
+    Adapter::new("paid-image", "--generator hunyuan3d:{url} --image-server {url}/v1", PAID_IMAGE_ROUTES)
         .with_key("SN17_PICTURE_KEY");
 
 const ENDPOINT_CHECK: Route = Route::new("check", Role::Check, "GET /generate/", acknowledge);
