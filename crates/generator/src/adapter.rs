@@ -52,26 +52,6 @@ impl Adapter {
         ComfyUi::new(service, Workflow::read(&file)?, parameters, options, environment).map(Self::ComfyUi)
     }
 
-    /// The adapter of a superseded preset, if an earlier release has left open jobs in its journal.
-    pub(crate) fn with_open_jobs(
-        name: &str,
-        preset: Preset,
-        options: &JobOptions,
-        environment: Environment<'_>,
-    ) -> anyhow::Result<Option<Self>> {
-        let service = Service::new(name, &preset, environment)?;
-        let constants = preset.constants();
-        let parameters = preset.parameters();
-        let Some(steps) = preset.job else { return Ok(None) };
-        if options.journal_folder(&service, &steps, &constants).is_none_or(|folder| folder.files().is_empty())
-        {
-            return Ok(None);
-        }
-        let mut job = Job::new(service, steps, constants, options)?;
-        job.parameters = parameters;
-        Ok(job.has_open_task("").then_some(Self::Job(job)))
-    }
-
     pub(crate) fn advice(&self) -> Option<String> {
         if let Self::ComfyUi(comfyui) = self { comfyui.advice() } else { None }
     }

@@ -123,19 +123,6 @@ impl<'a> Spec<'a> {
         preset.url = self.url.map(str::to_owned).or(preset.url);
         Ok(preset)
     }
-
-    /// The preset as release 0.5.0 had it, if that used another journal folder. It only finishes the jobs in that folder.
-    pub(crate) fn superseded_preset(&self) -> anyhow::Result<Option<Preset>> {
-        let current = self.preset()?;
-        Ok(match (self.name, self.argument) {
-            ("meshy", _) => {
-                let earlier = serde_json::from_str(include_str!("../presets/superseded/meshy-v1.json"))?;
-                Some(Preset { url: current.url, ..earlier })
-            }
-            ("tripo", None) => Some(Preset { model: Some("v2.5-20250123".to_owned()), ..current }),
-            _ => None,
-        })
-    }
 }
 
 fn find(name: &str) -> Option<(&'static str, &'static str)> {

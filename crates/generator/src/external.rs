@@ -28,6 +28,7 @@ use crate::failure::{Diagnosis, OtherKindOnly, StillRunning};
 use crate::hold::Hold;
 use crate::job::{Job, JobOptions};
 use crate::key::Environment;
+use crate::migrate;
 use crate::order::Order;
 use crate::redaction::Redactor;
 use crate::service::Service;
@@ -88,8 +89,7 @@ impl External {
         let options = JobOptions::new(args, environment, timeout);
         let mut earlier = Vec::new();
         if let Some(spec) = &spec
-            && let Some(superseded) = spec.superseded_preset()?
-            && let Some(adapter) = Adapter::with_open_jobs(spec.name, superseded, &options, environment)?
+            && let Some(adapter) = migrate::superseded_adapter(spec, &options, environment)?
         {
             earlier.push(Earlier { adapter, up, kind: Kind::Superseded });
         }

@@ -96,7 +96,7 @@ impl JobOptions {
         }
     }
 
-    /// A change of a built-in preset that changes this folder needs an entry in `Spec::superseded_preset`.
+    /// A built-in preset whose folder changes must still finish its open jobs: see [`crate::earlier`] and [`crate::migrate`].
     pub(crate) fn journal_folder(
         &self,
         service: &Service,

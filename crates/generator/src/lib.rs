@@ -33,6 +33,7 @@ mod job;
 mod kept;
 mod key;
 mod line;
+mod migrate;
 mod naming;
 mod nearest;
 mod order;

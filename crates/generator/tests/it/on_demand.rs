@@ -199,7 +199,7 @@ async fn an_update_finishes_the_jobs_of_the_earlier_preset() {
     assert_eq!(service.count(start), 1);
 }
 
-/// If this fails, an update would abandon open jobs: add the old preset to `Spec::superseded_preset`. No request is sent.
+/// If this fails, an update would abandon open jobs: add the old preset to `migrate::superseded_preset`. No request is sent.
 #[test]
 fn the_built_in_presets_keep_their_journal_folders() {
     for (name, folder) in [
