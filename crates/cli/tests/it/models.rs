@@ -189,16 +189,14 @@ fn errors_of_the_cache_name_its_variable() {
 }
 
 #[test]
-fn check_and_verify_take_a_set_or_a_folder() {
+fn check_takes_a_set_or_a_folder() {
     let user = new_user();
     user.is_told("models get synthetic", 0, &[]);
     user.is_told("models get open-7", 2, &["open-6"]);
-    for command in ["models check", "models verify"] {
-        for models in ["synthetic", ".cache/sn17/models/synthetic-2"] {
-            user.is_told(&format!("{command} {models}"), 0, &["every model runs"]);
-        }
-        user.is_refused(&format!("{command} open"), &["`sn17 models get open` downloads it"]);
+    for models in ["synthetic", ".cache/sn17/models/synthetic-2"] {
+        user.is_told(&format!("models check {models}"), 0, &["every model runs"]);
     }
+    user.is_refused("models check open", &["`sn17 models get open` downloads it"]);
     for line in ["models check mine", "bench --generator builtin:procedural --models mine"] {
         user.is_refused(line, &["there is no such set or folder; name the set `open`"]);
     }

@@ -93,18 +93,7 @@ enum ModelsCommand {
         /// environment in your cache].
         #[arg(long, value_name = "FILE")]
         python: Option<PathBuf>,
-        /// Print a JSON report of the exported files, in the same format as `sn17 models verify --json`.
-        #[arg(long)]
-        json: bool,
-    },
-    /// An alias of `sn17 models check`.
-    Verify {
-        /// The scoring models to check, as a set's name or a folder that contains `models.json`. The sets are `open-1`
-        /// to `open-6` (versions of the openly licensed models), `open` (their default version), `original` (404-GEN's
-        /// models) and `synthetic` (test stubs).
-        #[arg(value_name = "DIR|SET")]
-        models: Choice,
-        /// Print the report as JSON.
+        /// Print a JSON report of the exported files, in the same format as `sn17 models check --json`.
         #[arg(long)]
         json: bool,
     },
@@ -119,7 +108,7 @@ pub fn run(args: &ModelsArgs) -> anyhow::Result<()> {
     match command {
         ModelsCommand::Get { set, to } => get(&set.0, to.as_deref())?,
         ModelsCommand::Check { models, json } => {
-            // Here a set goes before a folder of its name, in `verify` the folder.
+            // A set goes before a folder of its name.
             let set = models.to_str().and_then(Choice::named);
             checked(&folder_of(&set.unwrap_or_else(|| Choice::Folder(models.clone())))?, *json)?;
         }
@@ -140,7 +129,6 @@ pub fn run(args: &ModelsArgs) -> anyhow::Result<()> {
             })?;
             checked(folder, *json)?;
         }
-        ModelsCommand::Verify { models, json } => checked(&folder_of(models)?, *json)?,
     }
     Ok(())
 }

@@ -57,7 +57,6 @@ impl Link {
         let url = format!("{}/v1/rules", self.base);
         let response = self.client.get(url).timeout(QUERY_TIMEOUT).send().await;
         let mut response = response.map_err(|error| self.transport_error(error))?;
-        // Release 0.5 sends this header only in response to a pull.
         if let Some(secs) = parse_offline_after(response.headers()) {
             self.offline_after_secs.store(secs, Ordering::Relaxed);
         }
