@@ -83,7 +83,7 @@ async fn a_row_that_would_make_an_edit_beyond_its_plan_is_skipped() {
 }
 
 #[tokio::test]
-async fn a_client_of_release_0_7_gets_no_new_field_in_a_submission() {
+async fn a_plan_that_is_not_binding_has_no_edits_or_calls_in_a_submission() {
     let world = studio().await;
     world.run_list(height(200)).await;
     let submission = submissions(&world.plan(door(&json!({ "prompt": "a steel door" }))).await).remove(0);

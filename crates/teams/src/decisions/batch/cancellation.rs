@@ -29,7 +29,7 @@ pub fn cancel(
 ) -> Decision<Option<PendingWork>> {
     let Some(mut batch) = store::visible_batch(tx, caller, id)? else { return Ok(None) };
     let mut work = Work::Batch { id, ending: Ending::Cancellation { includes_running }, cursor: None };
-    // Clients of release 0.7.0 repeat the request, which must not start the work from the beginning.
+    // A repeated request must not start the work from the beginning.
     if let Some(unfinished) = tx.get(&pending::batch_key(id))?.map(|pending| pending.work)
         && let Work::Batch { ending: Ending::Cancellation { includes_running: included }, .. } = unfinished
         && batch.cancelled_by.is_some()

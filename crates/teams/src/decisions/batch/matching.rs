@@ -90,7 +90,7 @@ pub fn rank(comparison: &Comparison<'_>) -> Option<Rank> {
         && same_rows > 0
         && related_rows * 2 > smaller
         && (is_in_folder || !has_other_flags);
-    // Clients of release 0.7.0 name no folder, and would save a renamed list's files a second time.
+    // A client without binding plans may name no folder, and would save a renamed list's files a second time.
     let may_be_in_folder = !request.binding && !has_other_flags;
     let is_mostly_identical = same_rows * 2 > list.rows.len().max(assets.len());
     let as_neighbour = (is_in_folder || may_be_in_folder) && !is_of_other_sheet && is_mostly_identical;

@@ -304,7 +304,6 @@ impl<'a> RowPlan<'a> {
         row.file = Some(self.asset.file.clone());
         row.clear.retain(|field| self.changes.iter().any(|change| change.field == *field));
         let mut submission = RowSubmission::new(self.asset.id, self.asset.last_number(), may_generate, row);
-        // Clients of release 0.7.0 reject a submission with further fields.
         if self.comparison.list.request.binding {
             let mut edits = Digests::default();
             for change in self.changes.iter().filter(|change| self.before.is_some() && !change.conflict) {

@@ -229,7 +229,7 @@ pub struct CancelResponse {
     pub batch: BatchSummary,
     /// The number of assets that the network has yet to update, which needs no further request. None of them starts a job.
     pub remaining: u32,
-    /// Always true. A network of release 0.7.0 omits this field, and needs further requests until `remaining` is 0.
+    /// Always true, because the network finishes a cancellation without further requests.
     #[serde(default)]
     pub finishes_alone: bool,
 }

@@ -216,7 +216,7 @@ impl MinerStatus {
 
     /// Fills in the task and the category of a reported pause.
     ///
-    /// Release 0.6.0 sends neither, and sends `failed` only with the first pull of a pause.
+    /// Both are optional, and a miner may send `failed` only with the first pull of a pause.
     fn attribute(&self, pause: &Pause, report: &Report) -> Pause {
         let mut task = pause.task.or(report.failed);
         if task.is_none() && pause.category.is_empty() {
