@@ -114,7 +114,7 @@ fn a_colleague_uses_the_library(team: &Team) {
 
     // Nobody has asked to keep the first task, so only the sweeper can have filed what is left.
     team.user.stdout(&format!("objects delete {id} {key}"));
-    until(|| team.admin_json("library")["used_bytes"].as_u64().unwrap() > 0);
+    until(|| team.admin_json("storage")["used_bytes"].as_u64().unwrap() > 0);
 }
 
 /// Two guests make a teapot, and a third submits the robot. The client prefers the runner-up, and withdraws that vote.
