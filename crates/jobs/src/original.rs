@@ -31,13 +31,10 @@ fn compare(glb: &[u8], splat: &[u8], budget: &RenderBudget) -> Result<(), Box<dy
     let limits = Limits::default().with_splats_max(u32::try_from(budget.splats_max).unwrap_or(u32::MAX));
     let splat = views(&sn17_splat::decode(splat, &limits)?, budget)?;
     let Likeness { overlap, mut colour_difference } = likeness(&mesh, &splat);
-    let has_the_shape = check_likeness(overlap, 0.0).is_ok();
-    // Released miners ignore emission. Those up to 0.5.0, and others' converters, also bake no light into pale meshes and metal.
-    for shading in [Shading::WithoutGlow, Shading::BareShapesOnly] {
-        if has_the_shape && check_likeness(overlap, colour_difference).is_err() {
-            let released = views_of_mesh(glb, shading)?;
-            colour_difference = colour_difference.min(likeness(&released, &splat).colour_difference);
-        }
+    // Other converters ignore emission, and bake no light into pale meshes and metal.
+    if check_likeness(overlap, 0.0).is_ok() && check_likeness(overlap, colour_difference).is_err() {
+        let unlit = views_of_mesh(glb, Shading::BareShapesOnly)?;
+        colour_difference = colour_difference.min(likeness(&unlit, &splat).colour_difference);
     }
     Ok(check_likeness(overlap, colour_difference)?)
 }
@@ -137,7 +134,7 @@ mod tests {
 
     #[test]
     #[ignore = "makes and renders meshes; `cargo xtask ci long` runs it"]
-    fn a_metal_mesh_passes_with_the_shading_of_either_release() {
+    fn a_metal_mesh_passes_with_and_without_shading() {
         let mut robot = glb_of("a yellow robot");
         overwrite(&mut robot, r#""metallicFactor":0"#, r#""metallicFactor":1"#);
         overwrite(&mut robot, r#""roughnessFactor":1"#, r#""roughnessFactor":0"#);
@@ -155,7 +152,7 @@ mod tests {
 
     #[test]
     #[ignore = "makes and renders meshes; `cargo xtask ci long` runs it"]
-    fn a_glowing_metal_mesh_passes_with_the_shading_of_every_release() {
+    fn a_glowing_metal_mesh_passes_with_and_without_its_glow() {
         let robot = glb_of("a yellow robot");
         let length = u32::from_le_bytes(robot[12..16].try_into().unwrap()) as usize;
         let mut document: serde_json::Value = serde_json::from_slice(&robot[20..20 + length]).unwrap();
@@ -165,9 +162,9 @@ mod tests {
         material["pbrMetallicRoughness"]["roughnessFactor"] = 0.into();
         let robot = with_json(&robot[20 + length..], &document.to_string());
 
-        let shadings = [Shading::WhereNeeded, Shading::WithoutGlow, Shading::BareShapesOnly];
-        let [current, released, _] = shadings.map(|shading| views_of_mesh(&robot, shading).unwrap());
-        assert!(check_likeness(1.0, likeness(&current, &released).colour_difference).is_err());
+        let shadings = [Shading::WhereNeeded, Shading::BareShapesOnly];
+        let [lit, unlit] = shadings.map(|shading| views_of_mesh(&robot, shading).unwrap());
+        assert!(check_likeness(1.0, likeness(&lit, &unlit).colour_difference).is_err());
         for shading in shadings {
             let splat = encode_for_network(&splats_of_glb(&robot, shading).unwrap()).unwrap();
             assert_eq!(check_original(&robot, &splat, &RenderBudget::default()), Ok(()), "{shading:?}");

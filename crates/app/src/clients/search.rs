@@ -110,7 +110,7 @@ impl App {
     }
 }
 
-/// Lists tasks without a filter. Released clients expect a full page, so tasks in the trash are replaced by older tasks.
+/// Lists tasks without a filter. Clients expect a full page, so tasks in the trash are replaced by older tasks.
 async fn list_tasks(app: &App, query: Query<'_>) -> PortResult<Hits> {
     let mut page = walk_tasks(app, query).await?;
     for _ in 0..REFILLS_MAX {

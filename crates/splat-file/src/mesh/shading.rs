@@ -44,9 +44,7 @@ const SELF_LIT_DIFFERENCE: Range<f32> = 0.1..0.5;
 pub enum Shading {
     /// Bare shapes, plain and pale meshes, and metal. Emission is added, and colours keep their hue.
     WhereNeeded,
-    /// As miners of 0.6.0 do it: the same meshes, but emission is ignored and each channel is clamped separately.
-    WithoutGlow,
-    /// As miners up to 0.5.0 do it: like `WithoutGlow`, but only for bare shapes.
+    /// Only bare shapes, as with other converters. Emission is ignored, and each channel is clamped separately.
     BareShapesOnly,
 }
 
