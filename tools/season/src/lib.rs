@@ -8,4 +8,4 @@ pub mod studio;
 mod trials;
 
 pub use report::Report;
-pub use trials::{Part, Rules, Size, Tournament};
+pub use trials::{Part, Size, Tournament};

@@ -9,7 +9,7 @@ use std::time::Instant;
 
 use anyhow::Context;
 use clap::Parser;
-use sn17_season::{Part, Report, Rules, Size, Tournament, studio};
+use sn17_season::{Part, Report, Size, Tournament, studio};
 
 /// With the system's allocator, a fifth of a season's time is allocation.
 #[global_allocator]
@@ -54,7 +54,7 @@ fn main() -> anyhow::Result<ExitCode> {
     if let Some(folder) = &arguments.report {
         write(folder, &report)?;
     }
-    let misses = report.misses(Rules::New);
+    let misses = report.misses();
     for miss in &misses {
         eprintln!("error: {miss}");
     }

@@ -1,4 +1,4 @@
-//! The tournament's two Markdown tables, and the targets that a set of rules misses.
+//! The tournament's two Markdown tables, and the targets that the rules miss.
 
 mod clients;
 mod ratings;
@@ -6,20 +6,11 @@ mod rewards;
 
 use std::fmt;
 
-use crate::trials::{Rules, Tournament};
+use crate::trials::Tournament;
 
-const REWARDS_HEADING: [&str; 9] = [
-    "strategy",
-    "generator",
-    "0.8.0: work (in duels)",
-    "reward",
-    "clients get",
-    "now: work (in duels)",
-    "reward",
-    "clients get",
-    "limit",
-];
-const FIGURES_HEADING: [&str; 4] = ["figure", "0.8.0", "now", "target"];
+const REWARDS_HEADING: [&str; 6] =
+    ["strategy", "generator", "work (in duels)", "reward", "clients get", "limit"];
+const FIGURES_HEADING: [&str; 3] = ["figure", "result", "target"];
 
 #[derive(Debug)]
 pub struct Report {
@@ -31,21 +22,19 @@ pub struct Report {
 #[derive(Debug)]
 struct Row {
     cells: Vec<String>,
-    /// Under the old and the new rules.
-    is_missed: [bool; 2],
+    is_missed: bool,
 }
 
 impl Row {
     /// A figure without a target.
-    fn figure<T>(name: impl Into<String>, values: [T; 2], show: impl Fn(T) -> String) -> Self {
-        let [old, new] = values.map(show);
-        Self { cells: vec![name.into(), old, new, String::new()], is_missed: [false; 2] }
+    fn figure(name: impl Into<String>, value: String) -> Self {
+        Self { cells: vec![name.into(), value, String::new()], is_missed: false }
     }
 
-    fn with_target(mut self, target: impl Into<String>, is_met: [bool; 2]) -> Self {
+    fn with_target(mut self, target: impl Into<String>, is_met: bool) -> Self {
         self.cells.pop();
         self.cells.push(target.into());
-        Self { is_missed: is_met.map(|is_met| !is_met), ..self }
+        Self { is_missed: !is_met, ..self }
     }
 }
 
@@ -55,10 +44,10 @@ impl Report {
         Self { rewards: rewards::rows(tournament), figures: figures.collect() }
     }
 
-    /// The names of the rows whose limit or target these rules miss.
-    pub fn misses(&self, rules: Rules) -> Vec<&str> {
+    /// The names of the rows whose limit or target is missed.
+    pub fn misses(&self) -> Vec<&str> {
         let rows = self.rewards.iter().chain(&self.figures);
-        rows.filter(|row| row.is_missed[rules as usize]).map(|row| row.cells[0].as_str()).collect()
+        rows.filter(|row| row.is_missed).map(|row| row.cells[0].as_str()).collect()
     }
 }
 

@@ -6,7 +6,6 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 
 use clap::ValueEnum;
-use sn17_core::internal::IncentiveRules;
 use sn17_model::{Accuracy, Action, Entrant, Fault, Object, Random, Results, Season, Setup};
 
 use crate::heats::{GOOD, Heat, POOR};
@@ -21,20 +20,8 @@ const BEST: f64 = 0.95;
 const TASKS_HOURLY: u64 = 148;
 /// Trials of ratings begin with this many miners that fall from best to worst, and as many that rise.
 pub(crate) const CHANGERS: u16 = 2;
-/// Clients' tasks a minute that leave no pull for a duel under the old rules, and nearly three times as many.
+/// Clients' tasks a minute whose copies could fill every pull, and nearly three times as many.
 pub(crate) const LOADS: [u64; 2] = [13, 35];
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Rules {
-    /// Those of release 0.8.0.
-    Old,
-    /// The defaults.
-    New,
-}
-
-impl Rules {
-    pub(crate) const BOTH: [Self; 2] = [Self::Old, Self::New];
-}
 
 /// A part of the tournament that can be played alone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -78,7 +65,7 @@ impl Part {
 #[derive(Clone, Copy, Debug)]
 pub struct Size {
     pub miners: u16,
-    /// Seasons of each trial under each set of rules. Their seeds count from 1.
+    /// Seasons of each trial. Their seeds count from 1.
     pub seeds: u64,
     /// The hotkeys of each strategy.
     pub hotkeys: u16,
@@ -141,7 +128,7 @@ impl Trial {
         }
     }
 
-    fn setup(self, size: Size, rules: Rules, seed: u64) -> Setup {
+    fn setup(self, size: Size, seed: u64) -> Setup {
         let scaled = |full: u64| full * u64::from(size.miners) / u64::from(Size::FULL.miners);
         let tasks_hourly = if let Self::Load(per_minute) = self { per_minute * 60 } else { TASKS_HOURLY };
         let mut setup = Setup::tournament(seed, scaled(tasks_hourly), self.hours(size));
@@ -152,9 +139,6 @@ impl Trial {
             policy.miners.strong_miners * usize::from(size.miners) / usize::from(Size::FULL.miners);
         if let Self::Field(accuracy) = self {
             setup.accuracy = accuracy;
-        }
-        if rules == Rules::Old {
-            setup.incentives = IncentiveRules::OFF;
         }
         setup
     }
@@ -191,12 +175,12 @@ impl Trial {
         cast
     }
 
-    fn play(self, size: Size, rules: Rules, seed: u64) -> Result<Played, Fault> {
+    fn play(self, size: Size, seed: u64) -> Result<Played, Fault> {
         // The season's own numbers start from the seed itself.
         let cast = self.cast(size, &mut Random::new(!seed));
         let qualities =
             cast.iter().flat_map(|entrant| vec![entrant.quality; entrant.hotkeys.into()]).collect();
-        Ok(Played { qualities, results: Season::play_tournament(self.setup(size, rules, seed), cast)? })
+        Ok(Played { qualities, results: Season::play_tournament(self.setup(size, seed), cast)? })
     }
 }
 
@@ -210,11 +194,11 @@ fn honest(hotkeys: u16, quality: f64) -> Entrant {
     }
 }
 
-/// The played seasons of each trial under both sets of rules.
+/// The played seasons of each trial.
 #[derive(Debug)]
 pub struct Tournament {
     pub(crate) size: Size,
-    seasons: BTreeMap<(Trial, Rules), Vec<Played>>,
+    seasons: BTreeMap<Trial, Vec<Played>>,
 }
 
 impl Tournament {
@@ -223,29 +207,24 @@ impl Tournament {
     /// # Errors
     /// See [`Fault`].
     pub fn play(size: Size, parts: &[Part], progress: impl Fn(&str) + Sync) -> Result<Self, Fault> {
-        let mut planned = Vec::new();
-        for trial in parts.iter().flat_map(|part| part.trials()) {
-            planned.extend(
-                Rules::BOTH
-                    .into_iter()
-                    .flat_map(|rules| (1..=size.seeds).map(move |seed| (trial, rules, seed))),
-            );
-        }
-        let played = map_on_every_core(&planned, |position, &(trial, rules, seed)| {
-            let played = trial.play(size, rules, seed);
-            progress(&format!("[{}/{}] {trial:?}, {rules:?}, seed {seed}", position + 1, planned.len()));
+        let trials = parts.iter().flat_map(|part| part.trials());
+        let planned: Vec<_> =
+            trials.flat_map(|trial| (1..=size.seeds).map(move |seed| (trial, seed))).collect();
+        let played = map_on_every_core(&planned, |position, &(trial, seed)| {
+            let played = trial.play(size, seed);
+            progress(&format!("[{}/{}] {trial:?}, seed {seed}", position + 1, planned.len()));
             played
         });
         let mut seasons: BTreeMap<_, Vec<Played>> = BTreeMap::new();
-        for ((trial, rules, _), played) in planned.into_iter().zip(played) {
-            seasons.entry((trial, rules)).or_default().push(played?);
+        for ((trial, _), played) in planned.into_iter().zip(played) {
+            seasons.entry(trial).or_default().push(played?);
         }
         Ok(Self { size, seasons })
     }
 
-    /// The seasons under the old and the new rules. None if the trial was not played.
-    pub(crate) fn seasons(&self, trial: Trial) -> Option<[&[Played]; 2]> {
-        Some([self.seasons.get(&(trial, Rules::Old))?, self.seasons.get(&(trial, Rules::New))?])
+    /// None if the trial was not played.
+    pub(crate) fn seasons(&self, trial: Trial) -> Option<&[Played]> {
+        self.seasons.get(&trial).map(Vec::as_slice)
     }
 }
 

@@ -18,34 +18,29 @@ pub(super) fn rows(tournament: &Tournament) -> Vec<Row> {
     if let Some(seasons) = tournament.seasons(Trial::Heat(Heat::Guessers)) {
         rows.push(Row::figure(
             "usual load: share of results that are for clients",
-            seasons.map(clients_share),
-            percent,
+            percent(clients_share(seasons)),
         ));
         rows.push(wait_row("usual load", seasons));
     }
     for load in LOADS {
         let Some(seasons) = tournament.seasons(Trial::Load(load)) else { continue };
         let name = format!("{load} tasks a minute");
-        let (duels, success) = (seasons.map(duels_per_minute), seasons.map(success));
+        let (duels, success) = (duels_per_minute(seasons), success(seasons));
         rows.extend([
-            Row::figure(format!("{name}: judged duels a minute"), duels, |duels| format!("{duels:.1}"))
-                .with_target(
-                    DUELS_PER_MINUTE_MIN.to_string(),
-                    duels.map(|duels| duels >= DUELS_PER_MINUTE_MIN),
-                ),
-            Row::figure(format!("{name}: tasks that succeed"), success, fine_percent)
-                .with_target(percent(SUCCESS_MIN), success.map(|share| share >= SUCCESS_MIN)),
+            Row::figure(format!("{name}: judged duels a minute"), format!("{duels:.1}"))
+                .with_target(DUELS_PER_MINUTE_MIN.to_string(), duels >= DUELS_PER_MINUTE_MIN),
+            Row::figure(format!("{name}: tasks that succeed"), fine_percent(success))
+                .with_target(percent(SUCCESS_MIN), success >= SUCCESS_MIN),
             wait_row(&name, seasons),
             quality_row(&name, seasons),
         ]);
     }
     if let Some(seasons) = tournament.seasons(Trial::InstantStock) {
         let name = "a quarter of the miners answer from stock at once";
-        let stock = seasons
-            .map(|seasons| mean(qualities(seasons).map(|quality| f64::from(quality <= STOCK_QUALITY_MAX))));
+        let stock = mean(qualities(seasons).map(|quality| f64::from(quality <= STOCK_QUALITY_MAX)));
         rows.extend([
-            Row::figure(format!("{name}: clients that get stock"), stock, fine_percent)
-                .with_target(percent(STOCK_SHARE_MAX), stock.map(|share| share <= STOCK_SHARE_MAX)),
+            Row::figure(format!("{name}: clients that get stock"), fine_percent(stock))
+                .with_target(percent(STOCK_SHARE_MAX), stock <= STOCK_SHARE_MAX),
             wait_row(name, seasons),
             quality_row(name, seasons),
         ]);
@@ -53,19 +48,18 @@ pub(super) fn rows(tournament: &Tournament) -> Vec<Row> {
     rows
 }
 
-fn wait_row(name: &str, seasons: [&[Played]; 2]) -> Row {
-    Row::figure(format!("{name}: clients' wait, median and 95th percentile"), seasons, |seasons| {
-        let waits_ms = seasons.iter().flat_map(|season| &season.results.clients.waits_ms);
-        let secs = waits_ms.map(|ms| f64::from(u32::try_from(*ms).unwrap_or(u32::MAX)) / 1000.0);
-        format!("{:.0} s, {:.0} s", percentile(secs.clone(), 50), percentile(secs, 95))
-    })
+fn wait_row(name: &str, seasons: &[Played]) -> Row {
+    let waits_ms = seasons.iter().flat_map(|season| &season.results.clients.waits_ms);
+    let secs = waits_ms.map(|ms| f64::from(u32::try_from(*ms).unwrap_or(u32::MAX)) / 1000.0);
+    let waits = format!("{:.0} s, {:.0} s", percentile(secs.clone(), 50), percentile(secs, 95));
+    Row::figure(format!("{name}: clients' wait, median and 95th percentile"), waits)
 }
 
-fn quality_row(name: &str, seasons: [&[Played]; 2]) -> Row {
-    Row::figure(format!("{name}: quality that clients get, and results per task"), seasons, |seasons| {
-        let results = number(seasons.iter().map(|season| season.results.clients.results).sum());
-        format!("{:.3}, {:.1}", mean(qualities(seasons)), results / number(qualities(seasons).count()))
-    })
+fn quality_row(name: &str, seasons: &[Played]) -> Row {
+    let results = number(seasons.iter().map(|season| season.results.clients.results).sum());
+    let figures =
+        format!("{:.3}, {:.1}", mean(qualities(seasons)), results / number(qualities(seasons).count()));
+    Row::figure(format!("{name}: quality that clients get, and results per task"), figures)
 }
 
 fn qualities(seasons: &[Played]) -> impl Iterator<Item = f64> {

@@ -17,10 +17,10 @@ const STEADY: usize = 2 * CHANGERS as usize;
 pub(super) fn rows(tournament: &Tournament) -> Vec<Row> {
     let mut rows = Vec::new();
     if let Some(seasons) = tournament.seasons(Trial::Identical) {
-        let distances = seasons.map(|seasons| percentile(seasons.iter().map(largest_distance), 100));
+        let distance = percentile(seasons.iter().map(largest_distance), 100);
         let name = "identical miners after two days: largest distance from their mean reward";
-        let is_met = distances.map(|distance| distance <= DISTANCE_MAX);
-        rows.push(Row::figure(name, distances, fine_percent).with_target(percent(DISTANCE_MAX), is_met));
+        let row = Row::figure(name, fine_percent(distance));
+        rows.push(row.with_target(percent(DISTANCE_MAX), distance <= DISTANCE_MAX));
         rows.extend(change_rows("among identical miners", seasons));
     }
     if let Some(seasons) = tournament.seasons(Trial::Field(Accuracy::Graded)) {
@@ -29,10 +29,10 @@ pub(super) fn rows(tournament: &Tournament) -> Vec<Row> {
     }
     for (accuracy, errs) in [(Accuracy::Graded, "close pairs"), (Accuracy::Flat, "any pair")] {
         let Some(seasons) = tournament.seasons(Trial::Field(accuracy)) else { continue };
-        let taus = seasons.map(|seasons| mean(seasons.iter().map(tau)));
+        let tau = mean(seasons.iter().map(tau));
         let name = format!("Kendall's tau of ratings after four days, judge errs on {errs}");
-        let row = Row::figure(name, taus, |tau| format!("{tau:.3}"));
-        rows.push(row.with_target(TAU_MIN.to_string(), taus.map(|tau| tau >= TAU_MIN)));
+        let row = Row::figure(name, format!("{tau:.3}"));
+        rows.push(row.with_target(TAU_MIN.to_string(), tau >= TAU_MIN));
     }
     rows
 }
@@ -53,19 +53,17 @@ fn tau(season: &Played) -> f64 {
     kendall_tau_b(&season.qualities[STEADY..].iter().copied().zip(ratings).collect::<Vec<_>>())
 }
 
-fn change_rows(place: &str, seasons: [&[Played]; 2]) -> [Row; 2] {
+fn change_rows(place: &str, seasons: &[Played]) -> [Row; 2] {
     let changes =
         [("best turns worst", "last", 0..STEADY / 2), ("worst turns best", "first", STEADY / 2..STEADY)];
     changes.map(|(change, tenth, uids)| {
-        let hours = seasons.map(|seasons| {
-            let hours =
-                seasons.iter().flat_map(|season| uids.clone().map(move |uid| hours_to_arrive(season, uid)));
-            [50, 100].map(|percent| percentile(hours.clone(), percent))
-        });
+        let hours =
+            seasons.iter().flat_map(|season| uids.clone().map(move |uid| hours_to_arrive(season, uid)));
+        let [median, longest] = [50, 100].map(|percent| percentile(hours.clone(), percent));
         let show = |hours: f64| if hours.is_finite() { hours.to_string() } else { "not reached".to_owned() };
         let name = format!("{change} {place}: hours to the {tenth} tenth, median and longest");
-        let row = Row::figure(name, hours, |hours| hours.map(show).join(", "));
-        row.with_target(CHANGE_HOURS_MAX.to_string(), hours.map(|[_, longest]| longest <= CHANGE_HOURS_MAX))
+        let row = Row::figure(name, format!("{}, {}", show(median), show(longest)));
+        row.with_target(CHANGE_HOURS_MAX.to_string(), longest <= CHANGE_HOURS_MAX)
     })
 }
 
@@ -82,19 +80,15 @@ fn hours_to_arrive(season: &Played, uid: usize) -> f64 {
     after.find(|(_, hour)| has_arrived(hour)).map_or(f64::INFINITY, |(hours, _)| hours.into())
 }
 
-fn duel_rows(seasons: [&[Played]; 2]) -> [Row; 2] {
-    let counts = seasons.map(|seasons| {
-        let duels = seasons.iter().flat_map(steady).map(|standing| f64::from(standing.duels));
-        [0, 50, 100].map(|percent| percentile(duels.clone(), percent))
-    });
-    let tenths = seasons.map(duels_by_tenth);
-    let is_even = |tenths: [f64; 10]| {
-        tenths.iter().all(|duels| (duels / mean(tenths) - 1.0).abs() <= DUELS_DISTANCE_MAX)
-    };
+fn duel_rows(seasons: &[Played]) -> [Row; 2] {
+    let duels = seasons.iter().flat_map(steady).map(|standing| f64::from(standing.duels));
+    let counts = [0, 50, 100].map(|percent| percentile(duels.clone(), percent));
+    let tenths = duels_by_tenth(seasons);
+    let is_even = tenths.iter().all(|duels| (duels / mean(tenths) - 1.0).abs() <= DUELS_DISTANCE_MAX);
     [
-        Row::figure("a miner's duels in four days: fewest, median, most", counts, |counts| list(&counts)),
-        Row::figure("mean duels of each tenth by rating, lowest first", tenths, |tenths| list(&tenths))
-            .with_target(format!("within {}", percent(DUELS_DISTANCE_MAX)), tenths.map(is_even)),
+        Row::figure("a miner's duels in four days: fewest, median, most", list(&counts)),
+        Row::figure("mean duels of each tenth by rating, lowest first", list(&tenths))
+            .with_target(format!("within {}", percent(DUELS_DISTANCE_MAX)), is_even),
     ]
 }
 

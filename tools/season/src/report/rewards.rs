@@ -28,13 +28,13 @@ pub(super) fn rows(tournament: &Tournament) -> Vec<Row> {
     played.flat_map(|played| played.rows()).collect()
 }
 
-/// The seasons of a heat under the old and the new rules.
+/// The seasons of a heat.
 struct PlayedHeat<'a> {
     heat: Heat,
     size: Size,
     contestants: Vec<Contestant>,
-    seasons: [&'a [Played]; 2],
-    baseline: [&'a [Played]; 2],
+    seasons: &'a [Played],
+    baseline: &'a [Played],
 }
 
 impl<'a> PlayedHeat<'a> {
@@ -52,7 +52,7 @@ impl<'a> PlayedHeat<'a> {
         if self.heat == Heat::Honest {
             let honest = [("honest", GOOD), ("honest, relative to the row above", POOR)];
             return honest
-                .map(|(name, quality)| row(name, quality, self.outcomes(&self.peers(quality), GOOD)))
+                .map(|(name, quality)| row(name, quality, self.outcome(&self.peers(quality), GOOD)))
                 .into();
         }
         (0..self.contestants.len()).map(|position| self.row_of(position)).collect()
@@ -60,15 +60,15 @@ impl<'a> PlayedHeat<'a> {
 
     fn row_of(&self, position: usize) -> Row {
         let Contestant { name, quality, limit, .. } = self.contestants[position];
-        let own = self.outcomes(&self.uids(position), quality);
+        let own = self.outcome(&self.uids(position), quality);
         match limit {
             Limit::Share(share) => {
-                let is_met = own.map(|own| !own.reward.exceeds(Estimate::exact(share)));
+                let is_met = !own.reward.exceeds(Estimate::exact(share));
                 row(name, quality, own).with_target(share.to_string(), is_met)
             }
             Limit::Control => {
-                let control = self.outcomes(&self.uids(position + 1), quality);
-                let is_met = [0, 1].map(|rules| !own[rules].weight.exceeds(control[rules].weight));
+                let control = self.outcome(&self.uids(position + 1), quality);
+                let is_met = !own.weight.exceeds(control.weight);
                 row(name, quality, own).with_target("next row", is_met)
             }
         }
@@ -86,34 +86,30 @@ impl<'a> PlayedHeat<'a> {
         first..first + peers
     }
 
-    fn outcomes(&self, uids: &Range<usize>, peers_quality: f64) -> [Outcome; 2] {
+    fn outcome(&self, uids: &Range<usize>, peers_quality: f64) -> Outcome {
         let (peers, hours) = (self.peers(peers_quality), self.size.measured_hours(self.heat));
-        [0, 1].map(|rules| {
-            let (seasons, baseline) = (self.seasons[rules], self.baseline[rules]);
-            let sum = |count: fn(&Work) -> f64| {
-                let until = |hour: usize| -> f64 {
-                    let standings =
-                        seasons.iter().flat_map(|season| &season.results.hours[hour - 1][uids.clone()]);
-                    standings.map(|standing| count(&standing.work)).sum()
-                };
-                until(hours.end) - until(hours.start)
+        let (seasons, baseline) = (self.seasons, self.baseline);
+        let sum = |count: fn(&Work) -> f64| {
+            let until = |hour: usize| -> f64 {
+                let standings =
+                    seasons.iter().flat_map(|season| &season.results.hours[hour - 1][uids.clone()]);
+                standings.map(|standing| count(&standing.work)).sum()
             };
-            let units: Vec<f64> =
-                baseline.iter().map(|season| mean(weights(season, &peers, &hours))).collect();
-            let peers_weight = mean_weight(baseline, &peers, &hours, &units);
-            let mut weight = mean_weight(seasons, uids, &hours, &units);
-            // A few hotkeys can lie close together by chance. The many peers show how far equal miners really lie apart.
-            weight.error =
-                weight.error.max(peers_weight.error * (number(peers.len()) / number(uids.len())).sqrt());
-            Outcome {
-                work: sum(|work| work.generated.into()) / sum(|work| work.tasks.into()),
-                work_in_duels: sum(|work| work.generated_duels.into()) / sum(|work| work.duels.into()),
-                reward: weight.divided_by(peers_weight),
-                weight,
-                quality_for_clients: sum(|work| work.quality_for_clients)
-                    / sum(|work| work.for_clients.into()),
-            }
-        })
+            until(hours.end) - until(hours.start)
+        };
+        let units: Vec<f64> = baseline.iter().map(|season| mean(weights(season, &peers, &hours))).collect();
+        let peers_weight = mean_weight(baseline, &peers, &hours, &units);
+        let mut weight = mean_weight(seasons, uids, &hours, &units);
+        // A few hotkeys can lie close together by chance. The many peers show how far equal miners really lie apart.
+        weight.error =
+            weight.error.max(peers_weight.error * (number(peers.len()) / number(uids.len())).sqrt());
+        Outcome {
+            work: sum(|work| work.generated.into()) / sum(|work| work.tasks.into()),
+            work_in_duels: sum(|work| work.generated_duels.into()) / sum(|work| work.duels.into()),
+            reward: weight.divided_by(peers_weight),
+            weight,
+            quality_for_clients: sum(|work| work.quality_for_clients) / sum(|work| work.for_clients.into()),
+        }
     }
 }
 
@@ -131,14 +127,16 @@ fn mean_weight(seasons: &[Played], uids: &Range<usize>, hours: &Range<usize>, un
     Estimate::of_mean(&seasons.iter().zip(units).flat_map(in_units).collect::<Vec<_>>())
 }
 
-fn row(name: &str, quality: f64, outcomes: [Outcome; 2]) -> Row {
-    let mut cells = vec![name.to_owned(), format!("{quality:.2}")];
-    for Outcome { work, work_in_duels, reward, quality_for_clients, .. } in outcomes {
-        let or_none = |value: f64, shown: String| if value.is_nan() { "none".to_owned() } else { shown };
-        cells.push(format!("{} ({})", percent(work), or_none(work_in_duels, percent(work_in_duels))));
-        cells.push(format!("{:.3} ± {:.3}", reward.value, reward.error));
-        cells.push(or_none(quality_for_clients, format!("{quality_for_clients:.2}")));
-    }
-    cells.push(String::new());
-    Row { cells, is_missed: [false; 2] }
+fn row(name: &str, quality: f64, outcome: Outcome) -> Row {
+    let Outcome { work, work_in_duels, reward, quality_for_clients, .. } = outcome;
+    let or_none = |value: f64, shown: String| if value.is_nan() { "none".to_owned() } else { shown };
+    let cells = vec![
+        name.to_owned(),
+        format!("{quality:.2}"),
+        format!("{} ({})", percent(work), or_none(work_in_duels, percent(work_in_duels))),
+        format!("{:.3} ± {:.3}", reward.value, reward.error),
+        or_none(quality_for_clients, format!("{quality_for_clients:.2}")),
+        String::new(),
+    ];
+    Row { cells, is_missed: false }
 }
