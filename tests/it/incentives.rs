@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 use sn17_app::App;
+use sn17_core::TaskId;
 use sn17_core::internal::{IncentiveRules, MatchmakingRule};
 use sn17_core::ledger::{DecisionId, View};
 use sn17_core::matchmaking::{self, Draw, Pace};
@@ -76,13 +77,13 @@ async fn make_duel(app: &App, miners: &[Miner; 2]) {
     let make = async {
         loop {
             let (now, random) = (app.now(), app.random());
-            let task = IncentiveRules::DEFAULT.task_id(now, app.random());
-            let draw =
-                Draw { task, prompts: vec![Prompt::Text("a robot for a duel".to_owned())], backlog: 0 };
-            let rule = MatchmakingRule::default().with_incentives(&IncentiveRules::DEFAULT, random, &policy);
+            let prompt = Some(Prompt::Text("a robot for a duel".to_owned()));
+            let draw = Draw { task: TaskId::without_time(app.random()), prompt, random, backlog: 0 };
             let decide = move |view: &View| {
                 let sessions = hotkeys.map(|hotkey| view.session(&hotkey).unwrap().1.clone());
-                rule.decide(view, &draw, &Pace::among(&sessions, now, &policy), now, &policy)
+                let pace = Pace::among(&sessions, now, &policy);
+                MatchmakingRule::default()
+                    .decide(view, &draw, &pace, &IncentiveRules::DEFAULT, now, &policy)
                     .map(|_| Vec::new())
             };
             let ledger = &app.ports().ledger;

@@ -294,18 +294,9 @@ impl App {
         self
     }
 
-    /// The incentives in force. An on-demand network has none, because its miners are trusted.
-    const fn incentives(&self) -> &IncentiveRules {
-        if self.regime.makes_duels() { &self.incentives } else { &IncentiveRules::OFF }
-    }
-
     const fn avoided_prompts(&self) -> prompts::synthetic::Avoid {
         use prompts::synthetic::Avoid;
-        if self.incentives().hidden_duels && self.policy.judge.enabled {
-            Avoid::SignsOfDuels
-        } else {
-            Avoid::MinersRepeats
-        }
+        if self.policy.judge.enabled { Avoid::SignsOfDuels } else { Avoid::MinersRepeats }
     }
 
     /// The settings of the rules: limits, cooldowns, thresholds.

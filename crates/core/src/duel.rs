@@ -142,31 +142,10 @@ impl Duel {
     }
 }
 
-/// Assigns the duel's task to one of its miners; the caller has checked [`Duel::is_open_to`].
-pub fn assign(nonce: DuelNonce, stored: &Stored, duel: &Duel, hotkey: &Hotkey, now: UnixMs) -> Write {
-    let mut duel = duel.clone();
-    if let Some(side) = duel.side_mut(hotkey) {
-        side.pulled = Some(now);
-    }
-    Write::replace(Key::Duel(nonce), stored, Item::Duel(duel))
-}
-
-/// Records the result of one side. Once both sides have one, the duel is sent to the judge.
+/// Records the result of one side, and when its miner got the task. Once both sides have a result, the duel is sent to the judge.
 ///
 /// Returns none if nothing changes: the duel has ended or no longer exists, or the side already has a result.
-pub fn enter(
-    view: &View,
-    nonce: DuelNonce,
-    hotkey: &Hotkey,
-    entry: Entry,
-    now: UnixMs,
-    policy: &Policy,
-) -> Option<Write> {
-    enter_pulled(view, nonce, (hotkey, None), entry, now, policy)
-}
-
-/// As [`enter`], and records when the miner got the task, if its pull has not.
-pub(crate) fn enter_pulled(
+pub(crate) fn enter(
     view: &View,
     nonce: DuelNonce,
     (hotkey, pulled): (&Hotkey, Option<UnixMs>),

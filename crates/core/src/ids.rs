@@ -93,6 +93,15 @@ impl TaskId {
         Self(time | version | random_high | variant | random_low)
     }
 
+    /// Makes an id for a duel's task or a synthetic task from 122 of the bits of `random`. A duel is created before it is pulled, so
+    /// an id with a time would reveal the duel (DU-3). This is a UUID of version 4.
+    pub const fn without_time(random: u128) -> Self {
+        let fixed_bits = 0xf << 76 | 0b11 << 62;
+        let version = 0x4 << 76;
+        let variant = 0b10 << 62;
+        Self(random & !fixed_bits | version | variant)
+    }
+
     /// Whether release 0.1 derived the id from a client's `Idempotency-Key` (a UUID of version 8). Several tasks can have
     /// had such an id, one after the other.
     pub const fn is_derived(self) -> bool {

@@ -24,7 +24,7 @@ pub struct PullRule<'a> {
     pub withheld: Withheld,
     /// When a miner whose task is withheld may pull again.
     pub retry_at: UnixMs,
-    /// How duels are hidden and kept going.
+    /// How duels compete with clients' tasks.
     pub incentives: &'a IncentiveRules,
     /// Set if a task's copies go to different coldkeys (AS-2).
     pub owners: Option<&'a Owners>,
@@ -50,7 +50,7 @@ impl Default for PullRule<'_> {
             replaces_overdue: false,
             withheld: Withheld::Nothing,
             retry_at: UnixMs(0),
-            incentives: &IncentiveRules::OFF,
+            incentives: &IncentiveRules::DEFAULT,
             owners: None,
             task_end: None,
             rationing: None,
@@ -147,19 +147,6 @@ pub struct MatchmakingRule {
     pub cooldown_factor: Option<f64>,
     /// The shortest time between two duels, while clients need the scorers' capacity (LD-1).
     pub interval_ms_min: u64,
-    /// Set if balanced pairing takes the place of [`PairChoice::Closest`](crate::policy::PairChoice::Closest).
-    pub balanced: Option<BalancedPairing>,
-}
-
-/// The options of balanced pairing, for one duel.
-#[derive(Clone, Copy, Debug)]
-pub struct BalancedPairing {
-    /// Secret random bits, which choose the miners and the nonce.
-    pub seed: u64,
-    /// As [`IncentiveRules::open_pairs_share`].
-    pub open_share: f64,
-    /// Whether two more miners get a synthetic task with the duel's precedence (DU-3).
-    pub has_decoys: bool,
 }
 
 /// The nonce of a balanced duel is its time in Unix seconds times this number, plus a remainder that no miner can predict (DU-3).
@@ -170,20 +157,6 @@ pub const LONG_NONCE_MIN: DuelNonce = DuelNonce(100_000_000_000);
 /// The time in a duel's nonce, in Unix seconds.
 pub const fn nonce_secs(nonce: DuelNonce) -> u64 {
     if nonce.0 < LONG_NONCE_MIN.0 { nonce.0 } else { nonce.0 / NONCES_PER_SEC }
-}
-
-impl IncentiveRules {
-    /// The id of a duel's task or of a synthetic task. A duel is created before it is pulled, so a UUID of version 7 would reveal
-    /// the duel by its time. A UUID of version 4 has no time.
-    pub const fn task_id(&self, now: UnixMs, random: u128) -> TaskId {
-        if !self.hidden_duels {
-            return TaskId::new(now, random);
-        }
-        let fixed_bits = 0xf << 76 | 0b11 << 62;
-        let version = 0x4 << 76;
-        let variant = 0b10 << 62;
-        TaskId(random & !fixed_bits | version | variant)
-    }
 }
 
 /// Multiplies a duration or a count, and rounds the product.

@@ -4,24 +4,19 @@ mod balanced;
 mod pace;
 
 use alloc::vec;
-use alloc::vec::Vec;
 
-use crate::duel::{pair, published_prompt};
-use crate::internal::{
-    BalancedPairing, IncentiveRules, LONG_NONCE_MIN, MatchmakingRule, NONCES_PER_SEC, nonce_secs, scale,
-};
+use crate::internal::{IncentiveRules, MatchmakingRule, nonce_secs, scale};
 use crate::ledger::{LoadSpec, Step, Stored, View, Write};
-use crate::policy::{PairChoice, Policy};
+use crate::policy::Policy;
 use crate::state::{
-    Duel, DuelNonce, DuelState, Entry, Item, Key, Matchmaker, Neuron, PendingDuel, Prompt, Roster, Session,
-    Side,
+    Duel, DuelNonce, DuelState, Entry, Item, Key, Matchmaker, Neuron, PendingDuel, Prompt, Session, Side,
 };
 use crate::{TaskId, UnixMs};
 
+use balanced::{Match, Search};
+
 pub use pace::Pace;
 
-/// Maximum number of pairs considered for one duel. Each needs two items loaded, or four if ratings matter.
-const PAIRS_MAX: usize = 8;
 /// Duels not created in time can be made up for over this period, so that a host that runs matchmaking once a minute
 /// still creates as many as the policy allows.
 const BURST_MS: u64 = 60_000;
@@ -31,8 +26,10 @@ const BURST_MS: u64 = 60_000;
 pub struct Draw {
     /// The id of the duel's task.
     pub task: TaskId,
-    /// Candidate prompts. Each determines a pair of uids.
-    pub prompts: Vec<Prompt>,
+    /// The duel's prompt. None unless [`Pace::can_pair`], because a draw may use up a prompt.
+    pub prompt: Option<Prompt>,
+    /// Secret bits that are new for each duel. They choose the miners and the nonce.
+    pub random: u128,
     /// Number of comparisons that wait for the judge.
     pub backlog: u64,
 }
@@ -53,52 +50,18 @@ impl View {
     }
 }
 
-/// Creates at most one duel, if one is due and one of the prompts yields two active miners. Replies with its nonce.
-///
-/// If several prompts do, the policy decides between their pairs. The pair always follows from the duel's prompt
-/// (DU-2).
-///
-/// Call this again as long as it replies with a nonce: a host that does so once a minute creates all duels that are
-/// allowed per minute.
-pub fn decide(view: &View, draw: &Draw, now: UnixMs, policy: &Policy) -> Step<Option<DuelNonce>> {
-    decide_at(view, draw, &Pace::fixed(&policy.duels), now, policy)
-}
-
-/// As [`decide`], at a pace that may follow from the active miners.
-pub fn decide_at(
-    view: &View,
-    draw: &Draw,
-    pace: &Pace,
-    now: UnixMs,
-    policy: &Policy,
-) -> Step<Option<DuelNonce>> {
-    MatchmakingRule::default().decide(view, draw, pace, now, policy)
-}
-
 impl MatchmakingRule {
-    /// The options for one duel under these incentives. `random` must be secret, and new for each duel.
-    #[must_use]
-    pub fn with_incentives(self, incentives: &IncentiveRules, random: u128, policy: &Policy) -> Self {
-        let is_balanced = incentives.balanced_pairing && policy.duels.choice == PairChoice::Closest;
-        let balanced = BalancedPairing {
-            seed: u64::try_from(random >> 64).unwrap_or_default(),
-            open_share: incentives.open_pairs_share,
-            has_decoys: incentives.hidden_duels && incentives.duel_share > 0.0,
-        };
-        Self { balanced: is_balanced.then_some(balanced), ..self }
-    }
-
-    /// The number of prompts that a [`Draw`] needs.
-    pub fn draws(self, pace: &Pace) -> usize {
-        if self.balanced.is_some() { pace.draws.min(1) } else { pace.draws }
-    }
-
-    /// As [`decide_at`], with these options.
+    /// Creates a duel if one is due and two active miners may meet. Replies with its nonce, from which and the prompt the pair
+    /// follows (DU-2).
+    ///
+    /// Call this again as long as it replies with a nonce: a host that does so once a minute creates all duels that are
+    /// allowed per minute.
     pub fn decide(
         self,
         view: &View,
         draw: &Draw,
         pace: &Pace,
+        incentives: &IncentiveRules,
         now: UnixMs,
         policy: &Policy,
     ) -> Step<Option<DuelNonce>> {
@@ -120,16 +83,9 @@ impl MatchmakingRule {
             return Step::Reply(None);
         };
         let secs = now.secs().max(nonce_secs(matchmaker.last_nonce).saturating_add(1));
-        let found = if let Some(options) = self.balanced {
-            let search = balanced::Search { rule: self, options, view, roster, pace, now, policy };
-            draw.prompts.first().map_or(Ok(None), |prompt| search.run(prompt, secs))
-        } else {
-            // Duels are listed by nonce, so nonces stay long once a network has used balanced pairing.
-            let is_long = matchmaker.last_nonce >= LONG_NONCE_MIN;
-            let nonce = DuelNonce(secs.saturating_mul(if is_long { NONCES_PER_SEC } else { 1 }));
-            self.choose_by_prompt(view, (nonce, draw), roster, pace, now, policy)
-        };
-        let Match { nonce, slots, pair, decoys } = match found {
+        let search = Search { rule: self, incentives, view, roster, pace, now, policy };
+        let found = draw.prompt.as_ref().map_or(Ok(None), |prompt| search.run(prompt, draw.random, secs));
+        let Match { nonce, prompt, slots, left, right, decoys } = match found {
             Ok(Some(found)) => found,
             Ok(None) => return Step::Reply(None),
             Err(load) => return Step::Load(load),
@@ -140,13 +96,13 @@ impl MatchmakingRule {
         let (pull_secs, open_secs) = self.time_limits(policy);
         let duel = Duel {
             task: draw.task,
-            prompt: pair.prompt.clone(),
+            prompt: prompt.clone(),
             slots,
             created: now,
             pull_until: now.plus_secs(pull_secs),
             closes: now.plus_secs(open_secs),
-            left: side(pair.left),
-            right: side(pair.right),
+            left: side(left),
+            right: side(right),
             state: DuelState::Open,
         };
         let pending = PendingDuel { nonce, pull_until: duel.pull_until };
@@ -159,41 +115,8 @@ impl MatchmakingRule {
             Write::replace(Key::Matchmaker, row, Item::Matchmaker(matchmaker)),
             Write::create(Key::Duel(nonce), Item::Duel(duel), None),
         ];
-        writes.extend([pair.left, pair.right].into_iter().chain(decoys).filter_map(invite));
+        writes.extend([left, right].into_iter().chain(decoys).filter_map(invite));
         Step::Commit { writes, reply: Some(nonce) }
-    }
-
-    /// Chooses among the pairs that the prompts give, as the policy's `choice` says. The error is what must be loaded first.
-    fn choose_by_prompt<'a>(
-        self,
-        view: &View,
-        (nonce, draw): (DuelNonce, &'a Draw),
-        roster: &'a Roster,
-        pace: &Pace,
-        now: UnixMs,
-        policy: &Policy,
-    ) -> Result<Option<Match<'a>>, LoadSpec> {
-        let choice = policy.duels.choice;
-        let slots = slots(roster, pace.slots);
-        let pairs = pairs(nonce, draw, slots, roster, pace, policy);
-        let unseen: Vec<Key> =
-            pairs.iter().flat_map(|pair| pair.keys(choice)).filter(|key| !view.has_loaded(key)).collect();
-        if !unseen.is_empty() {
-            return Err(LoadSpec::keys(unseen));
-        }
-        let is_ready = |neuron: &Neuron| {
-            view.session(&neuron.hotkey).is_some_and(|(_, session)| {
-                self.is_active(session, now, policy) && session.duels_waiting(now) < pace.pending_max
-            })
-        };
-        let mut ready = pairs.into_iter().filter(|pair| is_ready(pair.left) && is_ready(pair.right));
-        let gap =
-            |pair: &Pair<'_>| (rating(view, pair.left, policy) - rating(view, pair.right, policy)).abs();
-        let chosen = match choice {
-            PairChoice::First => ready.next(),
-            PairChoice::Closest => ready.min_by(|pair, other| gap(pair).total_cmp(&gap(other))),
-        };
-        Ok(chosen.map(|pair| Match { nonce, slots, pair, decoys: Vec::new() }))
     }
 
     /// Whether the miner has recently pulled a new task.
@@ -223,72 +146,6 @@ impl MatchmakingRule {
         let open_secs = scale(rules.open_secs, factor).min(policy.duel_secs_max());
         (scale(rules.pull_secs, factor).min(open_secs), open_secs)
     }
-}
-
-/// The miners of a new duel.
-struct Match<'a> {
-    nonce: DuelNonce,
-    slots: u32,
-    pair: Pair<'a>,
-    /// Miners that are invited without being a side. They get a synthetic task with a duel's precedence. Otherwise, every task that
-    /// a busy network gives in place of a client's task would be a duel (DU-3).
-    decoys: Vec<&'a Neuron>,
-}
-
-struct Pair<'a> {
-    prompt: &'a Prompt,
-    left: &'a Neuron,
-    right: &'a Neuron,
-}
-
-impl Pair<'_> {
-    /// The items needed to decide whether the two may duel and, if the choice depends on it, how far apart their
-    /// ratings are.
-    fn keys(&self, choice: PairChoice) -> impl Iterator<Item = Key> {
-        let hotkeys = [self.left.hotkey, self.right.hotkey];
-        let records = match choice {
-            PairChoice::First => None,
-            PairChoice::Closest => Some(hotkeys.map(Key::Record)),
-        };
-        hotkeys.map(Key::Session).into_iter().chain(records.into_iter().flatten())
-    }
-}
-
-/// A miner's rating; the initial one if it has no record.
-fn rating(view: &View, neuron: &Neuron, policy: &Policy) -> f64 {
-    view.record(&neuron.hotkey).map_or(policy.glicko.initial, |(_, record)| record.rating).rating
-}
-
-/// The first [`PAIRS_MAX`] pairs of registered miners that follow from the prompts and may meet.
-fn pairs<'a>(
-    nonce: DuelNonce,
-    draw: &'a Draw,
-    slots: u32,
-    roster: &'a Roster,
-    pace: &Pace,
-    policy: &Policy,
-) -> Vec<Pair<'a>> {
-    let neuron = |uid: u16| roster.neurons.iter().find(|neuron| neuron.uid == uid);
-    let pair = |prompt: &'a Prompt| {
-        let (left, right) = pair(nonce, &published_prompt(prompt), slots);
-        if pace.ready.as_ref().is_some_and(|ready| !ready.contains(&left) || !ready.contains(&right)) {
-            return None;
-        }
-        let (left, right) = (neuron(left)?, neuron(right)?);
-        may_meet(left, right, policy).then_some(Pair { prompt, left, right })
-    };
-    draw.prompts.iter().take(pace.draws).filter_map(pair).take(PAIRS_MAX).collect()
-}
-
-fn may_meet(left: &Neuron, right: &Neuron, policy: &Policy) -> bool {
-    let is_one_owner = left.coldkey.is_some() && left.coldkey == right.coldkey;
-    left.uid != right.uid && (policy.fair_play.same_owner_duels || !is_one_owner)
-}
-
-/// The number of uids that pairs are drawn from: the policy's, or as many as the metagraph uses.
-fn slots(roster: &Roster, fixed: u32) -> u32 {
-    let used = || roster.neurons.iter().map(|neuron| u32::from(neuron.uid) + 1).max().unwrap_or(1);
-    if fixed == 0 { used() } else { fixed }
 }
 
 fn side(neuron: &Neuron) -> Side {

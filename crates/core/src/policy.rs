@@ -18,9 +18,7 @@ use crate::window::RewardRules;
 use checks::{Limit, setting};
 
 pub use checks::PolicyError;
-pub use competition::{
-    DuelRules, FairPlayRules, FewMiners, JudgeRules, PairChoice, WeightRules, WeightScheme,
-};
+pub use competition::{DuelRules, FairPlayRules, FewMiners, JudgeRules, WeightRules, WeightScheme};
 pub use lending::{GatewayRules, LendingRules, OrganicRoute};
 pub use on_demand::{FullPolicy, OnDemandRules};
 
@@ -28,7 +26,7 @@ pub use on_demand::{FullPolicy, OnDemandRules};
 pub(crate) const PAGE_VERDICTS: u64 = 8;
 
 /// The parameters of the network's rules. `Default` follows the original validator and gateway of October 2025, adds
-/// limits that they lack, and has fairer duels. [`Policy::upstream`] follows the original throughout.
+/// limits that they lack, and has fairer duels. [`Policy::upstream`] follows the original wherever a setting can.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Policy {
@@ -281,7 +279,7 @@ impl Default for HistoryRules {
 const SECS_MAX: u64 = 365 * 24 * 3600;
 
 impl Policy {
-    /// The original's behaviour throughout, including its faults, for comparisons with it.
+    /// The original's behaviour wherever a setting selects it, including its faults, for comparisons with it.
     pub fn upstream() -> Self {
         Self {
             miners: MinerRules { violation_interval_ms: 0, ..MinerRules::default() },
@@ -289,7 +287,6 @@ impl Policy {
             submissions: SubmissionRules { upstream_feedback: true, ..SubmissionRules::default() },
             judge: JudgeRules::upstream(),
             duels: DuelRules {
-                choice: PairChoice::First,
                 few_miners: FewMiners { below: 0, ..FewMiners::default() },
                 ..DuelRules::default()
             },
@@ -341,7 +338,6 @@ impl Policy {
     /// Checks the parameters of duels, the judge, fair play and weights.
     fn check_competition(&self) -> Result<(), PolicyError> {
         setting!(self, duels.per_minute).at_least(1_u32)?;
-        setting!(self, duels.draws).at_least(1_usize)?;
         setting!(self, duels.slots).at_most(1_u32 << 16)?;
         setting!(self, duels.pending_max).at_most(64_usize)?;
         setting!(self, duels.few_miners.tasks_percent).within(1_u32, 100_u32)?;

@@ -10,7 +10,6 @@ use alloc::vec::Vec;
 use serde::Serialize;
 
 use crate::cooldown::is_on_cooldown;
-use crate::duel;
 use crate::index::{OpenPosition, OpenQueue};
 use crate::internal::{PullRule, Withheld};
 use crate::ledger::{LoadSpec, OpenPage, Step, Stored, View, Write};
@@ -19,7 +18,7 @@ use crate::state::{Assignment, Item, Key, PendingDuel, Prompt, Session, Task, Ta
 use crate::task;
 use crate::{Hotkey, TaskId, UnixMs};
 use rationing::is_abandoned;
-use waiting_duel::needs_first_copy;
+use waiting_duel::{duel_keys, needs_first_copy};
 
 /// Number of tasks of a queue that one page holds.
 pub const PAGE: usize = 8;
@@ -161,10 +160,9 @@ impl PullRule<'_> {
         let has_first_pages = pages.is_empty() || !view.pages().is_empty();
         let may_have_extra_copy = extra_copy.is_some() || !pages.is_empty();
         let may_displace = reserved.is_some() && has_first_pages && may_have_extra_copy;
-        // A hidden duel is read after the first pages, so that a client's task does not pay for the placeholder.
-        let reads_duel_now = has_first_pages || !self.incentives.hidden_duels;
-        let mut keys = self.duel_keys(hotkey, pending, may_displace);
-        keys.retain(|key| reads_duel_now && !view.has_loaded(key));
+        // The duel is read after the first pages, so that a client's task does not pay for the placeholder.
+        let mut keys = duel_keys(hotkey, pending, may_displace);
+        keys.retain(|key| has_first_pages && !view.has_loaded(key));
         if !pages.is_empty() || !keys.is_empty() {
             return Step::Load(LoadSpec { keys, open_tasks: pages });
         }
@@ -175,17 +173,17 @@ impl PullRule<'_> {
         if let Some(candidate) = extra_copy.filter(|_| !reserved.is_some_and(displaces)) {
             return hand_out_copy(candidate);
         }
-        let offer = pending.and_then(|PendingDuel { nonce, .. }| Some((nonce, view.duel(nonce)?)));
-        if let Some((nonce, (row, duel))) = offer.filter(|(_, (_, duel))| duel.is_open_to(&hotkey, now)) {
+        let offer = pending.and_then(|PendingDuel { nonce, .. }| Some((nonce, view.duel(nonce)?.1)));
+        if let Some((nonce, duel)) = offer.filter(|(_, duel)| duel.is_open_to(&hotkey, now)) {
             let assignment = Assignment {
                 task: duel.task,
                 assigned_at: now,
                 kind: TaskKind::Duel(nonce),
                 prompt: duel.prompt.clone(),
             };
-            // The session drops the duel from its list, so the miner gets the duel only once even without this write.
-            let write = (!self.incentives.hidden_duels).then(|| duel::assign(nonce, row, duel, &hotkey, now));
-            return hand_out(assignment, write);
+            // Writing the duel would reveal it by the response time (DU-3). The session drops the duel from its list, so the miner
+            // gets the duel only once.
+            return hand_out(assignment, None);
         }
         let assignment = Assignment {
             task: pull.synthetic_id,

@@ -33,6 +33,11 @@ impl Regime {
         self.is_competition()
     }
 
+    /// Whether the policy's section `incentives` applies. Trusted miners are neither charged nor made to wait for rivals.
+    pub const fn applies_incentives(&self) -> bool {
+        self.is_competition()
+    }
+
     /// Whether the comparisons of clients' results move the ratings.
     pub const fn rates_by_clients_tasks(&self) -> bool {
         !self.is_competition()

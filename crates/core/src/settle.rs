@@ -199,7 +199,7 @@ impl SettleRule {
             TaskKind::Duel(nonce) => {
                 let side = (&hotkey, Some(submission.assigned_at));
                 writes.extend(match entry_of(&state, submission) {
-                    Ok(entry) => duel::enter_pulled(view, nonce, side, entry, now, policy),
+                    Ok(entry) => duel::enter(view, nonce, side, entry, now, policy),
                     Err(reason) => duel::void(view, nonce, reason, now, policy),
                 });
             }

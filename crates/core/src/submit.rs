@@ -261,7 +261,7 @@ fn end_without_result(
     Ok(match assignment.kind {
         TaskKind::Duel(nonce) => {
             let side = (&hotkey, Some(assignment.assigned_at));
-            duel::enter_pulled(view, nonce, side, Entry::Missing { reason }, now, policy)
+            duel::enter(view, nonce, side, Entry::Missing { reason }, now, policy)
         }
         TaskKind::Organic | TaskKind::Synthetic => {
             task::finish_holder(view, assignment.task, hotkey, None, now, policy)

@@ -63,6 +63,7 @@ pub struct Transaction<'a> {
     pub now: UnixMs,
     pub policy: &'a Policy,
     pub regime: &'a Regime,
+    /// They count only if [`Regime::applies_incentives`].
     pub incentives: &'a IncentiveRules,
     items: &'a View,
     snapshot: &'a Snapshot,
@@ -71,7 +72,7 @@ pub struct Transaction<'a> {
 
 impl<'a> Transaction<'a> {
     pub fn new(snapshot: &'a Snapshot, now: UnixMs, policy: &'a Policy, regime: &'a Regime) -> Self {
-        let incentives = &IncentiveRules::OFF;
+        let incentives = &IncentiveRules::DEFAULT;
         Self {
             now,
             policy,
@@ -83,7 +84,7 @@ impl<'a> Transaction<'a> {
         }
     }
 
-    /// Decides under a competition's incentives.
+    /// Replaces the default incentives.
     #[must_use]
     pub fn with_incentives(self, incentives: &'a IncentiveRules) -> Self {
         Self { incentives, ..self }

@@ -7,6 +7,7 @@ use anyhow::Context as _;
 use serde_json::{Value, json};
 use sn17_core::internal::{IncentiveRules, IncentivesSection};
 use sn17_core::policy::{FullPolicy, Policy};
+use sn17_wire::policy::migrate;
 
 use crate::{TextFile, WRITTEN_BYTES_MAX};
 
@@ -45,7 +46,8 @@ impl Request {
     /// Reads a file that holds the [`Self::text`] of a request, or the parameter `Policy` of a stack.
     pub fn read_saved(file: &Path) -> anyhow::Result<Self> {
         let text = TextFile::read_as(file, WRITTEN_BYTES_MAX, "a policy")?;
-        Self::named(text.as_str().trim()).map_or_else(|| read_file(file), Ok)
+        Self::named(text.as_str().trim())
+            .map_or_else(|| request_of(file, &text, &migrate::upgraded(text.as_str())), Ok)
     }
 
     /// The built-in policy `on-demand`, or else `default`.
@@ -104,10 +106,23 @@ pub fn read_or_default(name: Option<&Path>) -> anyhow::Result<Policy> {
     name.map_or_else(|| Ok(Policy::default()), read)
 }
 
+/// Reads an operator's file. A removed setting is an error there, because the operator expects it to have an effect.
 fn read_file(file: &Path) -> anyhow::Result<Request> {
     let text = TextFile::read_as(file, WRITTEN_BYTES_MAX, "a policy")?;
-    let policy = parse(text.as_str()).map_err(|error| {
-        match unknown_name(&error.to_string()).and_then(|name| proposal(name, text.as_str())) {
+    let removed = migrate::removed_settings(text.as_str());
+    anyhow::ensure!(
+        removed.is_empty(),
+        "{} has settings that no longer exist, because duels are always hidden and paired at random: remove `{}`",
+        file.display(),
+        removed.join("`, `")
+    );
+    request_of(file, &text, text.as_str())
+}
+
+/// `json` is the file's text, or its upgraded form.
+fn request_of(file: &Path, text: &TextFile, json: &str) -> anyhow::Result<Request> {
+    let policy = parse(json).map_err(|error| {
+        match unknown_name(&error.to_string()).and_then(|name| proposal(name, json)) {
             Some(words) => text.fault(&error, &words),
             None => anyhow::anyhow!("{}; {IF_MALFORMED}", text.malformed(&error)),
         }
@@ -116,21 +131,19 @@ fn read_file(file: &Path) -> anyhow::Result<Request> {
     let (policy, incentives) = policy.with_context(no_policy)?;
     let names_its_kind = policy.on_demand.is_some();
     let if_on_demand =
-        if names_its_kind { None } else { Some(over_on_demand(text.as_str()).with_context(no_policy)?) };
+        if names_its_kind { None } else { Some(over_on_demand(json).with_context(no_policy)?) };
     Ok(Request {
         policy,
         incentives,
         if_on_demand,
         file: Some(file.to_owned()),
-        text: text.as_str().trim().to_owned(),
+        text: json.trim().to_owned(),
     })
 }
 
 fn parse(text: &str) -> serde_json::Result<(FullPolicy, IncentiveRules)> {
     let policy = sn17_wire::policy::full_from_json(text)?;
-    // Only an error from the text itself has a line.
-    serde_json::from_str::<IncentivesSection>(text)?;
-    Ok((policy, IncentiveRules::of_file(&serde_json::from_str::<Value>(text)?)?))
+    Ok((policy, serde_json::from_str::<IncentivesSection>(text)?.incentives))
 }
 
 /// The policy `on-demand` with the settings of a file that lacks that part.
@@ -309,6 +322,21 @@ mod tests {
         let named = |name| Request::read(Path::new(name)).unwrap();
         assert_eq!(named("default").on_demand().policy, FullPolicy::default());
         assert!(named("on-demand").competition().is_err());
+    }
+
+    #[test]
+    fn removed_settings_are_an_error_in_an_operators_file_and_are_dropped_from_a_saved_policy() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let text =
+            r#"{"duels": {"choice": "closest", "per_minute": 2}, "incentives": {"hidden_duels": true}}"#;
+        std::fs::write(file.path(), text).unwrap();
+        let error = Request::read(file.path()).unwrap_err().to_string();
+        assert!(error.ends_with("remove `duels.choice`, `incentives.hidden_duels`"), "{error}");
+
+        let saved = Request::read_saved(file.path()).unwrap();
+        assert_eq!(saved.policy.base.duels.per_minute, 2);
+        assert_eq!(read_text(&saved.text).unwrap(), saved.policy.base);
+        assert_eq!(saved.on_demand().policy.base.duels.per_minute, 2);
     }
 
     #[test]

@@ -1,5 +1,7 @@
 //! A policy as operators write it.
 
+pub mod migrate;
+
 use core::fmt;
 
 use serde::de::value::MapAccessDeserializer;
@@ -9,7 +11,7 @@ use serde_json::Value;
 use sn17_core::policy::{DuelRules, FullPolicy, OnDemandRules, Policy, TaskRules};
 
 const ON_DEMAND: &str = "on_demand";
-/// No released type has a place for this part, so the programs that use the part read it themselves.
+/// [`Policy`] has no place for this part, so the programs that use the part read it themselves.
 const INCENTIVES: &str = "incentives";
 
 /// Reads a policy file. If it has the part `on_demand`, what it leaves out is as in [`FullPolicy::on_demand`].

@@ -122,7 +122,7 @@ impl Laws {
                     self.assignment(&commit, *hotkey, old, new)?;
                     self.slowdown.session(&commit, old, new)?;
                     if let Some(held) = new.assignment.as_ref().filter(|_| old.assignment != new.assignment) {
-                        self.incentives.assignment(&commit, held)?;
+                        IncentiveLaws::assignment(&commit, held)?;
                     }
                 }
                 (Key::Submission(task, hotkey), old, Some(Item::Submission(new))) => {

@@ -2,7 +2,7 @@
 
 use sn17_core::glicko::GlickoRules;
 use sn17_core::internal::IncentiveRules;
-use sn17_core::policy::{FairPlayRules, PairChoice, Policy, WeightScheme};
+use sn17_core::policy::{FairPlayRules, Policy, WeightScheme};
 
 use crate::judge::Accuracy;
 
@@ -26,7 +26,6 @@ pub struct Setup {
     /// The share of miners whose quality changes once, in the middle half of the season, in thousandths.
     pub changing_per_mille: u64,
     pub policy: Policy,
-    /// [`IncentiveRules::OFF`] plays the rules of release 0.8.0.
     pub incentives: IncentiveRules,
 }
 
@@ -54,7 +53,7 @@ impl Setup {
     }
 
     /// An eventful season, by rules under which much ends and expires within hours; the seed chooses some of the
-    /// original's, or release 0.8.0's incentives.
+    /// original's, or turns the optional incentives off.
     pub fn eventful(seed: u64, miners: u16, tasks_hourly: u64, hours: u64) -> Self {
         let mut policy = Policy::default();
         policy.miners.strong_miners = usize::from(miners / 3);
@@ -63,17 +62,25 @@ impl Setup {
         policy.submissions.lifetime_secs = 3 * HOUR_SECS;
         policy.judge.enabled = true;
         (policy.duels.per_minute, policy.duels.lifetime_secs) = (1, 3 * HOUR_SECS);
-        // As many slots as there are miners, so that few pairs are drawn in vain.
-        (policy.duels.slots, policy.duels.draws) = (0, 16);
+        // As many slots as there are miners, so that a nonce is found quickly.
+        policy.duels.slots = 0;
         if seed % 2 == 1 {
             policy.glicko = GlickoRules::upstream();
             policy.weights.scheme = WeightScheme::RankCurve;
         } else {
             policy.fair_play = FairPlayRules::upstream();
-            policy.duels.choice = PairChoice::First;
         }
         // No miner of this season neglects clients, so only a small tolerance makes charges common.
         let strict = IncentiveRules { shortfall_tolerance: 0.005, ..IncentiveRules::DEFAULT };
+        let lenient = IncentiveRules {
+            concealed_secs: 0,
+            changed_rating_deviation: 0.0,
+            duel_share: 0.0,
+            shortfall_cost: 0.0,
+            extra_wait_secs: 0,
+            other_owners_secs: 0,
+            ..IncentiveRules::DEFAULT
+        };
         let accuracy = Accuracy::Graded;
         Self {
             seed,
@@ -84,7 +91,7 @@ impl Setup {
             accuracy,
             changing_per_mille: 100,
             policy,
-            incentives: if seed % 4 == 3 { IncentiveRules::OFF } else { strict },
+            incentives: if seed % 4 == 3 { lenient } else { strict },
         }
     }
 }

@@ -6,7 +6,7 @@ use sn17_core::leaderboard::{self, Leaderboard};
 use sn17_core::ledger::{LoadSpec, QueueName, Stored, View};
 use sn17_core::matchmaking::{Draw, Pace};
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, History, Item, Key, Neuron};
-use sn17_core::{Hotkey, duel};
+use sn17_core::{Hotkey, TaskId, duel};
 use sn17_domain::decisions::competition;
 use sn17_wire::duels::DuelRecord;
 
@@ -61,7 +61,6 @@ impl App {
         let rule = MatchmakingRule {
             cooldown_factor: slowdown.as_ref().map(|slowdown| slowdown.cooldown_factor),
             interval_ms_min: slowdown.map_or(0, |slowdown| slowdown.duel_interval_ms()),
-            ..MatchmakingRule::default()
         };
         let (now, policy) = (self.now(), &self.policy);
         let active = find_sessions(self, policy.duels.few_miners.below, &|_, session| {
@@ -159,11 +158,11 @@ async fn make_duel(
 ) -> PortResult<Option<DuelNonce>> {
     let now = app.now();
     let text_share = app.policy.miners.text_share;
-    let rule = rule.with_incentives(app.incentives(), app.random(), &app.policy);
-    let prompts = (0..rule.draws(&pace))
-        .map(|_| app.prompts.draw_any(app.avoided_prompts(), app.random(), text_share, &app.prompt_check));
-    let draw =
-        Draw { task: app.incentives().task_id(now, app.random()), prompts: prompts.collect(), backlog };
+    let random = app.random();
+    let prompt = pace
+        .can_pair()
+        .then(|| app.prompts.draw_any(app.avoided_prompts(), app.random(), text_share, &app.prompt_check));
+    let draw = Draw { task: TaskId::without_time(app.random()), prompt, random, backlog };
     transact_at(app, now, move |tx| competition::make_duel(tx, &draw, &pace, rule)).await
 }
 

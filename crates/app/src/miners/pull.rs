@@ -164,7 +164,7 @@ async fn decide_pull(
     let policy = &app.policy;
     let request = Pull {
         hotkey,
-        synthetic_id: app.incentives().task_id(now, app.random()),
+        synthetic_id: TaskId::without_time(app.random()),
         synthetic: app.prompts.draw(
             hotkey,
             app.avoided_prompts(),

@@ -23,7 +23,12 @@ const ALERT_POINTS_MIN: f64 = 50.0;
 impl App {
     /// At most `limit` of a miner's verdicts whose numbers are below `before`, the latest first.
     pub async fn miner_verdicts(&self, hotkey: Hotkey, before: u64, limit: u64) -> PortResult<Listing> {
-        let rule = ListingRule::of(self.incentives(), current_owners(self).await.miners(), &self.policy);
+        let miners = current_owners(self).await.miners();
+        let rule = if self.regime.applies_incentives() {
+            ListingRule::of(&self.incentives, miners, &self.policy)
+        } else {
+            ListingRule::default()
+        };
         let (now, mut view) = (self.now(), View::default());
         loop {
             let load = match rule.list(&view, hotkey, before, limit, now, &self.policy) {

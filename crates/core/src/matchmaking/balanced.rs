@@ -10,10 +10,10 @@
 use alloc::format;
 use alloc::vec::Vec;
 
-use super::{Match, Pace, Pair, may_meet, rating, slots};
+use super::Pace;
 use crate::UnixMs;
 use crate::duel::{pair_of_hash, published_prompt};
-use crate::internal::{BalancedPairing, MatchmakingRule, NONCES_PER_SEC, nonce_secs, scale};
+use crate::internal::{IncentiveRules, MatchmakingRule, NONCES_PER_SEC, nonce_secs, scale};
 use crate::ledger::{LoadSpec, View};
 use crate::policy::Policy;
 use crate::random::SplitMix;
@@ -29,12 +29,24 @@ const REMAINDER_DIGITS: usize = 6;
 /// The inputs of one search for a pair.
 pub(super) struct Search<'a> {
     pub(super) rule: MatchmakingRule,
-    pub(super) options: BalancedPairing,
+    pub(super) incentives: &'a IncentiveRules,
     pub(super) view: &'a View,
     pub(super) roster: &'a Roster,
     pub(super) pace: &'a Pace,
     pub(super) now: UnixMs,
     pub(super) policy: &'a Policy,
+}
+
+/// The miners of a new duel.
+pub(super) struct Match<'a> {
+    pub(super) nonce: DuelNonce,
+    pub(super) prompt: &'a Prompt,
+    pub(super) slots: u32,
+    pub(super) left: &'a Neuron,
+    pub(super) right: &'a Neuron,
+    /// Miners that are invited without being a side. They get a synthetic task with a duel's precedence. Otherwise, every task that
+    /// a busy network gives in place of a client's task would be a duel (DU-3).
+    pub(super) decoys: Vec<&'a Neuron>,
 }
 
 /// The miners that may get the duel.
@@ -47,10 +59,15 @@ struct Sample<'a> {
 
 impl<'a> Search<'a> {
     /// The duel for this prompt, with a nonce of the second `secs`. The error is what must be loaded first.
-    pub(super) fn run(&self, prompt: &'a Prompt, secs: u64) -> Result<Option<Match<'a>>, LoadSpec> {
-        let mut random = SplitMix(self.options.seed);
+    pub(super) fn run(
+        &self,
+        prompt: &'a Prompt,
+        secret: u128,
+        secs: u64,
+    ) -> Result<Option<Match<'a>>, LoadSpec> {
+        let mut random = SplitMix(u64::try_from(secret >> 64).unwrap_or_default());
         let Sample { miners, has_spare_miners } = self.sample(&self.shuffled(&mut random))?;
-        let is_open = random.bits() % 1000 < scale(1000, self.options.open_share);
+        let is_open = random.bits() % 1000 < scale(1000, self.incentives.open_pairs_share);
         let mut pairs = if is_open { Vec::new() } else { self.pairs_within_halves(&miners) };
         if pairs.is_empty() {
             pairs = self.pairs_among(&miners);
@@ -64,8 +81,9 @@ impl<'a> Search<'a> {
         let miner = |uid| miners.iter().copied().find(|miner| miner.uid == uid);
         let Some((left, right)) = miner(uids.0).zip(miner(uids.1)) else { return Ok(None) };
         let others = miners.iter().copied().filter(|miner| miner.uid != left.uid && miner.uid != right.uid);
-        let decoys = others.take(if self.options.has_decoys && has_spare_miners { 2 } else { 0 }).collect();
-        Ok(Some(Match { nonce, slots, pair: Pair { prompt, left, right }, decoys }))
+        let has_decoys = self.incentives.duel_share > 0.0 && has_spare_miners;
+        let decoys = others.take(if has_decoys { 2 } else { 0 }).collect();
+        Ok(Some(Match { nonce, prompt, slots, left, right, decoys }))
     }
 
     /// The first candidates of a Fisher-Yates shuffle.
@@ -154,6 +172,22 @@ impl<'a> Search<'a> {
         }
         pairs
     }
+}
+
+/// A miner's rating; the initial one if it has no record.
+fn rating(view: &View, neuron: &Neuron, policy: &Policy) -> f64 {
+    view.record(&neuron.hotkey).map_or(policy.glicko.initial, |(_, record)| record.rating).rating
+}
+
+fn may_meet(left: &Neuron, right: &Neuron, policy: &Policy) -> bool {
+    let is_one_owner = left.coldkey.is_some() && left.coldkey == right.coldkey;
+    left.uid != right.uid && (policy.fair_play.same_owner_duels || !is_one_owner)
+}
+
+/// The number of uids that pairs are drawn from: the policy's, or as many as the metagraph uses.
+fn slots(roster: &Roster, fixed: u32) -> u32 {
+    let used = || roster.neurons.iter().map(|neuron| u32::from(neuron.uid) + 1).max().unwrap_or(1);
+    if fixed == 0 { used() } else { fixed }
 }
 
 /// The first nonce of this second, from a random remainder on, whose hash gives one of the pairs.

@@ -6,15 +6,9 @@ use crate::UnixMs;
 use crate::policy::{DuelRules, Policy};
 use crate::state::Session;
 
-/// Maximum number of prompts drawn for one duel: some milliseconds of work, and two chances in five for two miners among
-/// 256 uids.
-const DRAWS_MAX: usize = 16_384;
-
 /// When duels are made, and among whom.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pace {
-    /// Number of prompts to draw for one duel.
-    pub draws: usize,
     /// As [`DuelRules::slots`].
     pub(super) slots: u32,
     pub(super) start_delay_secs: u64,
@@ -28,7 +22,6 @@ impl Pace {
     /// The numbers as the rules have them.
     pub fn fixed(rules: &DuelRules) -> Self {
         Self {
-            draws: rules.draws,
             slots: rules.slots,
             start_delay_secs: rules.start_delay_secs,
             interval_ms: 60_000 / u64::from(rules.per_minute.max(1)),
@@ -58,16 +51,15 @@ impl Pace {
         }
         let has_room = |session: &&Session| session.duels_waiting(now) < pace.pending_max;
         let ready: Vec<u16> = active.iter().filter(has_room).map(|session| session.uid).collect();
-        let pairs = ready.len() * ready.len().saturating_sub(1);
-        if pairs == 0 {
-            pace.draws = 0;
-        } else if few.fit_slots && rules.slots == defaults.slots {
+        if few.fit_slots && rules.slots == defaults.slots {
             let highest = active.iter().map(|session| session.uid).max().unwrap_or_default();
             pace.slots = u32::from(highest) + 1;
-            // Between high uids most slots are empty, so it takes more prompts to draw a pair.
-            let draws_for_a_pair = (usize::from(highest) + 1).saturating_pow(2) / pairs;
-            pace.draws = pace.draws.max(draws_for_a_pair.min(DRAWS_MAX));
         }
         Self { ready: Some(ready), ..pace }
+    }
+
+    /// False if it is already known that no two miners have room for a duel.
+    pub fn can_pair(&self) -> bool {
+        self.ready.as_ref().is_none_or(|uids| uids.len() >= 2)
     }
 }

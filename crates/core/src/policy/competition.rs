@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Policy;
 
-/// Duels between two miners. The defaults are the original validator's, where it defines them, except for `choice`.
+/// Duels between two miners. The defaults are the original validator's, where it defines them.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct DuelRules {
@@ -14,13 +14,9 @@ pub struct DuelRules {
     pub start_delay_secs: u64,
     /// Seconds that a miner counts as active after its last new task.
     pub inactive_secs: u64,
-    /// Number of uids that pairs are drawn from; 0 for as many as the metagraph uses. The original always uses 256,
-    /// which in a small network rarely yields two registered miners.
+    /// Number of uids that pairs are drawn from; 0 for as many as the metagraph uses. It is raised to cover the
+    /// miners of a duel's sample.
     pub slots: u32,
-    /// Maximum number of prompts tried for each duel until one yields two active miners.
-    pub draws: usize,
-    /// Which of the possible pairs is chosen.
-    pub choice: PairChoice,
     /// Maximum number of duels that wait for one miner.
     pub pending_max: usize,
     /// Maximum number of duels open at the same time. It must be enough for those created within
@@ -70,19 +66,6 @@ impl Default for FewMiners {
     }
 }
 
-/// Which of the pairs that follow from a duel's prompts is chosen.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum PairChoice {
-    /// The first possible pair, as in the original.
-    First,
-    /// The pair with the closest ratings, of the first eight. The winner between unequal miners is known beforehand, so
-    /// such a duel says little about their ratings. The host gains no further influence: the pair still follows from
-    /// its prompt (DU-2). Miners far above or below all others duel less often, new ones in the middle more often.
-    #[default]
-    Closest,
-}
-
 impl Default for DuelRules {
     fn default() -> Self {
         Self {
@@ -90,8 +73,6 @@ impl Default for DuelRules {
             start_delay_secs: 1800,
             inactive_secs: 1200,
             slots: 256,
-            draws: 256,
-            choice: PairChoice::Closest,
             pending_max: 8,
             open_max: 512,
             pull_secs: 1800,

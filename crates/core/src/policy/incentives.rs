@@ -1,20 +1,16 @@
 //! The settings that make a miner's best work its most profitable strategy.
 
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 
 use super::checks::setting;
-use super::{PairChoice, PolicyError, SECS_MAX};
+use super::{PolicyError, SECS_MAX};
 
 /// The section `incentives` of a policy file. It applies only to a competition.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct IncentiveRules {
-    /// Gives every active miner the same chance of a duel, in place of `duels.choice` `closest`.
-    pub balanced_pairing: bool,
-    /// Share of the balanced duels whose pair is drawn regardless of ratings.
+    /// Share of the duels whose pair is drawn regardless of ratings.
     pub open_pairs_share: f64,
-    /// Gives duels and synthetic tasks random ids, the same prompts and the same store calls.
-    pub hidden_duels: bool,
     /// Seconds for which a large network's public history shows an open duel's result and a synthetic result alike.
     pub concealed_secs: u64,
     /// A miner has changed if its recent duels differ from what its rating predicts by this many standard deviations.
@@ -56,21 +52,6 @@ pub struct IncentivesSection {
     pub incentives: IncentiveRules,
 }
 
-/// The two settings of a policy file that choose the pairing, if the file names them.
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct NamedPairing {
-    duels: NamedSettings,
-    incentives: NamedSettings,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct NamedSettings {
-    choice: Option<PairChoice>,
-    balanced_pairing: Option<bool>,
-}
-
 impl Default for IncentiveRules {
     fn default() -> Self {
         Self::DEFAULT
@@ -80,9 +61,7 @@ impl Default for IncentiveRules {
 impl IncentiveRules {
     /// The settings of a policy file without this section.
     pub const DEFAULT: Self = Self {
-        balanced_pairing: true,
         open_pairs_share: 0.1,
-        hidden_duels: true,
         concealed_secs: 600,
         change_deviations: 3.25,
         changed_rating_deviation: 110.0,
@@ -99,35 +78,6 @@ impl IncentiveRules {
         other_owners_secs: 20,
         staggered_returns: true,
     };
-
-    /// The rules of release 0.8.0, and of every on-demand network.
-    pub const OFF: Self = Self {
-        balanced_pairing: false,
-        hidden_duels: false,
-        concealed_secs: 0,
-        changed_rating_deviation: 0.0,
-        duel_share: 0.0,
-        shortfall_cost: 0.0,
-        extra_wait_secs: 0,
-        other_owners_secs: 0,
-        staggered_returns: false,
-        ..Self::DEFAULT
-    };
-
-    /// The incentives of a parsed policy file. A file that names `closest` keeps that pairing, unless the file also names
-    /// `balanced_pairing`, as a copy of all settings does.
-    ///
-    /// # Errors
-    /// If the section has an unknown setting, or a value of the wrong type.
-    pub fn of_file<'de, D: Deserializer<'de> + Copy>(file: D) -> Result<Self, D::Error> {
-        let IncentivesSection { incentives } = IncentivesSection::deserialize(file)?;
-        let named = NamedPairing::deserialize(file)?;
-        let names_closest = named.duels.choice == Some(PairChoice::Closest);
-        Ok(Self {
-            balanced_pairing: named.incentives.balanced_pairing.unwrap_or(!names_closest),
-            ..incentives
-        })
-    }
 
     /// Like [`Policy::validate`](super::Policy::validate).
     ///

@@ -1,5 +1,6 @@
 //! How a pull chooses between a duel that waits for the miner and clients' tasks (DU-3, DU-4).
 
+use alloc::vec;
 use alloc::vec::Vec;
 
 use crate::internal::{PullRule, scale};
@@ -15,20 +16,15 @@ const RECENT_ROUNDS: u64 = 24;
 /// A task is stalled if it has no result after this many times the expected working time.
 pub(super) const STALL_FACTOR: u64 = 3;
 
-impl PullRule<'_> {
-    /// The items to read before the miner gets a duel or a synthetic task. The history is needed only to choose between a duel and
-    /// an extra copy.
-    pub(super) fn duel_keys(
-        self,
-        hotkey: Hotkey,
-        pending: Option<PendingDuel>,
-        may_displace: bool,
-    ) -> Vec<Key> {
-        let nonce =
-            pending.map(|pending| pending.nonce).or(self.incentives.hidden_duels.then_some(PLACEHOLDER));
-        nonce.map(Key::Duel).into_iter().chain(may_displace.then_some(Key::History(hotkey))).collect()
-    }
+/// The items to read before the miner gets a duel or a synthetic task. The history is needed only to choose between a duel and an
+/// extra copy.
+pub(super) fn duel_keys(hotkey: Hotkey, pending: Option<PendingDuel>, may_displace: bool) -> Vec<Key> {
+    let mut keys = vec![Key::Duel(pending.map_or(PLACEHOLDER, |pending| pending.nonce))];
+    keys.extend(may_displace.then_some(Key::History(hotkey)));
+    keys
+}
 
+impl PullRule<'_> {
     /// Whether the miner leaves this task's first copy to the next miner, because of its waiting duel.
     ///
     /// A miner could order a task before each pull, and never duel. An overdue duel therefore leaves a young task to the next miner.

@@ -2,8 +2,9 @@
 
 use sn17_core::duel::{self, Ruled, Ruling};
 use sn17_core::glicko::Outcome;
+use sn17_core::internal::MatchmakingRule;
 use sn17_core::ledger::{Contest, DecisionId, LoadSpec, Stored};
-use sn17_core::matchmaking::{self, Draw};
+use sn17_core::matchmaking::{self, Draw, Pace};
 use sn17_core::state::{Duel, DuelNonce, DuelState, History, Item, Key, Prompt};
 use sn17_core::{Hotkey, TaskId};
 
@@ -42,8 +43,8 @@ impl World {
 
     pub(crate) fn draw(&mut self, backlog: u64) -> Draw {
         self.ids += 1;
-        let prompt = |number| Prompt::Text(format!("object {number} of {}", self.ids));
-        Draw { task: TaskId::new(self.now, self.ids), prompts: (0..256).map(prompt).collect(), backlog }
+        let prompt = Some(Prompt::Text(format!("object {}", self.ids)));
+        Draw { task: TaskId::without_time(self.ids), prompt, random: self.ids << 64, backlog }
     }
 
     pub(crate) fn make_duel(&mut self) -> Option<DuelNonce> {
@@ -52,8 +53,13 @@ impl World {
     }
 
     pub(crate) fn make_duel_of(&mut self, draw: &Draw) -> Option<DuelNonce> {
-        let (now, policy) = (self.now, self.policy);
-        self.transact(matchmaking::load(), |view| matchmaking::decide(view, draw, now, &policy))
+        self.make_duel_at(draw, &Pace::fixed(&self.policy.duels))
+    }
+
+    pub(crate) fn make_duel_at(&mut self, draw: &Draw, pace: &Pace) -> Option<DuelNonce> {
+        let (now, policy, incentives) = (self.now, self.policy, self.incentives);
+        let rule = MatchmakingRule::default();
+        self.transact(matchmaking::load(), |view| rule.decide(view, draw, pace, &incentives, now, &policy))
     }
 
     /// Makes a duel and expects one.

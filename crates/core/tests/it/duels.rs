@@ -2,6 +2,7 @@
 
 use sn17_core::duel::{Ruled, Ruling, pair, published_prompt};
 use sn17_core::glicko::{GlickoRules, Outcome};
+use sn17_core::internal::nonce_secs;
 use sn17_core::ledger::{Contest, Effect};
 use sn17_core::matchmaking::Draw;
 use sn17_core::policy::OrganicRoute;
@@ -16,7 +17,7 @@ fn du_2_the_pair_of_a_duel_is_the_one_its_nonce_and_prompt_draw() {
     world.fighters(5);
     for _ in 0..10 {
         world.advance(10);
-        let nonce = world.duel_made();
+        let nonce = world.fought();
         let duel = world.duel(nonce);
         let drawn = pair(nonce, &published_prompt(&duel.prompt), duel.slots);
         assert_eq!(drawn, (duel.left.uid, duel.right.uid));
@@ -45,15 +46,13 @@ fn two_duels_of_one_second_have_nonces_of_their_own() {
     world.advance(60);
     let first = world.duel_made();
     let second = world.duel_made();
-    assert_eq!(first.0, world.now.secs());
-    assert_eq!(second.0, first.0 + 1);
+    assert_eq!([first, second].map(nonce_secs), [world.now.secs(), world.now.secs() + 1]);
 }
 
 #[test]
 fn as_many_duels_are_made_as_the_policy_allows_in_a_minute() {
     let mut world = arena();
-    world.policy.duels.pending_max = 64;
-    world.fighters(8);
+    world.fighters(16);
     world.advance(3600);
     for miner in world.roster.neurons.clone() {
         let task = world.take(&miner.hotkey);
@@ -97,13 +96,14 @@ fn miners_get_time_to_show_themselves_and_idle_ones_are_left_alone() {
 
 #[test]
 fn at_most_so_many_duels_wait_for_one_miner() {
-    let mut world = arena();
-    world.policy.duels.pending_max = 2;
-    let miners = world.fighters(2);
-    world.advance(60);
-    assert!(world.make_duel().is_some() && world.make_duel().is_some());
-    assert_eq!(world.make_duel(), None);
-    assert_eq!(world.session(&miners[0]).duels.len(), 2);
+    for pending_max in [1, 2] {
+        let mut world = arena();
+        world.policy.duels.pending_max = pending_max;
+        let miners = world.fighters(2);
+        world.advance(60);
+        assert_eq!(std::iter::from_fn(|| world.make_duel()).take(3).count(), pending_max);
+        assert_eq!(world.session(&miners[0]).duels.len(), pending_max);
+    }
 }
 
 #[test]

@@ -1,8 +1,7 @@
 //! Duels among few miners.
 
-use sn17_core::matchmaking::{self, Draw, Pace};
+use sn17_core::matchmaking::Pace;
 use sn17_core::policy::Policy;
-use sn17_core::state::Prompt;
 
 use crate::world::{START, World};
 
@@ -21,12 +20,8 @@ fn duels(registered: usize, active: &[usize], change: impl FnOnce(&mut Policy)) 
             }
         }
         let sessions: Vec<_> = active.iter().map(|uid| world.session(&miners[*uid])).collect();
-        let (now, policy) = (world.now, world.policy);
-        let pace = Pace::among(&sessions, now, &policy);
-        let prompts = (0..pace.draws).map(|number| Prompt::Text(format!("object {number}"))).collect();
-        let draw = Draw { prompts, ..world.draw(0) };
-        let nonce = world
-            .transact(matchmaking::load(), |view| matchmaking::decide_at(view, &draw, &pace, now, &policy));
+        let (now, draw) = (world.now, world.draw(0));
+        let nonce = world.make_duel_at(&draw, &Pace::among(&sessions, now, &world.policy));
         made.extend(nonce.map(|_| now.secs() - START.secs()));
         world.advance(15);
     }
@@ -53,7 +48,11 @@ fn what_the_policy_names_holds() {
     assert_eq!(duels(2, &[0, 1], |policy| policy.duels.start_delay_secs = 600)[0], 600);
     assert_eq!(duels(2, &[0, 1], |policy| policy.duels.few_miners.fit_start_delay = false)[0], 1800);
     assert_eq!(duels(2, &[0, 1], |policy| policy.duels.per_minute = 1)[..3], [15, 60, 120]);
-    assert_eq!(duels(3, &[1, 2], |policy| policy.duels.slots = 2), [0; 0], "uid 2 is never drawn");
+}
+
+#[test]
+fn du_5_a_miner_beyond_the_policys_slots_duels_too() {
+    assert_eq!(duels(3, &[1, 2], |policy| policy.duels.slots = 2).len(), 10);
 }
 
 #[test]

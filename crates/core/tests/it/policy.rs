@@ -46,7 +46,6 @@ fn each_rule_is_checked() {
 fn each_rule_of_the_competition_is_checked() {
     check_broken(|policy| policy.duels.per_minute = 0, "per_minute");
     check_broken(|policy| policy.duels.per_minute = 9, "open_max");
-    check_broken(|policy| policy.duels.draws = 0, "draws");
     check_broken(|policy| policy.duels.slots = 65_537, "slots");
     check_broken(|policy| policy.duels.pending_max = 65, "pending_max");
     check_broken(|policy| policy.duels.history_max = 257, "history_max");
@@ -120,7 +119,6 @@ fn each_rule_holds_at_its_edge() {
 fn each_rule_of_the_competition_holds_at_its_edge() {
     let mut policy = Policy::default();
     policy.duels.per_minute = 8;
-    policy.duels.draws = 1;
     policy.duels.slots = 65_536;
     policy.duels.pending_max = 64;
     policy.duels.history_max = 256;

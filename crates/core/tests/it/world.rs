@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use sn17_core::duel;
 use sn17_core::index::due_entry;
+use sn17_core::internal::{IncentiveRules, PullRule};
 use sn17_core::ledger::{Contest, LoadSpec, Stored};
 use sn17_core::miner::{self, Figures};
 use sn17_core::policy::Policy;
@@ -24,6 +25,8 @@ pub(crate) const START: UnixMs = UnixMs(1_760_000_000_000);
 pub(crate) struct World {
     pub(crate) now: UnixMs,
     pub(crate) policy: Policy,
+    /// Clients' tasks always go ahead of duels, oldest first. `tests/faults` has the cases of the default precedence.
+    pub(crate) incentives: IncentiveRules,
     /// Timers not yet fired; clear it to lose them.
     pub(crate) timers: Vec<(UnixMs, TaskId)>,
     /// Scoring work not yet done.
@@ -59,6 +62,7 @@ impl World {
         Self {
             now: START,
             policy,
+            incentives: IncentiveRules { duel_share: 0.0, ..IncentiveRules::DEFAULT },
             timers: Vec::new(),
             scoring: Vec::new(),
             judging: Vec::new(),
@@ -182,8 +186,9 @@ impl World {
 
     pub(crate) fn pull_as(&mut self, request: &Pull) -> PullReply {
         self.ids += 1;
-        let (now, policy) = (self.now, self.policy);
-        self.transact(pull::load(request.hotkey), |view| pull::decide(view, request, now, &policy))
+        let (now, policy, incentives) = (self.now, self.policy, self.incentives);
+        let rule = PullRule { incentives: &incentives, ..PullRule::default() };
+        self.transact(pull::load(request.hotkey), |view| rule.decide(view, request, now, &policy))
     }
 
     /// Pulls and expects a task.

@@ -66,7 +66,7 @@ pub fn make_duel(
     rule: MatchmakingRule,
 ) -> Decision<Option<DuelNonce>> {
     let view = tx.load(matchmaking::load())?;
-    let made = tx.apply(rule.decide(view, draw, pace, tx.now, tx.policy))?;
+    let made = tx.apply(rule.decide(view, draw, pace, tx.incentives, tx.now, tx.policy))?;
     if let Some(nonce) = made {
         tx.emit(Event::Stage {
             task: draw.task,

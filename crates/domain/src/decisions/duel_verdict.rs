@@ -32,10 +32,14 @@ pub fn rule(
     for (place, hotkey) in hotkeys.into_iter().enumerate() {
         let Some((_, record)) = view.record(&hotkey) else { continue };
         let track = track_record(tx, hotkey)?;
+        rule.deducted[place] = track.deducted_from(record);
+        // A duel can outlast its network's change to an on-demand network.
+        if !tx.regime.applies_incentives() {
+            continue;
+        }
         if track.form.has_changed(tx.incentives) {
             rule.deviation_min[place] = tx.incentives.changed_rating_deviation;
         }
-        rule.deducted[place] = track.deducted_from(record);
         rule.charged_share[place] = track.charged_share(record, tx.now, tx.policy, tx.incentives);
     }
     let ruled = tx.apply(rule.decide(view, nonce, ruling, tx.now, tx.policy))?;

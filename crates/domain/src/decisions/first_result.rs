@@ -85,7 +85,8 @@ fn limit_secs(tx: &Transaction<'_>) -> u64 {
 /// The gateway that lent a task does not wait, and a validator's result is already the best of several.
 fn can_wait(tx: &Transaction<'_>, task: &Task) -> bool {
     let is_from_miner = task.results.first().is_some_and(|first| !task.has_loan(&first.hotkey));
-    limit_secs(tx) > 0 && task.state == TaskState::Open && !task.owner.is_gateway() && is_from_miner
+    let has_extra_wait = tx.regime.applies_incentives() && limit_secs(tx) > 0;
+    has_extra_wait && task.state == TaskState::Open && !task.owner.is_gateway() && is_from_miner
 }
 
 /// When these miners' results should have been scored and judged. The epoch if `first`, the submission of the task's first

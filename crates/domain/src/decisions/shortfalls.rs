@@ -37,7 +37,11 @@ pub fn task_to_review(tx: &Transaction<'_>, id: TaskId) -> Decision<Option<Task>
     };
     let has_closed = |task: &&Task| tx.now.plus_secs(CLOCK_MARGIN_SECS) >= task.closes();
     let has_rivals = |task: &&Task| matches!(task.state, TaskState::Success { .. }) && task.results.len() > 1;
-    Ok(task.filter(has_closed).filter(has_rivals).filter(|_| tx.incentives.shortfall_cost > 0.0).cloned())
+    Ok(task.filter(has_closed).filter(has_rivals).filter(|_| charges_shortfalls(tx)).cloned())
+}
+
+fn charges_shortfalls(tx: &Transaction<'_>) -> bool {
+    tx.regime.applies_incentives() && tx.incentives.shortfall_cost > 0.0
 }
 
 /// Charges the poor results of a task that has ended. Safe to repeat.
@@ -62,7 +66,7 @@ pub(super) fn review_late_result(
     (hotkey, score): (Hotkey, f64),
     is_slowed: bool,
 ) -> Decision<()> {
-    if tx.incentives.shortfall_cost <= 0.0 || !has_succeeded_by(task, tx.now) || task.has_loan(&hotkey) {
+    if !charges_shortfalls(tx) || !has_succeeded_by(task, tx.now) || task.has_loan(&hotkey) {
         return Ok(());
     }
     let entrants = entrants(tx, scores(task).chain([(hotkey, score)]).collect())?;

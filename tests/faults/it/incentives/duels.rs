@@ -51,12 +51,12 @@ async fn du_2_the_published_check_gives_the_pair_but_the_time_does_not_give_the_
 }
 
 #[tokio::test]
-async fn duels_are_listed_latest_first_across_changes_of_the_pairing() {
-    let (mut network, short) = two_duelists(IncentiveRules::OFF).await;
+async fn a_stored_duel_with_a_short_nonce_finishes_and_is_listed_after_later_duels() {
+    let (network, nonce) = two_duelists(IncentiveRules::DEFAULT).await;
+    let short = network.shorten_nonce(nonce).await;
     fight(&network, short).await;
     let mut nonces = vec![short.0];
-    for incentives in [IncentiveRules::DEFAULT, IncentiveRules::OFF] {
-        network.app = network.app.with_incentives(incentives);
+    for _ in 0..2 {
         network.pass(100);
         let (nonce, created) = (network.make_duel().await, network.app.now().secs());
         assert_eq!(nonce_secs(nonce), created);
@@ -79,7 +79,7 @@ async fn du_4_a_duel_displaces_an_extra_copy_but_not_the_first() {
     assert_eq!(network.pull_kind(0).await, TaskKind::Organic);
     assert_eq!(network.pull_kind(1).await, TaskKind::Duel(nonce));
 
-    let (network, _) = two_duelists(IncentiveRules::OFF).await;
+    let (network, _) = two_duelists(IncentiveRules { duel_share: 0.0, ..IncentiveRules::DEFAULT }).await;
     network.add_task().await;
     assert_eq!([network.pull_kind(0).await, network.pull_kind(1).await], [TaskKind::Organic; 2]);
 }

@@ -8,7 +8,7 @@ use futures_util::stream;
 use parking_lot::Mutex;
 use sn17_app::ports::{Delivery, Receipt};
 use sn17_app::{AddTask, App, AssignedTask, KeyLimits, LoadedPrompt, PullAnswer, SubmitNotes, Weighed};
-use sn17_core::internal::IncentiveRules;
+use sn17_core::internal::{IncentiveRules, nonce_secs};
 use sn17_core::ledger::{Contest, Effect, LoadSpec, View, Write};
 use sn17_core::policy::Policy;
 use sn17_core::scoring::Metrics;
@@ -143,6 +143,26 @@ impl Network {
     pub(super) async fn make_duel(&self) -> DuelNonce {
         assert!(self.app.make_duels().await.unwrap() > 0);
         self.session(0).await.next_duel(self.app.now()).unwrap().nonce
+    }
+
+    /// Moves the only waiting duel to a nonce in Unix seconds, as stored duels may have.
+    pub(super) async fn shorten_nonce(&self, long: DuelNonce) -> DuelNonce {
+        let short = DuelNonce(nonce_secs(long));
+        let view = self.read(Key::Duel(long)).await;
+        let (row, duel) = view.duel(long).unwrap();
+        let mut writes = vec![
+            Write::delete(Key::Duel(long), row),
+            Write::create(Key::Duel(short), row.item.clone(), None),
+        ];
+        for hotkey in duel.sides().map(|side| side.hotkey) {
+            let view = self.read(Key::Session(hotkey)).await;
+            let (row, session) = view.session(&hotkey).unwrap();
+            let mut session = session.clone();
+            session.duels[0].nonce = short;
+            writes.push(Write::replace(Key::Session(hotkey), row, Item::Session(session)));
+        }
+        samples::commit(&*self.app.ports().ledger, self.app.now(), writes).await.unwrap();
+        short
     }
 
     /// Judges by the stored metrics.

@@ -84,8 +84,8 @@ impl IncentiveLaws {
     }
 
     /// DU-3: a duel and a synthetic task both have a random id, and the pull of neither writes a duel.
-    pub(super) fn assignment(&self, commit: &Commit<'_>, new: &Assignment) -> Checked {
-        if !self.rules.hidden_duels || new.kind == TaskKind::Organic {
+    pub(super) fn assignment(commit: &Commit<'_>, new: &Assignment) -> Checked {
+        if new.kind == TaskKind::Organic {
             return Ok(());
         }
         let version = new.task.0 >> 76 & 0xf;

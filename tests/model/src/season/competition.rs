@@ -1,5 +1,6 @@
 //! Duels as hosts make them, and the standings.
 
+use sn17_core::TaskId;
 use sn17_core::internal::MatchmakingRule;
 use sn17_core::leaderboard::{self, Leaderboard};
 use sn17_core::ledger::{Change, DecisionId, Expect, LoadSpec, View, Write};
@@ -22,15 +23,15 @@ impl Season {
             let cooldown_factor = self.slowdown().map(|slowdown| slowdown.cooldown_factor);
             let rule = MatchmakingRule { cooldown_factor, ..MatchmakingRule::default() };
             let pace = self.pace(rule);
-            let rule = rule.with_incentives(&self.setup.incentives, self.random.wide(), &self.setup.policy);
-            let prompts = (0..rule.draws(&pace)).map(|_| self.draw_prompt()).collect();
-            let task = self.setup.incentives.task_id(self.now, self.random.wide());
+            let random = self.random.wide();
+            let prompt = pace.can_pair().then(|| self.draw_prompt());
+            let task = TaskId::without_time(self.random.wide());
             // Now and then too much waits for the judge.
             let backlog = if self.has(50) { u64::MAX } else { self.backlog };
             if self.has(20) {
                 self.meanwhile = Some(Event::SecondMatchmaker);
             }
-            let draw = Draw { task, prompts, backlog };
+            let draw = Draw { task, prompt, random, backlog };
             let decide = |tx: &mut Transaction<'_>| make_duel(tx, &draw, &pace, rule);
             let made = if self.setup.is_eventful {
                 // No two hosts draw the same id. It does no harm unless the same miner is drawn twice with it.

@@ -57,7 +57,7 @@ impl Season {
         }
         let request = Pull {
             hotkey,
-            synthetic_id: self.setup.incentives.task_id(now, self.random.wide()),
+            synthetic_id: TaskId::without_time(self.random.wide()),
             synthetic: self.draw_prompt(),
             lost,
         };

@@ -78,7 +78,7 @@ fn cd_3_a_delay_hides_a_penalty() {
         }
         season.happen(event).expect("no law is broken");
     };
-    // The released function has the default options, with which penalties do not stack.
+    // With the default options, penalties do not stack.
     let (now, policy) = (season.now, season.policy());
     let finding = Finding::Invalid { reason: "not a splat".to_owned() };
     let rule = |view: &View| settle::decide(view, task, hotkey, &finding, now, &policy);
@@ -333,7 +333,7 @@ fn tk_1_a_task_is_open_after_its_deadline() {
 fn as_1_a_side_neither_holds_its_task_nor_has_handed_it_in() {
     let mut season = season();
     let now = season.now;
-    // A hidden duel does not record its pulls, so a side that looks idle may have the task.
+    // A duel does not record its pulls, so a side that looks idle may have the task.
     let taken_by = |(key, item): (&Key, &Item)| match (key, item) {
         (Key::Session(hotkey), Item::Session(session)) => Some((session.assignment.as_ref()?.task, *hotkey)),
         (Key::Submission(task, hotkey), _) => Some((*task, *hotkey)),

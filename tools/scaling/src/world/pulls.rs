@@ -9,6 +9,7 @@ use sn17_aws::ledger::pages::{OpenReader, QUERY_ENTRIES, SPREAD_MAX, SPREAD_MIN}
 use sn17_aws::schema::row::Row;
 use sn17_aws::schema::units::{Commit, Consistency, Units, query};
 use sn17_core::index::{OpenPosition, open_entry};
+use sn17_core::internal::{IncentiveRules, PullRule};
 use sn17_core::ledger::{DecisionId, Expect, LOADS_MAX, OpenPage, Step, Stored, View, Write};
 use sn17_core::pull::{self, Pull};
 use sn17_core::state::{Item, Key, Neuron, Prompt, Session};
@@ -138,18 +139,25 @@ impl World {
             .map_or(1, |doublings| (SPREAD_MIN << doublings.min(8)).min(SPREAD_MAX));
         let skip = usize::try_from(self.random.below(spread)).unwrap_or_default();
         puller.reader.skip_leading(skip);
+        // The model has no duels, so it neither reads them nor reorders copies for them.
+        let incentives = IncentiveRules { duel_share: 0.0, ..IncentiveRules::DEFAULT };
+        let rule = PullRule { incentives: &incentives, ..PullRule::default() };
         let mut view = View::default();
         let mut spec = pull::load(pull.hotkey);
         let before = puller.queries;
         for _ in 0..LOADS_MAX {
             for key in &spec.keys {
+                if matches!(key, Key::Duel(_)) {
+                    view.insert(*key, None);
+                    continue;
+                }
                 self.meter.add(Partition::Miner(puller.miner), Pulls::session_read());
                 view.insert(*key, Some(self.pulls.sessions[usize::from(puller.miner)].clone()));
             }
             for position in 0..spec.open_tasks.len() {
                 self.load_page(&spec.open_tasks[position..], puller, &mut view, hints, at);
             }
-            match pull::decide(&view, &pull, puller.begun, &self.policy) {
+            match rule.decide(&view, &pull, puller.begun, &self.policy) {
                 Step::Load(more) => spec = more,
                 Step::Commit { writes, reply: _ } => {
                     puller.writes = writes;

@@ -1,5 +1,8 @@
 //! That seasons exercise the incentives, and that their laws notice what they forbid.
 
+use sn17_core::internal::PullRule;
+use sn17_core::pull::{self, Pull};
+
 use super::*;
 use crate::cast::{Action, Entrant, Object, Observation, Offer, Results, Strategy};
 
@@ -43,9 +46,12 @@ fn tk_3_a_task_waits_too_long() {
 
 #[test]
 fn du_3_an_id_shows_its_time() {
-    let mut season = Season::new(Setup { incentives: IncentiveRules::OFF, ..usual(9, 32, 1) });
-    season.laws.incentives.rules = IncentiveRules::DEFAULT;
-    assert_eq!(broken_law(season.run()), "DU-3");
+    let mut season = Season::new(usual(9, 32, 1));
+    season.change_roster().expect("the miners are registered");
+    let (hotkey, now, policy) = (season.miners[0].hotkey, season.now, season.policy());
+    let request = Pull { hotkey, synthetic_id: TaskId::new(now, 1), synthetic: prompt(0, false), lost: None };
+    let rule = |view: &View| PullRule::default().decide(view, &request, now, &policy);
+    assert_eq!(broken_law(season.decide("pull", &pull::load(hotkey), &rule).map(drop)), "DU-3");
 }
 
 #[test]
