@@ -79,7 +79,7 @@ enum Command {
         /// Folders of tests/fuzz/corpus; all of them without a name.
         names: Vec<String>,
     },
-    /// Plays the tournament in virtual time: what each strategy of a miner earns, under release 0.8.0's rules and today's.
+    /// Plays the tournament in virtual time: what each strategy of a miner earns.
     ///
     /// Prints its tables, writes them to target/report/season.md, and fails if today's rules miss a target.
     Season {

@@ -17,7 +17,6 @@ use sn17_core::state::{Item, Key};
 use sn17_core::teams::{Membership, Team};
 use sn17_deploy::deploy::DeployArgs;
 use sn17_deploy::parameters::Values;
-use sn17_deploy::policy::Defaults;
 use sn17_deploy::progress::Progress;
 use sn17_deploy::release::Release;
 use sn17_deploy::sn17::{FIRST_OWNER, SMOKE_OWNER};
@@ -72,7 +71,7 @@ pub(crate) fn run(release: &Release, RestoreArgs { backup, mut deploy }: Restore
     let sn17 = release.sn17(progress)?;
     let checked = folder::check(&sn17, &backup, progress).context("nothing is restored")?;
     eprint!("{}", checked.faults);
-    let shorten = |file: &Path| sn17.policy(file.as_os_str(), Defaults::Competition);
+    let shorten = |file: &Path| sn17.saved_policy(file);
     let (id, preset) = (models::sha256(&backup.join(SUMS))?, parameters(&backup, shorten, progress)?);
     if !preset.contains_key(policy::POLICY) && !deploy.names_policy() {
         progress

@@ -97,18 +97,10 @@ mod tests {
     }
 
     #[test]
-    fn a_named_pairing_survives_printing_and_a_deployment() {
-        let is_balanced = |file: &Value| IncentiveRules::of_file(file).unwrap().balanced_pairing;
+    fn the_printed_settings_are_a_policy() {
         let printed =
-            serde_json::to_value(Settings::new(FullPolicy::default(), IncentiveRules::DEFAULT)).unwrap();
-        assert_eq!(printed["duels"]["choice"], "closest");
-        assert!(is_balanced(&printed) && is_balanced(&serde_json::json!({})));
-        assert_eq!(full_from_json(&printed.to_string()).unwrap(), FullPolicy::default());
-
-        let closest =
-            IncentiveRules::of_file(&serde_json::json!({ "duels": { "choice": "closest" } })).unwrap();
-        assert!(!closest.balanced_pairing);
-        assert!(!is_balanced(&super::changes(&FullPolicy::default(), closest).unwrap()));
+            serde_json::to_string(&Settings::new(FullPolicy::default(), IncentiveRules::DEFAULT)).unwrap();
+        assert_eq!(full_from_json(&printed).unwrap(), FullPolicy::default());
     }
 
     #[test]

@@ -1,6 +1,8 @@
 //! Which policy a stack gets. A network on demand stays so until another policy is named, since a competition makes work for
 //! idle miners, which costs money with a rented generator.
 
+pub(crate) mod migrate;
+
 use std::ffi::OsStr;
 
 use serde_json::{Value, json};
@@ -41,6 +43,9 @@ pub fn choose(
     wishes: Wishes<'_>,
     read: impl FnOnce(&OsStr, Defaults) -> anyhow::Result<String>,
 ) -> anyhow::Result<Option<String>> {
+    let (stored, backup) = (wishes.stack, wishes.backup.map(migrate::upgraded));
+    let stack = stored.map(migrate::upgraded);
+    let wishes = Wishes { backup: backup.as_deref(), stack: stack.as_deref(), ..wishes };
     let was_on_demand = wishes.backup.or(wishes.stack).is_some_and(is_on_demand);
     let stays_on_demand = (was_on_demand || wishes.has_generators) && !wishes.competition;
     let defaults = if stays_on_demand { Defaults::OnDemand } else { Defaults::Competition };
@@ -58,7 +63,7 @@ pub fn choose(
         !(wishes.competition && chosen.as_deref().is_some_and(is_on_demand)),
         "--competition contradicts the policy, which is on demand: omit one of them"
     );
-    Ok(chosen)
+    Ok(chosen.or_else(|| wishes.stack.filter(|_| wishes.stack != stored).map(str::to_owned)))
 }
 
 /// The policy, as a deployment prints it.
@@ -140,6 +145,23 @@ mod tests {
         for wishes in [Wishes::default(), stack(PATIENT), stack(LIMIT)] {
             assert_eq!(chosen(wishes), None, "{wishes:?}");
         }
+    }
+
+    #[test]
+    fn a_stored_policy_loses_its_removed_settings() {
+        let stored = r#"{"duels": {"choice": "first", "slots": 0}}"#;
+        let upgraded = r#"{"duels":{"slots":0}}"#;
+        assert_eq!(chosen(stack(stored)).unwrap(), upgraded);
+        assert_eq!(chosen(backup(stored)).unwrap(), upgraded);
+        assert_eq!(
+            chosen(Wishes { has_generators: true, ..stack(stored) }).unwrap(),
+            with_on_demand(upgraded)
+        );
+        assert_eq!(
+            chosen(Wishes { parameter: Some(stored), ..stack("{}") }).unwrap(),
+            stored,
+            "it is rejected later"
+        );
     }
 
     #[test]

@@ -10,7 +10,7 @@ use anyhow::Context;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::policy::Defaults;
+use crate::policy::{Defaults, migrate};
 use crate::progress::Progress;
 use crate::sdk::rows;
 
@@ -48,6 +48,14 @@ impl Sn17 {
         }
         let changes = answer(command.arg(policy))?;
         Ok(serde_json::from_str::<Value>(&changes).context("`sn17 policy` did not print JSON")?.to_string())
+    }
+
+    /// As [`Self::policy`], for the file in which a data folder has saved its policy.
+    pub fn saved_policy(&self, saved: &Path) -> anyhow::Result<String> {
+        let folder = tempfile::tempdir().context("cannot create a temporary folder")?;
+        let file = folder.path().join("saved-policy");
+        fs_err::write(&file, migrate::upgraded(&fs_err::read_to_string(saved)?).as_bytes())?;
+        self.policy(file.as_os_str(), Defaults::Competition)
     }
 
     /// The value of the parameter `Policy` with all defaults filled in.

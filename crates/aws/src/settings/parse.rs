@@ -1,7 +1,7 @@
 //! Parsers for the texts of the variables. No error message repeats a text that may be a secret.
 
 use sn17_core::Hotkey;
-use sn17_core::internal::IncentiveRules;
+use sn17_core::internal::{IncentiveRules, IncentivesSection};
 use sn17_core::policy::FullPolicy;
 use sn17_core::typed::bare;
 use sn17_wire::prompt::RefusedWords;
@@ -103,9 +103,11 @@ pub(super) fn policy(text: &str) -> Result<(FullPolicy, IncentiveRules), String>
     Ok((policy, incentives))
 }
 
+/// A stack's parameter outlasts an upgrade that `sn17-aws` does not make, so the policy may have removed settings.
 fn policy_of_json(text: &str) -> serde_json::Result<(FullPolicy, IncentiveRules)> {
-    let policy = sn17_wire::policy::full_from_json(text)?;
-    Ok((policy, IncentiveRules::of_file(&serde_json::from_str::<serde_json::Value>(text)?)?))
+    let text = sn17_wire::policy::migrate::upgraded(text);
+    let policy = sn17_wire::policy::full_from_json(&text)?;
+    Ok((policy, serde_json::from_str::<IncentivesSection>(&text)?.incentives))
 }
 
 pub(super) fn judge(text: &str) -> Result<JudgeChoice, String> {
@@ -135,4 +137,17 @@ pub(super) fn secret_id(text: &str) -> Result<String, String> {
         return Ok(text.to_owned());
     }
     Err("is not a valid secret name".to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_stacks_policy_may_have_removed_settings() {
+        let stored =
+            r#"{"duels": {"choice": "first"}, "incentives": {"balanced_pairing": false, "duel_share": 0.2}}"#;
+        let incentives = IncentiveRules { duel_share: 0.2, ..IncentiveRules::DEFAULT };
+        assert_eq!(policy(stored), Ok((FullPolicy::default(), incentives)));
+    }
 }

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use parking_lot::{Mutex, MutexGuard};
 use sn17_app::ports::{Ledger, PortErrorKind, PortResult};
+use sn17_core::internal::{IncentiveRules, PullRule};
 use sn17_core::ledger::{LoadSpec, View};
 use sn17_core::policy::{FairPlayRules, Policy};
 use sn17_core::pull::{self, Pull, PullReply};
@@ -248,7 +249,11 @@ impl Contest {
         let synthetic = Prompt::Text("a very large red stone castle".to_owned());
         let pull = Pull { hotkey: hotkey(rival.number), synthetic_id, synthetic, lost: None };
         let load = pull::load(pull.hotkey);
-        let decide = move |view: &View| pull::decide(view, &pull, now, &policy);
+        // Tasks are taken oldest first, however slow the emulator is.
+        let incentives = IncentiveRules { duel_share: 0.0, ..IncentiveRules::DEFAULT };
+        let decide = move |view: &View| {
+            PullRule { incentives: &incentives, ..PullRule::default() }.decide(view, &pull, now, &policy)
+        };
         let reply = transact(&*rival.ledger, decision_id(), now, load, decide).await?;
         let PullReply::Task { id, .. } = reply else { panic!("no miner waits here: {reply:?}") };
         Ok((id, self.tasks.binary_search(&id).is_ok()))

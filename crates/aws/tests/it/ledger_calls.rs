@@ -11,8 +11,9 @@ use sn17_aws::schema::row::Row;
 use sn17_aws::schema::units::{Commit, write};
 use sn17_core::duel::{self, Ruled, Ruling};
 use sn17_core::glicko::Outcome;
+use sn17_core::internal::{IncentiveRules, MatchmakingRule};
 use sn17_core::ledger::{DecisionId, LoadSpec, Step, View, Write};
-use sn17_core::matchmaking::{self, Draw};
+use sn17_core::matchmaking::{self, Draw, Pace};
 use sn17_core::policy::Policy;
 use sn17_core::pull::{self, Pull, PullReply};
 use sn17_core::scoring::Metrics;
@@ -74,10 +75,12 @@ impl World {
     }
 
     async fn make_duel(&self) -> Option<DuelNonce> {
-        let prompt = |number| Prompt::Text(format!("a small wooden chair with {number} legs"));
-        let draw = Draw { task: task_id(self.now(), 98), prompts: (0..32).map(prompt).collect(), backlog: 0 };
-        let (now, policy) = (self.now(), self.policy);
-        let decide = move |view: &View| matchmaking::decide(view, &draw, now, &policy);
+        let prompt = Some(Prompt::Text("a small wooden chair with 4 legs".to_owned()));
+        let draw = Draw { task: task_id(self.now(), 98), prompt, random: 0, backlog: 0 };
+        let (now, policy, pace) = (self.now(), self.policy, Pace::fixed(&self.policy.duels));
+        let decide = move |view: &View| {
+            MatchmakingRule::default().decide(view, &draw, &pace, &IncentiveRules::DEFAULT, now, &policy)
+        };
         self.decide(matchmaking::load(), decide).await
     }
 
@@ -254,7 +257,7 @@ async fn a_synthetic_task_costs_one_write() {
     let world = World::new().await;
     let before = world.rows().await;
     let PullReply::Task { .. } = world.pull().await else { panic!("there is always a synthetic task") };
-    check(&world.cost_since(&before).await, &[("GetItem", 1), ("PutItem", 1)], 1.0, 1.0);
+    check(&world.cost_since(&before).await, &[("GetItem", 2), ("PutItem", 1)], 1.0, 2.0);
 }
 
 #[tokio::test]
@@ -281,7 +284,8 @@ async fn a_duel_from_its_making_to_its_verdict() {
     let before = world.rows().await;
     let PullReply::Task { id, .. } = world.pull_as(1).await else { panic!("a duel waits") };
     let cost = world.cost_since(&before).await;
-    check(&cost, &[("GetItem", 2), ("TransactWriteItems", 1)], 4.0, 2.0);
+    // DU-3: the same calls as for a synthetic task.
+    check(&cost, &[("GetItem", 2), ("PutItem", 1)], 1.0, 2.0);
     let PullReply::Task { id: other, .. } = world.pull_as(2).await else { panic!("a duel waits") };
     assert_eq!(other, id);
 
