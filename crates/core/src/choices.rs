@@ -9,7 +9,7 @@ mod ratings;
 mod tally;
 
 pub use choice::{
-    CHOOSERS_MAX, Choice, Choices, NotChosen, Opinion, can_be_chosen, candidates, with_choice, without_choice,
+    CHOOSERS_MAX, Choice, Choices, NotChosen, Opinion, can_be_chosen, candidates, without_choice,
 };
 pub use closeness::{Estimate, is_too_close};
 pub use ratings::Ratings;

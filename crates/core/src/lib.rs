@@ -27,7 +27,6 @@ extern crate alloc;
 pub mod acceptance;
 pub mod alerts;
 pub mod borrowing;
-#[doc(hidden)]
 pub mod choices;
 mod clock_jumps;
 pub mod cluster;
@@ -48,7 +47,6 @@ pub mod language;
 pub mod leaderboard;
 pub mod ledger;
 pub mod lending;
-#[doc(hidden)]
 pub mod library;
 pub mod likeness;
 pub mod matchmaking;
@@ -60,22 +58,18 @@ pub mod policy;
 pub mod prompts;
 pub mod pull;
 pub mod random;
-#[doc(hidden)]
 pub mod regime;
 pub mod repeats;
 pub mod request;
-#[doc(hidden)]
 pub mod reveals;
 pub mod scoring;
 pub mod settle;
 pub mod sharing;
-#[doc(hidden)]
 pub mod spending;
 pub mod standings;
 pub mod state;
 pub mod submit;
 pub mod task;
-#[doc(hidden)]
 pub mod teams;
 mod text;
 pub mod typed;

@@ -95,7 +95,6 @@ impl Regime {
     }
 
     /// Whether the threshold also applies to the meaningless scores of the placeholder models.
-    #[doc(hidden)]
     pub const fn rejects_by_placeholder_scores(&self) -> bool {
         self.is_competition()
     }

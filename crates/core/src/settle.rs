@@ -65,7 +65,6 @@ pub struct Remarks {
     pub repeated_secs: Vec<u64>,
     /// Whether the placeholder models have measured the object, so that its score means nothing. A simulated score is
     /// synthetic too, but its caller has chosen the score.
-    #[doc(hidden)]
     #[serde(default)]
     pub is_placeholder: bool,
 }

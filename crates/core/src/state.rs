@@ -327,10 +327,6 @@ pub enum TaskRank {
     Duplicate,
 }
 
-/// The former name of [`TaskRank`].
-#[deprecated(note = "renamed to `TaskRank`")]
-pub type Standing = TaskRank;
-
 /// One miner's submission for one task, and the verdict on it (SB-1: at most one per miner and task).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Submission {

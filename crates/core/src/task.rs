@@ -3,7 +3,6 @@
 mod comparison;
 mod early_end;
 mod extra_wait;
-#[doc(hidden)]
 pub mod times;
 
 use alloc::format;
@@ -12,12 +11,12 @@ use alloc::vec::Vec;
 use core::cmp::Ordering;
 
 use crate::internal::SettleRule;
-use crate::ledger::{Change, Contest, Effect, LoadSpec, Step, Stored, View, Write};
+use crate::ledger::{Contest, Effect, LoadSpec, Step, Stored, View, Write};
 use crate::policy::{Policy, TaskRules};
 pub use crate::state::task_state::CANCELLED;
 use crate::state::{
-    Extras, Holder, Item, Key, KeyHash, Origin, Prompt, Submission, SubmissionState, Task, TaskResult,
-    TaskState, Webhook,
+    Holder, Item, Key, KeyHash, Origin, Prompt, Submission, SubmissionState, Task, TaskResult, TaskState,
+    Webhook,
 };
 use crate::{Hotkey, TaskId, UnixMs, keeping};
 
@@ -55,20 +54,6 @@ pub fn add_surplus(view: &View, new: &NewTask, now: UnixMs, rules: &TaskRules) -
     create(view, new.id, Task::new(new, true, now, rules))
 }
 
-/// Gives extras to the task that a step creates.
-pub fn with_extras<R>(mut step: Step<R>, extras: &Extras) -> Step<R> {
-    if let Step::Commit { writes, .. } = &mut step
-        && *extras != Extras::default()
-    {
-        for write in writes {
-            if let Change::Put(Item::Task(task), _) = &mut write.change {
-                task.extras_mut().clone_from(extras);
-            }
-        }
-    }
-    step
-}
-
 fn create(view: &View, id: TaskId, task: Task) -> Step<()> {
     let key = Key::Task(id);
     if view.get(&key).is_some() {
@@ -92,7 +77,6 @@ impl View {
 
 impl Task {
     /// The task that [`add`] or [`add_surplus`] stores.
-    #[doc(hidden)]
     pub fn new(new: &NewTask, is_surplus: bool, now: UnixMs, rules: &TaskRules) -> Self {
         let deadline = now.plus_secs(rules.deadline_secs);
         // Nobody gets a task at its deadline, and only a surplus task says that it is assignable then.
@@ -138,7 +122,6 @@ impl Task {
     }
 
     /// Like [`Self::judges_order`], but a result that came after the task's end never displaces the one that its client was given.
-    #[doc(hidden)]
     pub fn order(&self, a: &TaskResult, b: &TaskResult) -> Ordering {
         let is_chosen = |result: &TaskResult| matches!(self.state, TaskState::Success { best, .. } if best == result.hotkey);
         is_chosen(b).cmp(&is_chosen(a)).then_with(|| self.judges_order(a, b))
@@ -146,7 +129,6 @@ impl Task {
 
     /// Like [`best_first`], but on demand the score comes before the miner's rating. Nobody games the score there, and the rating
     /// also counts failures, which say nothing of an object that was delivered.
-    #[doc(hidden)]
     pub fn judges_order(&self, a: &TaskResult, b: &TaskResult) -> Ordering {
         if self.queue_times().is_none() {
             return best_first(a, b);
@@ -185,7 +167,6 @@ impl Task {
     }
 
     /// The first instant at which nobody can take the task any more.
-    #[doc(hidden)]
     pub fn closes(&self) -> UnixMs {
         self.assignable_until.plus_ms(1).min(self.deadline)
     }
@@ -382,7 +363,6 @@ pub fn cancel(view: &View, id: TaskId, now: UnixMs, policy: &Policy) -> Step<()>
 }
 
 /// Fails an open task that has no result.
-#[doc(hidden)]
 pub fn fail(view: &View, id: TaskId, reason: &str, now: UnixMs, policy: &Policy) -> Step<()> {
     let Some((stored, task)) = view.task(id) else { return Step::Reply(()) };
     if task.state_at(now) != TaskState::Open || !task.results.is_empty() {

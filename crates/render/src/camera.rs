@@ -3,10 +3,6 @@
 /// Width and height, in pixels, of the views that are scored.
 pub const SCORING_SIZE_PX: u32 = 518;
 
-/// The former name of [`SCORING_SIZE_PX`].
-#[deprecated(note = "renamed to `SCORING_SIZE_PX`")]
-pub const JUDGE_SIZE_PX: u32 = SCORING_SIZE_PX;
-
 /// Index, among [`scoring_views`], of the view shown to people (azimuth 24°).
 pub const FRONT_VIEW: usize = 1;
 
@@ -76,12 +72,6 @@ pub fn scoring_views() -> [Camera; 16] {
 /// A camera on the circle of the scored views.
 pub(crate) fn around(azimuth_deg: f32, size_px: u32) -> Camera {
     Camera::orbit(azimuth_deg, ELEVATION_DEG, RADIUS, size_px)
-}
-
-/// The former name of [`scoring_views`].
-#[deprecated(note = "renamed to `scoring_views`")]
-pub fn judge_views() -> [Camera; 16] {
-    scoring_views()
 }
 
 fn row(axis: [f64; 3], sign: f64, translation: f32) -> [f32; 4] {

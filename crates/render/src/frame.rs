@@ -49,7 +49,6 @@ impl Frame {
     }
 
     /// Scales the picture to half its size by averaging blocks of 2 × 2 pixels, and returns opaque RGBA.
-    #[doc(hidden)]
     pub fn half_size_rgba(&self) -> Vec<u8> {
         let mut rgba = Vec::with_capacity(self.pixels.len() / 3);
         let row_bytes = 3 * self.width.max(1) as usize;

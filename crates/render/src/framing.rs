@@ -62,7 +62,6 @@ impl Framed {
     }
 
     /// The camera beside the first own view, as far from it as neighbouring scored views are from each other.
-    #[doc(hidden)]
     pub fn neighbouring_view(&self) -> Camera {
         around(self.azimuth_deg + OBLIQUE_DEG + STEP_DEG, SCORING_SIZE_PX)
     }

@@ -50,8 +50,6 @@ mod validity;
 mod wgpu;
 
 pub use camera::{Camera, FRONT_VIEW, SCORING_SIZE_PX, scoring_views};
-#[expect(deprecated, reason = "programs may still use the former names")]
-pub use camera::{JUDGE_SIZE_PX, judge_views};
 pub use cushion::Relief;
 pub use frame::{Frame, PngError};
 pub use framing::{Framed, OWN_VIEWS};
@@ -64,10 +62,8 @@ pub use scene::{BBOX_DEFAULT, Gaussian, NormaliseError, Scene, normalise};
 pub use shape::Shape;
 pub use sheet::{DUEL_VIEWS, contact_sheet, duel_grid, duel_grid_views};
 pub use sides::depth_of_sides;
-#[doc(hidden)]
 pub use statistics::surface_statistics;
 pub use surface::Surface;
-#[doc(hidden)]
 pub use thickness::Thickness;
 pub use validity::{InvalidSplat, ValidityRules, check};
 pub use wgpu::{Adapters, NoDevice, WgpuRenderer};

@@ -23,7 +23,6 @@ const DEPTH_ERROR: f64 = 0.015;
 const RELIEF_MIN: f64 = 0.001;
 
 /// What lies between front and back, as seen from one direction. All figures are 0 to 1.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct Thickness {

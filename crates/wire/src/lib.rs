@@ -34,7 +34,6 @@ pub mod originals;
 pub mod policy;
 pub mod prompt;
 pub mod prompts;
-#[doc(hidden)]
 pub mod report;
 pub mod rules;
 pub mod sr25519;

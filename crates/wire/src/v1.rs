@@ -27,10 +27,8 @@ pub use description::{BatchBody, CreateTaskBody, CreateTaskForm, TaskEvent};
 pub use extras::{DeliveryBody, ShareBody, ShareRequest, SharedResult, Storage, TryBody, WebhookState};
 pub use generators::{Cost, Generator, GeneratorList, GeneratorOption};
 pub use library::LibraryState;
-#[doc(hidden)]
 pub use library::read_day;
 pub use meshes::{Meshes, Original};
-#[doc(hidden)]
 pub use options::TaskOptions;
 pub use problem::{Problem, ProblemKind, WrongField};
 pub use reply::{RefusedResult, TaskReply};

@@ -116,40 +116,6 @@ pub fn candidates(task: &Task, opinion: Opinion, results_seen: Option<usize>) ->
     results_seen.unwrap_or(usize::MAX).max(least).min(task.results.len())
 }
 
-/// The choices of a task after this one has replaced that of its account.
-///
-/// A repeated choice changes nothing, so a request that is sent twice cannot overrule a colleague who chose in between.
-///
-/// # Errors
-/// Why it is refused.
-pub fn with_choice(task: &Task, before: Option<&Choices>, choice: Choice) -> Result<Choices, NotChosen> {
-    let best = match task.state {
-        TaskState::Success { best, .. } => best,
-        TaskState::Open => return Err(NotChosen::Open),
-        TaskState::Failure { .. } | TaskState::Cancelled { .. } => return Err(NotChosen::NotSucceeded),
-    };
-    if let Opinion::Prefer(miner) = choice.opinion
-        && !task.results.iter().any(|result| result.hotkey == miner)
-    {
-        return Err(if task.has_holder(&miner) { NotChosen::NotAccepted } else { NotChosen::UnknownMiner });
-    }
-    if !can_be_chosen(task) {
-        return Err(NotChosen::OneResult);
-    }
-
-    let before = before.cloned().unwrap_or(Choices { judges_best: best, made: Vec::new() });
-    let is_same = |earlier: &Choice| earlier.account == choice.account && earlier.opinion == choice.opinion;
-    if before.made.iter().any(is_same) {
-        return Ok(before);
-    }
-    let mut after = without_choice(&before, choice.account);
-    if after.made.len() >= CHOOSERS_MAX {
-        return Err(NotChosen::TooManyChoosers);
-    }
-    after.made.push(choice);
-    Ok(after)
-}
-
 /// The choices without that of an account. None may be left.
 pub fn without_choice(before: &Choices, account: KeyHash) -> Choices {
     let mut after = before.clone();

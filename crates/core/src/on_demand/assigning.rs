@@ -46,7 +46,6 @@ impl Crowd {
     }
 
     /// Like [`Self::choose`]. `line` may have tasks that do not suit the miner: like the `backlog`, they keep better miners busy.
-    #[doc(hidden)]
     pub fn choose_behind(&self, backlog: &Backlog, line: &[(TaskId, &Task)], miner: &Presence) -> Choice {
         let mut better = BetterMiners::than(miner, self, backlog);
         let is_rival = |other: &&Presence| other.activity == Activity::Free && other.hotkey != miner.hotkey;

@@ -4,10 +4,8 @@ use alloc::string::String;
 
 use serde::{Deserialize, Serialize};
 
-use super::cursor::Cursors;
 use super::performance::Performance;
 use super::presence::{Activity, Kinds, Presence};
-use super::suspects::Suspects;
 use crate::policy::OnDemandRules;
 use crate::scoring::PromptKind;
 use crate::spending::{CallsPerTask, MinerBill};
@@ -43,27 +41,17 @@ pub const fn kind_of(prompt: &Prompt) -> PromptKind {
     }
 }
 
-/// A miner's record. Release 0.5 stored only its presence, and let that expire.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+/// What the rules of the queue need to know of a miner's pulls.
+#[derive(Clone, Debug, PartialEq)]
 pub struct Attendance {
     /// As of its last pull.
-    #[serde(flatten)]
     pub presence: Presence,
     /// About when that was.
-    #[serde(default)]
     pub seen: Option<UnixMs>,
     /// What it said then.
-    #[serde(default)]
     pub pause: Option<Pause>,
-    /// The tasks that its generator has failed on.
-    #[serde(default)]
-    pub suspects: Suspects,
     /// What it has said of its paid calls, if anything.
-    #[serde(default)]
     pub calls: Option<CallsPerTask>,
-    /// Where its search for a task begins.
-    #[serde(default)]
-    pub cursors: Cursors,
 }
 
 /// What operators and clients are told of a miner.
@@ -85,14 +73,7 @@ pub enum Availability {
 impl Attendance {
     /// That of a registered miner that has not pulled. It may turn out to take any task.
     pub fn unseen(hotkey: Hotkey) -> Self {
-        Self {
-            presence: Presence::unseen(hotkey),
-            seen: None,
-            pause: None,
-            suspects: Suspects::default(),
-            calls: None,
-            cursors: Cursors::default(),
-        }
+        Self { presence: Presence::unseen(hotkey), seen: None, pause: None, calls: None }
     }
 
     /// After a pull, for which `presence` was made.

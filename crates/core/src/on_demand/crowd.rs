@@ -80,7 +80,6 @@ impl Crowd {
     }
 
     /// All miners of a network. A task waits also for those that are away.
-    #[doc(hidden)]
     pub fn of_network(
         registered: impl Iterator<Item = Presence>,
         now: UnixMs,
@@ -105,28 +104,17 @@ impl Crowd {
         }
     }
 
-    /// The same with the causes that paused miners have given. Any task's failure reason may quote these causes.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_pause_causes(self, pause_causes: BTreeMap<Hotkey, String>) -> Self {
-        let pause_causes = pause_causes.into_iter().map(|(hotkey, cause)| ((hotkey, None), cause)).collect();
-        Self { pause_causes, ..self }
-    }
-
     /// Adds the cause of a miner's pause. If `task` is given, only that task's failure reason may quote the cause.
-    #[doc(hidden)]
     pub fn add_pause_cause(&mut self, hotkey: Hotkey, task: Option<TaskId>, cause: String) {
         self.pause_causes.insert((hotkey, task), cause);
     }
 
     /// Adds the tasks whose paid jobs a miner has parked.
-    #[doc(hidden)]
     pub fn add_parked(&mut self, hotkey: Hotkey, tasks: &[TaskId]) {
         self.parked.extend(tasks.iter().map(|task| (hotkey, *task)));
     }
 
     /// Adds the tasks whose paid jobs are running without a problem, and the number of jobs that their miner runs at once.
-    #[doc(hidden)]
     pub fn add_running(&mut self, hotkey: Hotkey, tasks: &[TaskId], concurrency: Option<u32>) {
         self.running.extend(tasks.iter().map(|task| (hotkey, *task)));
         self.concurrency.extend(concurrency.map(|jobs| (hotkey, jobs)));
@@ -137,14 +125,12 @@ impl Crowd {
     }
 
     /// The same with the choices of the tasks that it will be asked about.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_chosen(self, chosen: ChosenMiners) -> Self {
         Self { chosen, ..self }
     }
 
     /// The same with people's ratings, which matter only for who gets a free place.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_peoples_ratings(self, people: &Ratings) -> Self {
         let contender = |miner: &Presence| Contender {
@@ -166,7 +152,6 @@ impl Crowd {
     }
 
     /// Whether a miner is away that may have a task. Only then does it matter whether the network [is starting](Self::starting).
-    #[doc(hidden)]
     pub fn misses_a_holder(&self) -> bool {
         self.away.iter().any(|miner| {
             matches!(miner.activity, Activity::Working { .. } | Activity::Expected { .. })
@@ -175,7 +160,6 @@ impl Crowd {
     }
 
     /// The same while the network has just come back: nobody loses a task for being away.
-    #[doc(hidden)]
     #[must_use]
     pub fn starting(self) -> Self {
         Self { is_starting: true, ..self }
@@ -257,7 +241,6 @@ impl Crowd {
     }
 
     /// Whether a miner has used up its time for this task.
-    #[doc(hidden)]
     pub fn is_overdue(&self, id: TaskId, task: &Task, hotkey: Hotkey) -> bool {
         task.holders
             .iter()

@@ -90,7 +90,6 @@ impl Crowd {
     }
 
     /// Like [`Self::end`]. The reason of a failure quotes the generators.
-    #[doc(hidden)]
     pub fn end_with(&self, view: &View, id: TaskId, errors: &GeneratorErrors, policy: &Policy) -> Step<()> {
         let Some((_, task)) = view.task(id).filter(|(_, task)| self.is_done_with(id, task, policy)) else {
             return Step::Reply(());
@@ -125,14 +124,12 @@ impl Crowd {
     }
 
     /// Whether no miner of the network could ever take a task that has just been accepted.
-    #[doc(hidden)]
     pub fn is_hopeless(&self, id: TaskId, task: &Task) -> bool {
         let is_untouched = task.state == TaskState::Open && task.holders.is_empty();
         is_untouched && task.queue_times().is_some() && self.takers(id, task).next().is_none()
     }
 
     /// Fails a task that [is hopeless](Self::is_hopeless). `view` has the task.
-    #[doc(hidden)]
     pub fn refuse(&self, view: &View, id: TaskId, policy: &Policy) -> Step<()> {
         let Some((_, task)) = view.task(id).filter(|(_, task)| self.is_hopeless(id, task)) else {
             return Step::Reply(());
@@ -146,7 +143,6 @@ impl Crowd {
     }
 
     /// Takes a task that only waits for a miner off the list of those that each sweep looks at. `view` has the task.
-    #[doc(hidden)]
     pub fn shelve(view: &View, id: TaskId) -> Step<()> {
         clockless::change(view, id, |task| {
             if clockless::needs_a_miner(task) {

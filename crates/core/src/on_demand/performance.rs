@@ -57,7 +57,6 @@ impl Performance {
     }
 
     /// With the submission that a step commits, if that counts. None otherwise, and if the miner has left.
-    #[doc(hidden)]
     pub fn after<R>(&self, step: &Step<R>, view: &View, task: TaskId, hotkey: Hotkey) -> Option<Self> {
         let Step::Commit { writes, .. } = step else { return None };
         let written = writes.iter().find(|write| write.key == Key::Submission(task, hotkey))?;
@@ -67,7 +66,6 @@ impl Performance {
     }
 
     /// Notes the forfeits that come of a step which finishes the miner's part of a task.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_forfeits<R>(mut self, step: &Step<R>, task: TaskId, hotkey: Hotkey) -> Self {
         self.forfeits.extend(Forfeit::completed_by(step, task, hotkey));
@@ -75,25 +73,21 @@ impl Performance {
     }
 
     /// Notes the forfeits of a task in which the miner has just finished.
-    #[doc(hidden)]
     pub fn note_forfeits(&mut self, task: &Task, id: TaskId, hotkey: Hotkey) {
         self.forfeits.extend(Forfeit::completed_in(task, id, hotkey));
     }
 
     /// Whether any wait to be rated.
-    #[doc(hidden)]
     pub const fn has_forfeits(&self) -> bool {
         !self.forfeits.is_empty()
     }
 
     /// Removes one. That must be stored in the commit that rates it.
-    #[doc(hidden)]
     pub fn take_forfeit(&mut self) -> Option<Forfeit> {
         self.forfeits.pop()
     }
 
     /// Adds a task that its generator has failed on for good.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_failure(mut self, now: UnixMs) -> Self {
         self.push(false, None, now);
@@ -144,7 +138,6 @@ impl Performance {
     }
 
     /// Whether so many results in a row were rejected or empty that each further failure causes a backoff.
-    #[doc(hidden)]
     pub fn keeps_failing(&self, now: UnixMs, rules: &OnDemandRules) -> bool {
         self.backoff_until(now, rules) > 0
     }

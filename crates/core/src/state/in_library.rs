@@ -14,22 +14,18 @@ const CREATED_THERE: UnixMs = ADOPTED.plus_secs(1);
 
 impl Kept {
     /// The mark of a new task in the library.
-    #[doc(hidden)]
     pub const NEW_IN_LIBRARY: Self = Self { until: CREATED_THERE, bytes: 0 };
     /// The mark of a task that was added to the library after its creation.
-    #[doc(hidden)]
     pub const ADOPTED_BY_LIBRARY: Self = Self { until: ADOPTED, bytes: 0 };
 }
 
 impl Task {
     /// Whether it stays until it is deleted.
-    #[doc(hidden)]
     pub fn is_in_library(&self) -> bool {
         self.extras().kept.is_some_and(|kept| kept.until >= ADOPTED)
     }
 
     /// The size of its filed files.
-    #[doc(hidden)]
     pub fn library_bytes(&self) -> u64 {
         self.extras().kept.filter(|_| self.is_in_library()).map_or(0, |kept| kept.bytes)
     }
@@ -38,7 +34,6 @@ impl Task {
     /// since two with the same generator would make the same object.
     ///
     /// An adopted task gets none. A miner finds its paid job by task and seed, and would pay again if the seed changed.
-    #[doc(hidden)]
     pub fn seed_for(&self, id: TaskId, hotkey: &Hotkey) -> Option<u32> {
         let is_created_there = self.extras().kept.is_some_and(|kept| kept.until == CREATED_THERE);
         self.extras().seed.or_else(|| is_created_there.then(|| derived_seed(id, hotkey)))

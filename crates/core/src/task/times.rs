@@ -29,7 +29,6 @@ pub const fn calendar_horizon(now: UnixMs) -> UnixMs {
 
 impl Task {
     /// None if the task ends by the clock.
-    #[doc(hidden)]
     pub fn queue_times(&self) -> Option<QueueTimes> {
         let progress = self.first_result_due.filter(|due| *due != self.deadline).map(back);
         (self.deadline >= ahead(self.created))
@@ -37,7 +36,6 @@ impl Task {
     }
 
     /// Takes the task's clock away, if it has one.
-    #[doc(hidden)]
     pub fn set_queue_times(&mut self, times: QueueTimes) {
         let is_surplus = self.is_surplus();
         let batch_marker_ms = self.assignable_until.ms_since(self.deadline);

@@ -48,7 +48,7 @@ fn front_view_matches_the_original_matrix() {
 }
 
 #[test]
-fn judge_views_are_sixteen_with_both_ends_of_the_circle() {
+fn scoring_views_are_sixteen_with_both_ends_of_the_circle() {
     let views = scoring_views();
     assert_eq!(views[0], views[15], "0° and 360°");
     for view in &views {

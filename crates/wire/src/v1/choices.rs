@@ -137,7 +137,6 @@ impl ChoiceRequest {
 
 impl ChoiceBody {
     /// A stored choice as an account sees it.
-    #[doc(hidden)]
     #[must_use]
     pub fn new(choice: &Choice, task: &Task, viewer: KeyHash) -> Self {
         let verdict = match choice.opinion {

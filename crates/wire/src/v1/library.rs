@@ -22,7 +22,6 @@ pub struct LibraryState {
 
 impl LibraryState {
     /// The state of a stored library.
-    #[doc(hidden)]
     #[must_use]
     pub fn new(library: &Library) -> Self {
         let Library { keeps, room_bytes, used_bytes } = *library;

@@ -43,7 +43,6 @@ impl Original {
     }
 
     /// The same for the refused result of the task's miner with this number.
-    #[doc(hidden)]
     pub fn of_refused(task_url: &str, number: usize, bytes: u64, ready: bool) -> Self {
         Self { glb: format!("{task_url}/refused/{number}/original.glb"), bytes, ready }
     }

@@ -46,7 +46,6 @@ pub struct MinerState {
 }
 
 impl MinerState {
-    #[doc(hidden)]
     #[must_use]
     pub fn new(name: String, availability: &Availability) -> Self {
         let plain =
@@ -86,7 +85,6 @@ impl MinerState {
 }
 
 impl Waiting {
-    #[doc(hidden)]
     pub fn new(wait: &Wait, fails_at: Option<UnixMs>, name_of: impl Fn(&Hotkey) -> String) -> Self {
         let listed = wait.holders.iter().chain(&wait.candidates).take(MINERS_MAX);
         let miners: Vec<MinerState> =
@@ -109,7 +107,6 @@ impl Waiting {
     }
 
     /// That of a task which was accepted on demand, by a network that is a competition now.
-    #[doc(hidden)]
     #[must_use]
     pub fn for_competition() -> Self {
         let reason =
@@ -118,7 +115,6 @@ impl Waiting {
     }
 
     /// That of a competition's task while no miner is online. Released clients cancel a blocked task, so it is not blocked.
-    #[doc(hidden)]
     #[must_use]
     pub fn without_miners(fails_at: UnixMs) -> Self {
         Self {

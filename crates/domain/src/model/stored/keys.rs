@@ -168,10 +168,6 @@ impl Record for Refresh {
     const KIND: &'static str = "collector-refresh";
 }
 
-pub fn archive_round() -> RecordKey<Round> {
-    RecordKey::new(ONLY)
-}
-
 impl Record for Round {
     const KIND: &'static str = "filing-round";
 }

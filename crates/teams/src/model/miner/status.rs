@@ -21,7 +21,7 @@ use crate::model::report::Report;
 
 const DAY_SECS: u64 = 24 * 3600;
 
-/// A miner's last known state. The rules of `sn17-core` read this record as an [`Attendance`].
+/// A miner's last known state. The rules of `sn17-core` take a part of it, its [`Attendance`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct MinerStatus {
     /// Release 0.5.0 stored only this part.
@@ -107,7 +107,6 @@ impl MinerStatus {
             seen: self.seen,
             pause: self.pause(reader).map(Pause::into_released),
             calls: self.calls,
-            ..Attendance::unseen(self.presence.hotkey)
         }
     }
 
