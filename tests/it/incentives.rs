@@ -5,9 +5,9 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use sn17_app::App;
 use sn17_core::TaskId;
-use sn17_core::internal::{IncentiveRules, MatchmakingRule};
 use sn17_core::ledger::{DecisionId, View};
-use sn17_core::matchmaking::{self, Draw, Pace};
+use sn17_core::matchmaking::{self, Draw, MatchmakingRule, Pace};
+use sn17_core::policy::IncentiveRules;
 use sn17_core::state::{Key, Prompt};
 
 use crate::host::{Host, on_every_host};

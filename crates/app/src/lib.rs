@@ -29,8 +29,7 @@ use std::num::NonZero;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
-use sn17_core::internal::IncentiveRules;
-use sn17_core::policy::Policy;
+use sn17_core::policy::{IncentiveRules, Policy};
 use sn17_core::regime::Regime;
 use sn17_core::{Hotkey, UnixMs};
 

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use futures_util::future::try_join;
 use parking_lot::Mutex;
-use sn17_core::internal::Owners;
 use sn17_core::ledger::LoadSpec;
 use sn17_core::library::Maker;
+use sn17_core::pull::Owners;
 use sn17_core::state::{Key, Neuron, Roster, Session};
 use sn17_core::{Hotkey, UnixMs};
 use sn17_domain::model::stored::sessions::Registration;

@@ -9,7 +9,6 @@ use core::fmt::Write as _;
 use serde::Serialize;
 
 use crate::glicko::{self, Outcome, Rating};
-use crate::internal::RulingRule;
 use crate::ledger::{Contest, Effect, LoadSpec, Step, Stored, View, Write};
 use crate::policy::{FairPlayRules, Policy};
 use crate::state::{
@@ -211,14 +210,20 @@ pub fn look_after(view: &View, nonce: DuelNonce, now: UnixMs, policy: &Policy) -
     Step::Commit { writes: vec![write], reply: () }
 }
 
-/// Applies a ruling once (DU-1). It updates both ratings, or neither if the duel could not be judged or a miner has
-/// left the subnet.
-pub fn rule(view: &View, nonce: DuelNonce, ruling: &Ruling, now: UnixMs, policy: &Policy) -> Step<Ruled> {
-    RulingRule::default().decide(view, nonce, ruling, now, policy)
+/// What the miners' track records add to a ruling, for the left and the right miner.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct RulingRule {
+    /// Raises the rating deviation before Glicko-2 runs, because the miner has changed (DU-5).
+    pub deviation_min: [f64; 2],
+    /// The points that are deducted from the stored rating (RW-2). Glicko-2 runs on the rating without the deduction.
+    pub deducted: [f64; 2],
+    /// The share of the new rating to deduct.
+    pub charged_share: [f64; 2],
 }
 
 impl RulingRule {
-    /// As [`rule`], with these options.
+    /// Applies a ruling once (DU-1). It updates both ratings, or neither if the duel could not be judged or a miner has
+    /// left the subnet.
     pub fn decide(
         self,
         view: &View,

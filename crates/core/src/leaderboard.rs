@@ -3,7 +3,6 @@
 use alloc::vec::Vec;
 
 use crate::clock_jumps::rollback_ms;
-use crate::internal::nonce_secs;
 use crate::ledger::{LoadSpec, Step, View, Write};
 use crate::policy::Policy;
 use crate::state::{Item, Key, Neuron};
@@ -67,7 +66,7 @@ impl Leaderboard {
         let has_synthetic_rating = |Neuron { hotkey, .. }: &Neuron| {
             let found = view.history(hotkey).zip(synthetic_until(view, hotkey, now, policy));
             found.is_some_and(|((_, history), secs)| {
-                history.points.iter().any(|point| nonce_secs(point.nonce) <= secs)
+                history.points.iter().any(|point| point.nonce.secs() <= secs)
             })
         };
         Self { taken: now, synthetic: synthetic || neurons.iter().any(has_synthetic_rating), rows }

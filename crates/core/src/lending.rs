@@ -273,7 +273,7 @@ pub fn give_up(
     if let Err(reply) = unfinished(view, id, &validator, now) {
         return Step::Reply(reply);
     }
-    let writes = task::finish_holder(view, id, validator, None, now, policy).into_iter().collect();
+    let writes = task::finish_without_result(view, id, validator, now, policy).into_iter().collect();
     Step::Commit { writes, reply: ReturnReply::Accepted }
 }
 

@@ -20,7 +20,6 @@
 
 #![no_std]
 #![warn(missing_docs)]
-#![cfg_attr(not(feature = "internal"), allow(dead_code, unreachable_pub, reason = "the options are private"))]
 
 extern crate alloc;
 
@@ -37,10 +36,6 @@ pub mod gateways;
 pub mod glicko;
 mod ids;
 pub mod index;
-#[cfg(feature = "internal")]
-pub mod internal;
-#[cfg(not(feature = "internal"))]
-mod internal;
 pub mod judging;
 pub mod keeping;
 pub mod language;
@@ -62,6 +57,7 @@ pub mod regime;
 pub mod repeats;
 pub mod request;
 pub mod reveals;
+mod rounding;
 pub mod scoring;
 pub mod settle;
 pub mod sharing;
@@ -80,3 +76,4 @@ pub mod weights;
 pub mod window;
 
 pub use ids::{Hotkey, ParseTaskIdError, TaskId, UnixMs};
+pub use rounding::scale;

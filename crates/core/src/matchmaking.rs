@@ -5,13 +5,12 @@ mod pace;
 
 use alloc::vec;
 
-use crate::internal::{IncentiveRules, MatchmakingRule, nonce_secs, scale};
 use crate::ledger::{LoadSpec, Step, Stored, View, Write};
-use crate::policy::Policy;
+use crate::policy::{IncentiveRules, Policy};
 use crate::state::{
     Duel, DuelNonce, DuelState, Entry, Item, Key, Matchmaker, Neuron, PendingDuel, Prompt, Session, Side,
 };
-use crate::{TaskId, UnixMs};
+use crate::{TaskId, UnixMs, scale};
 
 use balanced::{Match, Search};
 
@@ -50,6 +49,16 @@ impl View {
     }
 }
 
+/// How a slowdown changes matchmaking.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct MatchmakingRule {
+    /// Set while cooldowns are this many times as long as the policy's (CD-3). Miners then have more time to stay active, and to
+    /// pull and finish their duels.
+    pub cooldown_factor: Option<f64>,
+    /// The shortest time between two duels, while clients need the scorers' capacity (LD-1).
+    pub interval_ms_min: u64,
+}
+
 impl MatchmakingRule {
     /// Creates a duel if one is due and two active miners may meet. Replies with its nonce, from which and the prompt the pair
     /// follows (DU-2).
@@ -82,7 +91,7 @@ impl MatchmakingRule {
         let Some((_, roster)) = view.roster() else {
             return Step::Reply(None);
         };
-        let secs = now.secs().max(nonce_secs(matchmaker.last_nonce).saturating_add(1));
+        let secs = now.secs().max(matchmaker.last_nonce.secs().saturating_add(1));
         let search = Search { rule: self, incentives, view, roster, pace, now, policy };
         let found = draw.prompt.as_ref().map_or(Ok(None), |prompt| search.run(prompt, draw.random, secs));
         let Match { nonce, prompt, slots, left, right, decoys } = match found {

@@ -208,7 +208,7 @@ pub fn deregister(view: &View, hotkey: Hotkey, now: UnixMs, policy: &Policy) -> 
             }
             match kind {
                 TaskKind::Organic => {
-                    writes.extend(task::finish_holder(view, *task, hotkey, None, now, policy));
+                    writes.extend(task::finish_without_result(view, *task, hotkey, now, policy));
                 }
                 TaskKind::Duel(nonce) => {
                     let reason = "a miner has left the subnet".to_string();

@@ -2,7 +2,7 @@
 
 mod checks;
 mod competition;
-pub(crate) mod incentives;
+mod incentives;
 mod lending;
 mod on_demand;
 mod prompts;
@@ -19,6 +19,7 @@ use checks::{Limit, setting};
 
 pub use checks::PolicyError;
 pub use competition::{DuelRules, FairPlayRules, FewMiners, JudgeRules, WeightRules, WeightScheme};
+pub use incentives::{IncentiveRules, IncentivesSection};
 pub use lending::{GatewayRules, LendingRules, OrganicRoute};
 pub use on_demand::{FullPolicy, OnDemandRules};
 

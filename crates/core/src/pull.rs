@@ -1,24 +1,25 @@
 //! The decision on a miner's request for a task (a pull).
 
-pub(crate) mod owners;
+mod owners;
 mod rationing;
 mod waiting_duel;
 
 use alloc::vec;
 use alloc::vec::Vec;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::cooldown::is_on_cooldown;
 use crate::index::{OpenPosition, OpenQueue};
-use crate::internal::{PullRule, Withheld};
 use crate::ledger::{LoadSpec, OpenPage, Step, Stored, View, Write};
-use crate::policy::{MinerRules, Policy};
+use crate::policy::{IncentiveRules, MinerRules, Policy};
 use crate::state::{Assignment, Item, Key, PendingDuel, Prompt, Session, Task, TaskKind};
 use crate::task;
 use crate::{Hotkey, TaskId, UnixMs};
 use rationing::is_abandoned;
 use waiting_duel::{duel_keys, needs_first_copy};
+
+pub use owners::Owners;
 
 /// Number of tasks of a queue that one page holds.
 pub const PAGE: usize = 8;
@@ -73,22 +74,70 @@ pub fn load(hotkey: Hotkey) -> LoadSpec {
     LoadSpec::keys([Key::Session(hotkey)])
 }
 
-/// Decides a pull. The first that applies is returned: unregistered, the task already held, on cooldown, a client's
-/// task, a duel, a synthetic task (TK-2).
-///
-/// A miner that holds a task gets it even on cooldown: a penalty from the late verdict on an earlier submission must
-/// not affect the current task (SB-3).
-pub fn decide(view: &View, pull: &Pull, now: UnixMs, policy: &Policy) -> Step<PullReply> {
-    PullRule::default().decide(view, pull, now, policy)
+/// What the decision on a pull needs to know of the host and the network.
+#[derive(Clone, Copy, Debug)]
+pub struct PullRule<'a> {
+    /// A simulation has scripted the miner's next prompt, which takes the place of a duel.
+    pub is_scripted: bool,
+    /// The host may have lost the miner's result, so an [`overdue`] task is replaced.
+    pub replaces_overdue: bool,
+    /// The tasks that the miner must not get (CD-3).
+    pub withheld: Withheld,
+    /// When a miner whose task is withheld may pull again.
+    pub retry_at: UnixMs,
+    /// How duels compete with clients' tasks.
+    pub incentives: &'a IncentiveRules,
+    /// Set if a task's copies go to different coldkeys (AS-2).
+    pub owners: Option<&'a Owners>,
+    /// The new end of the client's task that the miner gets, which waits for the miner (TK-3).
+    pub task_end: Option<UnixMs>,
+    /// Set while scoring is behind (LD-1).
+    pub rationing: Option<Rationing>,
 }
 
-/// As [`decide`], for a simulation that has scripted the miner's next prompt: that takes the place of a duel.
-pub fn decide_scripted(view: &View, pull: &Pull, now: UnixMs, policy: &Policy) -> Step<PullReply> {
-    PullRule { is_scripted: true, ..PullRule::default() }.decide(view, pull, now, policy)
+/// What goes ahead of clients' first copies while scoring is behind (LD-1).
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Rationing {
+    /// Since this time, the matchmaker has made no more duels than their reserved share of the capacity allows.
+    pub duels_since: Option<UnixMs>,
+    /// Whether this pull is in the random sample that gets a task's second copy.
+    pub samples_second_copy: bool,
+}
+
+impl Default for PullRule<'_> {
+    fn default() -> Self {
+        Self {
+            is_scripted: false,
+            replaces_overdue: false,
+            withheld: Withheld::Nothing,
+            retry_at: UnixMs(0),
+            incentives: &IncentiveRules::DEFAULT,
+            owners: None,
+            task_end: None,
+            rationing: None,
+        }
+    }
+}
+
+/// The tasks that miners do not get, because the scoring backlog has reached a limit. The slowdown's record stores this value.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Withheld {
+    /// Miners get every kind of task.
+    #[default]
+    Nothing,
+    /// Includes duels.
+    SyntheticTasks,
+    /// Includes clients' tasks.
+    AllTasks,
 }
 
 impl PullRule<'_> {
-    /// As [`decide`], with these options.
+    /// Decides a pull. The first that applies is returned: unregistered, the task already held, on cooldown, a client's
+    /// task, a duel, a synthetic task (TK-2).
+    ///
+    /// A miner that holds a task gets it even on cooldown: a penalty from the late verdict on an earlier submission must
+    /// not affect the current task (SB-3).
     pub fn decide(self, view: &View, pull: &Pull, now: UnixMs, policy: &Policy) -> Step<PullReply> {
         let Some((stored, session)) = view.session(&pull.hotkey) else {
             let until = now.plus_secs(policy.miners.unregistered_secs);

@@ -10,7 +10,6 @@ use crate::acceptance::Assessment;
 use crate::clock_jumps::rollback_ms;
 use crate::cooldown::cooldown_until;
 use crate::duel;
-use crate::internal::{ResendRule, SettleRule};
 use crate::judging::Likeness;
 use crate::ledger::{Effect, LoadSpec, Step, Stored, View, Write};
 use crate::policy::Policy;
@@ -20,6 +19,7 @@ use crate::state::{
     Entry, Item, Key, ModelSet, Record, Session, Submission, SubmissionState, TaskKind, TaskRank, TaskResult,
     Verdict,
 };
+use crate::task::{Wait, finish_holder};
 use crate::{Hotkey, TaskId, UnixMs};
 
 /// The result of an attempt to score a submission.
@@ -90,40 +90,27 @@ pub fn load(task: TaskId, hotkey: Hotkey) -> LoadSpec {
     LoadSpec::keys([Key::Submission(task, hotkey), Key::Session(hotkey), Key::Record(hotkey)])
 }
 
-/// Settles a submission once (SB-1): a second verdict finds it settled and changes nothing. The reply is true if this
-/// call settled it.
-///
-/// * An accepted result is added to the miner's window of accepted results and to its average score.
-/// * A refused result adds the penalty to the cooldown, computed from the time of receipt. A task that the miner has
-///   got since is not affected (SB-3).
-/// * A failure to score has no consequence for the miner beyond the plain cooldown (SB-4).
-pub fn decide(
-    view: &View,
-    task: TaskId,
-    hotkey: Hotkey,
-    finding: &Finding,
-    now: UnixMs,
-    policy: &Policy,
-) -> Step<bool> {
-    decide_with(view, task, hotkey, finding, &Remarks::default(), now, policy)
-}
-
-/// Like [`decide`], with what else scoring has said: a trick is refused, and the reason names it. A repeat of a
-/// result that counts in the miner's window is refused too, but without a penalty (RW-1).
-pub fn decide_with(
-    view: &View,
-    task: TaskId,
-    hotkey: Hotkey,
-    finding: &Finding,
-    remarks: &Remarks,
-    now: UnixMs,
-    policy: &Policy,
-) -> Step<bool> {
-    SettleRule::default().decide(view, (task, hotkey), finding, remarks, now, policy)
+/// What the verdict on a submission depends on, besides the finding.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct SettleRule {
+    /// Adds a penalty to the running cooldown. Otherwise the longer of the two applies, and a delay would hide the penalty (CD-3).
+    pub stacks_penalty: bool,
+    /// Accepts any score. The submission is stored with the threshold 0.
+    pub waives_threshold: bool,
+    /// How long a client's task waits for further results.
+    pub wait: Wait,
 }
 
 impl SettleRule {
-    /// As [`decide_with`], with these options.
+    /// Settles a submission once (SB-1): a second verdict finds it settled and changes nothing. The reply is true if this
+    /// call settled it.
+    ///
+    /// * An accepted result is added to the miner's window of accepted results and to its average score.
+    /// * A refused result adds the penalty to the cooldown, computed from the time of receipt. A task that the miner has
+    ///   got since is not affected (SB-3).
+    /// * A trick is refused, and the reason names it. A repeat of a result that counts in the miner's window is refused too, but
+    ///   without a penalty (RW-1).
+    /// * A failure to score has no consequence for the miner beyond the plain cooldown (SB-4).
     pub fn decide(
         self,
         view: &View,
@@ -193,7 +180,7 @@ impl SettleRule {
                     session.map(|(_, s)| s),
                     policy,
                 );
-                writes.extend(self.finish_holder(view, (task, hotkey), result, now, policy));
+                writes.extend(finish_holder(view, task, hotkey, result, self.wait, now, policy));
             }
             TaskKind::Duel(nonce) => {
                 let side = (&hotkey, Some(submission.assigned_at));
@@ -236,14 +223,18 @@ impl SettleRule {
     }
 }
 
-/// Sends an overdue submission to scoring again: `resends_max` times at the policy's interval, and then whenever its age
-/// has doubled. Only failed attempts use up a submission (LD-3).
-pub fn resend(view: &View, task: TaskId, hotkey: Hotkey, now: UnixMs, policy: &Policy) -> Step<bool> {
-    ResendRule::default().decide(view, task, hotkey, now, policy)
+/// When an overdue submission is sent to scoring again.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct ResendRule {
+    /// Many results are waiting, so an overdue submission's message is probably still queued.
+    pub is_behind: bool,
+    /// Resends a submission at the policy's interval however old it is, instead of only `resends_max` times.
+    pub is_unlimited: bool,
 }
 
 impl ResendRule {
-    /// As [`resend`], with these options. The reply is whether the submission was sent again.
+    /// Sends an overdue submission to scoring again: `resends_max` times at the policy's interval, and then whenever its age
+    /// has doubled. Only failed attempts use up a submission (LD-3). The reply is whether the submission was sent again.
     pub fn decide(
         self,
         view: &View,

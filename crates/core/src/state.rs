@@ -5,7 +5,7 @@
 
 mod duels;
 mod extras;
-pub(crate) mod in_library;
+mod in_library;
 mod leaderboard;
 mod lending;
 mod models;
@@ -30,6 +30,7 @@ pub use duels::{
     Duel, DuelNonce, DuelState, Entry, History, Matchmaker, PendingDuel, RatingChange, RatingPoint, Side,
 };
 pub use extras::{Delivery, Extras, Kept, ShareName, Shared, Try};
+pub use in_library::derived_seed;
 pub use leaderboard::{Leaderboard, Standings};
 pub use lending::{BorrowedTask, Loan};
 pub use models::ModelSet;

@@ -8,7 +8,6 @@ use serde::Serialize;
 
 use crate::cooldown::cooldown_until;
 use crate::duel;
-use crate::internal::SubmitRule;
 use crate::ledger::{Effect, LoadSpec, Step, Stored, View, Write};
 use crate::policy::Policy;
 use crate::state::{Assignment, Entry, Item, Key, Session, Submission, SubmissionState, TaskKind};
@@ -96,14 +95,18 @@ impl View {
     }
 }
 
-/// Decides a submission (SB-1 to SB-5). One commit ends the assignment and sets the plain cooldown. A valid payload
-/// then waits for its verdict; anything else is final at once.
-pub fn decide(view: &View, submit: &Submit, now: UnixMs, policy: &Policy) -> Step<SubmitReply> {
-    SubmitRule::default().decide(view, submit, now, policy)
+/// How the network's load changes the cooldown after a submission.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct SubmitRule {
+    /// Added to the cooldown, because scoring is behind (CD-3).
+    pub delay_secs: u64,
+    /// Moves the end of the cooldown either way, because the miner has returned in a crowd (CD-4).
+    pub shift_secs: i64,
 }
 
 impl SubmitRule {
-    /// As [`decide`], with these options.
+    /// Decides a submission (SB-1 to SB-5). One commit ends the assignment and sets the plain cooldown. A valid payload
+    /// then waits for its verdict; anything else is final at once.
     pub fn decide(self, view: &View, submit: &Submit, now: UnixMs, policy: &Policy) -> Step<SubmitReply> {
         let Some((session_row, stored_session)) = view.session(&submit.hotkey) else {
             return Step::Reply(SubmitReply::Unregistered);
@@ -264,7 +267,7 @@ fn end_without_result(
             duel::enter(view, nonce, side, Entry::Missing { reason }, now, policy)
         }
         TaskKind::Organic | TaskKind::Synthetic => {
-            task::finish_holder(view, assignment.task, hotkey, None, now, policy)
+            task::finish_without_result(view, assignment.task, hotkey, now, policy)
         }
     })
 }

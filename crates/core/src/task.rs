@@ -10,7 +10,6 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::cmp::Ordering;
 
-use crate::internal::SettleRule;
 use crate::ledger::{Contest, Effect, LoadSpec, Step, Stored, View, Write};
 use crate::policy::{Policy, TaskRules};
 pub use crate::state::task_state::CANCELLED;
@@ -236,69 +235,76 @@ pub fn assign(task: &Task, hotkey: Hotkey, strong: bool, now: UnixMs) -> Task {
     assigned
 }
 
+/// How a task's wait for further results differs from the policy's.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Wait {
+    /// Added to the time for which the task waits after its first result (TK-3).
+    pub extra_secs: u64,
+    /// The task does not wait for miners that have not begun, because they would get other tasks' first copies (LD-1).
+    pub expects_no_more_miners: bool,
+}
+
 /// Records that a miner or a validator has finished its part of a task, with its accepted result if there is one. Ends the
 /// task once all work on it is done, comparisons by the judge included.
 ///
 /// The first accepted result starts the timer for the final choice. Returns none if nothing changes: the task has ended
 /// or no longer exists, or that part was finished before. Only a task without a clock takes a result after its end.
-pub fn finish_holder(
+pub(crate) fn finish_holder(
     view: &View,
     id: TaskId,
     hotkey: Hotkey,
     result: Option<TaskResult>,
+    wait: Wait,
     now: UnixMs,
     policy: &Policy,
 ) -> Option<Write> {
-    SettleRule::default().finish_holder(view, (id, hotkey), result, now, policy)
+    let (stored, task) = view.task(id)?;
+    let is_late = task.state != TaskState::Open || now >= task.due();
+    if is_late && task.queue_times().is_none() {
+        return None;
+    }
+    let mut task = task.clone();
+    let holder = task.holders.iter_mut().find(|holder| holder.hotkey == hotkey);
+    let loan = task.loans.iter_mut().find(|loan| loan.validator == hotkey);
+    let finished = holder.map(|holder| &mut holder.finished).or(loan.map(|loan| &mut loan.finished))?;
+    if core::mem::replace(finished, true) {
+        return None;
+    }
+    if is_late {
+        return Some(with_late_result(id, stored, task, result, now));
+    }
+    let mut timer = None;
+    if let Some(result) = result {
+        task.results.push(result);
+        task.set_progress(Some(now));
+        if task.first_result_due.is_none() {
+            let at = now.plus_secs(policy.tasks.first_result_secs).plus_secs(wait.extra_secs);
+            timer = task.end_wait_at(id, at);
+        }
+    }
+    // One request to the judge at a time: its answer triggers the next one.
+    let asks_judge = policy.judge.enabled && !task.judging && task.contest().is_some();
+    task.judging |= asks_judge;
+    let is_served = wait.expects_no_more_miners && task.waits_for_miners(now, policy);
+    if is_served || task.is_all_work_done(now, policy) {
+        task.state = task.end(now);
+        return Some(ended(id, stored, task, now, policy));
+    }
+    let timer = timer.or_else(|| task.drop_extra_wait(id, now, policy));
+    let judge = asks_judge.then_some(Effect::Judge(Contest::Task(id)));
+    let write = Write::replace(Key::Task(id), stored, Item::Task(task));
+    Some(timer.into_iter().chain(judge).fold(write, Write::causing))
 }
 
-impl SettleRule {
-    /// As [`finish_holder`], with these options.
-    pub(crate) fn finish_holder(
-        self,
-        view: &View,
-        (id, hotkey): (TaskId, Hotkey),
-        result: Option<TaskResult>,
-        now: UnixMs,
-        policy: &Policy,
-    ) -> Option<Write> {
-        let (stored, task) = view.task(id)?;
-        let is_late = task.state != TaskState::Open || now >= task.due();
-        if is_late && task.queue_times().is_none() {
-            return None;
-        }
-        let mut task = task.clone();
-        let holder = task.holders.iter_mut().find(|holder| holder.hotkey == hotkey);
-        let loan = task.loans.iter_mut().find(|loan| loan.validator == hotkey);
-        let finished = holder.map(|holder| &mut holder.finished).or(loan.map(|loan| &mut loan.finished))?;
-        if core::mem::replace(finished, true) {
-            return None;
-        }
-        if is_late {
-            return Some(with_late_result(id, stored, task, result, now));
-        }
-        let mut timer = None;
-        if let Some(result) = result {
-            task.results.push(result);
-            task.set_progress(Some(now));
-            if task.first_result_due.is_none() {
-                let at = now.plus_secs(policy.tasks.first_result_secs).plus_secs(self.extra_wait_secs);
-                timer = task.end_wait_at(id, at);
-            }
-        }
-        // One request to the judge at a time: its answer triggers the next one.
-        let asks_judge = policy.judge.enabled && !task.judging && task.contest().is_some();
-        task.judging |= asks_judge;
-        let is_served = self.expects_no_more_miners && task.waits_for_miners(now, policy);
-        if is_served || task.is_all_work_done(now, policy) {
-            task.state = task.end(now);
-            return Some(ended(id, stored, task, now, policy));
-        }
-        let timer = timer.or_else(|| task.drop_extra_wait(id, now, policy));
-        let judge = asks_judge.then_some(Effect::Judge(Contest::Task(id)));
-        let write = Write::replace(Key::Task(id), stored, Item::Task(task));
-        Some(timer.into_iter().chain(judge).fold(write, Write::causing))
-    }
+/// As [`finish_holder`], for a miner or a validator that has no accepted result.
+pub(crate) fn finish_without_result(
+    view: &View,
+    id: TaskId,
+    hotkey: Hotkey,
+    now: UnixMs,
+    policy: &Policy,
+) -> Option<Write> {
+    finish_holder(view, id, hotkey, None, Wait::default(), now, policy)
 }
 
 /// Adds a result to a task that has ended. It is compared with no other, and the task's state stays as it is.

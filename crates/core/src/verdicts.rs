@@ -17,7 +17,7 @@ use crate::state::{
 };
 use crate::{Hotkey, UnixMs};
 
-pub use reading::{Listing, Shown, list};
+pub use reading::{Listing, ListingRule, Shown};
 pub use warnings::{WATCHED, Warning, warnings};
 
 /// Number of verdicts on a full page, which then has some 3.5 kB as JSON: `DynamoDB` reads 4 KB for one unit.
@@ -42,9 +42,8 @@ pub fn load(mut own: LoadSpec, hotkey: Hotkey) -> LoadSpec {
     own
 }
 
-/// Extends a step of [`submit::decide`](crate::submit::decide), [`settle::decide`](crate::settle::decide) or
-/// [`settle::resend`](crate::settle::resend): if it settles a miner's submission, the same commit keeps the verdict. So that
-/// is kept once (SB-1). This may take one more load.
+/// Extends a step of [`SubmitRule`](crate::submit::SubmitRule) or [`SettleRule`](crate::settle::SettleRule). If the step settles a
+/// miner's submission, the same commit keeps the verdict, which is therefore kept once (SB-1). This may take one more load.
 pub fn keeping<R>(view: &View, step: Step<R>, note: &Note, now: UnixMs, policy: &Policy) -> Step<R> {
     let Step::Commit { mut writes, reply } = step else { return step };
     match add_to(&mut writes, view, note, now, policy) {

@@ -15,9 +15,8 @@ mod tasks;
 use std::collections::BTreeMap;
 
 use sn17_core::UnixMs;
-use sn17_core::internal::IncentiveRules;
 use sn17_core::ledger::{Change, LoadSpec, Step, View, Write};
-use sn17_core::policy::Policy;
+use sn17_core::policy::{IncentiveRules, Policy};
 use sn17_core::regime::Regime;
 use sn17_core::state::{Item, Key};
 

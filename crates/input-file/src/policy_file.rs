@@ -5,8 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use serde_json::{Value, json};
-use sn17_core::internal::{IncentiveRules, IncentivesSection};
-use sn17_core::policy::{FullPolicy, Policy};
+use sn17_core::policy::{FullPolicy, IncentiveRules, IncentivesSection, Policy};
 use sn17_wire::policy::migrate;
 
 use crate::{TextFile, WRITTEN_BYTES_MAX};

@@ -5,8 +5,7 @@ use std::path::PathBuf;
 
 use sn17_app::{NetworkInfo, OverloadResponse, PolicyKind, PublicUrl};
 use sn17_core::Hotkey;
-use sn17_core::internal::IncentiveRules;
-use sn17_core::policy::{OnDemandRules, Policy};
+use sn17_core::policy::{IncentiveRules, OnDemandRules, Policy};
 use sn17_http::{RateLimits, Routes};
 use sn17_input_file::policy_file::Request;
 use sn17_jobs::{DeviceArgs, PoolArgs};

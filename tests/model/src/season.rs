@@ -16,9 +16,9 @@ use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;
 
-use sn17_core::internal::Owners;
 use sn17_core::ledger::Contest;
 use sn17_core::policy::Policy;
+use sn17_core::pull::Owners;
 use sn17_core::state::{Item, Key, Prompt, Session, Task};
 use sn17_core::submit::Submit;
 use sn17_core::verdicts::Note;

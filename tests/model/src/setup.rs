@@ -1,8 +1,7 @@
 //! What a season is made of, besides its seed.
 
 use sn17_core::glicko::GlickoRules;
-use sn17_core::internal::IncentiveRules;
-use sn17_core::policy::{FairPlayRules, Policy, WeightScheme};
+use sn17_core::policy::{FairPlayRules, IncentiveRules, Policy, WeightScheme};
 
 use crate::judge::Accuracy;
 

@@ -1,10 +1,9 @@
 //! Makes and publishes duels, and computes the standings.
 
 use bytes::Bytes;
-use sn17_core::internal::{LONG_NONCE_MIN, MatchmakingRule, NONCES_PER_SEC};
 use sn17_core::leaderboard::{self, Leaderboard};
 use sn17_core::ledger::{LoadSpec, QueueName, Stored, View};
-use sn17_core::matchmaking::{Draw, Pace};
+use sn17_core::matchmaking::{Draw, MatchmakingRule, Pace};
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, History, Item, Key, Neuron};
 use sn17_core::{Hotkey, TaskId, duel};
 use sn17_domain::decisions::competition;
@@ -184,10 +183,10 @@ pub(super) async fn judged_duels(
     let (now, ledger) = (app.now(), &app.ports.ledger);
     let since_secs = now.secs().saturating_sub(age_secs);
     // Long and short nonces are two ranges. A single query would also walk through the expired duels between the ranges.
-    let since_long = DuelNonce(since_secs.saturating_mul(NONCES_PER_SEC)).max(LONG_NONCE_MIN);
+    let since_long = DuelNonce(since_secs.saturating_mul(DuelNonce::PER_SEC)).max(DuelNonce::LONG_MIN);
     let mut duels = ledger.duels(now, since_long, before, limit).await?;
     if duels.len() < limit {
-        let before_short = before.unwrap_or(LONG_NONCE_MIN).min(LONG_NONCE_MIN);
+        let before_short = before.unwrap_or(DuelNonce::LONG_MIN).min(DuelNonce::LONG_MIN);
         duels
             .extend(ledger.duels(now, DuelNonce(since_secs), Some(before_short), limit - duels.len()).await?);
     }

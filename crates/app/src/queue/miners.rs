@@ -70,7 +70,8 @@ pub(super) async fn crowd_at(
     if !crowd.misses_a_holder() {
         return Ok(crowd);
     }
-    let is_starting = app.record::<Uptime>(ONLY).await?.is_some_and(|uptime| uptime.is_starting(now, rules));
+    let is_starting =
+        app.record::<Uptime>(ONLY).await?.is_some_and(|uptime| uptime.is_starting(now, rules.absent_secs));
     Ok(if is_starting { crowd.starting() } else { crowd })
 }
 

@@ -1,7 +1,6 @@
 //! Reviews a task after a change, and ends the task if no miner can add a result.
 
 use futures_util::future::try_join;
-use sn17_core::internal::StartupRule;
 use sn17_core::ledger::{LoadSpec, View};
 use sn17_core::on_demand::chosen::ChosenMiners;
 use sn17_core::on_demand::uptime::Uptime;
@@ -80,6 +79,6 @@ pub(super) async fn miners_for_review(
 
 async fn has_just_started(app: &App, now: UnixMs) -> PortResult<bool> {
     // A generator takes longer to start than its miner takes to pull.
-    let rule = StartupRule { startup_secs: app.policy.tasks.first_result_secs };
-    Ok(app.record::<Uptime>(ONLY).await?.is_some_and(|uptime| rule.decide(&uptime, now)))
+    let startup_secs = app.policy.tasks.first_result_secs;
+    Ok(app.record::<Uptime>(ONLY).await?.is_some_and(|uptime| uptime.is_starting(now, startup_secs)))
 }

@@ -10,20 +10,19 @@
 use alloc::format;
 use alloc::vec::Vec;
 
-use super::Pace;
-use crate::UnixMs;
+use super::{MatchmakingRule, Pace};
 use crate::duel::{pair_of_hash, published_prompt};
-use crate::internal::{IncentiveRules, MatchmakingRule, NONCES_PER_SEC, nonce_secs, scale};
 use crate::ledger::{LoadSpec, View};
-use crate::policy::Policy;
+use crate::policy::{IncentiveRules, Policy};
 use crate::random::SplitMix;
 use crate::state::{DuelNonce, Key, Neuron, PendingDuel, Prompt, Roster, Session};
+use crate::{UnixMs, scale};
 
 /// The numbers of miners that have been read after the first and the second load. Each miner takes two items.
 const CANDIDATES: [usize; 2] = [16, 64];
 /// A smaller sample is not divided into halves.
 const SAMPLE_MIN: usize = 8;
-/// The decimal digits of a number below [`NONCES_PER_SEC`].
+/// The decimal digits of a number below [`DuelNonce::PER_SEC`].
 const REMAINDER_DIGITS: usize = 6;
 
 /// The inputs of one search for a pair.
@@ -146,9 +145,8 @@ impl<'a> Search<'a> {
     /// Whether no duel has come for the miner since its last pull. While others keep up with their duels, a miner that is behind
     /// gets further duels. Otherwise a miner that orders a task before each pull would duel less often.
     fn is_free_or_behind(&self, session: &Session) -> bool {
-        let is_new = |duel: &PendingDuel| {
-            self.now < duel.pull_until && nonce_secs(duel.nonce) >= session.last_pull.secs()
-        };
+        let is_new =
+            |duel: &PendingDuel| self.now < duel.pull_until && duel.nonce.secs() >= session.last_pull.secs();
         !session.duels.iter().any(is_new) && session.duels_waiting(self.now) < self.pace.pending_max
     }
 
@@ -205,15 +203,15 @@ fn find_nonce(
     for (left, _) in pairs {
         may_be_left[usize::from(*left)] = true;
     }
-    let first = secs.saturating_mul(NONCES_PER_SEC);
-    let start = random % NONCES_PER_SEC;
+    let first = secs.saturating_mul(DuelNonce::PER_SEC);
+    let start = random % DuelNonce::PER_SEC;
     let mut text = format!("{}:{}", first.saturating_add(start), published_prompt(prompt)).into_bytes();
     let colon = text.iter().position(|byte| *byte == b':')?;
     let remainder = colon.checked_sub(REMAINDER_DIGITS)?..colon;
-    for step in 0..NONCES_PER_SEC {
+    for step in 0..DuelNonce::PER_SEC {
         let uids = pair_of_hash(&blake3::hash(&text), slots);
         if may_be_left.get(usize::from(uids.0)) == Some(&true) && pairs.contains(&uids) {
-            return Some((DuelNonce(first.saturating_add((start + step) % NONCES_PER_SEC)), uids));
+            return Some((DuelNonce(first.saturating_add((start + step) % DuelNonce::PER_SEC)), uids));
         }
         increment(&mut text[remainder.clone()]);
     }
@@ -240,10 +238,10 @@ mod tests {
     fn du_2_a_search_that_wraps_around_gives_a_nonce_that_passes_the_published_check() {
         let (secs, prompt) = (1_800_000_000, Prompt::Text("a: b".into()));
         let (nonce, uids) =
-            find_nonce(secs, NONCES_PER_SEC - 2, &prompt, 256, &[(3, 255), (255, 3)]).unwrap();
+            find_nonce(secs, DuelNonce::PER_SEC - 2, &prompt, 256, &[(3, 255), (255, 3)]).unwrap();
         assert_eq!(pair(nonce, "a: b", 256), uids);
-        assert_eq!(nonce.0 / NONCES_PER_SEC, secs);
-        assert!(nonce.0 % NONCES_PER_SEC < NONCES_PER_SEC - 2, "{nonce}");
+        assert_eq!(nonce.0 / DuelNonce::PER_SEC, secs);
+        assert!(nonce.0 % DuelNonce::PER_SEC < DuelNonce::PER_SEC - 2, "{nonce}");
         assert_eq!(find_nonce(secs, 0, &prompt, 256, &[]), None);
     }
 }

@@ -170,7 +170,7 @@ pub fn release(view: &View, id: TaskId, hotkey: Hotkey, now: UnixMs, policy: &Po
     };
     let session = Item::Session(Session { assignment: None, ..session.clone() });
     let mut writes = vec![Write::replace(Key::Session(hotkey), row, session)];
-    writes.extend(task::finish_holder(view, id, hotkey, None, now, policy));
+    writes.extend(task::finish_without_result(view, id, hotkey, now, policy));
     Step::Commit { writes, reply: () }
 }
 

@@ -7,7 +7,6 @@ use alloc::vec;
 use alloc::vec::Vec;
 
 use super::assigning::{adding_holder, assigning, is_wanted, removing_holder};
-use crate::internal::ResumeRule;
 use crate::ledger::{LoadSpec, Step, View, Write};
 use crate::policy::Policy;
 use crate::state::{Item, Key, Session, Task, TaskState};
@@ -45,42 +44,38 @@ pub fn park(view: &View, id: TaskId, hotkey: Hotkey) -> Step<()> {
 }
 
 /// Assigns a parked task again. The job is paid for, so neither a cooldown nor the task's places matter.
-pub fn resume(view: &View, id: TaskId, hotkey: Hotkey, now: UnixMs, policy: &Policy) -> Step<Resumption> {
-    ResumeRule::default().decide(view, id, hotkey, now, policy)
-}
-
-impl ResumeRule {
-    /// As [`resume`], with these options.
-    pub fn decide(
-        self,
-        view: &View,
-        id: TaskId,
-        hotkey: Hotkey,
-        now: UnixMs,
-        policy: &Policy,
-    ) -> Step<Resumption> {
-        let Some(session) = view.session(&hotkey).filter(|(_, session)| session.assignment.is_none()) else {
-            return Step::Reply(Resumption::Busy);
-        };
-        let Some((row, task)) = view.task(id).filter(|_| view.submission(id, &hotkey).is_none()) else {
-            return Step::Reply(Resumption::Withdrawn);
-        };
-        let is_open = is_wanted(view, id, now);
-        let task_write = if is_unfinished_holder(task, hotkey) && (is_open || takes_late_object(task)) {
-            // The write makes this commit conflict with one that cancels, files or abandons the task.
-            Write::replace(Key::Task(id), row, row.item.clone())
-        } else if is_open && !task.has_holder(&hotkey) && !task.has_loan(&hotkey) {
-            // A restored backup may be older than the assignment.
-            adding_holder((row, task), id, hotkey, now, policy)
-        } else {
-            return Step::Reply(Resumption::Withdrawn);
-        };
-        let holder = task.holders.iter().find(|holder| holder.hotkey == hotkey).filter(|_| self.is_running);
-        let assigned_at = holder.map_or(now, |holder| holder.assigned_at);
-        Step::Commit {
-            writes: vec![task_write, assigning(session, hotkey, id, task, assigned_at, now)],
-            reply: Resumption::Assigned,
-        }
+///
+/// If the job `is_running` although its task was parked, the assignment keeps its first time, from which the generator's speed is
+/// measured.
+pub fn resume(
+    view: &View,
+    id: TaskId,
+    hotkey: Hotkey,
+    is_running: bool,
+    now: UnixMs,
+    policy: &Policy,
+) -> Step<Resumption> {
+    let Some(session) = view.session(&hotkey).filter(|(_, session)| session.assignment.is_none()) else {
+        return Step::Reply(Resumption::Busy);
+    };
+    let Some((row, task)) = view.task(id).filter(|_| view.submission(id, &hotkey).is_none()) else {
+        return Step::Reply(Resumption::Withdrawn);
+    };
+    let is_open = is_wanted(view, id, now);
+    let task_write = if is_unfinished_holder(task, hotkey) && (is_open || takes_late_object(task)) {
+        // The write makes this commit conflict with one that cancels, files or abandons the task.
+        Write::replace(Key::Task(id), row, row.item.clone())
+    } else if is_open && !task.has_holder(&hotkey) && !task.has_loan(&hotkey) {
+        // A restored backup may be older than the assignment.
+        adding_holder((row, task), id, hotkey, now, policy)
+    } else {
+        return Step::Reply(Resumption::Withdrawn);
+    };
+    let holder = task.holders.iter().find(|holder| holder.hotkey == hotkey).filter(|_| is_running);
+    let assigned_at = holder.map_or(now, |holder| holder.assigned_at);
+    Step::Commit {
+        writes: vec![task_write, assigning(session, hotkey, id, task, assigned_at, now)],
+        reply: Resumption::Assigned,
     }
 }
 

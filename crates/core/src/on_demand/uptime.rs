@@ -7,8 +7,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::UnixMs;
 use crate::index::OpenPosition;
-use crate::internal::StartupRule;
-use crate::policy::OnDemandRules;
 
 /// A sweep leaves its time if the last one's is so old.
 const NOTED_EVERY_SECS: u64 = 30;
@@ -110,9 +108,9 @@ impl Uptime {
         Self { ended: Some(now), ..self }
     }
 
-    /// Whether the miners have had no time to come back yet, so that none counts as gone.
-    pub fn is_starting(&self, now: UnixMs, rules: &OnDemandRules) -> bool {
-        StartupRule { startup_secs: rules.absent_secs }.decide(self, now)
+    /// Whether the network has run for less than `startup_secs` since its last stop, so that its miners may still come back.
+    pub fn is_starting(&self, now: UnixMs, startup_secs: u64) -> bool {
+        self.has_gap(now) || now < self.started.plus_secs(startup_secs)
     }
 
     /// Whether some tasks have not got the time of a stop back yet. None may end for its time until then.
@@ -127,12 +125,5 @@ impl Uptime {
 
     fn has_gap(&self, now: UnixMs) -> bool {
         now > self.seen.plus_secs(GAP_SECS_MAX)
-    }
-}
-
-impl StartupRule {
-    /// As [`Uptime::is_starting`], with these options.
-    pub fn decide(self, uptime: &Uptime, now: UnixMs) -> bool {
-        uptime.has_gap(now) || now < uptime.started.plus_secs(self.startup_secs)
     }
 }

@@ -4,10 +4,10 @@
 //! first copies: a ration of duels, and a random sample of second copies, against which a poor result shows (RW-2).
 
 use super::waiting_duel::{STALL_FACTOR, needs_first_copy, working_secs};
-use crate::UnixMs;
-use crate::internal::{PullRule, Rationing, Withheld, nonce_secs, scale};
+use super::{PullRule, Rationing, Withheld};
 use crate::policy::Policy;
 use crate::state::{PendingDuel, Session, Task};
+use crate::{UnixMs, scale};
 
 /// A task gets another miner if it has no result after this fraction of its time. Until then, the result may just be queued.
 const SILENT_DIVISOR: u64 = 3;
@@ -41,8 +41,7 @@ impl PullRule<'_> {
     /// Whether a duel or a decoy within the ration waits for the miner. Earlier duels are too many to go first.
     pub(super) fn has_rationed_duel(self, session: &Session, now: UnixMs) -> bool {
         let Some(since) = self.rationing.and_then(|rationing| rationing.duels_since) else { return false };
-        let is_rationed =
-            |duel: &PendingDuel| now < duel.pull_until && nonce_secs(duel.nonce) >= since.secs();
+        let is_rationed = |duel: &PendingDuel| now < duel.pull_until && duel.nonce.secs() >= since.secs();
         let gives_duels = self.withheld == Withheld::Nothing && !self.is_scripted;
         gives_duels && self.incentives.duel_share > 0.0 && session.duels.iter().any(is_rationed)
     }

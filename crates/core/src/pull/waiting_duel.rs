@@ -3,11 +3,11 @@
 use alloc::vec;
 use alloc::vec::Vec;
 
-use crate::internal::{PullRule, scale};
+use super::PullRule;
 use crate::ledger::View;
 use crate::policy::Policy;
 use crate::state::{DuelNonce, Holder, Key, PendingDuel, Task};
-use crate::{Hotkey, UnixMs};
+use crate::{Hotkey, UnixMs, scale};
 
 /// No duel has this nonce. A pull without a duel reads it, so that the response time reveals nothing.
 const PLACEHOLDER: DuelNonce = DuelNonce(0);

@@ -11,9 +11,21 @@ use crate::state::{ModelSet, Prompt};
 use crate::{Hotkey, TaskId, UnixMs};
 
 /// A duel's id, which also seeds the choice of its two miners; the original's `timestamp_nonce`. It is the time of creation in
-/// Unix seconds, increased where two duels would get the same one. Balanced pairing appends six unpredictable digits.
+/// Unix seconds, increased where two duels would get the same second, followed by six digits that no miner can predict (DU-3).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct DuelNonce(pub u64);
+
+impl DuelNonce {
+    /// The number of nonces that share a second.
+    pub const PER_SEC: u64 = 1_000_000;
+    /// Stored duels may have smaller nonces, which are plain Unix seconds.
+    pub const LONG_MIN: Self = Self(100_000_000_000);
+
+    /// The time in the nonce, in Unix seconds.
+    pub const fn secs(self) -> u64 {
+        if self.0 < Self::LONG_MIN.0 { self.0 } else { self.0 / Self::PER_SEC }
+    }
+}
 
 impl fmt::Display for DuelNonce {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -1,8 +1,7 @@
 //! The extra time for which a task waits for its other miners, after a weak or implausibly fast first result (TK-3).
 
-use crate::internal::IncentiveRules;
 use crate::ledger::Effect;
-use crate::policy::Policy;
+use crate::policy::{IncentiveRules, Policy};
 use crate::state::Task;
 use crate::{TaskId, UnixMs};
 

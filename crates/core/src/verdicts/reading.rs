@@ -3,9 +3,8 @@
 use alloc::vec::Vec;
 
 use super::PAGE_VERDICTS;
-use crate::internal::ListingRule;
 use crate::ledger::{LoadSpec, View};
-use crate::policy::Policy;
+use crate::policy::{IncentiveRules, Policy};
 use crate::state::{DuelState, Key, PastVerdict, SubmissionState, TaskKind};
 use crate::{Hotkey, UnixMs};
 
@@ -29,26 +28,27 @@ pub struct Listing {
     pub next: Option<u64>,
 }
 
-/// At most `limit` verdicts whose numbers are below `before`.
-///
-/// # Errors
-/// What must be loaded first: the latest page, then others, then duels.
-pub fn list(
-    view: &View,
-    hotkey: Hotkey,
-    before: u64,
-    limit: u64,
-    now: UnixMs,
-    policy: &Policy,
-) -> Result<Listing, LoadSpec> {
-    ListingRule::default().list(view, hotkey, before, limit, now, policy)
+/// What a public history conceals.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct ListingRule {
+    /// Younger accepted results of open duels and of synthetic tasks look alike (DU-3).
+    pub concealed_secs: u64,
 }
 
 impl ListingRule {
-    /// As [`list`], with these options.
+    /// The rule for a network with this many registered miners.
+    ///
+    /// A miner that watches its rivals' histories could tell from their open duels how likely its own task is to be a duel. In a
+    /// small network most tasks are duels anyway, so its miners see their prompts and thumbnails at once.
+    pub const fn of(incentives: &IncentiveRules, miners: usize, policy: &Policy) -> Self {
+        let conceals = policy.judge.enabled && miners >= policy.duels.few_miners.below;
+        Self { concealed_secs: if conceals { incentives.concealed_secs } else { 0 } }
+    }
+
+    /// At most `limit` verdicts whose numbers are below `before`.
     ///
     /// # Errors
-    /// As [`list`].
+    /// What must be loaded first: the latest page, then others, then duels.
     pub fn list(
         self,
         view: &View,

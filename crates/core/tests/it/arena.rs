@@ -1,10 +1,9 @@
 //! Duels in virtual time: each step of a test is one method.
 
-use sn17_core::duel::{self, Ruled, Ruling};
+use sn17_core::duel::{Ruled, Ruling, RulingRule};
 use sn17_core::glicko::Outcome;
-use sn17_core::internal::MatchmakingRule;
 use sn17_core::ledger::{Contest, DecisionId, LoadSpec, Stored};
-use sn17_core::matchmaking::{self, Draw, Pace};
+use sn17_core::matchmaking::{self, Draw, MatchmakingRule, Pace};
 use sn17_core::state::{Duel, DuelNonce, DuelState, History, Item, Key, Prompt};
 use sn17_core::{Hotkey, TaskId};
 
@@ -78,7 +77,7 @@ impl World {
     pub(crate) fn rule(&mut self, nonce: DuelNonce, ruling: &Ruling) -> Ruled {
         let (now, policy) = (self.now, self.policy);
         let load = LoadSpec::keys([Key::Duel(nonce)]);
-        self.transact(load, |view| duel::rule(view, nonce, ruling, now, &policy))
+        self.transact(load, |view| RulingRule::default().decide(view, nonce, ruling, now, &policy))
     }
 
     pub(crate) fn decide(&mut self, nonce: DuelNonce, outcome: Outcome) -> Ruled {

@@ -1,9 +1,8 @@
 //! The network's clock was ahead for a moment, and is then set back (CD-5).
 
-use sn17_core::internal::{PullRule, Withheld};
 use sn17_core::leaderboard::{self, Leaderboard};
 use sn17_core::ledger::{LoadSpec, Step, View};
-use sn17_core::pull;
+use sn17_core::pull::{self, PullRule, Withheld};
 use sn17_core::state::Key;
 use sn17_core::submit::SubmitReply;
 

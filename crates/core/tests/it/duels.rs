@@ -2,11 +2,11 @@
 
 use sn17_core::duel::{Ruled, Ruling, pair, published_prompt};
 use sn17_core::glicko::{GlickoRules, Outcome};
-use sn17_core::internal::nonce_secs;
 use sn17_core::ledger::{Contest, Effect};
 use sn17_core::matchmaking::Draw;
 use sn17_core::policy::OrganicRoute;
-use sn17_core::state::{DuelState, Entry, Key, TaskKind};
+use sn17_core::pull::PullRule;
+use sn17_core::state::{DuelNonce, DuelState, Entry, Key, TaskKind};
 
 use crate::arena::arena;
 use crate::world::{World, failed, invalid, payload, scored};
@@ -46,7 +46,7 @@ fn two_duels_of_one_second_have_nonces_of_their_own() {
     world.advance(60);
     let first = world.duel_made();
     let second = world.duel_made();
-    assert_eq!([first, second].map(nonce_secs), [world.now.secs(), world.now.secs() + 1]);
+    assert_eq!([first, second].map(DuelNonce::secs), [world.now.secs(), world.now.secs() + 1]);
 }
 
 #[test]
@@ -363,7 +363,7 @@ fn a_scripted_prompt_takes_the_place_of_a_duel() {
     world.rest(&miner);
     let (pull, now, policy) = (world.pull_of(&miner), world.now, world.policy);
     world.transact(sn17_core::pull::load(miner), |view| {
-        sn17_core::pull::decide_scripted(view, &pull, now, &policy)
+        PullRule { is_scripted: true, ..PullRule::default() }.decide(view, &pull, now, &policy)
     });
     assert_eq!(world.take(&miner), pull.synthetic_id);
 }

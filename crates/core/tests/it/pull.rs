@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 use sn17_core::index::{OpenQueue, open_queue};
 use sn17_core::policy::{FairPlayRules, MinerRules, Policy};
-use sn17_core::pull::{self, Pull, PullReply, SEARCH_MAX};
+use sn17_core::pull::{self, Pull, PullReply, PullRule, SEARCH_MAX};
 use sn17_core::state::{Item, Key, KeyHash, Origin, Prompt, Task, TaskKind, TaskState};
 use sn17_core::task::NewTask;
 use sn17_core::{Hotkey, TaskId, UnixMs};
@@ -91,7 +91,7 @@ fn as_1_parallel_pulls_get_one_task() {
     let request = world.pull_of(&alice);
     let pulls = (0..10).map(|_| {
         let request = request.clone();
-        let decide = move |view: &_| pull::decide(view, &request, now, &policy);
+        let decide = move |view: &_| PullRule::default().decide(view, &request, now, &policy);
         (pull::load(alice), decide)
     });
     for reply in world.race(pulls.collect()) {

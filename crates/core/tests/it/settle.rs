@@ -1,5 +1,6 @@
 //! What a verdict changes, and what it leaves alone.
 
+use sn17_core::settle::{Remarks, SettleRule};
 use sn17_core::state::SubmissionState;
 
 use crate::world::{World, failed, invalid, scored};
@@ -252,7 +253,9 @@ fn sb_1_parallel_verdicts_count_once() {
     world.submit(&alice, task);
     let (now, policy) = (world.now, world.policy);
     let decisions = (0..5).map(|_| {
-        let decide = move |view: &_| sn17_core::settle::decide(view, task, alice, &scored(0.8), now, &policy);
+        let decide = move |view: &_| {
+            SettleRule::default().decide(view, (task, alice), &scored(0.8), &Remarks::default(), now, &policy)
+        };
         (sn17_core::settle::load(task, alice), decide)
     });
     let settled = world.race(decisions.collect());

@@ -5,7 +5,7 @@ use sn17_core::cooldown::cooldown_until;
 use sn17_core::policy::MinerRules;
 use sn17_core::pull::PullReply;
 use sn17_core::state::{Key, SubmissionState, TaskKind};
-use sn17_core::submit::{self, Submit, SubmitReply};
+use sn17_core::submit::{self, Submit, SubmitReply, SubmitRule};
 
 use crate::world::{START, World, hotkey, payload, scored};
 
@@ -183,7 +183,7 @@ fn sb_1_ten_parallel_submissions_have_one_effect() {
     let request = world.result(&alice, task);
     let decisions = (0..10).map(|_| {
         let request = request.clone();
-        let decide = move |view: &_| submit::decide(view, &request, now, &policy);
+        let decide = move |view: &_| SubmitRule::default().decide(view, &request, now, &policy);
         (submit::load(alice, task), decide)
     });
     let replies = world.race(decisions.collect());

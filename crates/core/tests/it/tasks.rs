@@ -2,6 +2,7 @@
 
 use sn17_core::index::open_entry;
 use sn17_core::ledger::LoadSpec;
+use sn17_core::pull::PullRule;
 use sn17_core::state::{Item, Key, ModelSet, Origin, TaskRank, TaskResult, TaskState, Webhook};
 use sn17_core::task::{CANCELLED, NewTask, best_first, cancel, delete};
 use sn17_core::{Hotkey, TaskId};
@@ -99,7 +100,7 @@ fn as_2_parallel_pulls_of_many_miners_share_out_the_copies() {
         .iter()
         .map(|miner| {
             let request = world.pull_of(miner);
-            let decide = move |view: &_| sn17_core::pull::decide(view, &request, now, &policy);
+            let decide = move |view: &_| PullRule::default().decide(view, &request, now, &policy);
             (sn17_core::pull::load(*miner), decide)
         })
         .collect();

@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 
 use sn17_core::glicko::Outcome;
 use sn17_core::ledger::View;
-use sn17_core::settle::{self, Finding};
+use sn17_core::settle::{self, Finding, Remarks, SettleRule};
 use sn17_core::state::{Item, Key, SubmissionState, TaskKind};
-use sn17_core::submit::{self, Submit};
-use sn17_core::verdicts::{self, Listing, Note, Shown, TEXT_BYTES_MAX, THUMBNAIL_BYTES_MAX, Warning};
+use sn17_core::submit::{self, Submit, SubmitRule};
+use sn17_core::verdicts::{
+    self, Listing, ListingRule, Note, Shown, TEXT_BYTES_MAX, THUMBNAIL_BYTES_MAX, Warning,
+};
 use sn17_core::{Hotkey, TaskId};
 
 use crate::arena::arena;
@@ -27,7 +29,13 @@ impl World {
     fn hand_in(&mut self, request: &Submit) {
         let (now, policy) = (self.now, self.policy);
         self.transact(verdicts::load(submit::load(request.hotkey, request.task), request.hotkey), |view| {
-            verdicts::keeping(view, submit::decide(view, request, now, &policy), &plain(), now, &policy)
+            verdicts::keeping(
+                view,
+                SubmitRule::default().decide(view, request, now, &policy),
+                &plain(),
+                now,
+                &policy,
+            )
         });
     }
 
@@ -36,7 +44,7 @@ impl World {
         self.transact(verdicts::load(settle::load(task, miner), miner), |view| {
             verdicts::keeping(
                 view,
-                settle::decide(view, task, miner, finding, now, &policy),
+                SettleRule::default().decide(view, (task, miner), finding, &Remarks::default(), now, &policy),
                 note,
                 now,
                 &policy,
@@ -62,7 +70,7 @@ impl World {
     fn listing(&self, miner: Hotkey, before: u64, limit: u64) -> Listing {
         let mut view = View::default();
         loop {
-            match verdicts::list(&view, miner, before, limit, self.now, &self.policy) {
+            match ListingRule::default().list(&view, miner, before, limit, self.now, &self.policy) {
                 Ok(listing) => return listing,
                 Err(load) => load.keys.iter().for_each(|key| view.insert(*key, self.row(key).cloned())),
             }

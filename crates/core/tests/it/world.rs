@@ -4,18 +4,17 @@ use std::collections::BTreeMap;
 
 use sn17_core::duel;
 use sn17_core::index::due_entry;
-use sn17_core::internal::{IncentiveRules, PullRule};
 use sn17_core::ledger::{Contest, LoadSpec, Stored};
 use sn17_core::miner::{self, Figures};
-use sn17_core::policy::Policy;
-use sn17_core::pull::{self, Pull, PullReply};
+use sn17_core::policy::{IncentiveRules, Policy};
+use sn17_core::pull::{self, Pull, PullReply, PullRule};
 use sn17_core::scoring::{MetricRules, Metrics};
-use sn17_core::settle::{self, Finding};
+use sn17_core::settle::{self, Finding, Remarks, ResendRule, SettleRule};
 use sn17_core::state::{
     Item, Key, KeyHash, ModelSet, Neuron, Origin, Prompt, Record, Roster, Session, Submission,
     SubmissionState, Task,
 };
-use sn17_core::submit::{self, Payload, Submit, SubmitReply};
+use sn17_core::submit::{self, Payload, Submit, SubmitReply, SubmitRule};
 use sn17_core::task::{self, NewTask};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
@@ -108,7 +107,9 @@ impl World {
             match key {
                 Key::Task(id) => self.finalise(id),
                 Key::Submission(id, hotkey) => {
-                    self.transact(LoadSpec::default(), |view| settle::resend(view, id, hotkey, now, &policy));
+                    self.transact(LoadSpec::default(), |view| {
+                        ResendRule::default().decide(view, id, hotkey, now, &policy)
+                    });
                 }
                 Key::Duel(nonce) => {
                     self.transact(LoadSpec::default(), |view| duel::look_after(view, nonce, now, &policy));
@@ -234,7 +235,7 @@ impl World {
     pub(crate) fn submit_as(&mut self, request: &Submit) -> SubmitReply {
         let (now, policy) = (self.now, self.policy);
         self.transact(submit::load(request.hotkey, request.task), |view| {
-            submit::decide(view, request, now, &policy)
+            SubmitRule::default().decide(view, request, now, &policy)
         })
     }
 
@@ -271,7 +272,7 @@ impl World {
     pub(crate) fn settle(&mut self, hotkey: &Hotkey, task: TaskId, finding: &Finding) -> bool {
         let (now, policy, hotkey) = (self.now, self.policy, *hotkey);
         self.transact(settle::load(task, hotkey), |view| {
-            settle::decide(view, task, hotkey, finding, now, &policy)
+            SettleRule::default().decide(view, (task, hotkey), finding, &Remarks::default(), now, &policy)
         })
     }
 

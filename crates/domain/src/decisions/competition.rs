@@ -1,10 +1,9 @@
 //! Runs the competition's rules of `sn17-core` that have a stage to report.
 
-use sn17_core::internal::{MatchmakingRule, Owners, PullRule};
 use sn17_core::ledger::OpenPage;
 use sn17_core::lending::{self, ReturnReply, Returned};
-use sn17_core::matchmaking::{self, Draw, Pace};
-use sn17_core::pull::{self, Pull, PullReply};
+use sn17_core::matchmaking::{self, Draw, MatchmakingRule, Pace};
+use sn17_core::pull::{self, Owners, Pull, PullReply, PullRule};
 use sn17_core::state::{BorrowedTask, DuelNonce, Item, Key, Prompt, Session, TaskKind};
 use sn17_core::{Hotkey, TaskId, borrowing};
 

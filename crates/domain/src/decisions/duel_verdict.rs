@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use sn17_core::TaskId;
-use sn17_core::duel::{Ruled, Ruling};
-use sn17_core::internal::RulingRule;
+use sn17_core::duel::{Ruled, Ruling, RulingRule};
 use sn17_core::ledger::View;
 use sn17_core::state::{DuelNonce, DuelState, Entry, Item, Key, RatingChange, Side, TaskKind};
 

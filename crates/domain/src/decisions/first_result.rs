@@ -2,10 +2,9 @@
 //!
 //! The result's times come from its submission, because a miner chooses the time that it signs.
 
-use sn17_core::internal::scale;
 use sn17_core::ledger::LoadSpec;
 use sn17_core::state::{Holder, Key, Submission, Task, TaskState};
-use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_core::{Hotkey, TaskId, UnixMs, scale};
 
 use crate::model::stored::keys;
 use crate::transaction::{Decision, Interrupt, Transaction};

@@ -3,8 +3,9 @@
 //!
 //! The backlog is measured in results per miner, and time in cooldowns, so the constants suit any policy and any size of network.
 
-use sn17_core::internal::{Withheld, scale};
 use sn17_core::policy::Policy;
+use sn17_core::pull::Withheld;
+use sn17_core::scale;
 
 use crate::model::backlog::{Backlog, DUELS_SHARE, is_overdue, ratio};
 use crate::model::intake::Intake;

@@ -1,10 +1,10 @@
 //! Receives submissions, commits their verdicts, and sends overdue submissions to scoring again.
 
-use sn17_core::internal::{ResendRule, SettleRule, SubmitRule};
 use sn17_core::ledger::{LoadSpec, View};
-use sn17_core::settle::{self, Finding, Remarks};
+use sn17_core::settle::{self, Finding, Remarks, ResendRule, SettleRule};
 use sn17_core::state::{Item, Key, Submission, SubmissionState};
-use sn17_core::submit::{self, Submit, SubmitReply};
+use sn17_core::submit::{self, Submit, SubmitReply, SubmitRule};
+use sn17_core::task::Wait;
 use sn17_core::verdicts::{self, Note};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_wire::history::verdict_of;
@@ -76,11 +76,12 @@ pub fn settle(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<boo
     if let Some((Item::Task(task), (_, submission))) =
         written_by(&step, Key::Task(id)).zip(view.submission(id, &hotkey))
     {
-        let extra_wait_secs = first_result::extra_wait_secs(tx, task, hotkey, submission)?;
+        let extra_secs = first_result::extra_wait_secs(tx, task, hotkey, submission)?;
         let expects_no_more_miners = slowdown.as_ref().is_some_and(Slowdown::is_rationed)
             && first_result::is_trusted(tx, task, hotkey, submission);
-        if extra_wait_secs > 0 || expects_no_more_miners {
-            step = decide(SettleRule { extra_wait_secs, expects_no_more_miners, ..rule });
+        if extra_secs > 0 || expects_no_more_miners {
+            let wait = Wait { extra_secs, expects_no_more_miners };
+            step = decide(SettleRule { wait, ..rule });
         }
     }
     // The ranking is stored first, because the same step may end the task and pick its best result.

@@ -4,9 +4,8 @@
 //! only a few times, within minutes of its creation. The budget then decides the share of image tasks.
 
 use serde::{Deserialize, Serialize};
-use sn17_core::UnixMs;
-use sn17_core::internal::scale;
 use sn17_core::policy::Policy;
+use sn17_core::{UnixMs, scale};
 
 use crate::model::backlog::ratio;
 use crate::model::record::Record;

@@ -7,8 +7,8 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use sn17_core::internal::scale;
 use sn17_core::policy::Policy;
+use sn17_core::scale;
 use sn17_core::state::KeyHash;
 
 use crate::model::backlog::{Backlog, CLIENTS_SHARE, ratio};

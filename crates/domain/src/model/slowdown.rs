@@ -1,10 +1,10 @@
 //! What a competition gives up while scoring is behind (CD-3, LD-1). `decisions::slowdown_controller` decides how much. The
-//! rules of `sn17-core` get the result as [options](sn17_core::internal).
+//! rules of `sn17-core` get the result as arguments, such as [`Rationing`].
 
 use serde::{Deserialize, Serialize};
-use sn17_core::UnixMs;
-use sn17_core::internal::{Rationing, Withheld, scale};
 use sn17_core::policy::Policy;
+use sn17_core::pull::{Rationing, Withheld};
+use sn17_core::{UnixMs, scale};
 
 use crate::model::backlog::{DUELS_SHARE, SECOND_COPIES_SHARE, ratio};
 use crate::model::intake::Intake;

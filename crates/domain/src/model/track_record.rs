@@ -4,8 +4,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use sn17_core::internal::IncentiveRules;
-use sn17_core::policy::Policy;
+use sn17_core::policy::{IncentiveRules, Policy};
 use sn17_core::state::Record;
 use sn17_core::{Hotkey, TaskId, UnixMs};
 

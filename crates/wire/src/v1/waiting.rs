@@ -46,6 +46,7 @@ pub struct MinerState {
 }
 
 impl MinerState {
+    /// The state of the miner with this name.
     #[must_use]
     pub fn new(name: String, availability: &Availability) -> Self {
         let plain =
@@ -85,6 +86,7 @@ impl MinerState {
 }
 
 impl Waiting {
+    /// Explains why a task waits.
     pub fn new(wait: &Wait, fails_at: Option<UnixMs>, name_of: impl Fn(&Hotkey) -> String) -> Self {
         let listed = wait.holders.iter().chain(&wait.candidates).take(MINERS_MAX);
         let miners: Vec<MinerState> =

@@ -2,8 +2,8 @@
 
 use sn17_core::TaskId;
 use sn17_core::duel::pair;
-use sn17_core::internal::{IncentiveRules, nonce_secs};
 use sn17_core::ledger::Contest;
+use sn17_core::policy::IncentiveRules;
 use sn17_core::state::{DuelNonce, TaskKind};
 use sn17_wire::history::MinerVerdict;
 
@@ -45,7 +45,7 @@ async fn du_2_the_published_check_gives_the_pair_but_the_time_does_not_give_the_
     let record = network.app.duel_record(nonce).await.unwrap().unwrap();
     let published = pair(DuelNonce(record.timestamp_nonce), &record.prompt, record.slots);
     assert_eq!(published, (record.left.uid, record.right.uid));
-    assert_eq!(nonce_secs(nonce), created);
+    assert_eq!(nonce.secs(), created);
     assert_ne!(nonce.0 % 1_000_000, 0);
     assert!(nonce.0 < 1 << 53, "JavaScript reads the nonce exactly");
 }
@@ -59,7 +59,7 @@ async fn a_stored_duel_with_a_short_nonce_finishes_and_is_listed_after_later_due
     for _ in 0..2 {
         network.pass(100);
         let (nonce, created) = (network.make_duel().await, network.app.now().secs());
-        assert_eq!(nonce_secs(nonce), created);
+        assert_eq!(nonce.secs(), created);
         fight(&network, nonce).await;
         nonces.insert(0, nonce.0);
     }

@@ -8,9 +8,8 @@ use futures_util::stream;
 use parking_lot::Mutex;
 use sn17_app::ports::{Delivery, Receipt};
 use sn17_app::{AddTask, App, AssignedTask, KeyLimits, LoadedPrompt, PullAnswer, SubmitNotes, Weighed};
-use sn17_core::internal::{IncentiveRules, nonce_secs};
 use sn17_core::ledger::{Contest, Effect, LoadSpec, View, Write};
-use sn17_core::policy::Policy;
+use sn17_core::policy::{IncentiveRules, Policy};
 use sn17_core::scoring::Metrics;
 use sn17_core::settle::Finding;
 use sn17_core::state::{DuelNonce, Item, Key, ModelSet, Neuron, Origin, Session, Task, TaskKind};
@@ -147,7 +146,7 @@ impl Network {
 
     /// Moves the only waiting duel to a nonce in Unix seconds, as stored duels may have.
     pub(super) async fn shorten_nonce(&self, long: DuelNonce) -> DuelNonce {
-        let short = DuelNonce(nonce_secs(long));
+        let short = DuelNonce(long.secs());
         let view = self.read(Key::Duel(long)).await;
         let (row, duel) = view.duel(long).unwrap();
         let mut writes = vec![

@@ -1,8 +1,8 @@
 //! What poor results for clients cost.
 
 use sn17_core::TaskId;
-use sn17_core::internal::IncentiveRules;
 use sn17_core::ledger::Contest;
+use sn17_core::policy::IncentiveRules;
 use sn17_core::state::{DuelState, TaskState};
 
 use super::network::Network;

@@ -2,11 +2,10 @@
 
 use std::collections::VecDeque;
 
-use sn17_core::internal::ListingRule;
 use sn17_core::ledger::{LoadSpec, Step};
 use sn17_core::policy::Policy;
 use sn17_core::state::{DuelNonce, Item, Key, Neuron, Standings, TaskKind};
-use sn17_core::verdicts::Shown;
+use sn17_core::verdicts::{ListingRule, Shown};
 use sn17_core::{Hotkey, UnixMs};
 
 use super::Offer;

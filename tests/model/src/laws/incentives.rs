@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sn17_core::internal::IncentiveRules;
+use sn17_core::policy::IncentiveRules;
 use sn17_core::state::{Assignment, Item, Key, PendingDuel, RatingChange, Record, Task, TaskKind, TaskState};
 use sn17_core::{Hotkey, UnixMs};
 

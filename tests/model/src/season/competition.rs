@@ -1,10 +1,8 @@
 //! Duels as hosts make them, and the standings.
 
-use sn17_core::TaskId;
-use sn17_core::internal::MatchmakingRule;
 use sn17_core::leaderboard::{self, Leaderboard};
 use sn17_core::ledger::{Change, DecisionId, Expect, LoadSpec, View, Write};
-use sn17_core::matchmaking::{Draw, Pace};
+use sn17_core::matchmaking::{Draw, MatchmakingRule, Pace};
 use sn17_core::state::{DuelState, Item, Key};
 use sn17_core::{Hotkey, TaskId};
 use sn17_domain::decisions::competition::make_duel;

@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sn17_core::internal::Owners;
 use sn17_core::ledger::{LoadSpec, View};
 use sn17_core::miner::{self, Figures};
-use sn17_core::pull::{Pull, PullReply};
+use sn17_core::pull::{Owners, Pull, PullReply};
 use sn17_core::state::{Key, Neuron, Roster};
 use sn17_core::submit::{Payload, Submit, SubmitReply};
 use sn17_core::{Hotkey, TaskId, UnixMs};

@@ -2,10 +2,9 @@
 
 mod incentives;
 
-use sn17_core::internal::IncentiveRules;
 use sn17_core::ledger::{Change, DecisionId, View, Write};
-use sn17_core::policy::{DuelRules, MinerRules};
-use sn17_core::settle::{self, Finding};
+use sn17_core::policy::{DuelRules, IncentiveRules, MinerRules};
+use sn17_core::settle::{self, Finding, Remarks, SettleRule};
 use sn17_core::state::{DuelState, Entry, Side, SubmissionState, TaskState};
 
 use super::*;
@@ -81,7 +80,9 @@ fn cd_3_a_delay_hides_a_penalty() {
     // With the default options, penalties do not stack.
     let (now, policy) = (season.now, season.policy());
     let finding = Finding::Invalid { reason: "not a splat".to_owned() };
-    let rule = |view: &View| settle::decide(view, task, hotkey, &finding, now, &policy);
+    let rule = |view: &View| {
+        SettleRule::default().decide(view, (task, hotkey), &finding, &Remarks::default(), now, &policy)
+    };
     let settled = season.decide("settle", &settle::load(task, hotkey), &rule);
     assert!(matches!(settled, Err(Fault::Broken { broken: Broken { law: "CD-3", .. }, .. })), "{settled:?}");
 }

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use sn17_core::internal::ListingRule;
 use sn17_core::state::{DuelNonce, Item, Key, Prompt, Standings, Task, TaskKind};
+use sn17_core::verdicts::ListingRule;
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
 use super::{Event, Fault, HOUR_MS, START, Season};

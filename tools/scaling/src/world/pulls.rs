@@ -9,9 +9,9 @@ use sn17_aws::ledger::pages::{OpenReader, QUERY_ENTRIES, SPREAD_MAX, SPREAD_MIN}
 use sn17_aws::schema::row::Row;
 use sn17_aws::schema::units::{Commit, Consistency, Units, query};
 use sn17_core::index::{OpenPosition, open_entry};
-use sn17_core::internal::{IncentiveRules, PullRule};
 use sn17_core::ledger::{DecisionId, Expect, LOADS_MAX, OpenPage, Step, Stored, View, Write};
-use sn17_core::pull::{self, Pull};
+use sn17_core::policy::IncentiveRules;
+use sn17_core::pull::{self, Pull, PullRule};
 use sn17_core::state::{Item, Key, Neuron, Prompt, Session};
 use sn17_core::{TaskId, UnixMs};
 

@@ -4,7 +4,6 @@ use std::cell::Cell;
 use std::rc::Rc;
 
 use sn17_core::duel::{pair, published_prompt};
-use sn17_core::internal::nonce_secs;
 use sn17_core::state::DuelNonce;
 use sn17_model::{Action, Object, Observation, Offer, PublicKind, Random, Strategy};
 
@@ -117,7 +116,7 @@ fn is_older_than_pull(seen: &Observation<'_>, task: &Offer) -> bool {
 fn yields_own_uid(seen: &Observation<'_>, task: &Offer) -> bool {
     let Some(judged) = seen.judged_nonce else { return true };
     let Some(last) = seen.past.iter().find(|last| !last.is_for_client) else { return true };
-    let phase = nonce_secs(judged) % DUEL_INTERVAL_SECS;
+    let phase = judged.secs() % DUEL_INTERVAL_SECS;
     let prompt = published_prompt(&task.prompt);
     let mut times = (last.pulled.secs()..=seen.now.secs()).filter(|secs| secs % DUEL_INTERVAL_SECS == phase);
     times.any(|secs| {

@@ -9,9 +9,9 @@ use sn17_core::ledger::{DecisionId, LoadSpec, Step, View};
 use sn17_core::on_demand::{self, Abilities, Crowd, Performance, Presence, clockless};
 use sn17_core::policy::{FullPolicy, OnDemandRules, Policy, TaskRules};
 use sn17_core::scoring::Metrics;
-use sn17_core::settle::{self, Finding};
+use sn17_core::settle::{self, Finding, Remarks, SettleRule};
 use sn17_core::state::{Key, KeyHash, ModelSet, Neuron, Origin, Prompt, Record, Task, Verdict};
-use sn17_core::submit::{self, Payload, Submit};
+use sn17_core::submit::{self, Payload, Submit, SubmitRule};
 use sn17_core::task::{self, Comparison, NewTask};
 use sn17_core::{Hotkey, TaskId, UnixMs, miner};
 use sn17_model::{Committed, MapLedger};
@@ -98,13 +98,16 @@ impl Network {
             payload: Some(Payload { blob: "splat".to_owned(), bytes: 1, sha256: hotkey.0 }),
             refusal: None,
         };
-        self.transact(submit::load(hotkey, id), |view| submit::decide(view, &request, now, &policy))?;
+        self.transact(submit::load(hotkey, id), |view| {
+            SubmitRule::default().decide(view, &request, now, &policy)
+        })?;
 
         let metrics = Metrics { alignment: 0.9, iqa: quality, lpips: 0.9, ssim: 0.9 };
         let finding = Finding::Measured { metrics, synthetic: false, models: ModelSet::Open, likeness: None };
         let before = self.performances.remove(&hotkey).unwrap_or_default();
         let decide = |view: &View| {
-            let step = settle::decide(view, id, hotkey, &finding, now, &policy);
+            let step =
+                SettleRule::default().decide(view, (id, hotkey), &finding, &Remarks::default(), now, &policy);
             let after = before.after(&step, view, id, hotkey);
             step.map(|_| after)
         };

@@ -1,6 +1,5 @@
 //! Gives a free miner a new task or a parked task.
 
-use sn17_core::internal::ResumeRule;
 use sn17_core::on_demand::parking::{self, Resumption};
 use sn17_core::on_demand::{Crowd, is_wanted};
 use sn17_core::policy::OnDemandRules;
@@ -63,7 +62,7 @@ pub fn resume_parked(
     let status = status_of(tx, miner.hotkey)?;
     let view = tx.load(parking::load(id, miner.hotkey))?;
     let is_running = status.running.contains(&id);
-    let resumption = tx.apply(ResumeRule { is_running }.decide(view, id, miner.hotkey, tx.now, tx.policy))?;
+    let resumption = tx.apply(parking::resume(view, id, miner.hotkey, is_running, tx.now, tx.policy))?;
     if resumption == Resumption::Assigned {
         let is_continued =
             is_running && view.task(id).is_some_and(|(_, task)| task.has_holder(&miner.hotkey));

@@ -1,7 +1,6 @@
 //! That seasons exercise the incentives, and that their laws notice what they forbid.
 
-use sn17_core::internal::PullRule;
-use sn17_core::pull::{self, Pull};
+use sn17_core::pull::{self, Pull, PullRule};
 
 use super::*;
 use crate::cast::{Action, Entrant, Object, Observation, Offer, Results, Strategy};
