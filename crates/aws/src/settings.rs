@@ -45,8 +45,7 @@ use std::num::NonZero;
 use secrecy::SecretString;
 use sn17_app::{App, Host, KeySecret, NetworkInfo, Ports, PromptBook, PromptCheck, PublicUrl};
 use sn17_core::Hotkey;
-use sn17_core::internal::IncentiveRules;
-use sn17_core::policy::{FullPolicy, OnDemandRules, Policy};
+use sn17_core::policy::{FullPolicy, IncentiveRules, OnDemandRules, Policy};
 use sn17_wire::prompt::RefusedWords;
 
 use crate::queue_urls::QueueUrls;

@@ -5,8 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use serde::Serialize;
 use serde_json::Value;
-use sn17_core::internal::IncentiveRules;
-use sn17_core::policy::FullPolicy;
+use sn17_core::policy::{FullPolicy, IncentiveRules};
 use sn17_input_file::policy_file::Request;
 
 #[derive(Args, Debug)]

@@ -8,7 +8,7 @@ use sn17_app::{App, Host, KeySecret, Ports, PromptBook, PullAnswer, sha256};
 use sn17_core::ledger::QueueName;
 use sn17_core::policy::Policy;
 use sn17_core::state::Neuron;
-use sn17_core::submit::{self, Payload, Submit};
+use sn17_core::submit::{self, Payload, Submit, SubmitRule};
 use sn17_jobs::{BuiltInJudge, DeviceArgs, ScoringProcess};
 use sn17_models::Choice;
 use sn17_splat::{Splats, SpzDialect};
@@ -105,7 +105,7 @@ async fn mine(app: &App, uid: u8, make: &impl Fn(u8, &str, u64) -> Splats) -> an
         payload: Some(payload),
         refusal: None,
     };
-    let decide = move |view: &_| submit::decide(view, &result, now, &policy);
+    let decide = move |view: &_| SubmitRule::default().decide(view, &result, now, &policy);
     transact(&**ledger, samples::decision_id(), now, submit::load(hotkey, task.id), decide).await?;
     Ok(now.secs() + policy.miners.cooldown_secs)
 }

@@ -1,8 +1,7 @@
 //! Parsers for the texts of the variables. No error message repeats a text that may be a secret.
 
 use sn17_core::Hotkey;
-use sn17_core::internal::{IncentiveRules, IncentivesSection};
-use sn17_core::policy::FullPolicy;
+use sn17_core::policy::{FullPolicy, IncentiveRules, IncentivesSection};
 use sn17_core::typed::bare;
 use sn17_wire::prompt::RefusedWords;
 use sn17_wire::ss58;

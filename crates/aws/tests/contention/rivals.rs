@@ -7,12 +7,11 @@ use std::time::{Duration, Instant};
 
 use parking_lot::{Mutex, MutexGuard};
 use sn17_app::ports::{Ledger, PortErrorKind, PortResult};
-use sn17_core::internal::{IncentiveRules, PullRule};
 use sn17_core::ledger::{LoadSpec, View};
-use sn17_core::policy::{FairPlayRules, Policy};
-use sn17_core::pull::{self, Pull, PullReply};
+use sn17_core::policy::{FairPlayRules, IncentiveRules, Policy};
+use sn17_core::pull::{self, Pull, PullReply, PullRule};
 use sn17_core::state::{Key, Neuron, Prompt, Task, TaskState};
-use sn17_core::submit::{self, Submit, SubmitReply};
+use sn17_core::submit::{self, Submit, SubmitReply, SubmitRule};
 use sn17_core::{Hotkey, TaskId, UnixMs, miner, task};
 use sn17_store::Clock;
 use sn17_store::conformance::samples::transact;
@@ -273,7 +272,7 @@ impl Contest {
             refusal: None,
         };
         let load = submit::load(submit.hotkey, task);
-        let decide = move |view: &View| submit::decide(view, &submit, now, &policy);
+        let decide = move |view: &View| SubmitRule::default().decide(view, &submit, now, &policy);
         let reply = transact(&*rival.ledger, decision_id(), now, load, decide).await?;
         assert!(matches!(reply, SubmitReply::Taken { .. }), "the task is the miner's own: {reply:?}");
         Ok(())

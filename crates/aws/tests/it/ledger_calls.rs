@@ -9,17 +9,16 @@ use sn17_aws::schema::index::Entry;
 use sn17_aws::schema::names::Place;
 use sn17_aws::schema::row::Row;
 use sn17_aws::schema::units::{Commit, write};
-use sn17_core::duel::{self, Ruled, Ruling};
+use sn17_core::duel::{Ruled, Ruling, RulingRule};
 use sn17_core::glicko::Outcome;
-use sn17_core::internal::{IncentiveRules, MatchmakingRule};
 use sn17_core::ledger::{DecisionId, LoadSpec, Step, View, Write};
-use sn17_core::matchmaking::{self, Draw, Pace};
-use sn17_core::policy::Policy;
-use sn17_core::pull::{self, Pull, PullReply};
+use sn17_core::matchmaking::{self, Draw, MatchmakingRule, Pace};
+use sn17_core::policy::{IncentiveRules, Policy};
+use sn17_core::pull::{self, Pull, PullReply, PullRule};
 use sn17_core::scoring::Metrics;
-use sn17_core::settle::{self, Finding};
+use sn17_core::settle::{self, Finding, Remarks, SettleRule};
 use sn17_core::state::{Duel, DuelNonce, Item, Key, KeyHash, ModelSet, Neuron, Origin, Prompt, Roster};
-use sn17_core::submit::{self, Payload, Submit, SubmitReply};
+use sn17_core::submit::{self, Payload, Submit, SubmitReply, SubmitRule};
 use sn17_core::task::{self, NewTask};
 use sn17_core::{Hotkey, TaskId, UnixMs, miner};
 use sn17_store::conformance::ManualClock;
@@ -88,7 +87,7 @@ impl World {
         let ruling =
             Ruling::Decided { outcome: Outcome::Left, explanation: "the right one has no legs".to_owned() };
         let (now, policy) = (self.now(), self.policy);
-        let decide = move |view: &View| duel::rule(view, nonce, &ruling, now, &policy);
+        let decide = move |view: &View| RulingRule::default().decide(view, nonce, &ruling, now, &policy);
         self.decide(LoadSpec::keys([Key::Duel(nonce)]), decide).await
     }
 
@@ -110,7 +109,10 @@ impl World {
         let pull =
             Pull { hotkey: hotkey(miner), synthetic_id: task_id(self.now(), 99), synthetic, lost: None };
         let (now, policy) = (self.now(), self.policy);
-        self.decide(pull::load(pull.hotkey), move |view| pull::decide(view, &pull, now, &policy)).await
+        self.decide(pull::load(pull.hotkey), move |view| {
+            PullRule::default().decide(view, &pull, now, &policy)
+        })
+        .await
     }
 
     async fn submit(&self, task: TaskId) -> SubmitReply {
@@ -132,7 +134,7 @@ impl World {
         };
         let (now, policy) = (self.now(), self.policy);
         self.decide(submit::load(hotkey(miner), task), move |view| {
-            submit::decide(view, &submit, now, &policy)
+            SubmitRule::default().decide(view, &submit, now, &policy)
         })
         .await
     }
@@ -146,7 +148,9 @@ impl World {
         let finding =
             Finding::Measured { metrics, synthetic: false, models: ModelSet::Original, likeness: None };
         let (now, policy, miner) = (self.now(), self.policy, hotkey(miner));
-        let decide = move |view: &View| settle::decide(view, task, miner, &finding, now, &policy);
+        let decide = move |view: &View| {
+            SettleRule::default().decide(view, (task, miner), &finding, &Remarks::default(), now, &policy)
+        };
         self.decide(settle::load(task, miner), decide).await
     }
 

@@ -7,6 +7,7 @@ use sn17_app::ports::{Ledger, Nonce, PortErrorKind, QuotaWindow};
 use sn17_aws::ledger::{DynamoLedger, LedgerOptions};
 use sn17_core::index::OpenQueue;
 use sn17_core::ledger::{LoadSpec, OpenPage, Step, View, Write};
+use sn17_core::pull::PullRule;
 use sn17_core::state::{Item, Key, KeyHash};
 use sn17_store::conformance::ManualClock;
 use sn17_store::conformance::samples::transact;
@@ -370,7 +371,7 @@ async fn what_is_left_out_after_a_lost_race_is_seen_again() {
             lost: None,
         };
         let load = sn17_core::pull::load(hotkey(1));
-        let decide = move |view: &View| sn17_core::pull::decide(view, &pull, now, &policy);
+        let decide = move |view: &View| PullRule::default().decide(view, &pull, now, &policy);
         let reply = transact(ledger, decision_id(), now, load, decide).await.expect("the fourth try");
         let sn17_core::pull::PullReply::Task { id, .. } = reply else { panic!("a task waits: {reply:?}") };
         assert!([task_id(added, 0), task_id(added, 1)].contains(&id), "{id} is not one that it may have");
