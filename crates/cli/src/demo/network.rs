@@ -36,7 +36,6 @@ pub(super) fn new_keypair() -> Arc<Keypair> {
 
 /// Registers these keys under consecutive uids, for the network that will start in `data`.
 pub(super) fn register(data: &Path, keypairs: &[Arc<Keypair>], stake: f64) -> anyhow::Result<()> {
-    // From 0, since duels are drawn among all uids up to the highest, and a free one would waste draws.
     let neurons = (0..).zip(keypairs).map(|(uid, keypair)| neuron(uid, address(keypair), stake));
     let metagraph = Metagraph { neurons: neurons.collect() };
     folder::write(&data.join("metagraph.json"), &serde_json::to_vec_pretty(&metagraph)?)

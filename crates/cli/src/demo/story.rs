@@ -50,7 +50,7 @@ pub(super) async fn tell(args: &DemoArgs) -> anyhow::Result<()> {
     let for_picture = careful_generator(args)?;
     let story = Story::begin(args).await?;
 
-    // Matchmaking needs some draws, and has time for them here: miners get clients' tasks before a duel.
+    // Matchmaking runs meanwhile, because miners get clients' tasks before a duel.
     let tasks = async {
         story.ask_in_words(args, for_text).await?;
         story.ask_by_picture(&args.out, for_picture).await

@@ -68,8 +68,7 @@ pub(super) struct Rating {
 impl Matched {
     /// Runs matchmaking until it has paired the miners, which it can once both have pulled a task.
     ///
-    /// The pair follows from the second in which it is drawn, and may be one miner twice. The network's own loop would draw only
-    /// every fifth second.
+    /// The network's own loop would try only every fifth second.
     pub(super) async fn wait(network: &Server) -> anyhow::Result<Self> {
         let app = &network.app;
         let matched = async || {

@@ -46,9 +46,8 @@ fn policy() -> Policy {
     let submissions = SubmissionRules { wait_secs: 0, ..SubmissionRules::default() };
     let duels = DuelRules {
         start_delay_secs: 0,
-        // Pairs are drawn from the registered uids, by the only prompt that there is.
+        // Pairs are drawn from the registered uids.
         slots: 0,
-        draws: 1,
         // No second duel is made while a miner has not pulled the first.
         pending_max: 1,
         few_miners: FewMiners { below: 0, ..FewMiners::default() },
