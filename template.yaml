@@ -399,13 +399,6 @@ Parameters:
     Default: "true"
     AllowedValues: ["true", "false"]
     Description: Whether the miners' cooldowns get longer while scoring is behind.
-  FunctionUrls:
-    Type: String
-    Default: distribution
-    AllowedValues: [distribution, anyone]
-    Description: >-
-      Whom the functions' own URLs answer. Say anyone once when you update a stack whose distribution does not add the
-      secret yet: functions are updated minutes before it.
   MonthlyBudget:
     Type: Number
     Default: 200
@@ -546,7 +539,6 @@ Conditions:
   CanMinersStarveScorer: !And [!Condition HasScorer, !Not [!Condition HasMinerLimit], !Equals [!Ref WaitingMiners, "0"]]
   SlowsDown: !Equals [!Ref Slowdown, "true"]
   RollsBack: !Equals [!Ref RollBack, on-alarms]
-  IsBehindFront: !Equals [!Ref FunctionUrls, distribution]
   HasBudget: !And [!Condition HasAlarmEmail, !Not [!Equals [!Ref MonthlyBudget, "0"]], !Equals [!Ref BudgetInStack, "true"]]
   HasWebAcl: !Not [!Equals [!Ref WebAclArn, ""]]
 
@@ -885,7 +877,7 @@ Resources:
           SN17_CONTACT: !If [HasContact, !Ref Contact, !Ref "AWS::NoValue"]
           SN17_MODELS_VERSION: !If [KnowsModels, !Ref Models, !Ref "AWS::NoValue"]
           SN17_EDGE_URL: !If [HasEdge, !Ref EdgeUrl, !Ref "AWS::NoValue"]
-          SN17_FRONT_SECRET: !If [IsBehindFront, !Sub "{{resolve:secretsmanager:${FrontSecret}}}", !Ref "AWS::NoValue"]
+          SN17_FRONT_SECRET: !Sub "{{resolve:secretsmanager:${FrontSecret}}}"
       FunctionUrlConfig:
         # Public, because clients authenticate by API key and operators by admin key; neither can sign SigV4.
         AuthType: NONE
@@ -1013,7 +1005,7 @@ Resources:
           SN17_WAITING_MINERS: !If [CanMinersStarveScorer, "2", !Ref WaitingMiners]
           SN17_VALIDATOR_HOTKEY: !Ref ValidatorHotkey
           SN17_EDGE_URL: !If [HasEdge, !Ref EdgeUrl, !Ref "AWS::NoValue"]
-          SN17_FRONT_SECRET: !If [IsBehindFront, !Sub "{{resolve:secretsmanager:${FrontSecret}}}", !Ref "AWS::NoValue"]
+          SN17_FRONT_SECRET: !Sub "{{resolve:secretsmanager:${FrontSecret}}}"
       FunctionUrlConfig:
         # Public, because miners are unmodified dendrites: they sign each request with their hotkey, which the function
         # verifies, and cannot sign SigV4.

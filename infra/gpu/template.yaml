@@ -3,10 +3,6 @@ Description: >-
   The workers of sn17, which score submissions. Part of template.yaml. GPU: EC2 instances behind a capacity
   provider. CPU: Fargate. Both mix Spot with on-demand capacity and have up to 120 s to finish when they are taken away.
 
-Metadata:
-  # W2001 reports BacklogPerWorker, which released templates may still pass.
-  cfn-lint: { config: { ignore_checks: [W2001] } }
-
 Parameters:
   Stage:
     Type: String
@@ -44,11 +40,6 @@ Parameters:
     AllowedPattern: ^(g4dn|g5|g6|g6e)\.[0-9]*xlarge(,(g4dn|g5|g6|g6e)\.[0-9]*xlarge){0,5}$
     ConstraintDescription: must be one to six g4dn, g5, g6 or g6e instance types, separated by commas
     Description: The types of GPU instances, separated by commas, the preferred type first.
-  BacklogPerWorker:
-    Type: Number
-    Default: 10
-    MinValue: 1
-    Description: Has no effect. The sweeper decides how many workers run.
   Spot:
     Type: String
     Default: "true"

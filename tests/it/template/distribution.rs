@@ -15,11 +15,9 @@ fn functions_know_the_distribution_by_its_secret() {
         let header = json!([{ "HeaderName": FRONT_HEADER, "HeaderValue": secret }]);
         assert_eq!(origin["OriginCustomHeaders"], header, "{}", origin["Id"]);
     }
-    let told = json!({ "Fn::If": ["IsBehindFront", secret, { "Ref": "AWS::NoValue" }] });
     for function in ["Gateway", "Miner"] {
-        assert_eq!(template.properties(function)["Environment"]["Variables"]["SN17_FRONT_SECRET"], told);
+        assert_eq!(template.properties(function)["Environment"]["Variables"]["SN17_FRONT_SECRET"], secret);
     }
-    assert_eq!(template.parameter("FunctionUrls")["Default"], "distribution");
 }
 
 const PAGE_FILES: &str = "/assets/*";
