@@ -1863,6 +1863,7 @@ Resources:
                 Effect: Allow
                 Action: [sqs:GetQueueAttributes, sqs:SendMessage]
                 Resource: !GetAtt ScoringQueue.Arn
+              - { Sid: ClientsBacklog, Effect: Allow, Action: sqs:GetQueueAttributes, Resource: !GetAtt ClientsScoringQueue.Arn }
               - Sid: Steps
                 Effect: Allow
                 Action:

@@ -1,4 +1,4 @@
-//! Which kinds of workers currently read the clients' queues. Workers up to 0.7.0 do not, and never announce themselves.
+//! Which kinds of workers currently read the clients' queues.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use crate::ledger::attributes::{Attributes, field, number, values};
 use crate::schema::row::Attribute;
 use crate::schema::{PARTITION_KEY, SORT_KEY, TAKEN_AT};
 
-/// The backups of every release skip partitions that begin with `X#backlog`, and fail on unknown partitions.
+/// Backups skip partitions that begin with `X#backlog`, and fail on unknown partitions.
 pub const PARTITION: &str = "X#backlog-consumers";
 const RENEW_SECS: u64 = 30;
 /// How long an announcement is valid.

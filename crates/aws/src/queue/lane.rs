@@ -10,7 +10,7 @@ pub const CLIENTS_SUFFIX: &str = "-clients";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lane {
-    /// The queue that the workers of every release read.
+    /// The queue of background work, and of clients' work while no worker has announced itself.
     Regular,
     /// The clients' queue beside the regular queue.
     Clients,

@@ -1,11 +1,9 @@
 //! The queue port of a competition, in which clients' work has SQS queues of its own (ADR 60).
 
-use std::sync::atomic::{AtomicBool, Ordering};
-
 use async_trait::async_trait;
 use aws_sdk_sqs::Client;
 use sn17_app::Host;
-use sn17_app::ports::{Delivery, PortError, PortResult, Queue, Receipt, WorkClass};
+use sn17_app::ports::{Delivery, PortResult, Queue, Receipt, WorkClass};
 use sn17_core::UnixMs;
 use sn17_core::ledger::{Effect, QueueName};
 use tokio::sync::Mutex;
@@ -35,11 +33,10 @@ pub struct PriorityQueue {
     /// the end of the last poll.
     polling_scoring: Mutex<Option<UnixMs>>,
     polling_judging: Mutex<Option<UnixMs>>,
-    has_warned: AtomicBool,
 }
 
 impl PriorityQueue {
-    /// `urls` are those of the regular queues. The clients' queues need not exist.
+    /// `urls` are those of the regular queues.
     pub fn new(client: Client, urls: QueueUrls, consumers: Consumers, host: Host) -> Self {
         let clients = QueueUrls {
             scoring: format!("{}{CLIENTS_SUFFIX}", urls.scoring),
@@ -54,7 +51,6 @@ impl PriorityQueue {
             consumers,
             polling_scoring: Mutex::default(),
             polling_judging: Mutex::default(),
-            has_warned: AtomicBool::new(false),
         }
     }
 
@@ -123,13 +119,6 @@ impl PriorityQueue {
         })
     }
 
-    /// Warns once, because on an older stack every request fails.
-    fn warn_unavailable(&self, error: &PortError) {
-        if !self.has_warned.swap(true, Ordering::Relaxed) {
-            tracing::warn!(%error, "the clients' queue is unavailable; if the stack is older than this program, run `sn17-aws deploy`");
-        }
-    }
-
     fn secs_until(&self, until: UnixMs) -> u32 {
         u32::try_from((until.ms_since(self.regular.now()) + 500) / 1000).unwrap_or(u32::MAX)
     }
@@ -147,13 +136,7 @@ impl PriorityQueue {
         let polls_rarely = last_poll.is_some_and(|last| self.regular.now().ms_since(last) >= RARE_POLL_MS);
         let mut wait_secs = if polls_rarely { self.secs_until(until).min(TURN_SECS) } else { 0 };
         loop {
-            let mut deliveries = match self.clients.receive(queue, max, visibility_secs, wait_secs).await {
-                Ok(deliveries) => deliveries,
-                Err(error) => {
-                    self.warn_unavailable(&error);
-                    return self.regular.receive(queue, max, visibility_secs, self.secs_until(until)).await;
-                }
-            };
+            let mut deliveries = self.clients.receive(queue, max, visibility_secs, wait_secs).await?;
             self.consumers.announce(consumer).await;
             for delivery in &mut deliveries {
                 delivery.receipt = Lane::Clients.mark(&delivery.receipt);
@@ -217,12 +200,8 @@ impl Queue for PriorityQueue {
     }
 
     async fn backlog(&self, queue: QueueName) -> PortResult<u64> {
-        let regular = self.regular.backlog(queue).await?;
-        if !PRIORITISED.contains(&queue) {
-            return Ok(regular);
-        }
-        let clients = self.clients.backlog(queue).await.inspect_err(|error| self.warn_unavailable(error));
-        Ok(regular + clients.unwrap_or(0))
+        let clients = if PRIORITISED.contains(&queue) { self.clients.backlog(queue).await? } else { 0 };
+        Ok(clients + self.regular.backlog(queue).await?)
     }
 
     async fn waiting(&self, queue: QueueName) -> PortResult<u64> {

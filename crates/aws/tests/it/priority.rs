@@ -1,4 +1,4 @@
-//! Clients' priority on the emulator's queues, with new and released workers.
+//! Clients' priority on the emulator's queues.
 
 use sn17_app::ports::{Delivery, Queue};
 use sn17_aws::dispatch::{classify, send_all};
@@ -20,17 +20,15 @@ struct Stack {
 }
 
 impl Stack {
-    async fn released() -> Self {
+    async fn new() -> Self {
         let (clients, table) = (engines::engine(), dynamo::table_name());
         Box::pin(dynamo::create_table(&clients.dynamodb(), &table)).await;
-        Self { urls: Box::pin(engines::queues(&clients)).await, table }
-    }
-
-    async fn upgrade(&self) {
-        for url in [&self.urls.scoring, self.urls.judging.as_ref().unwrap()] {
+        let urls = Box::pin(engines::queues(&clients)).await;
+        for url in [&urls.scoring, urls.judging.as_ref().unwrap()] {
             let name = format!("{}-clients", url.rsplit('/').next().unwrap());
-            Box::pin(engines::engine().sqs().create_queue().queue_name(name).send()).await.unwrap();
+            Box::pin(clients.sqs().create_queue().queue_name(name).send()).await.unwrap();
         }
+        Self { urls, table }
     }
 
     fn consumers_at(&self, secs: u64) -> Consumers {
@@ -46,7 +44,7 @@ impl Stack {
         PriorityQueue::new(engines::engine().sqs(), self.urls.clone(), self.consumers_at(secs), host)
     }
 
-    fn released_worker(&self) -> SqsQueue {
+    fn regular_queues(&self) -> SqsQueue {
         SqsQueue::new(engines::engine().sqs(), self.urls.clone(), dynamo::host(|| UnixMs(0)))
     }
 }
@@ -67,8 +65,7 @@ async fn take(queue: &dyn Queue, expected: Effect) -> Delivery {
 #[tokio::test]
 #[ignore = "needs the emulator; `cargo xtask ci aws` runs it"]
 async fn a_clients_result_overtakes_a_backlog() {
-    let stack = Stack::released().await;
-    stack.upgrade().await;
+    let stack = Stack::new().await;
     let queue = stack.queue_at(0);
     assert_eq!(queue.receive(QueueName::Scoring, 1, 300, 0).await.unwrap(), []);
     for _ in 0..3 {
@@ -92,23 +89,19 @@ async fn a_clients_result_overtakes_a_backlog() {
 
 #[tokio::test]
 #[ignore = "needs the emulator; `cargo xtask ci aws` runs it"]
-async fn clients_work_arrives_during_an_upgrade_and_a_rollback() {
-    let stack = Stack::released().await;
-    let (queue, released) = (stack.queue_at(0), stack.released_worker());
-    released.send(score_effect(1), None).await.unwrap();
-    take(&queue, score_effect(1)).await;
-
-    stack.upgrade().await;
+async fn clients_work_is_in_the_regular_queues_while_no_worker_is_announced() {
+    let stack = Stack::new().await;
+    let (queue, regular) = (stack.queue_at(0), stack.regular_queues());
     dispatch(&queue, score_effect(2), TaskKind::Organic).await;
-    take(&released, score_effect(2)).await;
+    take(&regular, score_effect(2)).await;
 
     stack.consumers_at(0).announce(Consumer::Function).await;
     dispatch(&queue, score_effect(3), TaskKind::Organic).await;
     dispatch(&queue, COMPARISON, TaskKind::Organic).await;
     stack.queue_at(119).return_stranded().await.unwrap();
-    assert_eq!(released.backlog(QueueName::Scoring).await.unwrap(), 0);
+    assert_eq!(regular.backlog(QueueName::Scoring).await.unwrap(), 0);
     stack.queue_at(120).return_stranded().await.unwrap();
-    take(&released, score_effect(3)).await;
-    take(&released, COMPARISON).await;
+    take(&regular, score_effect(3)).await;
+    take(&regular, COMPARISON).await;
     assert_eq!(queue.backlog(QueueName::Scoring).await.unwrap(), 0, "no copy remains");
 }
