@@ -80,7 +80,7 @@ impl Sweeper {
         }
     }
 
-    /// Publishes the settings that the edges follow.
+    /// Publishes the stack's release, and the settings that the edges follow.
     #[must_use]
     pub fn with_edge_settings(self, row: SettingsRow, settings: StackSettings) -> Self {
         Self { edge_settings: Some((row, settings)), ..self }

@@ -5,13 +5,14 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use sn17_aws::settings::{Role, edge_access};
+use sn17_aws::settings::edge_access;
+use sn17_aws::stack_settings::own_edge_variables;
 use toml::{Table, Value};
 
 const MANIFEST: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../edge/spin/spin.toml");
 /// What must not be shown.
-const SECRETS: [&str; 4] =
-    ["aws_secret_access_key", "aws_session_token", "sn17_admin_key", "sn17_api_key_secret"];
+const SECRETS: [&str; 3] =
+    ["aws_secret_access_key", "aws_session_token", "sn17_api_key_secret"];
 
 fn manifest() -> Table {
     fs::read_to_string(MANIFEST).unwrap().parse().unwrap()
@@ -31,7 +32,7 @@ fn every_variable_of_the_edge_is_declared_and_passed_on() {
     let manifest = manifest();
     let (declared, passed) = (&manifest["variables"], &manifest["component"]["sn17"]["variables"]);
     let read: BTreeSet<String> =
-        Role::Edge.variables().iter().map(|variable| name(variable.name())).collect();
+        own_edge_variables().map(|variable| name(variable.name())).collect();
     assert_eq!(names(declared), read);
     assert_eq!(names(passed), read);
     for name in &read {
@@ -42,8 +43,7 @@ fn every_variable_of_the_edge_is_declared_and_passed_on() {
 #[test]
 fn what_is_required_has_no_default_and_secrets_are_marked() {
     let manifest = manifest();
-    // An edge that is configured as in 0.6.0 has an admin key, and may lack the stack's URL.
-    let faults = edge_access(|name| (name == "SN17_ADMIN_KEY").then(|| "k".repeat(32))).unwrap_err().0;
+    let faults = edge_access(|_| None).unwrap_err().0;
     for (variable, declared) in manifest["variables"].as_table().unwrap() {
         let is_required = faults.iter().any(|fault| fault.contains(&variable.to_ascii_uppercase()));
         let flag = |name| declared.get(name).and_then(Value::as_bool).unwrap_or_default();

@@ -34,7 +34,7 @@ fn every_environment_has_the_variables_of_the_edge() {
     }
 }
 
-/// Every environment clears the schedule of an earlier release, and the build is the one that is measured.
+/// No environment has a schedule, and the build is the one that is measured.
 #[test]
 fn every_environment_is_unscheduled_and_built_for_size() {
     let manifest = manifest();

@@ -19,7 +19,6 @@ use aws_smithy_async::rt::sleep::SharedAsyncSleep;
 use aws_smithy_async::time::SharedTimeSource;
 use aws_smithy_runtime_api::client::http::SharedHttpClient;
 use aws_types::SdkConfig;
-use secrecy::ExposeSecret;
 use sn17_app::{App, Host, Ports};
 
 use crate::backlog::{SnapshotQueue, Snapshots};
@@ -82,12 +81,6 @@ impl Edge {
 
     pub fn app(&self) -> Arc<App> {
         Arc::clone(&self.app)
-    }
-
-    /// Empty unless the edge serves admin requests itself.
-    pub fn admin_key(&self) -> &str {
-        let key = self.settings.access.as_ref().and_then(|access| access.admin_key.as_ref());
-        key.map_or("", ExposeSecret::expose_secret)
     }
 
     /// The last characters of the access key id, as AWS's own tools show them.

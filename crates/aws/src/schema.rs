@@ -27,7 +27,7 @@
 //! | hints about the queues · lease for refreshing them · unfinished counts | `X#hints` | `X` · `L` · `C` | none |
 //! | backlog of the scoring queue, for hosts that cannot ask it | `X#backlog` | `X` | none |
 //! | workers that read the clients' queues | `X#backlog-consumers` | their kind | none |
-//! | the stack's settings, for the edges | `X#settings` | `X` | none |
+//! | the stack's release and settings, for edges and workers | `X#settings` | `X` | none |
 //! | store format · newest version that wrote the table; only for `sn17-aws` | `X#format` | `X` · `written-by` | none |
 //!
 //! Attributes: `v` the value as JSON, `rev` its revision, `did` the decision that wrote it, `exp` when it counts as

@@ -18,19 +18,17 @@
 //! | `SN17_API_KEY_SECRET_ID`, `SN17_ADMIN_KEY_SECRET_ID` | gateway | where Secrets Manager keeps the two secrets |
 //! | `SN17_EDGE_URL` | gateway, miner, edge | optional: the edge that takes bodies above Lambda's 6 MiB; for an edge itself, the address that validators are told, unless requests name it |
 //! | `SN17_PUBLIC_URL` | gateway, sweeper, edge | optional: what links begin with; unless set, an edge's `SN17_EDGE_URL`, or else the address that each client has used |
-//! | `SN17_STACK_URL` | edge | the stack's URL, to which an edge forwards what it cannot serve; optional with `SN17_ADMIN_KEY` |
+//! | `SN17_STACK_URL` | edge | the stack's URL, to which an edge forwards what it cannot serve |
 //! | `SN17_NETWORK_NAME`, `SN17_CONTACT` | gateway, sweeper, edge | optional: the name that pages show, and whom visitors ask for an API key |
 //! | `SN17_FRONT_SECRET` | gateway, miner | optional: secret of the distribution; requests without it are refused |
 //! | `SN17_STAGE` | gateway, miner, chain, edge | name of this deployment in metrics, `local` unless set |
 //! | `SN17_API_KEY_SECRET` | edge | the secret that API keys are hashed with, at least 32 characters |
-//! | `SN17_ADMIN_KEY` | edge | optional, with `SN17_VALIDATOR_HOTKEY` and the IAM policy of 0.6.0: lets the edge serve admin requests itself |
 //! | `AWS_REGION` | edge | where the table and the bucket are |
 //! | `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` | edge | its credentials |
 //! | `AWS_SESSION_TOKEN` | edge | optional: comes with short-lived credentials |
 //! | `AWS_ENDPOINT_URL` | edge | optional: a local engine instead of AWS |
 //!
-//! An edge takes the hotkey, shards, policy, refused words and judge from the table if the stack has published them: see
-//! [`crate::stack_settings`].
+//! An edge takes the hotkey, shards, policy, refused words and judge from the table: see [`crate::stack_settings`].
 //!
 //! A blank variable counts as unset, since a template cannot leave one out. Blanks and quotes around a value are left out,
 //! see [`cleaned`]. For the other roles the SDK reads its own variables, such as `AWS_REGION` and `AWS_ENDPOINT_URL`.
@@ -283,9 +281,7 @@ pub fn edge_access(lookup: impl Fn(&str) -> Option<String>) -> Result<(String, A
     let table = reader.required(Variable::Table, table_name);
     reader.required(Variable::Bucket, bucket_name);
     let access = reader.access();
-    if access.admin_key.is_none() {
-        reader.required(Variable::StackUrl, url);
-    }
+    reader.required(Variable::StackUrl, url);
     if reader.faults.is_empty() { Ok((table, access)) } else { Err(SettingsError(reader.faults)) }
 }
 

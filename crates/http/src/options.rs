@@ -269,10 +269,9 @@ impl HttpOptions {
     /// All memory limits together come to 110 MiB. That includes six submissions, each of which holds a part of up to 5 MiB
     /// while it fills, and while it is sent to the store. Downloads' conversions and forwardable `btauth/1` bodies yield to each
     /// other, which keeps ordinary traffic below 80 MiB.
-    pub fn edge(admin_key: Option<AdminKey>, observer: Observer) -> Self {
+    pub fn edge(observer: Observer) -> Self {
         Self {
             routes: Routes::Edge,
-            admin_key,
             body_memory_bytes: 2 << 20,
             // One picture on its way to a miner needs 10 MiB.
             prompt_memory_bytes: 12 << 20,

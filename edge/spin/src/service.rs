@@ -7,7 +7,7 @@ use sn17_app::GatewayName;
 use sn17_aws::edge::Edge;
 use sn17_aws::edge_follower::Follower;
 use sn17_aws::settings::SettingsError;
-use sn17_http::{AdminKey, HttpOptions, Upstream};
+use sn17_http::{HttpOptions, Upstream};
 
 use crate::{client, platform, telemetry, variables};
 
@@ -38,7 +38,7 @@ pub(crate) fn router(edge: &Edge) -> Router {
         access_key_hint: edge.access_key_hint(),
         network: settings.info.clone(),
         sleep: Some(platform::timer),
-        ..HttpOptions::edge(AdminKey::new(edge.admin_key()), telemetry::observer(settings.stage.clone()))
+        ..HttpOptions::edge(telemetry::observer(settings.stage.clone()))
     };
     sn17_http::router(edge.app(), options)
 }

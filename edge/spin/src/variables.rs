@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use sn17_aws::settings::{Role, Variable};
+use sn17_aws::settings::Variable;
+use sn17_aws::stack_settings::own_edge_variables;
 use spin_sdk::variables;
 
 /// Reads the variables of the edge from this host.
@@ -11,9 +12,9 @@ use spin_sdk::variables;
 /// not support Spin's. Otherwise they are Spin's variables: there the environment is part of the manifest, which is no
 /// place for secrets and does not name the table.
 pub(crate) async fn read() -> BTreeMap<&'static str, String> {
-    let names = Role::Edge.variables().iter().map(|variable| variable.name());
+    let names: Vec<&str> = own_edge_variables().map(Variable::name).collect();
     if std::env::var_os(Variable::Table.name()).is_some() {
-        return names.filter_map(|name| Some((name, std::env::var(name).ok()?))).collect();
+        return names.into_iter().filter_map(|name| Some((name, std::env::var(name).ok()?))).collect();
     }
     let mut read = BTreeMap::new();
     for name in names {

@@ -14,7 +14,7 @@ use sn17_app::GatewayName;
 use sn17_aws::edge::Edge;
 use sn17_aws::edge_follower::{Follower, Unavailable};
 use sn17_aws::settings::SettingsError;
-use sn17_http::{AdminKey, HttpOptions, Upstream};
+use sn17_http::{HttpOptions, Upstream};
 use tower::ServiceExt as _;
 use worker::send::SendFuture;
 use worker::{Context, Delay, Env};
@@ -97,7 +97,7 @@ fn router(edge: &Edge) -> Router {
         access_key_hint: edge.access_key_hint(),
         network: settings.info.clone(),
         sleep: Some(|duration| Box::pin(SendFuture::new(Delay::from(duration)))),
-        ..HttpOptions::edge(AdminKey::new(edge.admin_key()), console::observer())
+        ..HttpOptions::edge(console::observer())
     };
     sn17_http::router(edge.app(), options)
 }

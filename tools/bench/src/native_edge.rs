@@ -32,7 +32,9 @@ pub(crate) fn serve() -> anyhow::Result<()> {
         let edge = Edge::new(platform, |name| std::env::var(name).ok())?;
         let options = HttpOptions {
             sleep: Some(|duration| Box::pin(tokio::time::sleep(duration))),
-            ..HttpOptions::edge(AdminKey::new(edge.admin_key()), Observer::new(|_| ()))
+            // There is no stack to forward to, and the benchmark needs an API key and a miner.
+            admin_key: AdminKey::new(std::env::var("SN17_ADMIN_KEY")?),
+            ..HttpOptions::edge(Observer::new(|_| ()))
         };
         let router = sn17_http::router(edge.app(), options);
         let listener = TcpListener::bind("127.0.0.1:0").await?;

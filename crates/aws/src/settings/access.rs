@@ -24,15 +24,12 @@ pub struct Access {
     pub credentials: Credentials,
     /// The secret that API keys are hashed with. It is the same on every host of the deployment.
     pub key_secret: KeySecret,
-    /// Without it, admin requests go to the stack.
-    pub admin_key: Option<SecretString>,
 }
 
 impl<F: Fn(&str) -> Option<String>> Reader<F> {
     /// Reads the settings that only an edge has.
     pub(super) fn access(&mut self) -> Access {
         let api_key = self.required_or(Variable::ApiKeySecret, secret, SecretString::default());
-        let admin_key = self.optional(Variable::AdminKey, secret);
         let region = self.required(Variable::Region, region);
         let key_id = self.required(Variable::AccessKeyId, credential);
         let key = self.required(Variable::SecretAccessKey, credential);
@@ -42,7 +39,6 @@ impl<F: Fn(&str) -> Option<String>> Reader<F> {
             endpoint: self.optional(Variable::EndpointUrl, url),
             credentials: Credentials::new(key_id, key, token, None, "settings"),
             key_secret: key_secret(api_key.expose_secret()),
-            admin_key,
         }
     }
 }

@@ -10,7 +10,6 @@ use super::*;
 const ALICE: &str = "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY";
 
 const API_KEY_SECRET: &str = "what API keys are hashed with, in the tests";
-const ADMIN_KEY: &str = "what the operators of the tests show at the door";
 const AWS_KEY: &str = "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY";
 const AWS_TOKEN: &str = "AQoDYXdzEPT//////////wEXAMPLE";
 
@@ -34,7 +33,6 @@ fn good(name: &str) -> Option<String> {
         "SN17_CONTACT" => "keys@example.org",
         "SN17_SHARDS" => "128",
         "SN17_API_KEY_SECRET" => API_KEY_SECRET,
-        "SN17_ADMIN_KEY" => ADMIN_KEY,
         "AWS_REGION" => "eu-central-1",
         "AWS_ACCESS_KEY_ID" => "AKIDEXAMPLE",
         "AWS_SECRET_ACCESS_KEY" => AWS_KEY,
@@ -198,9 +196,8 @@ fn a_judge_that_is_named_is_one_for_every_program() {
 fn with_secrets(settings: &Settings) -> String {
     let front = settings.front_secret.as_ref().map(|secret| secret.expose_secret().to_owned());
     let access = settings.access.as_ref().map(|access| {
-        let admin_key = access.admin_key.as_ref().map(|key| key.expose_secret().to_owned());
         let aws = (access.credentials.secret_access_key(), access.credentials.session_token());
-        (key_secret_text(&access.key_secret), admin_key, aws)
+        (key_secret_text(&access.key_secret), aws)
     });
     format!("{settings:?} {front:?} {access:?}")
 }
@@ -293,12 +290,11 @@ fn an_edge_has_its_secrets_and_shows_them_to_nobody() {
     let settings = Settings::from_lookup(Role::Edge, good).unwrap();
     let access = settings.access().unwrap();
     assert_eq!(*access.key_secret.expose_secret(), sha256(API_KEY_SECRET.as_bytes()), "as on the functions");
-    assert_eq!(access.admin_key.as_ref().unwrap().expose_secret(), ADMIN_KEY);
     assert_eq!(access.credentials.secret_access_key(), AWS_KEY);
     assert_eq!(access.credentials.session_token(), Some(AWS_TOKEN));
     assert_eq!((access.region.as_str(), settings.queues.clone()), ("eu-central-1", QueueUrls::default()));
     let shown = format!("{settings:?}");
-    for secret in [API_KEY_SECRET, ADMIN_KEY, AWS_KEY, AWS_TOKEN] {
+    for secret in [API_KEY_SECRET, AWS_KEY, AWS_TOKEN] {
         assert!(!shown.contains(secret), "{shown}");
     }
 
@@ -313,7 +309,6 @@ fn an_edge_has_its_secrets_and_shows_them_to_nobody() {
 #[test]
 fn faulty_values_of_an_edge_are_refused() {
     check_edge("SN17_API_KEY_SECRET", &"k".repeat(31), "at least 32 characters");
-    check_edge("SN17_ADMIN_KEY", &ADMIN_KEY[..31], "at least 32 characters");
     check_edge("SN17_SHARDS", "129", "is more than 128");
     check_edge("SN17_SHARDS", "1025", "1 to 1024");
     check_edge("AWS_REGION", "eu central", "valid region name");

@@ -38,7 +38,6 @@ use crate::engines::{self, KEYS};
 use crate::intermediary::{behind, operation};
 
 const API_KEY_SECRET: &str = "what API keys are hashed with, in the tests";
-const ADMIN_KEY: &str = "what the operators of the tests show at the door";
 
 /// A table, a bucket, and everything that was asked of them.
 struct World {
@@ -98,7 +97,6 @@ impl World {
             "AWS_ENDPOINT_URL" => &self.endpoint,
             "SN17_VALIDATOR_HOTKEY" => &ss58::encode(&validator().hotkey()),
             "SN17_API_KEY_SECRET" => API_KEY_SECRET,
-            "SN17_ADMIN_KEY" => ADMIN_KEY,
             "AWS_REGION" => "us-east-1",
             "AWS_ACCESS_KEY_ID" => key,
             "AWS_SECRET_ACCESS_KEY" => secret,
@@ -190,7 +188,7 @@ async fn add_task(edge: &Edge, caller: &Caller) -> TaskId {
 async fn two_edges_serve_one_task_from_its_prompt_to_its_result() {
     let world = World::new().await;
     let (first, second) = (world.edge(), world.edge());
-    assert_eq!((first.admin_key(), first.settings().stage.as_str()), (ADMIN_KEY, "local"));
+    assert_eq!(first.settings().stage, "local");
     let (key, caller) = opened(&first).await;
     let id = add_task(&first, &caller).await;
     assert_eq!(second.app().authenticate(&key).await.unwrap(), Some(caller.clone()), "one secret, one key");
@@ -328,13 +326,13 @@ async fn every_fault_of_an_edges_variables_is_said_at_once() {
     };
     let faults = |lookup: &dyn Fn(&str) -> Option<String>| Edge::new(platform(), lookup).unwrap_err().0;
     assert_eq!(faults(&|_| None).len(), 7);
-    assert_eq!(faults(&|_| Some("\u{0}".to_owned())).len(), 18, "and eleven that need not be there");
+    assert_eq!(faults(&|_| Some("\u{0}".to_owned())).len(), 17, "and ten that need not be there");
     let short = |name: &str| match name {
-        "SN17_API_KEY_SECRET" | "SN17_ADMIN_KEY" => Some("hunter2".to_owned()),
+        "SN17_API_KEY_SECRET" => Some("hunter2".to_owned()),
         name => world.variable(name),
     };
     let faults = faults(&short);
-    assert_eq!(faults.len(), 2);
+    assert_eq!(faults.len(), 1);
     assert!(faults.iter().all(|fault| !fault.contains("hunter2")), "{faults:?}");
 }
 
@@ -366,7 +364,7 @@ fn an_edge_needs_no_runtime() {
         let [key, secret] = KEYS;
         let text = match name {
             "SN17_VALIDATOR_HOTKEY" => "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY",
-            "SN17_API_KEY_SECRET" | "SN17_ADMIN_KEY" => API_KEY_SECRET,
+            "SN17_API_KEY_SECRET" => API_KEY_SECRET,
             "AWS_ACCESS_KEY_ID" => key,
             "AWS_SECRET_ACCESS_KEY" => secret,
             "SN17_TABLE" | "SN17_BUCKET" | "AWS_REGION" => "network",

@@ -20,6 +20,7 @@ use crate::plan::Plan;
 use crate::progress::Progress;
 use crate::source::Source;
 use crate::stack::Stack;
+use crate::table_format::OWN_VERSION;
 use crate::target::Target;
 
 const EDGE_URL: &str = "EdgeUrl";
@@ -124,6 +125,7 @@ fn deploy(
 
     let reported = progress.during("worker", "uploading", |_| wrangler.deploy())?;
     let url = arguments.url.clone().unwrap_or(reported);
+    // Cloudflare keeps secrets across deployments, and a Worker must not hold the admin key.
     wrangler.patch_secrets(&json!({ "SN17_ADMIN_KEY": null }))?;
     if is_update {
         // Only now, because the Worker that was running may have needed rights that this release takes away.
@@ -149,7 +151,7 @@ fn deploy(
     Ok(())
 }
 
-/// Fails unless the stack publishes settings that an edge can use.
+/// Fails unless the stack runs this release, and publishes settings that an edge can use.
 fn check_stack(account: &Account, network: &Stack, command: &str) -> anyhow::Result<()> {
     let shards = network.parameter("Shards");
     anyhow::ensure!(
@@ -158,14 +160,18 @@ fn check_stack(account: &Account, network: &Stack, command: &str) -> anyhow::Res
     );
     let key = json!({ "pk": { "S": "X#settings" }, "sk": { "S": "X" } });
     let request = json!({ "TableName": network.output("TableName")?, "Key": key, "ConsistentRead": true });
-    let is_published =
-        || anyhow::Ok(account.sdk.call("dynamodb", "get_item", request.clone())?.get("Item").is_some());
-    if !is_published()? {
+    let runs_this_release = || {
+        let row = account.sdk.call("dynamodb", "get_item", request.clone())?;
+        let settings = serde_json::from_str::<Value>(row["Item"]["v"]["S"].as_str().unwrap_or_default());
+        anyhow::Ok(settings.is_ok_and(|settings| settings["release"] == OWN_VERSION))
+    };
+    if !runs_this_release()? {
         network.invoke(account, "Sweeper")?;
     }
     anyhow::ensure!(
-        is_published()?,
-        "the stack {} is of an earlier release, which publishes no settings for edges: run `{command} deploy` first",
+        runs_this_release()?,
+        "the stack {} does not run sn17 {OWN_VERSION}, and an edge must run its stack's release: run `{command} deploy` first, or \
+         use the stack's release",
         network.name
     );
     Ok(())

@@ -67,7 +67,7 @@ impl Files<'_> {
         Some(AccessKey { id: text(KEY_ID)?, secret: text(KEY_SECRET)?.into() })
     }
 
-    /// Changes only the key, because the running edge may be of a release that needs the other variables.
+    /// Changes only the key, because the running edge keeps its other variables.
     pub(super) fn replace_key(&self, key: &AccessKey) -> anyhow::Result<()> {
         let mut saved = read_json(&self.secrets());
         if !saved.is_object() || (self.edge == Edge::Worker && !self.wrangler_config().is_file()) {

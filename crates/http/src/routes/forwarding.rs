@@ -15,7 +15,6 @@ use serde_json::Value;
 use sn17_app::Caller;
 use sn17_wire::client::read_json;
 
-use super::admin::DEAD_LETTERS;
 use super::methods::{Handle, handle};
 use crate::body::{BodyError, announced_bytes};
 use crate::endpoint::Access;
@@ -65,8 +64,7 @@ pub(super) fn arrange(
     if server.options.upstream.is_none() {
         return (access, local);
     }
-    let is_admin_at_stack = server.options.admin_key.is_none() || path.starts_with(DEAD_LETTERS);
-    if matches!(access, Access::Operator) && is_admin_at_stack || AT_THE_STACK.contains(&(method, path)) {
+    if matches!(access, Access::Operator) || AT_THE_STACK.contains(&(method, path)) {
         return (Access::Forwarded, handle(forward_request));
     }
     if path == "/readyz" {

@@ -260,11 +260,6 @@ async fn unknown_method(request: Request) -> Refusal {
 /// Refuses a path that does not exist, or not on this host.
 async fn unknown_path(State(server): State<Arc<Server>>, request: Request) -> Refusal {
     let (path, routes) = (request.uri().path(), server.options.routes);
-    if routes == Routes::Edge && path.starts_with(admin::DEAD_LETTERS) {
-        let message =
-            "this host has no access to the queue: request the dead letters from the gateway function";
-        return Refusal::not_found("unknown_path", message);
-    }
     let right = if !routes.has_clients() {
         None
     } else if v1::is_meant(path) {

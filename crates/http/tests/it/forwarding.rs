@@ -78,7 +78,7 @@ fn edge_router(world: &World, upstream: Upstream) -> Router {
         upstream: Some(upstream),
         access_key_hint: Some("WXYZ".to_owned()),
         conversion_bytes_max: Some(1),
-        ..HttpOptions::edge(None, Observer::new(|_| ()))
+        ..HttpOptions::edge(Observer::new(|_| ()))
     };
     sn17_http::router(Arc::clone(&world.app), options)
 }

@@ -69,17 +69,6 @@ async fn a_host_has_its_own_routes_and_knows_no_others() {
 }
 
 #[tokio::test]
-async fn an_edge_says_who_has_the_dead_letters() {
-    let world = world_of_host(HttpOptions { routes: Routes::Edge, ..options() }).await;
-    let words = json!({ "message": "this host has no access to the queue: request the dead letters from the gateway function" });
-    for request in [Request::get("/admin/dead-letters"), Request::post("/admin/dead-letters/redrive")] {
-        let request = request.header("x-admin-key", ADMIN_KEY).body(Body::empty());
-        let answer = world.send(request.unwrap()).await;
-        assert_eq!((answer.status, answer.json()), (404, words.clone()));
-    }
-}
-
-#[tokio::test]
 async fn in_1_the_platforms_limit_is_told_before_anything_else_is_looked_at() {
     let edge = "http://edge.example:4443";
     let limit = |edge: Option<&str>| PlatformLimit { bytes_max: 6 << 20, edge: edge.map(str::to_owned) };

@@ -1,15 +1,14 @@
-//! A stack that is paused, and the edges of one that moderates.
+//! A stack that is paused.
 
 use axum::body::Body;
 use axum::http::Request;
 use sn17_app::records::ONLY;
 use sn17_app::{App, Mode, Switches};
-use sn17_http::{HttpOptions, Routes};
 
-use crate::world::{ADMIN_KEY, Answer, World, miner, options, world_of_app};
+use crate::world::{ADMIN_KEY, Answer, World, miner, world_of_app};
 
-async fn switch(world: &World, mode: Mode, moderated: bool) {
-    world.app.update_record(ONLY, move |_| Some(Switches { mode, moderated })).await.unwrap();
+async fn switch(world: &World, mode: Mode) {
+    world.app.update_record(ONLY, move |_| Some(Switches { mode, moderated: false })).await.unwrap();
     world.advance(Switches::CACHE_SECS);
 }
 
@@ -29,7 +28,7 @@ async fn each_mode_stops_more_and_none_stops_reading() {
         (Mode::Restoring, [503, 503, 503, 200]),
         (Mode::Running, [200, 200, 404, 200]),
     ] {
-        switch(&world, mode, false).await;
+        switch(&world, mode).await;
         let revoke = Request::delete("/admin/keys/ffffffff").header("x-admin-key", ADMIN_KEY);
         let answers = [
             add(&world, "/add_task").await,
@@ -45,16 +44,4 @@ async fn each_mode_stops_more_and_none_stops_reading() {
         );
     }
     assert_eq!(world.pull(&miner(1)).await.0, task.to_string());
-}
-
-#[tokio::test]
-async fn an_edge_that_cannot_forward_takes_no_task_that_the_stack_would_moderate() {
-    let mut world = world_of_app(App::with_switches).await;
-    let (stack, app) = (world.router.clone(), world.app.clone());
-    switch(&world, Mode::Running, true).await;
-    world.router = sn17_http::router(app.clone(), HttpOptions { routes: Routes::Edge, ..options() });
-    assert_eq!(add(&world, "/v1/tasks").await.status, 403);
-    assert_eq!(app.ports().ledger.open_tasks().await.unwrap(), 0);
-    world.router = stack;
-    assert_eq!(add(&world, "/add_task").await.status, 200);
 }

@@ -22,8 +22,6 @@ use crate::refusal::Refusal;
 use crate::reply::json;
 use crate::{Server, body, holder};
 
-/// The path of the dead letters.
-pub(super) const DEAD_LETTERS: &str = "/admin/dead-letters";
 /// Maximum size of an admin request's body.
 const BODY_BYTES_MAX: u64 = 4 << 10;
 /// Length of a key's prefix, in characters.
@@ -67,7 +65,7 @@ pub(super) fn key_routes() -> Vec<Route> {
 /// The routes of dead letters.
 pub(super) fn dead_letter_routes() -> Vec<Route> {
     vec![
-        Route::operator(DEAD_LETTERS, get(dead_letters)),
+        Route::operator("/admin/dead-letters", get(dead_letters)),
         Route::operator("/admin/dead-letters/redrive", post(redrive)),
     ]
 }
