@@ -13,6 +13,7 @@ pub mod logs;
 mod minutes;
 mod program;
 mod protection;
+mod release;
 pub mod scorer;
 mod timed;
 

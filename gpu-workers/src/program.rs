@@ -1,6 +1,7 @@
 //! What all worker programs share around their loops: arguments, settings, and signals to stop.
 
 use std::path::PathBuf;
+use std::pin::pin;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -11,6 +12,7 @@ use sn17_app::App;
 use sn17_aws::clients::Clients;
 use sn17_aws::native;
 use sn17_aws::settings::{JudgeChoice, Role, Settings};
+use sn17_aws::stack_settings::SettingsRow;
 use sn17_jobs::Work;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::mpsc;
@@ -18,6 +20,7 @@ use tokio::sync::mpsc;
 use crate::fleet::{DRAIN_SECS_DEFAULT, Fleet};
 use crate::heartbeat::{self, Heartbeat};
 use crate::protection::TaskProtection;
+use crate::release::StackRelease;
 
 /// Options that all worker programs share. The queue, the table and the rest come from the environment
 /// ([`sn17_aws::settings`]).
@@ -33,6 +36,9 @@ pub struct ProgramArgs {
     #[arg(long, env = "SN17_HEARTBEAT", value_name = "FILE")]
     #[arg(hide_short_help = true, help_heading = "Container")]
     heartbeat: Option<PathBuf>,
+    /// The release of the stack that has started this container. Only the stack's templates pass this option.
+    #[arg(long, env = "SN17_STACK_RELEASE", value_name = "VERSION", hide = true)]
+    stack_release: Option<String>,
 }
 
 /// Commands that every worker program has besides working.
@@ -70,7 +76,7 @@ pub fn report(result: anyhow::Result<()>) -> ExitCode {
 }
 
 /// Runs a fleet for the work that `hire` returns until SIGTERM or Ctrl-C, then shuts it down as [`Fleet::run`]
-/// describes. A second signal returns all messages to the queue at once.
+/// describes. A second signal returns all messages to the queue at once, and so does an upgrade of the stack.
 pub(crate) fn run<H>(
     args: &ProgramArgs,
     role: Role,
@@ -81,12 +87,24 @@ where
 {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
     runtime.context("cannot start the async runtime")?.block_on(async {
-        let mut told = words_to_stop()?;
-        let fleet = tokio::select! {
-            fleet = fleet(args, role, hire) => fleet?,
+        let (tell, mut told) = mpsc::channel(1);
+        forward_signals(tell.clone())?;
+        let (fleet, release) = tokio::select! {
+            hired = Box::pin(fleet(args, role, hire)) => hired?,
             _ = told.recv() => return Ok(()),
         };
-        fleet.run(told).await?;
+        let mut working = pin!(fleet.run(told));
+        tokio::select! {
+            ended = &mut working => ended?,
+            other_release = release.changed() => {
+                // The second message ends the running jobs. Sending fails if the fleet has ended by then.
+                let stop = async { tell.send(()).await.and(tell.send(()).await) };
+                if let (Err(error), _) = tokio::join!(working, stop) {
+                    tracing::error!("{error}");
+                }
+                return Err(other_release);
+            }
+        }
         tracing::info!("stopped: no jobs are running");
         Ok(())
     })
@@ -96,25 +114,30 @@ async fn fleet<H>(
     args: &ProgramArgs,
     role: Role,
     hire: impl FnOnce(Arc<App>, JudgeChoice) -> H,
-) -> anyhow::Result<Fleet>
+) -> anyhow::Result<(Fleet, StackRelease)>
 where
     H: Future<Output = anyhow::Result<Vec<Work>>>,
 {
     let settings = Settings::from_env(role)?;
-    let app = Arc::new(native::app(&settings, &Clients::load().await, &native::host(), None)?);
+    let clients = Clients::load().await;
+    let published = || StackRelease::Published(SettingsRow::new(clients.dynamodb(), &settings.table));
+    let release = args.stack_release.clone().map_or_else(published, StackRelease::Named);
+    release.check().await?;
+    let app = Arc::new(native::app(&settings, &clients, &native::host(), None)?);
     let work = hire(Arc::clone(&app), settings.deployment()?.judge).await?;
+    // Loading the models can take minutes.
+    release.check().await?;
     let loops = work.len();
     let heartbeat = args.heartbeat.clone().map(|file| Arc::new(Heartbeat::new(file, loops)));
     tracing::info!(loops, table = settings.table, "working");
     let drain = Duration::from_secs(args.drain_secs);
-    Ok(Fleet { app, work, heartbeat, drain, protection: TaskProtection::from_env() })
+    Ok((Fleet { app, work, heartbeat, drain, protection: TaskProtection::from_env() }, release))
 }
 
 /// Sends a message for each SIGTERM and each Ctrl-C.
-fn words_to_stop() -> anyhow::Result<mpsc::Receiver<()>> {
+fn forward_signals(tell: mpsc::Sender<()>) -> anyhow::Result<()> {
     let mut terminate = signal(SignalKind::terminate()).context("cannot listen for signals")?;
     let mut interrupt = signal(SignalKind::interrupt()).context("cannot listen for signals")?;
-    let (tell, told) = mpsc::channel(1);
     tokio::spawn(async move {
         loop {
             tokio::select! {
@@ -125,5 +148,5 @@ fn words_to_stop() -> anyhow::Result<mpsc::Receiver<()>> {
             let _ = tell.try_send(());
         }
     });
-    Ok(told)
+    Ok(())
 }

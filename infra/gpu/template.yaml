@@ -203,6 +203,8 @@ Resources:
       ContainerDefinitions:
         - Name: scorer
           Image: !Ref WorkerImage
+          # An image of another release exits, and ECS rolls the update back. An image would ignore a variable that it does not know.
+          Command: [--stack-release, "0.10.0"]
           Essential: true
           # The longest that Spot and Fargate leave a container between SIGTERM and SIGKILL.
           StopTimeout: 120
@@ -235,7 +237,7 @@ Resources:
             - { Name: SN17_DRAIN_SECS, Value: !If [IsGpu, "80", "110"] }
             # A worker that pays for a GPU and finds none is not to start: ECS tries elsewhere, or rolls back.
             - { Name: SN17_PROVIDER, Value: !If [IsGpu, cuda, cpu] }
-            # The same for rendering. Not SN17_RENDERER=gpu, a value with which images up to 0.6.0 would not start.
+            # The same for rendering.
             - { Name: SN17_REQUIRE_GPU, Value: !If [IsGpu, "true", "false"] }
             # The file that the health check above looks at.
             - { Name: SN17_HEARTBEAT, Value: /tmp/sn17-heartbeat }
@@ -322,6 +324,13 @@ Resources:
                 Resource: !Ref TableArn
                 Condition:
                   ForAllValues:StringLike: { "dynamodb:LeadingKeys": ["X#roster"] }
+              # A worker that runs elsewhere with these permissions reads the stack's release.
+              - Sid: Release
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !Ref TableArn
+                Condition:
+                  ForAllValues:StringLike: { "dynamodb:LeadingKeys": ["X#settings"] }
               - Sid: SplatsAndPictures
                 Effect: Allow
                 Action: s3:GetObject

@@ -70,6 +70,8 @@ Resources:
       ContainerDefinitions:
         - Name: duelist
           Image: !Ref JudgeImage
+          # An image of another release exits, and ECS rolls the update back. An image would ignore a variable that it does not know.
+          Command: [--stack-release, "0.10.0"]
           Essential: true
           # The longest that Fargate leaves a container between SIGTERM and SIGKILL.
           StopTimeout: 120
@@ -160,8 +162,8 @@ Resources:
               - Sid: Items
                 Effect: Allow
                 # A verdict changes the duel, both records and both histories: a transaction of puts. A query lists the present
-                # miners. Images of releases up to 0.4 count the judge's tokens by updates.
-                Action: [dynamodb:BatchGetItem, dynamodb:GetItem, dynamodb:PutItem, dynamodb:Query, dynamodb:UpdateItem]
+                # miners.
+                Action: [dynamodb:BatchGetItem, dynamodb:GetItem, dynamodb:PutItem, dynamodb:Query]
                 Resource: !Ref TableArn
               - Sid: Pictures
                 Effect: Allow
@@ -328,12 +330,12 @@ Resources:
       OKActions: [!Ref AlarmTopic]
 
   # A judge that fails leaves no dead letter while there are tries left, so its lines in the log are counted. Being told
-  # to come later is none: that is how limits are kept. Images up to 0.6.0 log that as "wants to be left alone".
+  # to come later is none: that is how limits are kept.
   Failed:
     Type: AWS::Logs::MetricFilter
     Properties:
       LogGroupName: !Ref Logs
-      FilterPattern: '{ $.message = "two results could not be compared*" && $.error != "the judge wants to be left alone*" && $.error != "the judge is rate-limited*" }'
+      FilterPattern: '{ $.message = "two results could not be compared*" && $.error != "the judge is rate-limited*" }'
       MetricTransformations:
         - { MetricNamespace: !Sub "sn17/${AWS::StackName}", MetricName: JudgeFailures, MetricValue: "1", Unit: Count }
 

@@ -75,6 +75,7 @@ impl Outputs {
             ("AWS_REGION", self.region.clone()),
             ("AWS_ACCESS_KEY_ID", access_key.id.clone()),
             ("AWS_SECRET_ACCESS_KEY", access_key.secret.clone()),
+            ("SN17_STACK_RELEASE", env!("CARGO_PKG_VERSION").to_owned()),
             ("SN17_TABLE", self.table.clone()),
             ("SN17_BUCKET", self.bucket.clone()),
             ("SN17_SCORING_QUEUE_URL", self.scoring_queue_url.clone()),

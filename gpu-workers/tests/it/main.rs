@@ -11,4 +11,5 @@ mod hostile;
 mod judging;
 mod program;
 mod protection;
+mod release;
 mod world;

@@ -19,7 +19,8 @@ pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_scorer");
 /// Loading models twice and stopping take seconds.
 const ENDS_WITHIN: Duration = Duration::from_secs(120);
 /// TCP port 9 is the discard service (RFC 863), which nobody runs: every request is refused.
-const UNREACHABLE_NETWORK: [(&str, &str); 8] = [
+const UNREACHABLE_NETWORK: [(&str, &str); 9] = [
+    ("SN17_STACK_RELEASE", env!("CARGO_PKG_VERSION")),
     ("SN17_TABLE", "sn17-test"),
     ("SN17_BUCKET", "sn17-test"),
     ("SN17_SCORING_QUEUE_URL", "http://127.0.0.1:9/000000000000/scoring"),

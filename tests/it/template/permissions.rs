@@ -175,7 +175,6 @@ fn the_duelist_may_do_what_it_does_and_no_more() {
         ("dynamodb:GetItem", &table),
         ("dynamodb:PutItem", &table),
         ("dynamodb:Query", &table),
-        ("dynamodb:UpdateItem", &table),
         ("s3:AbortMultipartUpload", &bucket("/duels/*")),
         ("s3:GetObject", &bucket("/library/*")),
         ("s3:GetObject", &bucket("/previews/*")),
@@ -199,7 +198,9 @@ fn the_duelist_may_do_what_it_does_and_no_more() {
 /// What opens the files of strangers changes the items of scoring, and no API key, roster or quota. The roster it may read.
 #[test]
 fn the_scorer_may_touch_no_other_items_than_those_of_its_work() {
-    check_scorer(Template::load(WORKERS).properties("TaskRole"));
+    let workers = Template::load(WORKERS);
+    check_scorer(workers.properties("TaskRole"));
+    assert!(workers.properties("TaskRole").to_string().contains(&Place::of_stack_settings().partition));
     check_scorer(Template::load(ROOT).properties("ScorerRole"));
 }
 

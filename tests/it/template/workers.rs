@@ -1,9 +1,17 @@
 //! How the containers that score are stopped and replaced.
 
 use serde_json::json;
+use sn17_aws::stack_settings::RELEASE;
 
 use super::parse::Template;
-use super::{ROOT, WORKERS, container};
+use super::{JUDGE, ROOT, WORKERS, container};
+
+#[test]
+fn containers_are_told_this_release() {
+    for file in [WORKERS, JUDGE] {
+        assert_eq!(container(file)["Command"], json!(["--stack-release", RELEASE]), "{file}");
+    }
+}
 
 #[test]
 fn workers_finish_what_they_have_begun() {

@@ -12,7 +12,7 @@ const MINERS: usize = 3;
 /// The container's variables that this machine, which has no GPU, cannot satisfy.
 const WITHOUT_GPU: [(&str, &str); 2] = [("SN17_PROVIDER", "cpu"), ("SN17_REQUIRE_GPU", "false")];
 
-/// The emulator runs no containers, so the test starts the image's program with the task definition's variables.
+/// The emulator runs no containers, so the test starts the image's program with the task definition's command and variables.
 pub(super) fn check_container_takes_it(operator: &Operator, container: &Value) {
     let queue = operator.stack().output("ScoringQueueUrl").unwrap();
     set_function_reads(operator, false);
@@ -20,6 +20,7 @@ pub(super) fn check_container_takes_it(operator: &Operator, container: &Value) {
     until(|| messages(operator, &queue) >= MINERS);
 
     let mut command = Command::new(harness::programs::scorer());
+    command.args(rows(&container["Command"]).map(|word| word.as_str().unwrap()));
     for variable in rows(&container["Environment"]) {
         command.env(variable["Name"].as_str().unwrap(), variable["Value"].as_str().unwrap());
     }
