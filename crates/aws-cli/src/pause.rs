@@ -69,7 +69,7 @@ pub(crate) fn resume(target: &Target) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The functions of releases up to 0.4, which lack this parameter, ignore the mode.
+/// The functions of a stack without this parameter ignore the mode, and would keep writing.
 pub(crate) fn check_release(stack: &Stack) -> anyhow::Result<()> {
     anyhow::ensure!(
         stack.parameters.contains_key("WeightsVersionKey"),

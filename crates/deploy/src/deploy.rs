@@ -190,6 +190,7 @@ impl DeployArgs {
             budget::ceiling(&plan.template, &plan.parameters, quotas::unreserved(account)?),
             source.command()
         ));
+        lines.extend(plan.edge_warning().map(|warning| format!("warning  {warning}")));
         lines.extend(reminders(account, &stack)?);
         let unscored = (plan.parameters.worker() == Worker::None).then_some("nothing scores");
         let emulated = (account.emulator.is_some() && !plan.parameters.has_scoring_function())

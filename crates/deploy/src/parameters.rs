@@ -10,8 +10,6 @@ use crate::sdk::rows;
 /// The parameter with which a stack sets weights.
 pub(crate) const HOTKEY_SECRET: &str = "WeightsHotkeySecretArn";
 pub(crate) const SUBTENSOR: &str = "Subtensor";
-/// The value of `Worker` for GPU workers without the scoring function.
-pub(crate) const GPU_ONLY: &str = "GPU-only";
 pub const GENERATORS: &str = "Generators";
 pub const GENERATOR_KEYS: &str = "GeneratorKeysSecretArn";
 
@@ -199,7 +197,7 @@ impl Parameters {
     pub fn worker(&self) -> Worker {
         match self.get("Worker").as_str() {
             "none" => Worker::None,
-            "GPU" | GPU_ONLY => Worker::Gpu,
+            "GPU" | "GPU-only" => Worker::Gpu,
             "CPU" => Worker::Cpu,
             "auto" if !self.get("WorkerImage").is_empty() => Worker::Cpu,
             _ => Worker::Lambda,

@@ -37,6 +37,8 @@ pub struct Plan<'a> {
     pub(crate) progress: Progress,
     /// The stack as it is, if it has resources.
     pub(crate) present: Option<Stack>,
+    /// Whether the stack was last deployed by an earlier release.
+    is_upgrade: bool,
     /// The containers' image, if this deployment provides it.
     pub(crate) image: Option<WorkerImage>,
     pub template: Value,
@@ -95,10 +97,12 @@ impl<'a> Plan<'a> {
             named.insert(budget::IN_STACK.to_owned(), "false".to_owned());
         }
         let present = find_stack()?;
-        match &present {
-            Some(present) => table_format::check(account, present, progress)?,
-            None => target::check_new_stack_name(stack, &account.region)?,
-        }
+        let is_upgrade = if let Some(present) = &present {
+            table_format::check(account, present, progress)?
+        } else {
+            target::check_new_stack_name(stack, &account.region)?;
+            false
+        };
         progress.say(
             "stack",
             &format!("{stack} will be {}", if present.is_some() { "updated" } else { "created" }),
@@ -117,12 +121,30 @@ impl<'a> Plan<'a> {
             progress.say("models", &warning);
         }
         let image = WorkerImage::plan(account, stack, &mut parameters)?;
-        let judge = present.as_ref().and_then(|stack| stack.output("Judge").ok());
-        for note in workers::prepare(account, &mut parameters, judge.as_deref())? {
+        if is_upgrade {
+            workers::check_upgrade(&parameters, image.is_some())?;
+        }
+        for note in workers::prepare(account, &mut parameters)? {
             progress.say("workers", &note);
         }
         model_checks::check_parameters(&parameters)?;
-        Ok(Self { source, account, stack, progress, present, image, template, parameters })
+        let plan = Self { source, account, stack, progress, present, is_upgrade, image, template, parameters };
+        if let Some(warning) = plan.edge_warning() {
+            progress.say("warning", &warning);
+        }
+        Ok(plan)
+    }
+
+    /// What an upgrade does to the stack's edges.
+    pub(crate) fn edge_warning(&self) -> Option<String> {
+        (self.is_upgrade && !self.parameters.get("EdgeUrl").is_empty()).then(|| {
+            format!(
+                "once the stack is upgraded, its edges respond with 503 until they run sn17 {} too: run `{} edge deploy` for a \
+                 Worker, or start Spin from this release",
+                table_format::OWN_VERSION,
+                self.source.command()
+            )
+        })
     }
 
     pub fn fit_quotas(&mut self, anew: bool) -> anyhow::Result<()> {

@@ -1,8 +1,6 @@
 //! The rows that record the store format of a stack's table, and the newest sn17 version that has written to the table.
 //!
-//! Only the operator's commands read the rows, so functions and edges of two releases can share a table during an update.
-//! The rows are deliberately neither items nor records: `sn17-aws` 0.5.0 and 0.6.0 refuse to back up a table with an unknown
-//! kind of row, and would otherwise label newer data with their own format.
+//! Only the operator's commands read the rows. They describe a deployment, so they are neither items nor records.
 
 use anyhow::Context;
 use semver::Version;
@@ -16,7 +14,6 @@ use crate::stack::Stack;
 pub const FORMAT: u8 = 7;
 pub const PARTITION: &str = "X#format";
 const SORT: &str = "X";
-/// The version has its own row, because releases up to 0.8.0 replace the format's row at each deployment.
 const WRITER_SORT: &str = "written-by";
 pub(crate) const OWN_VERSION: &str = env!("CARGO_PKG_VERSION");
 
@@ -30,21 +27,22 @@ pub fn ensure_supported(table: &str, format: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Fails if a release with a later format has deployed the stack. Tables up to format 6 have no row.
-/// Warns if a newer version with the same format has written to the table.
-pub(crate) fn check(account: &Account, stack: &Stack, progress: Progress) -> anyhow::Result<()> {
+/// Fails if a release with a later format has deployed the stack. A table without the row has an earlier format.
+/// Warns if a newer version with the same format has written to the table. Returns whether this release is an upgrade.
+pub(crate) fn check(account: &Account, stack: &Stack, progress: Progress) -> anyhow::Result<bool> {
     // A stack whose creation did not finish has no outputs, and no data.
-    let Ok(table) = stack.output("TableName") else { return Ok(()) };
+    let Ok(table) = stack.output("TableName") else { return Ok(false) };
     if let Some(format) = read_row(account, &table, SORT)?["v"]["S"].as_str() {
         ensure_supported(&table, format)?;
     }
-    if let Some(writer) = writer(account, &table)?.filter(|writer| is_newer(writer, OWN_VERSION)) {
+    let Some(writer) = writer(account, &table)? else { return Ok(true) };
+    if is_newer(&writer, OWN_VERSION) {
         progress.say("warning", &downgrade_warning(&table, &writer));
     }
-    Ok(())
+    Ok(is_newer(OWN_VERSION, &writer))
 }
 
-/// The newest version that has written to the table. Releases up to 0.8.0 record none.
+/// The newest version that has written to the table, if one is recorded.
 pub fn writer(account: &Account, table: &str) -> anyhow::Result<Option<String>> {
     Ok(read_row(account, table, WRITER_SORT)?["version"]["S"].as_str().map(str::to_owned))
 }
@@ -55,7 +53,7 @@ pub fn note_writer(account: &Account, table: &str, version: &str) -> anyhow::Res
         return Ok(());
     }
     let mut item = key(WRITER_SORT);
-    // Released versions of `sn17-aws` expect the format in every row of this partition.
+    // A backup checks the format in every row of this partition.
     item["v"] = json!({ "S": FORMAT.to_string() });
     item["version"] = json!({ "S": version });
     account

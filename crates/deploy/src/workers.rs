@@ -1,12 +1,16 @@
 //! Checks and completes the parameters of a stack that scores in containers.
 
+mod migrate;
+
 use std::collections::BTreeSet;
 
 use serde_json::json;
 
 use crate::account::Account;
-use crate::parameters::{GPU_ONLY, Parameters, Worker};
+use crate::parameters::{Parameters, Worker};
 use crate::sdk;
+use crate::table_format::OWN_VERSION;
+use crate::worker_image::WORKER_IMAGE;
 
 const INSTANCE_TYPES: &str = "WorkerInstanceTypes";
 /// The number of types that `infra/gpu/template.yaml` has slots for.
@@ -16,39 +20,40 @@ const FAMILIES: [&str; 4] = ["g4dn", "g5", "g6", "g6e"];
 /// For regions that offer none of the default types.
 const FALLBACK_TYPES: [&str; 2] = ["g4dn.xlarge", "g4dn.2xlarge"];
 const JUDGE: &str = "Judge";
+const JUDGE_IMAGE: &str = "JudgeImage";
 
-/// Returns notes for the operator. `present_judge` is the output `Judge` of the stack as it is.
-pub(crate) fn prepare(
-    account: &Account,
-    parameters: &mut Parameters,
-    present_judge: Option<&str>,
-) -> anyhow::Result<Vec<String>> {
+/// Returns notes for the operator.
+pub(crate) fn prepare(account: &Account, parameters: &mut Parameters) -> anyhow::Result<Vec<String>> {
     if let Some(list) = parameters.set.get(INSTANCE_TYPES) {
         check_instance_types(list)?;
     }
     check_switch(parameters)?;
-    let mut notes = Vec::from_iter(keep_function_off(parameters)?.map(str::to_owned));
+    let mut notes = Vec::from_iter(migrate::keep_function_off(parameters)?.map(str::to_owned));
     if parameters.worker() == Worker::Gpu {
         notes.push(fit_instance_types(account, parameters)?);
     }
-    notes.extend(keep_judge_off(parameters, present_judge)?.map(str::to_owned));
     notes.extend(judge_stays_off(parameters).map(str::to_owned));
     Ok(notes)
 }
 
-/// Up to 0.8.0, whose template had no `Bedrock`, `Worker=GPU` meant containers alone, perhaps with the image's own models. Such a
-/// stack changes its way of scoring only if the operator names the workers. Returns a note for the operator.
-fn keep_function_off(parameters: &mut Parameters) -> anyhow::Result<Option<&'static str>> {
-    let was_gpu_only =
-        parameters.before().is_some_and(|before| before.get("Worker") == "GPU" && before.is_open("Bedrock"));
-    if !was_gpu_only || parameters.set.contains_key("Worker") {
-        return Ok(None);
-    }
-    parameters.name("Worker", GPU_ONLY.to_owned())?;
-    Ok(Some(
-        "the stack keeps scoring only in containers, as Worker=GPU-only; Worker=GPU adds the scoring function, so that clients \
-         never wait for a GPU to start",
-    ))
+/// Fails if an upgrade would keep an image that the operator has built. Its containers would exit, and CloudFormation would
+/// roll the whole update back.
+pub(crate) fn check_upgrade(parameters: &Parameters, builds_image: bool) -> anyhow::Result<()> {
+    let has_duelists = !parameters.get("JudgeUrl").is_empty()
+        && parameters.get(JUDGE) == "auto"
+        && !parameters.get(JUDGE_IMAGE).is_empty();
+    let kept: Vec<&str> = [(WORKER_IMAGE, !builds_image), (JUDGE_IMAGE, has_duelists)]
+        .into_iter()
+        .filter(|(name, is_own)| *is_own && !parameters.set.contains_key(*name))
+        .map(|(name, _)| name)
+        .collect();
+    anyhow::ensure!(
+        kept.is_empty() || !parameters.has_containers(),
+        "this deployment upgrades the stack to sn17 {OWN_VERSION}, and its containers must run the same release: build their \
+         images again (docs/operators/gpu-workers.md), and add {}=IMAGE",
+        kept.join("=IMAGE ")
+    );
+    Ok(())
 }
 
 /// ECS cannot remove the GPU capacity while the service uses it. An update to the CPU would fail, and so would the rollback of
@@ -62,13 +67,10 @@ fn check_switch(parameters: &Parameters) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// [`keep_judge_off`] may have stored `Judge=none` long ago, so an operator who changes the workers is reminded of it.
+/// An operator who names a judge may have forgotten the stack's `Judge=none`.
 fn judge_stays_off(parameters: &Parameters) -> Option<&'static str> {
-    let before = parameters.before()?;
-    let is_kept = before.get(JUDGE) == "none" && !parameters.set.contains_key(JUDGE);
-    let has_changed =
-        ["JudgeUrl", "Worker", "WorkerImage"].iter().any(|name| before.get(name) != parameters.get(name));
-    (is_kept && has_changed)
+    let is_kept = parameters.get(JUDGE) == "none" && !parameters.set.contains_key(JUDGE);
+    (is_kept && parameters.set.get("JudgeUrl").is_some_and(|url| !url.is_empty()))
         .then_some("the stack keeps Judge=none, and ignores JudgeUrl; Judge=auto turns the judge on")
 }
 
@@ -135,47 +137,10 @@ fn fit_to_offered(parameters: &mut Parameters, offered: &BTreeSet<&str>, region:
     anyhow::bail!("{region} does not offer {}: {advice}", lacking.join(", "))
 }
 
-/// Up to 0.6.0, `Judge=auto` meant no judge for containers. Such a stack gets the built-in judge only with a new image,
-/// because images up to 0.3.0 cannot judge. Returns a note for the operator.
-fn keep_judge_off(
-    parameters: &mut Parameters,
-    present_judge: Option<&str>,
-) -> anyhow::Result<Option<&'static str>> {
-    let Some(before) = parameters.before().filter(Parameters::has_containers) else { return Ok(None) };
-    let gains_judge = parameters.has_containers()
-        && parameters.has_default(JUDGE)
-        && present_judge.is_none_or(|judge| judge == "none")
-        && [&before, &*parameters].iter().all(|either| either.get("JudgeUrl").is_empty());
-    if !gains_judge {
-        return Ok(None);
-    }
-    if before.get("WorkerImage") != parameters.get("WorkerImage") {
-        return Ok(Some("the containers now also run the built-in judge; Judge=none turns it off"));
-    }
-    parameters.name(JUDGE, "none".to_owned())?;
-    Ok(Some(
-        "the stack had no judge, and keeps Judge=none; with an image of 0.4.0 or later, Judge=auto turns the built-in \
-         judge on",
-    ))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::parameters::tests::parameters;
-
-    #[test]
-    fn a_released_gpu_stack_gains_the_function_only_on_request() {
-        let worker = |present: &str, named| {
-            let mut parameters = parameters(&format!("Worker=GPU WorkerImage=x {present}"), named).unwrap();
-            keep_function_off(&mut parameters).unwrap();
-            parameters.get("Worker")
-        };
-        assert_eq!(
-            [worker("", ""), worker("", "Worker=GPU"), worker("Bedrock=false", "")],
-            ["GPU-only", "GPU", "GPU"]
-        );
-    }
 
     #[test]
     fn malformed_instance_types_are_rejected() {
@@ -234,33 +199,25 @@ mod tests {
     }
 
     #[test]
-    fn a_stored_judge_none_is_pointed_out_when_the_workers_change() {
-        let has_note =
-            |named| judge_stays_off(&parameters("WorkerImage=x Judge=none", named).unwrap()).is_some();
-        assert_eq!(["JudgeUrl=url", "Worker=Lambda", "WorkerImage=y"].map(has_note), [true; 3]);
-        assert_eq!(["", "WorkerImage=y Judge=auto", "WorkerImage=y Judge=none"].map(has_note), [false; 3]);
+    fn a_stored_judge_none_is_pointed_out_when_a_judge_is_named() {
+        let has_note = |named| judge_stays_off(&parameters("Judge=none", named).unwrap()).is_some();
+        assert!(has_note("JudgeUrl=url"));
+        assert_eq!(["", "JudgeUrl=", "JudgeUrl=url Judge=auto"].map(has_note), [false; 3]);
     }
 
     #[test]
-    fn a_stack_without_a_judge_gets_one_with_a_new_image_or_on_request() {
-        let old = "Worker=GPU WorkerImage=old";
-        for (present, present_judge, named, expected, has_note) in [
-            ("", None, old, "auto", false),
-            ("Worker=Lambda", Some("built-in"), old, "auto", false),
-            ("Worker=none", Some("none"), old, "auto", false),
-            (old, None, "", "none", true),
-            (old, Some("none"), "", "none", true),
-            (old, Some("none"), "WorkerImage=new", "auto", true),
-            (old, Some("none"), "Judge=auto", "auto", false),
-            (old, Some("none"), "Worker=Lambda", "auto", false),
-            (old, Some("none"), "JudgeUrl=url", "auto", false),
-            (old, Some("built-in"), "", "auto", false),
-            ("WorkerImage=old JudgeUrl=url", None, "", "auto", false),
-            ("WorkerImage=old Judge=none", Some("none"), "WorkerImage=new", "none", false),
-        ] {
-            let mut parameters = parameters(present, named).unwrap();
-            let note = keep_judge_off(&mut parameters, present_judge).unwrap();
-            assert_eq!((&*parameters.get(JUDGE), note.is_some()), (expected, has_note), "{present}; {named}");
+    fn an_upgrade_needs_new_versions_of_the_operators_images() {
+        let missing = |present: &str, named: &str, builds_image| {
+            let checked = check_upgrade(&parameters(present, named).unwrap(), builds_image);
+            checked.err().map(|error| error.to_string().split_once(", and add ").unwrap().1.to_owned())
+        };
+        let (scorer, both) = ("WorkerImage=x", "WorkerImage=x JudgeImage=x JudgeUrl=url");
+        assert_eq!(missing(scorer, "", false).unwrap(), "WorkerImage=IMAGE");
+        assert_eq!(missing(both, "", false).unwrap(), "WorkerImage=IMAGE JudgeImage=IMAGE");
+        assert_eq!(missing(both, "", true).unwrap(), "JudgeImage=IMAGE");
+        assert_eq!(missing(scorer, "", true), None);
+        for named in ["WorkerImage=y JudgeImage=y", "WorkerImage=y Judge=none", "Worker=Lambda"] {
+            assert_eq!(missing(both, named, false), None, "{named}");
         }
     }
 }
