@@ -1667,7 +1667,7 @@ Resources:
             PolicyDocument:
               Version: "2012-10-17"
               Statement:
-                # What releases up to 0.4 have spent on the day of the upgrade.
+                # The table may also hold a part of the day's tokens as a quota.
                 - Sid: Tokens
                   Effect: Allow
                   Action: [dynamodb:BatchGetItem, dynamodb:GetItem]

@@ -11,8 +11,7 @@ use toml::{Table, Value};
 
 const MANIFEST: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../edge/spin/spin.toml");
 /// What must not be shown.
-const SECRETS: [&str; 3] =
-    ["aws_secret_access_key", "aws_session_token", "sn17_api_key_secret"];
+const SECRETS: [&str; 3] = ["aws_secret_access_key", "aws_session_token", "sn17_api_key_secret"];
 
 fn manifest() -> Table {
     fs::read_to_string(MANIFEST).unwrap().parse().unwrap()
@@ -31,8 +30,7 @@ fn names(table: &Value) -> BTreeSet<String> {
 fn every_variable_of_the_edge_is_declared_and_passed_on() {
     let manifest = manifest();
     let (declared, passed) = (&manifest["variables"], &manifest["component"]["sn17"]["variables"]);
-    let read: BTreeSet<String> =
-        own_edge_variables().map(|variable| name(variable.name())).collect();
+    let read: BTreeSet<String> = own_edge_variables().map(|variable| name(variable.name())).collect();
     assert_eq!(names(declared), read);
     assert_eq!(names(passed), read);
     for name in &read {

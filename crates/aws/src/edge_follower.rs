@@ -40,7 +40,9 @@ pub enum Unavailable {
     NotPublished,
     #[error(transparent)]
     OtherRelease(#[from] OtherRelease),
-    #[error("the edge cannot use the stack's settings ({0}); correct the edge's variables or the stack's parameters")]
+    #[error(
+        "the edge cannot use the stack's settings ({0}); correct the edge's variables or the stack's parameters"
+    )]
     Unusable(SettingsError),
 }
 

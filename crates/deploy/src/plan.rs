@@ -128,7 +128,8 @@ impl<'a> Plan<'a> {
             progress.say("workers", &note);
         }
         model_checks::check_parameters(&parameters)?;
-        let plan = Self { source, account, stack, progress, present, is_upgrade, image, template, parameters };
+        let plan =
+            Self { source, account, stack, progress, present, is_upgrade, image, template, parameters };
         if let Some(warning) = plan.edge_warning() {
             progress.say("warning", &warning);
         }

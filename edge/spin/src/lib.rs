@@ -16,7 +16,7 @@ mod variables;
 use axum::body::Body;
 use axum::response::IntoResponse as _;
 use http::{Response, StatusCode};
-use sn17_aws::edge_follower::Unavailable;
+use sn17_aws::edge_follower::{SETTINGS_CACHE_SECS, Unavailable};
 use sn17_http::Arriving;
 use spin_sdk::http::Request;
 use spin_sdk::http_service;
@@ -41,7 +41,8 @@ async fn serve(request: Request) -> Response<Body> {
             .unwrap_or_else(|never| match never {}),
         Err(error) => {
             tracing::error!(%error, "the component cannot serve");
-            (StatusCode::SERVICE_UNAVAILABLE, Unavailable::MESSAGE).into_response()
+            (StatusCode::SERVICE_UNAVAILABLE, [("retry-after", SETTINGS_CACHE_SECS)], Unavailable::MESSAGE)
+                .into_response()
         }
     }
 }

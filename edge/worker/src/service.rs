@@ -12,7 +12,7 @@ use futures_channel::oneshot;
 use futures_util::future::select;
 use sn17_app::GatewayName;
 use sn17_aws::edge::Edge;
-use sn17_aws::edge_follower::{Follower, Unavailable};
+use sn17_aws::edge_follower::{Follower, SETTINGS_CACHE_SECS, Unavailable};
 use sn17_aws::settings::SettingsError;
 use sn17_http::{HttpOptions, Upstream};
 use tower::ServiceExt as _;
@@ -60,7 +60,12 @@ impl Service {
             Ok(router) => router,
             Err(error) => {
                 tracing::error!(%error, "the Worker cannot serve");
-                return (StatusCode::SERVICE_UNAVAILABLE, Unavailable::MESSAGE).into_response();
+                return (
+                    StatusCode::SERVICE_UNAVAILABLE,
+                    [("retry-after", SETTINGS_CACHE_SECS)],
+                    Unavailable::MESSAGE,
+                )
+                    .into_response();
             }
         };
         let place: Rc<Cell<Option<Response>>> = Rc::default();

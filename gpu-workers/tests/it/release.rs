@@ -27,7 +27,11 @@ struct Stack {
     operations: Mutex<Vec<String>>,
 }
 
-async fn respond(State(stack): State<Arc<Stack>>, headers: HeaderMap, body: String) -> (StatusCode, Json<Value>) {
+async fn respond(
+    State(stack): State<Arc<Stack>>,
+    headers: HeaderMap,
+    body: String,
+) -> (StatusCode, Json<Value>) {
     let operation = headers["x-amz-target"].to_str().unwrap().rsplit('.').next().unwrap();
     let mut operations = stack.operations.lock();
     operations.push(operation.to_owned());
