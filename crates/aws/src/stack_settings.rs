@@ -35,7 +35,7 @@ pub fn own_edge_variables() -> impl Iterator<Item = Variable> {
 #[error(
     "this {component} runs sn17 {RELEASE}, but its stack runs {}; deploy both from the same release \
      (docs/operators/upgrading.md)",
-    of_stack.as_ref().map_or_else(|| "an earlier release".to_owned(), |release| format!("sn17 {release}"))
+    .of_stack.as_ref().map_or_else(|| "an earlier release".to_owned(), |release| format!("sn17 {release}"))
 )]
 pub struct OtherRelease {
     component: &'static str,
