@@ -35,7 +35,6 @@ use crate::Server;
 use crate::endpoint::{Access, Endpoint, Surface};
 use crate::hygiene::attend;
 use crate::metrics::RouteMetrics;
-use crate::options::Routes;
 use crate::refusal::Refusal;
 use methods::{Handle, Methods, handle};
 #[cfg(feature = "openapi")]
