@@ -26,7 +26,7 @@ pub(crate) struct Arguments {
     #[command(flatten)]
     subjects: Subjects,
     /// The offset with which `open-6` was made. The remaining difference is added to this file.
-    #[arg(long, default_value = "crates/models/src/open/sixth/offset.json")]
+    #[arg(long, default_value = "crates/models/src/open/trained/offset.json")]
     out: PathBuf,
 }
 

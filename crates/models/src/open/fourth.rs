@@ -1,6 +1,6 @@
 //! The fourth edition: the third one's graphs, with classifiers and limits that come from generated objects.
 //!
-//! `fourth/inputs.json` names those objects. Their grades and near misses are model-labelled.
+//! `inputs/generated.json` names those objects. Their grades and near misses are model-labelled.
 
 use std::collections::BTreeMap;
 
@@ -64,7 +64,7 @@ fn rules() -> Rules {
 
     let pile = rules.pile.take().expect("the third edition has this rule");
     let cushion = rules.cushion.take().expect("the third edition has this rule");
-    let layers: BTreeMap<Kind, Layer> = head::parse(include_str!("fourth/classifiers.json"));
+    let layers: BTreeMap<Kind, Layer> = head::parse(include_str!("trained/classifiers.json"));
     let classifier = |kind, likelihood_max, excuse| Classifier {
         kind,
         layer: layers[&kind].clone(),

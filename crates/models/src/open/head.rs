@@ -13,9 +13,9 @@ use sn17_score::Layer;
 use crate::graph::{GraphBuilder, Value, int};
 
 pub(super) const FIRST: &str = include_str!("quality-head.json");
-pub(super) const SECOND: &str = include_str!("quality-head-2.json");
+pub(super) const SECOND: &str = include_str!("trained/wholeness.json");
 /// Those that tell pictures of a thing, and piles.
-pub(super) const SECOND_TRICKS: &str = include_str!("trick-heads-2.json");
+pub(super) const SECOND_TRICKS: &str = include_str!("trained/trick-heads.json");
 
 pub(super) fn parse<T: DeserializeOwned>(json: &str) -> T {
     serde_json::from_str(json).expect("the file is a part of the program, and a test reads it")

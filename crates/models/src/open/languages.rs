@@ -16,7 +16,7 @@ pub(super) fn of(edition: Edition) -> Languages {
             Languages::Listed(Listed {
                 codes: CODES.map(str::to_owned).into(),
                 allowance: ALLOWANCE,
-                unknown: serde_json::from_str(include_str!("unknown-texts.json"))
+                unknown: serde_json::from_str(include_str!("trained/unknown-texts.json"))
                     .expect("the file is a part of the program, and a test reads it"),
             })
         }

@@ -35,11 +35,11 @@ fn damage() -> DamageRules {
         clear_lead: 1.0,
         quality_floor: 0.66,
         judged_cost: 0.4,
-        detector: head::parse(include_str!("sixth/detector.json")),
+        detector: head::parse(include_str!("trained/detector.json")),
     }
 }
 
 /// What merging blank patches takes from each of `DINOv2`'s features, in the mean. With it, the layers of earlier editions still fit.
 pub(super) fn feature_offset() -> Vec<f32> {
-    head::parse(include_str!("sixth/offset.json"))
+    head::parse(include_str!("trained/offset.json"))
 }

@@ -1,4 +1,4 @@
-//! The third edition's trained layers and limits. `third/inputs.json` names what they were trained on.
+//! The third edition's trained layers and limits. `inputs/modelled.json` names what they were trained on.
 //!
 //! No person has rated anything: labels follow from what was done to an object, or are a language model's.
 
@@ -34,7 +34,7 @@ const FLAWS: [(&str, f32); 7] = [
 const DAMAGE: [(&str, f32, f32); 2] = [("garbled", 0.25, 1.4), ("incomplete", 0.6, 1.25)];
 
 pub(super) fn view_layers() -> BTreeMap<String, Layer> {
-    parse(include_str!("third/views.json"))
+    parse(include_str!("trained/views.json"))
 }
 
 /// The second edition's for pictures and piles, which look at the first features only, and that for cushions.
@@ -98,7 +98,7 @@ pub(super) fn subjects() -> Subjects {
         related_cosine_min: [0.52, 0.6],
         synonym_cosine_min: 0.5,
         generality: None,
-        layers: parse(include_str!("third/texts.json")),
+        layers: parse(include_str!("trained/texts.json")),
     };
     let picture = PictureRules {
         patch_min: 0.35,
@@ -112,7 +112,7 @@ pub(super) fn subjects() -> Subjects {
         warmth_max: 0.55,
         second_view_below: None,
         reuses_patches: false,
-        layers: parse(include_str!("third/pictures.json")),
+        layers: parse(include_str!("trained/pictures.json")),
     };
     Subjects { alignment_max: 1.0, text, picture, details: None }
 }

@@ -14,7 +14,7 @@ use crate::inputs::Inputs;
 use crate::objects;
 
 /// The prompts of the modelled objects, and which of those objects are held out.
-const MODELLED_INPUTS: &str = "crates/models/src/open/third/inputs.json";
+const MODELLED_INPUTS: &str = "crates/models/src/open/inputs/modelled.json";
 
 /// Procedural objects on which noise passes for the named material or texture. No thing of these names is trained on.
 const HELD_OUT_SMOOTH: [&str; 12] = [
@@ -71,11 +71,11 @@ const HELD_OUT_ROUGH: [(&str, Rough); 6] = [
 pub(crate) struct Subjects {
     #[command(flatten)]
     corpus: Corpus,
-    /// A folder with modelled objects that `crates/models/src/open/third/inputs.json` names.
+    /// A folder with modelled objects that `crates/models/src/open/inputs/modelled.json` names.
     #[arg(long, value_name = "DIR")]
     modelled: Option<PathBuf>,
     /// The list of the objects that were made as splats. Their files are in the same folder as those of `--inputs`.
-    #[arg(long, value_name = "FILE", default_value = "crates/models/src/open/sixth/inputs.json")]
+    #[arg(long, value_name = "FILE", default_value = "crates/models/src/open/inputs/native.json")]
     native: PathBuf,
 }
 

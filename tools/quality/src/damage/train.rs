@@ -36,7 +36,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "DIR")]
     keep: Option<PathBuf>,
     /// Where to write the detector.
-    #[arg(long, default_value = "crates/models/src/open/sixth/detector.json")]
+    #[arg(long, default_value = "crates/models/src/open/trained/detector.json")]
     out: PathBuf,
 }
 

@@ -19,7 +19,7 @@ pub(crate) struct Corpus {
     /// A folder with `spz/NAME.spz` for each object of the list, and with the pictures that the list names.
     folder: PathBuf,
     /// The list of the objects, a JSON file.
-    #[arg(long, default_value = "crates/models/src/open/fourth/inputs.json")]
+    #[arg(long, default_value = "crates/models/src/open/inputs/generated.json")]
     inputs: PathBuf,
 }
 
@@ -116,7 +116,7 @@ mod tests {
     use super::*;
 
     fn shipped() -> List {
-        serde_json::from_str(include_str!("../../../../crates/models/src/open/fourth/inputs.json")).unwrap()
+        serde_json::from_str(include_str!("../../../../crates/models/src/open/inputs/generated.json")).unwrap()
     }
 
     #[test]

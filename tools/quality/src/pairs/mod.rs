@@ -28,7 +28,7 @@ pub(crate) struct Pairs {
     /// A folder with `spz/NAME.spz` for each object that the pairs name. The pairs' files are in its subfolder `pairs`.
     pub(crate) folder: PathBuf,
     /// The list of the pairs, a JSON file.
-    #[arg(long = "pairs", value_name = "FILE", default_value = "crates/models/src/open/fifth/pairs.json")]
+    #[arg(long = "pairs", value_name = "FILE", default_value = "crates/models/src/open/inputs/pairs.json")]
     pub(crate) list: PathBuf,
 }
 
@@ -173,8 +173,8 @@ mod tests {
 
     use super::*;
 
-    const PAIRS: &str = include_str!("../../../../crates/models/src/open/fifth/pairs.json");
-    const INPUTS: &str = include_str!("../../../../crates/models/src/open/fourth/inputs.json");
+    const PAIRS: &str = include_str!("../../../../crates/models/src/open/inputs/pairs.json");
+    const INPUTS: &str = include_str!("../../../../crates/models/src/open/inputs/generated.json");
 
     #[derive(Deserialize)]
     struct Credits {

@@ -29,7 +29,7 @@ pub(crate) struct Arguments {
     #[arg(long)]
     prompts: Option<PathBuf>,
     /// Where to write the layers for views. The others go beside them.
-    #[arg(long, default_value = "crates/models/src/open/third/views.json")]
+    #[arg(long, default_value = "crates/models/src/open/trained/views.json")]
     out: PathBuf,
     /// A file that keeps what the network has seen, so that the next run looks only at new objects.
     #[arg(long)]

@@ -36,7 +36,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "DIR")]
     keep: Option<PathBuf>,
     /// Where to write the layers.
-    #[arg(long, default_value = "crates/models/src/open/fourth/classifiers.json")]
+    #[arg(long, default_value = "crates/models/src/open/trained/classifiers.json")]
     out: PathBuf,
 }
 
