@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::Context as _;
-use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, Parser, Subcommand};
 use sn17_app::App;
 use sn17_aws::settings::{JudgeChoice, Role};
@@ -16,10 +15,8 @@ use sn17_jobs::{
 };
 use sn17_models::Choice;
 use sn17_models::download::logged;
-use sn17_models::open::Edition;
-use sn17_models::sets::editions;
+use sn17_models::sets::{self, open_set};
 
-use crate::edition;
 use crate::function::{self, FunctionArgs};
 use crate::program::{self, Healthy, ProgramArgs};
 use crate::timed::Timed;
@@ -44,15 +41,14 @@ enum Command {
     Healthy(Healthy),
     /// Download the openly licensed scoring models in advance, for example while building a container image.
     GetModels {
-        /// The version of the scoring models to download. `open` selects the newest version. The newest version is
-        /// built from the files of `open-1`, so the command also installs `open-1`.
-        #[arg(value_parser = version_parser(), default_value = "open")]
-        set: Version,
+        /// The scoring models to download. Both names select the same set.
+        #[arg(value_parser = ["open", sn17_models::open::VERSION], default_value = "open")]
+        set: String,
     },
     /// Check the GPU, and time each stage of scoring on this machine. The command needs no AWS settings.
     Devices {
-        /// The scoring models to time. Accepts a folder, `open-1` to `open-6` (versions of the openly licensed models),
-        /// `original` (404-GEN's models) or `synthetic` (test stubs). `open` selects `open-6` [default: open].
+        /// The scoring models to time. Accepts a folder, `open` (the openly licensed models),
+        /// `original` (404-GEN's models) or `synthetic` (test stubs) [default: open].
         #[arg(long, env = "SN17_MODELS", value_name = "SET|DIR")]
         models: Option<Choice>,
         /// Fail unless a GPU both renders and runs the models, as a worker with this option does.
@@ -78,7 +74,7 @@ impl Cli {
         match &self.command {
             None => run(&self.args),
             Some(Command::Healthy(healthy)) => healthy.run(),
-            Some(Command::GetModels { set }) => get_models(*set),
+            Some(Command::GetModels { .. }) => get_models(),
             Some(Command::Devices { models, require_gpu, check }) => {
                 let mut check = *check;
                 check.devices = required_devices(check.devices, *require_gpu);
@@ -90,20 +86,9 @@ impl Cli {
     }
 }
 
-/// An edition of the open set; none for `open`.
-#[derive(Clone, Copy, Debug)]
-struct Version(Option<Edition>);
-
-fn version_parser() -> impl TypedValueParser<Value = Version> {
-    let names = [ModelSet::Open.name()].into_iter().chain(Edition::ALL.map(Edition::name));
-    PossibleValuesParser::new(names).map(|name| Version(Edition::named(&name)))
-}
-
-fn get_models(version: Version) -> anyhow::Result<()> {
-    let edition = version.0.unwrap_or(Edition::NEWEST);
+fn get_models() -> anyhow::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    runtime.block_on(editions::get(edition, &editions::folder(edition)?, &logged()))?;
-    Ok(())
+    Ok(runtime.block_on(open_set::get(&sets::folder(ModelSet::Open)?, &logged()))?)
 }
 
 fn check_devices(check: &DeviceCheckArgs, models: Option<&Choice>) -> anyhow::Result<()> {
@@ -126,15 +111,11 @@ fn models_folder(named: Option<&Choice>) -> anyhow::Result<PathBuf> {
 pub struct ScorerArgs {
     #[command(flatten)]
     pool: PoolArgs,
-    /// The scoring models to use. Accepts a folder, `open-1` to `open-6` (versions of the openly licensed models),
-    /// `original` (404-GEN's models) or `synthetic` (test stubs). `open` selects the version set by --open-version. The
-    /// scorer downloads the openly licensed models if its container image lacks them [default: open].
+    /// The scoring models to use. Accepts a folder, `open` (the openly licensed models), `original` (404-GEN's models) or
+    /// `synthetic` (test stubs). The scorer downloads the openly licensed models if its container image lacks them
+    /// [default: open].
     #[arg(long, env = "SN17_MODELS", value_name = "SET|DIR")]
     models: Option<Choice>,
-    /// The version of the scoring models to use with `--models open`, such as `open-3`. By default (`open`), an
-    /// existing network keeps its version, and a new network uses `open-6`.
-    #[arg(long, env = "SN17_OPEN_VERSION", value_name = "SET", value_parser = version_parser(), default_value = "open")]
-    open_version: Version,
     /// Exit at startup unless a GPU both renders and runs the models. Overrides --renderer with `gpu`, and --provider
     /// with `cuda`.
     #[arg(long, env = "SN17_REQUIRE_GPU")]
@@ -170,15 +151,9 @@ pub fn run(args: &ScorerArgs) -> anyhow::Result<()> {
 /// Starts the scoring processes, and returns the work of each lease loop.
 async fn scorers(args: &ScorerArgs, app: &App, judge: JudgeChoice) -> anyhow::Result<Vec<Work>> {
     let (policy, devices) = (app.policy(), args.devices());
-    // Before the version of the models is recorded, and before any download.
+    // Before any download.
     sn17_jobs::check_required_devices(devices, None).await.context("scoring cannot start")?;
-    let chosen = match &args.models {
-        None | Some(Choice::Set(ModelSet::Open)) => {
-            Choice::Open(edition::choose(app, args.open_version.0).await?)
-        }
-        Some(Choice::Open(named)) => Choice::Open(edition::choose(app, Some(*named)).await?),
-        Some(other) => other.clone(),
-    };
+    let chosen = args.models.clone().unwrap_or(Choice::Set(ModelSet::Open));
     let models = chosen.ready(&logged()).await.context("scoring has no models")?;
     let template = ScoringProcess::new(models, policy, devices)?;
     let size = PoolArgs { in_flight: args.pool.in_flight.or(Some(IN_FLIGHT_DEFAULT)), ..args.pool };

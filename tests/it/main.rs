@@ -32,7 +32,6 @@ mod duelists;
 mod duels;
 #[cfg(feature = "hosts")]
 mod edge;
-mod editions;
 mod first_try;
 mod folder;
 mod formats;
@@ -72,6 +71,7 @@ mod prompts;
 mod public;
 mod redirector;
 mod refused_prompts;
+mod retired_models;
 mod runbook;
 mod scoring;
 mod scripted;

@@ -27,7 +27,7 @@ impl BuiltInJudge {
         Self { process, policy }
     }
 
-    /// Scores two SPZ files, and compares them as a competition with `open-2` or a later set does.
+    /// Scores two SPZ files, and compares them as a competition with the open set does.
     pub async fn compare_splats(
         &self,
         prompt: &LoadedPrompt,

@@ -24,7 +24,7 @@ pub struct DeviceArgs {
     /// The device that runs the scoring models. `auto` uses a CUDA GPU if available, or else the CPU.
     #[arg(long, value_enum, default_value_t, env = "SN17_PROVIDER")]
     pub provider: ModelProvider,
-    /// The kind of graphs that run SigLIP in `open-5` and `open-6`. `auto` uses floating-point graphs on CUDA, which has no kernels for
+    /// The kind of graphs that run SigLIP in the open models. `auto` uses floating-point graphs on CUDA, which has no kernels for
     /// the integer graphs, and integer graphs on the CPU. Other model sets have only one kind.
     #[arg(long, value_enum, default_value_t, env = "SN17_GRAPHS")]
     #[expect(clippy::doc_markdown, reason = "this is the text of --help")]

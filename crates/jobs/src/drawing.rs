@@ -15,20 +15,13 @@ use sn17_score::tricks::Sight;
 pub(crate) struct Needs {
     /// Views along the object's own axes, which a set with rules against tricks takes.
     pub(crate) own_views: bool,
-    /// As [`Manifest::own_views_only`] says.
-    pub(crate) own_views_only: bool,
     /// The statistics by which damage is detected.
     pub(crate) statistics: bool,
 }
 
 impl Needs {
     pub(crate) const fn of(manifest: &Manifest) -> Self {
-        let own_views = manifest.tricks.is_some();
-        Self {
-            own_views,
-            own_views_only: own_views && manifest.own_views_only,
-            statistics: manifest.damage.is_some(),
-        }
+        Self { own_views: manifest.tricks.is_some(), statistics: manifest.damage.is_some() }
     }
 }
 
@@ -59,24 +52,22 @@ impl Drawing {
     /// Returns the drawing and the own views. One call renders them all, because each call makes the host wait for a GPU.
     pub(crate) fn of_framed(
         framed: &Framed,
-        needs: Needs,
         wants_ring: bool,
         renderer: &mut dyn Renderer,
         budget: &RenderBudget,
     ) -> Result<(Self, Views), RenderError> {
         // The last view of the ring repeats the first.
         let [ring_cameras @ .., _] = scoring_views();
-        let ring_count = if wants_ring || !needs.own_views_only { ring_cameras.len() } else { 0 };
+        let ring_count = if wants_ring { ring_cameras.len() } else { 0 };
         let mut cameras = ring_cameras[..ring_count].to_vec();
         cameras.extend(framed.own_views());
-        cameras.extend(needs.own_views_only.then(|| framed.neighbouring_view()));
+        cameras.push(framed.neighbouring_view());
 
         let mut ring = renderer.views(&framed.scene, &cameras, WHITE, budget)?;
         let front = ring.view(nearest(&cameras, &ring_cameras[FRONT_VIEW]));
         let mut own = split_off(&mut ring, ring_count);
         let neighbour = split_off(&mut own, OWN_VIEWS);
-        let pair =
-            if needs.own_views_only { [own.frame(0).pixels, neighbour.pixels].concat() } else { Vec::new() };
+        let pair = [own.frame(0).pixels, neighbour.pixels].concat();
         let ring = (!ring.is_empty()).then(|| Arc::new(closed(ring)));
         Ok((Self { ring, pair, front }, own))
     }
@@ -92,17 +83,10 @@ impl Drawing {
 
 impl Seen {
     /// `surface` must be present if the rules against tricks hold, or the set needs statistics.
-    pub(crate) fn new(
-        own: Views,
-        drawing: &Drawing,
-        surface: Option<&Surface>,
-        needs: Needs,
-        has_rules: bool,
-    ) -> Self {
+    pub(crate) fn new(own: Views, surface: Option<&Surface>, needs: Needs, has_rules: bool) -> Self {
         let for_rules = surface.filter(|_| has_rules);
-        // The profile must not depend on whether previews were asked for.
-        let around = drawing.ring.as_deref().filter(|_| !needs.own_views_only).unwrap_or(&own);
-        let profile = for_rules.map(|surface| sn17_render::profile(surface, around));
+        // The own views, because the profile must not depend on whether previews were asked for.
+        let profile = for_rules.map(|surface| sn17_render::profile(surface, &own));
         let statistics = surface
             .filter(|_| needs.statistics)
             .map(|surface| sn17_render::surface_statistics(&own, surface));

@@ -171,12 +171,12 @@ impl Unpacked {
                 (Drawing::of_ring(renderer.views(scene, &scoring_views(), WHITE, budget)?), None)
             }
             Object::Framed(framed) => {
-                let (drawing, own) = Drawing::of_framed(framed, *needs, wanted.pictures, renderer, budget)?;
+                let (drawing, own) = Drawing::of_framed(framed, wanted.pictures, renderer, budget)?;
                 (drawing, Some(own))
             }
         };
         let surface = self.surface(renderer)?;
-        let seen = own.map(|own| Seen::new(own, &drawing, surface.as_ref(), *needs, wanted.trick_rules));
+        let seen = own.map(|own| Seen::new(own, surface.as_ref(), *needs, wanted.trick_rules));
         let seen = seen.map(|seen| Box::new((seen, Answers::default())));
         let material = drawing.ring.clone().filter(|_| wanted.pictures).map(|views| Material {
             views,

@@ -23,7 +23,7 @@ pub(crate) fn ranking(
 
 /// Like [`ranking`], for the judge of a competition.
 pub(crate) fn measurement(found: &ForRanking, metrics: &Metrics, model_version: &str) -> Option<Measurement> {
-    // `open-2` reports alignments above 1, which are no better than 1.
+    // A manifest may allow alignments above 1, which are no better than 1.
     let ranking = without_doubts(found, metrics.alignment.min(1.0))?;
     Some(Measurement { model_version: model_version.to_owned(), ranking })
 }
@@ -70,8 +70,8 @@ mod tests {
         let found = ForRanking { details: 0.0, qualities: vec![0.5], damage: None, wrong_colour: None };
         let [high, full] = [1.4, 1.0].map(|alignment| Metrics { alignment, ..Metrics::default() });
         assert_eq!(
-            measurement(&found, &high, "open-2").unwrap(),
-            measurement(&found, &full, "open-2").unwrap()
+            measurement(&found, &high, "open-6").unwrap(),
+            measurement(&found, &full, "open-6").unwrap()
         );
     }
 

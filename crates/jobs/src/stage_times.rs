@@ -168,13 +168,10 @@ fn time_models(views: &Views, scorer: &mut Scorer) -> Result<(Vec<Stage>, Vec<f3
     }
 
     let stopwatch = Stopwatch::start();
-    let label = if scorer.manifest().own_views_only {
+    let label = if scorer.manifest().tricks.is_some() {
         format!("SSIM, {} pair of views", ssim::of_pair(&views.pixels).len())
     } else {
-        format!(
-            "SSIM, {} pairs of views",
-            ssim::of_scoring_views(&views.pixels, scorer.manifest().ssim_step).len()
-        )
+        format!("SSIM, {} pairs of views", ssim::of_scoring_views(&views.pixels).len())
     };
     stages.push(stopwatch.stage("ssim", label));
     Ok((stages, first_view))

@@ -123,7 +123,7 @@ pub fn export(
     if folder.join(FILE_NAME).exists() {
         return Err(ExportError::Occupied(folder.to_owned()));
     }
-    place::check(ModelSet::Original, None, folder)?;
+    place::check(ModelSet::Original, folder)?;
     let file_error = |path: &Path| {
         let path = path.to_owned();
         move |cause| ExportError::File { path, cause }
@@ -256,7 +256,6 @@ fn manifest_of(report: &Report, out: &Path, options: &ExportOptions) -> Result<M
         tricks: None,
         subjects: None,
         judged_flaws: Vec::new(),
-        ssim_step: None,
         own_views_only: false,
         damage: None,
         calibration: Calibrations::default(),

@@ -6,17 +6,16 @@ use std::path::{Path, PathBuf};
 use sn17_core::state::ModelSet;
 use sn17_score::RuntimeError;
 use sn17_score::advice::BrokenLink;
-use sn17_score::manifest::{FILE_NAME, Manifest, Role};
+use sn17_score::manifest::{FILE_NAME, Manifest, ManifestError, Role};
 use sn17_score::runtime::user_cache;
 
-use crate::open::{Edition, PUBLISHED};
+use crate::open::{self, PUBLISHED};
 use crate::synthetic;
 
 /// Of these, each data folder of a network and each backup has one.
 const NETWORK_FILES: [&str; 3] = ["api-key-secret", "api-key-secret-hash", "ledger.dump"];
 
-/// A program locks this file while it converts the published files into the folder. It stays there, with the edition's name
-/// in it; releases that knew no edition after the second left it empty.
+/// A program locks this file while it converts the published files into the folder. It stays there, with the set's version in it.
 pub(crate) const CONVERSION_LOCK: &str = ".conversion.lock";
 
 /// Why a folder is not that of a set.
@@ -30,65 +29,55 @@ pub enum PlaceError {
     Taken { folder: PathBuf, what: String },
 }
 
-/// Fails unless the folder is new, has this set or a part of it, or has only files that the set leaves alone. `edition` is that of the open
-/// set.
-pub(crate) fn check(set: ModelSet, edition: Option<Edition>, folder: &Path) -> Result<(), PlaceError> {
+/// Fails unless the folder is new, has this set or a part of it, or has only files that the set leaves alone.
+pub(crate) fn check(set: ModelSet, folder: &Path) -> Result<(), PlaceError> {
+    refuse(folder, other_content(set, folder))
+}
+
+/// Like [`check`], for a folder of the cache with the published files or a retired set.
+pub(crate) fn check_downloads(folder: &Path) -> Result<(), PlaceError> {
+    let other_set = Manifest::read(folder).ok().filter(|manifest| manifest.set() != ModelSet::Open);
+    refuse(folder, other_set.map(|manifest| another_set(&manifest.version)).or_else(|| network_in(folder)))
+}
+
+fn refuse(folder: &Path, content: Option<String>) -> Result<(), PlaceError> {
     if let Some(link) = BrokenLink::above(folder) {
         return Err(PlaceError::Link(link));
     }
-    other_content(set, edition, folder)
-        .map_or(Ok(()), |what| Err(PlaceError::Taken { folder: folder.to_owned(), what }))
+    content.map_or(Ok(()), |what| Err(PlaceError::Taken { folder: folder.to_owned(), what }))
 }
 
-/// The edition of the open set that a folder has, also if its manifest is not there yet or is damaged.
-pub(crate) fn edition_in(folder: &Path) -> Option<Edition> {
-    if let Ok(manifest) = Manifest::read(folder) {
-        // Somebody who has trained the first edition's head anew has given it a version of their own.
-        return (manifest.set() == ModelSet::Open).then(|| Edition::of(&manifest).unwrap_or(Edition::One));
-    }
-    let has = |name: &str| folder.join(name).symlink_metadata().is_ok();
-    let names = || PUBLISHED.iter().map(|file| &*file.name);
-    let is_of_first =
-        |name: &str| (name.ends_with(".safetensors") && has(name)) || has(&format!("{name}.part"));
-    if has(CONVERSION_LOCK) {
-        let name = fs::read_to_string(folder.join(CONVERSION_LOCK)).unwrap_or_default();
-        Edition::named(&name).or(Some(Edition::Two))
-    } else if names().any(is_of_first) {
-        Some(Edition::One)
-    } else {
-        // All have the published tokenizer.
-        names().any(has).then_some(Edition::NEWEST)
-    }
+fn has(folder: &Path, name: &str) -> bool {
+    folder.join(name).symlink_metadata().is_ok()
 }
 
-fn other_content(set: ModelSet, edition: Option<Edition>, folder: &Path) -> Option<String> {
-    let found = edition_in(folder);
-    let has = |name: &str| folder.join(name).symlink_metadata().is_ok();
-    if let Ok(manifest) = Manifest::read(folder) {
-        let is_own = is_set(&manifest, set) && found == edition;
-        return (!is_own).then(|| format!("another set, {}", manifest.version));
+fn another_set(version: &str) -> String {
+    format!("another set, {version}")
+}
+
+fn network_in(folder: &Path) -> Option<String> {
+    NETWORK_FILES.iter().any(|name| has(folder, name)).then(|| "a network's data or its backup".to_owned())
+}
+
+fn other_content(set: ModelSet, folder: &Path) -> Option<String> {
+    match Manifest::read(folder) {
+        Ok(manifest) => return (!is_set(&manifest, set)).then(|| another_set(&manifest.version)),
+        Err(ManifestError::Retired { version, .. }) => return Some(another_set(version)),
+        Err(_) => {}
     }
-    if NETWORK_FILES.into_iter().any(has) {
-        return Some("a network's data or its backup".to_owned());
+    if let Some(network) = network_in(folder) {
+        return Some(network);
     }
-    if found.is_some() && set != ModelSet::Open {
+    let has_part_of_open = has(folder, CONVERSION_LOCK)
+        || PUBLISHED
+            .iter()
+            .any(|file| has(folder, &file.name) || has(folder, &format!("{}.part", file.name)));
+    if has_part_of_open && set != ModelSet::Open {
         return Some("a part of the open set".to_owned());
     }
     // In the set's own folder of the cache, all else is what damage has left of it.
-    let own = edition.map_or_else(|| set_folder(set), edition_folder);
-    if own.is_ok_and(|own| own == folder && !own.is_symlink()) {
+    if set_folder(set).is_ok_and(|own| own == folder && !own.is_symlink()) {
         return None;
-    }
-    // The first edition may begin with any of the published files.
-    let is_other = match edition {
-        Some(Edition::One) => has(CONVERSION_LOCK),
-        Some(Edition::Two | Edition::Three | Edition::Four | Edition::Five | Edition::Six) => {
-            found == Some(Edition::One)
-        }
-        None => false,
-    };
-    if let Some(found) = found.filter(|_| is_other) {
-        return Some(format!("a part of another set, {}", found.name()));
     }
     let is_graph_own = |role: Role| {
         let (file, bytes) = (folder.join(synthetic::file_name(role)), synthetic::bytes(role));
@@ -96,7 +85,7 @@ fn other_content(set: ModelSet, edition: Option<Edition>, folder: &Path) -> Opti
             && fs::read(file).is_ok_and(|found| found == bytes)
     };
     let (is_begun, replaced): (_, Vec<String>) = match set {
-        ModelSet::Open => (found.is_some(), edition.map(Edition::file_names).unwrap_or_default()),
+        ModelSet::Open => (has_part_of_open, open::file_names()),
         ModelSet::Synthetic => {
             (Role::ALL.into_iter().any(is_graph_own), Role::ALL.map(synthetic::file_name).into())
         }
@@ -104,7 +93,7 @@ fn other_content(set: ModelSet, edition: Option<Edition>, folder: &Path) -> Opti
         ModelSet::Original | ModelSet::Other => (false, Vec::new()),
     };
     let foreign =
-        replaced.iter().map(String::as_str).chain([FILE_NAME]).find(|name| !is_begun && has(name))?;
+        replaced.iter().map(String::as_str).chain([FILE_NAME]).find(|name| !is_begun && has(folder, name))?;
     Some(format!("a file `{foreign}` that is not of this set"))
 }
 
@@ -112,27 +101,26 @@ fn is_set(manifest: &Manifest, set: ModelSet) -> bool {
     match set {
         // An export with random weights is synthetic too.
         ModelSet::Synthetic => manifest.synthetic && manifest.version.starts_with("synthetic-"),
-        ModelSet::Open | ModelSet::Original | ModelSet::Other => manifest.set() == set,
+        // Somebody who has changed the set has given it a version of their own.
+        ModelSet::Open => manifest.set() == set && manifest.version == open::VERSION,
+        ModelSet::Original | ModelSet::Other => manifest.set() == set,
     }
 }
 
-/// The folder of a set in the user's cache, of the open one that of its newest edition; it need not exist.
+/// The folder of a set in the user's cache; it need not exist.
 ///
 /// # Errors
 /// If the environment does not name a cache folder.
 pub fn set_folder(set: ModelSet) -> Result<PathBuf, RuntimeError> {
     let name = match set {
-        ModelSet::Open => Edition::NEWEST.name(),
+        ModelSet::Open => open::VERSION,
         ModelSet::Synthetic => synthetic::VERSION,
         ModelSet::Original | ModelSet::Other => set.name(),
     };
-    Ok(user_cache()?.join("models").join(name))
+    Ok(cached_models()?.join(name))
 }
 
-/// An edition's folder in the user's cache; it need not exist.
-///
-/// # Errors
-/// If the environment does not name a cache folder.
-pub fn edition_folder(edition: Edition) -> Result<PathBuf, RuntimeError> {
-    Ok(user_cache()?.join("models").join(edition.name()))
+/// The folder of the user's cache that has all sets.
+pub(crate) fn cached_models() -> Result<PathBuf, RuntimeError> {
+    Ok(user_cache()?.join("models"))
 }

@@ -1,6 +1,7 @@
 //! The sets of models in the user's cache, and the choice between them and a folder of one's own.
 
-pub mod editions;
+mod migrate;
+pub mod open_set;
 
 use std::ffi::OsString;
 use std::fmt::{self, Display};
@@ -10,12 +11,13 @@ use std::path::{Path, PathBuf};
 
 use sn17_core::state::ModelSet;
 use sn17_score::advice::{BrokenLink, for_unwritable};
+pub use sn17_score::manifest::migrate::RETIRED_VERSIONS;
 use sn17_score::manifest::{FILE_NAME, Manifest, ManifestError};
 use sn17_score::runtime::RuntimeError;
 
-use crate::download::{DownloadError, Progress};
+use crate::download::{DownloadError, Progress, Stored};
 use crate::files::WriteError;
-use crate::open::{Edition, OpenError};
+use crate::open::{self, OpenError, PUBLISHED};
 pub use crate::place::set_folder as folder;
 use crate::place::{self, PlaceError};
 use crate::synthetic;
@@ -26,9 +28,7 @@ pub const SETS: [ModelSet; 3] = [ModelSet::Open, ModelSet::Original, ModelSet::S
 /// The models that a user asks for: the name of a set, or a folder.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Choice {
-    /// The open set is its newest edition here, unless a network has paid by another one.
     Set(ModelSet),
-    Open(Edition),
     Folder(PathBuf),
 }
 
@@ -45,22 +45,21 @@ impl Display for Choice {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Set(set) => formatter.write_str(set.name()),
-            Self::Open(edition) => formatter.write_str(edition.name()),
             Self::Folder(folder) => folder.display().fmt(formatter),
         }
     }
 }
 
 impl Choice {
-    /// The names of all sets and editions.
+    /// The names of all sets. The open set also goes by its version.
     pub fn names() -> impl Iterator<Item = &'static str> {
-        SETS.map(ModelSet::name).into_iter().chain(Edition::ALL.map(Edition::name))
+        SETS.map(ModelSet::name).into_iter().chain([open::VERSION])
     }
 
-    /// The set or edition of this name.
+    /// The set of this name.
     pub fn named(name: &str) -> Option<Self> {
         let set = SETS.into_iter().find(|set| set.name() == name);
-        set.map(Self::Set).or_else(|| Edition::named(name).map(Self::Open))
+        set.or_else(|| (name == open::VERSION).then_some(ModelSet::Open)).map(Self::Set)
     }
 
     /// Returns the folder of these models. Downloads the open set if need be, and writes the synthetic one.
@@ -71,8 +70,13 @@ impl Choice {
         match self {
             Self::Folder(folder) => Ok(folder.clone()),
             Self::Set(ModelSet::Synthetic) => synthetic_folder(),
-            Self::Set(ModelSet::Open) => Ok(editions::newest(progress).await?.1),
-            Self::Open(edition) => editions::ready(*edition, progress).await,
+            Self::Set(ModelSet::Open) => {
+                let folder = folder(ModelSet::Open)?;
+                if state(ModelSet::Open, &folder) != State::Ready {
+                    open_set::get(&folder, progress).await?;
+                }
+                Ok(folder)
+            }
             Self::Set(set @ (ModelSet::Original | ModelSet::Other)) => {
                 let folder = folder(*set)?;
                 if state(*set, &folder) == State::Ready {
@@ -86,28 +90,27 @@ impl Choice {
 
     /// Whether the models are on this machine, so that [`Choice::ready`] downloads nothing.
     pub fn is_here(&self) -> bool {
-        match self {
-            Self::Set(ModelSet::Open) => editions::is_here(Edition::NEWEST),
-            Self::Open(edition) => editions::is_here(*edition),
-            Self::Set(_) | Self::Folder(_) => true,
-        }
+        self.bytes_to_download() == 0
     }
 
     /// Whether these are test models, whose scores mean nothing.
     pub fn is_synthetic(&self) -> bool {
         match self {
             Self::Set(set) => *set == ModelSet::Synthetic,
-            Self::Open(_) => false,
             Self::Folder(folder) => Manifest::read(folder).is_ok_and(|manifest| manifest.synthetic),
         }
     }
 
     /// How much [`Choice::ready`] downloads.
     pub fn bytes_to_download(&self) -> u64 {
-        match self {
-            Self::Set(ModelSet::Open) => editions::bytes_to_download(Edition::NEWEST),
-            Self::Open(edition) => editions::bytes_to_download(*edition),
-            Self::Set(_) | Self::Folder(_) => 0,
+        let is_ready = |set| folder(set).is_ok_and(|folder| state(set, &folder) == State::Ready);
+        if *self != Self::Set(ModelSet::Open) || is_ready(ModelSet::Open) {
+            return 0;
+        }
+        match open_set::cached_published() {
+            Stored::Complete => 0,
+            // A partial file may have its full length, and is not ready all the same.
+            Stored::Partial(there) => (PUBLISHED.iter().map(|file| file.bytes).sum::<u64>() - there).max(1),
         }
     }
 }
@@ -151,7 +154,6 @@ pub enum SetError {
 /// Models that are on this machine.
 #[derive(Debug)]
 pub struct Ready {
-    /// Of the open set, the edition.
     pub models: Choice,
     pub folder: PathBuf,
 }
@@ -162,16 +164,11 @@ pub async fn ready(
     progress: &(dyn Fn(Progress) + Send + Sync),
 ) -> Result<Ready, SetError> {
     let models = named.cloned().unwrap_or(Choice::Set(ModelSet::Open));
-    let made = if models == Choice::Set(ModelSet::Open) {
-        editions::newest(progress).await.map(|(edition, folder)| (Choice::Open(edition), folder))
-    } else {
-        models.ready(progress).await.map(|folder| (models, folder))
-    };
-    match made {
+    match models.ready(progress).await {
         Err(SetError::Download(error)) if named.is_none() && error.is_without_network() => {
             Err(SetError::Offline(error))
         }
-        made => made.map(|(models, folder)| Ready { models, folder }),
+        made => made.map(|folder| Ready { models, folder }),
     }
 }
 
@@ -188,13 +185,25 @@ pub enum State {
 
 /// Finds out whether a set is in its folder. It looks at the files' lengths; a scorer checks what is in them.
 pub fn state(set: ModelSet, folder: &Path) -> State {
-    if set == ModelSet::Open {
-        return editions::state(Edition::NEWEST, folder);
-    }
     let is_described = Manifest::read(folder).is_ok_and(|manifest| {
         manifest.set() == set && manifest.files().iter().all(|file| folder.join(&file.name).is_file())
     });
-    if is_described { State::Ready } else { State::Absent }
+    if is_described {
+        return State::Ready;
+    }
+    match (set == ModelSet::Open).then(open_set::cached_published) {
+        Some(Stored::Partial(bytes)) if bytes > 0 => State::Partial(bytes),
+        Some(_) | None => State::Absent,
+    }
+}
+
+/// The version of a retired open set that a folder has, if any.
+pub fn retired_in(folder: &Path) -> Option<&'static str> {
+    if let Err(ManifestError::Retired { version, .. }) = Manifest::read(folder) {
+        Some(version)
+    } else {
+        None
+    }
 }
 
 /// Reads all files of a folder, and returns its manifest if they are as that says.
@@ -205,11 +214,6 @@ pub fn whole(folder: &Path) -> Result<Manifest, ManifestError> {
     let manifest = Manifest::read(folder)?;
     manifest.check_files(folder)?;
     Ok(manifest)
-}
-
-/// The bytes of the published files that the newest edition is made of.
-pub fn published_bytes() -> u64 {
-    Edition::NEWEST.sources().iter().map(|file| file.bytes).sum()
 }
 
 /// Returns the folder of the synthetic models, and writes them if need be.
@@ -227,7 +231,7 @@ pub fn synthetic_folder() -> Result<PathBuf, SetError> {
 /// # Errors
 /// If the folder holds something else, or cannot be written.
 pub fn get_synthetic(folder: &Path) -> Result<(), SetError> {
-    place::check(ModelSet::Synthetic, None, folder)?;
+    place::check(ModelSet::Synthetic, folder)?;
     if !whole(folder).is_ok_and(|manifest| manifest.version == synthetic::VERSION) {
         synthetic::write(folder)?;
     }
@@ -243,13 +247,13 @@ pub enum Removed {
     Link(PathBuf),
 }
 
-/// Deletes a set's folder. That of the open set is deleted by [`editions::remove`].
+/// Deletes a set's folder.
 ///
 /// # Errors
 /// If the folder holds something else, or cannot be deleted.
 pub fn remove(set: ModelSet, folder: &Path) -> Result<Removed, SetError> {
     if !folder.is_symlink() {
-        place::check(set, None, folder)?;
+        place::check(set, folder)?;
     }
     delete(folder)
 }
@@ -271,8 +275,8 @@ mod tests {
     fn a_word_is_a_set_unless_there_is_such_a_folder() {
         let choice = |text: &str| Choice::from(OsString::from(text));
         assert_eq!(choice("open"), Choice::Set(ModelSet::Open));
-        assert_eq!(choice("open-1"), Choice::Open(Edition::One));
-        assert!(Choice::names().all(|name| Choice::named(name).unwrap().to_string() == name));
+        assert_eq!(choice("open-6"), Choice::Set(ModelSet::Open));
+        assert!(Choice::names().all(|name| Choice::named(name).is_some()));
         assert_eq!(choice("./open"), Choice::Folder("./open".into()));
         assert_eq!(choice("other"), Choice::Folder("other".into()));
         let folder = tempfile::tempdir().unwrap();

@@ -31,7 +31,7 @@ pub enum WrongColour {
 impl Scorer {
     /// The manifest's rules for details, if the set ranks by them.
     pub fn details(&self) -> Option<&Details> {
-        self.manifest().subjects.as_ref()?.details.as_ref()
+        self.manifest().subjects.as_ref().map(|subjects| &subjects.details)
     }
 
     /// The value of [`ForRanking::details`] for views with these embeddings.

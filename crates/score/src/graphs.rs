@@ -3,9 +3,6 @@
 use crate::manifest::{Manifest, Models, Role};
 use crate::provider::Provider;
 
-/// The released sets that have integer graphs and no float graphs. Their manifests cannot say so, because they never change.
-const INTEGER_ONLY: [&str; 3] = ["open-2", "open-3", "open-4"];
-
 /// Which graph a model runs, if it has two.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum GraphChoice {
@@ -23,12 +20,9 @@ impl GraphChoice {
 }
 
 impl Manifest {
-    /// Returns the manifest in which each model's `file` is the chosen graph. Logs a warning if the set lacks that graph.
+    /// Returns the manifest in which each model's `file` is the chosen graph.
     #[must_use]
     pub fn with_graphs(mut self, choice: GraphChoice, provider: Provider) -> Self {
-        if let Some(warning) = missing_floats(&self.version, choice, provider) {
-            tracing::warn!("{warning}");
-        }
         if choice.wants_floats(provider) {
             let Models { clip_image, clip_text, image_image, iqa, lpips } = &mut self.models;
             for model in [clip_image, clip_text, image_image, iqa, lpips] {
@@ -43,15 +37,8 @@ impl Manifest {
     /// Whether any model's `file` is a graph that multiplies integers.
     pub fn runs_integer_graphs(&self) -> bool {
         let mut models = Role::ALL.into_iter().map(|role| self.models.get(role));
-        INTEGER_ONLY.contains(&self.version.as_str())
-            || models.any(|model| model.float_graph.as_ref().is_some_and(|graph| *graph != model.file))
+        models.any(|model| model.float_graph.as_ref().is_some_and(|graph| *graph != model.file))
     }
-}
-
-fn missing_floats(version: &str, choice: GraphChoice, provider: Provider) -> Option<String> {
-    (choice.wants_floats(provider) && INTEGER_ONLY.contains(&version)).then(|| {
-        format!("{version} has no float graphs, so SigLIP stays on the CPU; use open-6 to run it on a GPU")
-    })
 }
 
 #[cfg(test)]
@@ -66,15 +53,5 @@ mod tests {
         assert_eq!(on_both(GraphChoice::Auto), [false, true]);
         assert_eq!(on_both(GraphChoice::Integer), [false, false]);
         assert_eq!(on_both(GraphChoice::Float), [true, true]);
-    }
-
-    #[test]
-    fn only_a_set_with_nothing_but_integer_graphs_gets_a_warning() {
-        let warning = missing_floats("open-4", GraphChoice::Auto, Provider::Cuda).unwrap();
-        assert!(warning.contains("SigLIP stays on the CPU") && warning.contains("open-6"), "{warning}");
-        assert_eq!(missing_floats("open-4", GraphChoice::Auto, Provider::Cpu), None);
-        for version in ["open-1", "open-5", "synthetic-2"] {
-            assert_eq!(missing_floats(version, GraphChoice::Auto, Provider::Cuda), None, "{version}");
-        }
     }
 }

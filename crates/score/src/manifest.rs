@@ -7,13 +7,13 @@
 //! views each model receives, and how its cosines become an alignment. The score formula is the same for all sets.
 
 mod advice;
+mod always;
 mod contract;
 mod error;
 mod files;
+pub mod migrate;
 mod read;
 mod role;
-
-use std::num::NonZero;
 
 use serde::{Deserialize, Serialize};
 use sn17_core::scoring::{Calibration, PromptKind};
@@ -25,6 +25,7 @@ pub use crate::language::Languages;
 use crate::subject::rules::Subjects;
 use crate::tricks::rules::Rules;
 pub use advice::for_damage;
+pub use always::Always;
 pub(crate) use contract::{check_tensors, is_same_tensor};
 pub use error::ManifestError;
 pub use files::{sha256_file, sha256_hex};
@@ -53,6 +54,7 @@ pub struct Manifest {
     #[serde(default)]
     pub calibration: Calibrations,
     /// The rules that detect cheating submissions, if any. With these rules, the views are chosen for each object.
+    /// They need `subjects` and `own_views_only`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tricks: Option<Rules>,
     /// How the subject of a prompt is detected. Only used together with `tricks`.
@@ -61,9 +63,6 @@ pub struct Manifest {
     /// The flaws that the built-in judge penalises in addition to low quality. Only used together with `subjects`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub judged_flaws: Vec<Flaw>,
-    /// SSIM compares only every n-th pair of neighbouring views. If omitted, it compares all sixteen pairs.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub ssim_step: Option<NonZero<usize>>,
     /// Whether SSIM and LPIPS compare the first own view with its neighbour, so that a score needs five views in place of nineteen.
     /// Only used together with `tricks`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

@@ -54,18 +54,9 @@ pub fn balance(matrices: &[Vec<u8>], width: usize) -> Vec<f32> {
     squares.into_iter().map(|sum| sum.max(f32::MIN_POSITIVE).sqrt().sqrt()).collect()
 }
 
-/// A matrix in 8 bits and transposed, for inputs that were multiplied by `balance` and then mixed. The length of `balance` is
-/// its width, a multiple of [`GROUP`].
-pub fn mixed_to_8_bits(matrix: &[u8], balance: &[f32]) -> Rounded {
-    mixed(matrix, balance, push_bytes)
-}
-
-/// Like [`mixed_to_8_bits`], in signed integers of 7 bits, one in each byte.
+/// A matrix in signed integers of 7 bits, one in each byte, and transposed. It is for inputs that were multiplied by `balance` and then
+/// mixed. The length of `balance` is its width, a multiple of [`GROUP`].
 pub fn mixed_to_7_bits(matrix: &[u8], balance: &[f32]) -> Rounded {
-    mixed(matrix, balance, push_signed_bytes)
-}
-
-fn mixed(matrix: &[u8], balance: &[f32], push_row: fn(&[f32], &mut Vec<u8>) -> f32) -> Rounded {
     let (width, length) = (balance.len(), (GROUP as f32).sqrt());
     let factors: Vec<f32> =
         balance.iter().enumerate().map(|(input, factor)| sign(input % GROUP) / (factor * length)).collect();
@@ -76,7 +67,7 @@ fn mixed(matrix: &[u8], balance: &[f32], push_row: fn(&[f32], &mut Vec<u8>) -> f
             *mixed = weight * factor;
         }
         mixed.as_chunks_mut().0.iter_mut().for_each(hadamard);
-        scales.push(push_row(&mixed, &mut bytes));
+        scales.push(push_signed_bytes(&mixed, &mut bytes));
     }
     Rounded { bytes: transposed(&bytes, width), scales }
 }
@@ -195,15 +186,12 @@ mod tests {
             dot(&balanced[at / GROUP * GROUP..], mixing[at % GROUP..].iter().step_by(GROUP).copied())
         };
         let mixed: Vec<f32> = (0..WIDTH).map(mix).collect();
-        let check = |Rounded { bytes, scales }, steps: fn(u8) -> f32, error_max: f32| {
-            for (output, row) in weights().chunks(WIDTH).enumerate() {
-                let column = bytes[output..].iter().step_by(HEIGHT).copied().map(steps);
-                let (found, exact) = (dot(&mixed, column) * scales[output], dot(&input, row.iter().copied()));
-                assert!((found - exact).abs() < error_max, "output {output}: {found} for {exact}");
-            }
-        };
-        check(mixed_to_8_bits(&matrix(), &balance), |byte| f32::from(byte) - f32::from(ZERO), 0.15);
-        check(mixed_to_7_bits(&matrix(), &balance), |byte| f32::from(byte.cast_signed()), 0.3);
+        let Rounded { bytes, scales } = mixed_to_7_bits(&matrix(), &balance);
+        for (output, row) in weights().chunks(WIDTH).enumerate() {
+            let column = bytes[output..].iter().step_by(HEIGHT).map(|byte| f32::from(byte.cast_signed()));
+            let (found, exact) = (dot(&mixed, column) * scales[output], dot(&input, row.iter().copied()));
+            assert!((found - exact).abs() < 0.3, "output {output}: {found} for {exact}");
+        }
     }
 
     #[test]

@@ -219,10 +219,9 @@ impl Scorer {
         if views.len() != VIEWS_BYTES {
             return Err(ScoreError::ViewsSize(views.len()));
         }
-        let ssim_step = self.manifest.ssim_step;
         thread::scope(|scope| {
             // Runs on the processor while the models run, which costs no extra time when they use a GPU.
-            let ssim = scope.spawn(move || ssim::of_scoring_views(views, ssim_step));
+            let ssim = scope.spawn(move || ssim::of_scoring_views(views));
             let wanted = self.embedding(prompt)?;
             let [embeddings, iqa, lpips] = self.of_views(views, [prompt.tower(), Role::Iqa, Role::Lpips])?;
             Ok(RawMetrics {

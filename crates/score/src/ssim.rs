@@ -9,13 +9,12 @@
 )]
 
 use std::iter::repeat_n;
-use std::num::NonZero;
 use std::ops::Range;
 
 use fearless_simd::{Level, dispatch, f32x16, prelude::*};
 use rayon::prelude::*;
 
-use crate::views::{VIEW_COUNT, VIEW_SIZE_PX, view_of};
+use crate::views::{VIEW_SIZE_PX, view_of};
 
 /// Half the window's width: the window is 11 pixels wide.
 const RADIUS: usize = 5;
@@ -31,20 +30,9 @@ const BAND_ROWS: usize = 32;
 /// Number of values that are filtered together in registers; the narrowest allowed frame has 18 values in a row.
 const BLOCK: usize = 16;
 
-/// Returns the similarities of neighbouring scoring views: of all [`cyclic_pairs`], or only of every `step`-th pair of the
-/// turn.
-///
-/// # Panics
-/// If `views` does not hold [`VIEW_COUNT`] views.
-pub fn of_scoring_views(views: &[u8], step: Option<NonZero<usize>>) -> Vec<f32> {
-    let Some(step) = step else { return cyclic_pairs(views, VIEW_SIZE_PX, VIEW_SIZE_PX) };
-    // The last view repeats the first one, so no pair starts with it.
-    (0..VIEW_COUNT - 1)
-        .step_by(step.get())
-        .flat_map(|first| {
-            first_pairs(&[view_of(views, first), view_of(views, first + 1)], [VIEW_SIZE_PX; 2], 1)
-        })
-        .collect()
+/// Returns the [`cyclic_pairs`] of the scoring views.
+pub fn of_scoring_views(views: &[u8]) -> Vec<f32> {
+    cyclic_pairs(views, VIEW_SIZE_PX, VIEW_SIZE_PX)
 }
 
 /// Returns the similarity of two views, as a list.
@@ -330,14 +318,9 @@ mod tests {
     }
 
     #[test]
-    fn a_step_selects_pairs_and_keeps_their_values() {
-        let views: Vec<u8> =
-            (0..VIEW_COUNT).flat_map(|view| disc(VIEW_SIZE_PX, VIEW_SIZE_PX, view * view)).collect();
-        let all = of_scoring_views(&views, None);
-        assert_eq!(all.len(), VIEW_COUNT);
-        assert_eq!(of_scoring_views(&views, NonZero::new(5)), [all[0], all[5], all[10]]);
-        assert_eq!(of_scoring_views(&views, NonZero::new(14)), [all[0], all[14]]);
-        assert_eq!(of_scoring_views(&views, NonZero::new(15)), [all[0]]);
+    fn a_pair_has_the_value_that_it_has_among_the_scoring_views() {
+        let views: Vec<u8> = (0..3).flat_map(|view| disc(VIEW_SIZE_PX, VIEW_SIZE_PX, view * view)).collect();
+        assert_eq!(of_pair(&views), of_scoring_views(&views)[..1]);
     }
 
     #[test]

@@ -49,10 +49,9 @@ pub struct ServeArgs {
     /// synthetic tasks for idle miners, which costs money with hosted (paid) generators.
     #[arg(long, env = "SN17_COMPETITION")]
     competition: bool,
-    /// The scoring models to use. Accepts a folder, `open-1` to `open-6` (versions of the openly licensed models),
-    /// `original` (404-GEN's models) or `synthetic` (test stubs). `open` selects `open-6`, unless the network already
-    /// uses an earlier version. Without this option, an existing network keeps its models, unless they are synthetic. A new
-    /// network defaults to `open`, and downloads the models on first use.
+    /// The scoring models to use. Accepts a folder, `open` (the openly licensed models), `original` (404-GEN's
+    /// models) or `synthetic` (test stubs). Without this option, an existing network keeps its models, unless they are
+    /// synthetic. A new network defaults to `open`, and downloads the models on first use.
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     #[command(flatten)]

@@ -4,6 +4,7 @@ mod finding;
 mod inventory;
 mod judge_choice;
 mod kind;
+mod migrate;
 mod owner;
 mod paid_jobs;
 mod replacing;
@@ -24,8 +25,7 @@ use sn17_core::state::ModelSet;
 use sn17_http::AdminKey;
 use sn17_input_file::policy_file::Request;
 use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
-use sn17_models::Choice;
-use sn17_models::open::Edition;
+use sn17_models::{Choice, open};
 use sn17_program::host;
 use sn17_program::whole_file::{write_secret, write_whole};
 use sn17_store::Found;
@@ -268,6 +268,7 @@ impl DataFolder {
     }
 
     /// The models that this network's miners were scored by so far, as `--models` names them; none if that was never noted.
+    /// A retired version counts as the open set.
     pub(crate) fn models(&self) -> anyhow::Result<Option<Choice>> {
         if !self.has(SCORED_BY) {
             return Ok(None);
@@ -275,15 +276,19 @@ impl DataFolder {
         let text = self.read(SCORED_BY)?;
         let is_name = !text.is_empty() && !text.contains(char::is_control);
         anyhow::ensure!(is_name, "{} is damaged, and names no models", self.models_file().display());
-        let is_first = text == ModelSet::Open.name();
-        Ok(Some(if is_first { Choice::Open(Edition::One) } else { OsString::from(text).into() }))
+        let is_retired = migrate::retired_models(&text).is_some();
+        Ok(Some(if is_retired { Choice::Set(ModelSet::Open) } else { OsString::from(text).into() }))
     }
 
-    /// Notes the models that score from now on.
+    /// The retired version of the open set that the note names, until other models have scored.
+    pub(crate) fn retired_models(&self) -> Option<&'static str> {
+        migrate::retired_models(&self.read(SCORED_BY).ok()?)
+    }
+
+    /// Notes the models that score from now on, the open set by its version.
     pub(crate) fn note_models(&self, models: &Choice) -> anyhow::Result<()> {
-        // Earlier releases know the first edition as `open`, and no other one.
-        let is_first = *models == Choice::Open(Edition::One);
-        let models = if is_first { &Choice::Set(ModelSet::Open) } else { models };
+        let is_open = *models == Choice::Set(ModelSet::Open);
+        let models = if is_open { open::VERSION.to_owned() } else { models.to_string() };
         write_whole(&self.models_file(), format!("{models}\n").as_bytes())
     }
 

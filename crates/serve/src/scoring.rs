@@ -11,17 +11,16 @@ use sn17_app::App;
 use sn17_core::policy::Policy;
 use sn17_core::state::ModelSet;
 use sn17_jobs::{ChildArgs, DeviceArgs, PoolArgs, ScoringPool, ScoringProcess, Work};
-use sn17_models::Choice;
 use sn17_models::download::logged;
-use sn17_models::open::Edition;
-use sn17_models::sets::editions::{self, FIRST_ACCEPTS};
 use sn17_models::sets::{self, Ready};
+use sn17_models::{Choice, open};
 use sn17_program::apart::real_path;
 use tokio::sync::watch;
 
 use super::config::{Config, Verdicts};
 use super::data::{DataFolder, JudgeChoice};
 
+const OPEN: Choice = Choice::Set(ModelSet::Open);
 const CANNOT_START: &str = "scoring cannot start (--no-worker serves without it)";
 /// Pause after the models could not be made ready.
 const AGAIN_AFTER: Duration = Duration::from_secs(60);
@@ -70,43 +69,17 @@ pub(crate) async fn check_devices(config: &Config) -> anyhow::Result<()> {
     sn17_jobs::check_required_devices(config.devices, program.as_deref()).await.context(CANNOT_START)
 }
 
-/// What the newest edition would add for a network that keeps an earlier one. `open-1` gets a warning instead.
-fn upgrade_notice(edition: Edition) -> Option<String> {
-    const ADDS: &str = "open-6 ranks results by the whole prompt, warns of wrong colours, and has graphs that run on a GPU; \
-                        `--models open-6` switches to it";
-    let name = edition.name();
-    match edition {
-        Edition::Two | Edition::Three => {
-            Some(format!("{name} rejects more honest results than later sets. {ADDS}"))
-        }
-        Edition::Four => Some(format!("this network scores with {name}. {ADDS}")),
-        Edition::Five => Some(format!(
-            "this network scores with {name}, in which noise can win a duel. open-6 detects visible damage, and takes less CPU \
-             time; `--models open-6` switches to it"
-        )),
-        Edition::One | Edition::Six => None,
-    }
-}
-
 /// Chooses the models of a network: those that are named, or else those that have rated its miners so far. None leaves it to
 /// [`sets::ready`]. Synthetic models score only if this start names them.
-pub(crate) fn choose(named: Option<Choice>, noted: Option<Choice>, keeps_models: bool) -> Option<Choice> {
-    let kept = noted.filter(|noted| keeps_models && !noted.is_synthetic());
-    let edition = match &kept {
-        Some(Choice::Open(edition)) => Some(*edition),
-        Some(Choice::Folder(folder)) => editions::in_folder(folder),
-        Some(Choice::Set(_)) | None => None,
-    };
-    // `open` names no edition, so it changes none.
-    let is_open = named == Some(Choice::Set(ModelSet::Open));
-    edition.filter(|_| is_open).map(Choice::Open).or(named).or(kept)
+pub(crate) fn choose(named: Option<Choice>, noted: Option<Choice>, has_standings: bool) -> Option<Choice> {
+    named.or_else(|| noted.filter(|noted| has_standings && !noted.is_synthetic()))
 }
 
 /// The same models, wherever the next start has its working folder.
 fn with_whole_path(models: Choice) -> Choice {
     match models {
         Choice::Folder(folder) => Choice::Folder(std::path::absolute(&folder).unwrap_or(folder)),
-        Choice::Set(_) | Choice::Open(_) => models,
+        Choice::Set(_) => models,
     }
 }
 
@@ -159,23 +132,24 @@ impl Start {
             let advice = "select the models that have rated this network's miners again, with --models";
             noted(folder, app, &config.data).await.context(advice)?
         } else {
-            let mut noted = folder.models().unwrap_or_default().map(with_whole_path);
-            // The note is lost, or the standings have come from elsewhere. `open` was the first edition for all of these.
-            if noted.is_none() && named == Some(Choice::Set(ModelSet::Open)) && app.has_real_scores().await? {
-                tracing::warn!(
-                    "nothing says which models have rated this network's miners, so `open` is open-1"
-                );
-                noted = Some(Choice::Open(Edition::One));
-            }
-            noted
+            folder.models().unwrap_or_default().map(with_whole_path)
         };
-        // A library's scores and votes outlast the miners that earned them, and with those miners the standings.
-        let has_library =
-            app.on_demand().is_some() && matches!(noted, Some(Choice::Open(_))) && app.is_used().await?;
-        let models = choose(named, noted.clone(), has_standings || has_library);
+        let retired = match &noted {
+            Some(Choice::Folder(models)) => sets::retired_in(models),
+            Some(Choice::Set(_)) | None => folder.retired_models(),
+        };
+        let noted = if retired.is_some() { Some(OPEN) } else { noted };
+        let models = choose(named, noted.clone(), has_standings);
+        if let Some(retired) = retired.filter(|_| models.as_ref().is_none_or(|models| *models == OPEN)) {
+            tracing::warn!(
+                "this network has scored with {retired}, which sn17 no longer runs. {} scores from now on, and the earlier \
+                 results and ratings remain",
+                open::VERSION
+            );
+        }
         match (&models, &config.models) {
-            (Some(models), None) if !matches!(models, Choice::Open(_)) => tracing::warn!(
-                "this network's miners were rated by the models `{models}`, and it keeps them; `--models open-6` changes that"
+            (Some(models), None) if *models != OPEN => tracing::warn!(
+                "this network's miners were rated by the models `{models}`, and it keeps them; `--models open` changes that"
             ),
             (None, _) if has_standings => tracing::warn!(
                 "synthetic models have rated this network's miners so far. The default models score from now on, and the \
@@ -202,11 +176,11 @@ impl Start {
 
     /// Whether the models are on this machine, so that scoring can begin at once.
     pub(crate) fn is_ready(&self) -> bool {
-        self.models.as_ref().unwrap_or(&Choice::Set(ModelSet::Open)).is_here()
+        self.models.as_ref().unwrap_or(&OPEN).is_here()
     }
 
     pub(crate) fn bytes_to_download(&self) -> u64 {
-        self.models.as_ref().unwrap_or(&Choice::Set(ModelSet::Open)).bytes_to_download()
+        self.models.as_ref().unwrap_or(&OPEN).bytes_to_download()
     }
 
     /// Starts the processes, and returns the work that they do. Downloads the models before, if need be.
@@ -226,11 +200,6 @@ impl Start {
         let has_real_models = matches!(self.folder.models(), Ok(Some(noted)) if !noted.is_synthetic());
         if !(ready.synthetic && has_real_models) {
             self.folder.note_models(&models)?;
-        }
-        if ready.model_version == Edition::One.name() {
-            tracing::warn!("{FIRST_ACCEPTS}; `--models open-6` changes to that");
-        } else if let Some(notice) = Edition::named(&ready.model_version).and_then(upgrade_notice) {
-            tracing::info!("{notice}");
         }
         self.version.get_or_init(|| ready.model_version.clone());
         let scoring = Scoring::Models { folder, version: ready.model_version, synthetic: ready.synthetic };
@@ -286,21 +255,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_network_with_an_earlier_edition_learns_what_the_newest_adds() {
-        let notice = upgrade_notice(Edition::Four).unwrap();
-        assert!(notice.contains("whole prompt") && !notice.contains("rejects"), "{notice}");
-        assert!(notice.contains(&format!("`--models {}`", Edition::NEWEST.name())), "{notice}");
-        assert_eq!(upgrade_notice(Edition::NEWEST), None);
-    }
-
-    #[test]
     fn a_network_keeps_real_models_and_never_synthetic_ones() {
         let [open, synthetic] = [ModelSet::Open, ModelSet::Synthetic].map(Choice::Set);
         let own = Choice::Folder("/srv/models".into());
-        let [first, second, ..] = Edition::ALL.map(Choice::Open);
-        let copy = tempfile::tempdir().unwrap();
-        std::fs::write(copy.path().join("dinov2-small.safetensors"), "").unwrap();
-        let copy_of_first = Choice::Folder(copy.path().to_owned());
         let stubs = tempfile::tempdir().unwrap();
         sets::get_synthetic(stubs.path()).unwrap();
         let copy_of_synthetic = Choice::Folder(stubs.path().to_owned());
@@ -310,17 +267,11 @@ mod tests {
             (None, None, true, None),
             (None, Some(&synthetic), true, None),
             (None, Some(&copy_of_synthetic), true, None),
-            (Some(&synthetic), Some(&first), true, Some(&synthetic)),
+            (Some(&synthetic), Some(&open), true, Some(&synthetic)),
             (None, Some(&own), true, Some(&own)),
-            (None, Some(&first), true, Some(&first)),
-            (None, Some(&first), false, None),
-            (Some(&open), Some(&first), true, Some(&first)),
-            (Some(&open), Some(&first), false, Some(&open)),
-            (Some(&open), Some(&second), true, Some(&second)),
-            (Some(&open), Some(&copy_of_first), true, Some(&first)),
+            (None, Some(&own), false, None),
+            (None, Some(&open), true, Some(&open)),
             (Some(&open), Some(&own), true, Some(&open)),
-            (Some(&second), Some(&first), true, Some(&second)),
-            (Some(&first), Some(&second), true, Some(&first)),
             (Some(&open), Some(&synthetic), true, Some(&open)),
             (Some(&own), None, false, Some(&own)),
         ] {

@@ -10,13 +10,10 @@ use sn17_app::{App, Judge, JudgeError, JudgeKind, Question, Scored, Scorer, Scor
 use sn17_core::UnixMs;
 use sn17_core::judging::Answer;
 use sn17_core::settle::Finding;
-use sn17_core::state::ModelSet;
 use sn17_jobs::{BuiltInJudge, ChildArgs, DeviceArgs, ScoringProcess};
-use sn17_models::open::Edition;
 use tokio::sync::Mutex;
 
 use super::bucket;
-use crate::edition;
 
 /// Seconds after which models that could not be loaded are tried again, and for which jobs are put off.
 pub const AGAIN_SECS: u64 = 60;
@@ -36,7 +33,7 @@ pub struct Models {
 
 #[derive(Debug)]
 enum State {
-    /// Not loaded, and not to be tried before this time: each try may download a gigabyte.
+    /// Not loaded, and not to be tried before this time: each try may download all models.
     Absent(UnixMs),
     Loaded(Arc<ScoringProcess>),
 }
@@ -70,21 +67,10 @@ impl Models {
         process
     }
 
-    /// The prefix, with an edition in place of a last part `open`.
-    async fn whole_prefix(&self) -> anyhow::Result<String> {
-        let version = self.prefix.rsplit('/').next().unwrap_or_default();
-        let named = Edition::named(version);
-        if named.is_none() && version != ModelSet::Open.name() {
-            return Ok(self.prefix.clone());
-        }
-        let above = self.prefix.strip_suffix(version).unwrap_or_default();
-        Ok(format!("{above}{}", edition::choose(&self.app, named).await?.name()))
-    }
-
     async fn load(&self) -> anyhow::Result<ScoringProcess> {
         let begun = Instant::now();
         let folder = &self.child.models;
-        bucket::fetch(&*self.app.ports().blobs, &self.whole_prefix().await?, folder).await?;
+        bucket::fetch(&*self.app.ports().blobs, &self.prefix, folder).await?;
         let fetched = begun.elapsed();
         let process = ScoringProcess::of_program(self.program.clone(), self.child.clone());
         let started = process.start().await;

@@ -1,6 +1,6 @@
 //! The files of a models' folder.
 
-use sn17_models::open::{self, Edition, OpenError, PUBLISHED, TensorsError};
+use sn17_models::open::{self, OpenError, PUBLISHED, TensorsError};
 use sn17_score::manifest::FILE_NAME;
 use sn17_score::{ClipTokenizer, Manifest, UnigramTokenizer};
 
@@ -26,8 +26,7 @@ pub(crate) fn vocabulary(input: &[u8]) -> bool {
 
 /// A file of safetensors in place of the published ones. None that is so small has all weights.
 pub(crate) fn weights_file(input: &[u8]) -> bool {
-    let written = in_folder(&PUBLISHED.each_ref().map(|file| &*file.name), input, |folder| {
-        open::write(Edition::One, folder, folder)
-    });
+    let written =
+        in_folder(&PUBLISHED.each_ref().map(|file| &*file.name), input, |folder| open::write(folder, folder));
     matches!(written, Err(OpenError::Tensors(TensorsError::Missing { .. })))
 }

@@ -13,7 +13,6 @@ mod generated;
 mod inputs;
 mod measure;
 mod objects;
-mod offset;
 mod pairs;
 mod repeats;
 mod season;
@@ -65,8 +64,6 @@ enum What {
     Repeats(repeats::Arguments),
     /// Trains the detector of damage, and prints how good it is on objects that it has not seen.
     TrainDamage(damage::train::Arguments),
-    /// Measures how merging blank patches shifts the features of `DINOv2`, and writes the offset that makes up for the shift.
-    TrainOffset(offset::Arguments),
 }
 
 fn main() -> anyhow::Result<()> {
@@ -83,6 +80,5 @@ fn main() -> anyhow::Result<()> {
         What::Damage(arguments) => damage::run(&arguments),
         What::Repeats(arguments) => repeats::run(&arguments),
         What::TrainDamage(arguments) => damage::train::run(&arguments),
-        What::TrainOffset(arguments) => offset::run(&arguments),
     }
 }

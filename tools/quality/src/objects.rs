@@ -70,14 +70,6 @@ pub(crate) fn models(choice: &Choice) -> anyhow::Result<PathBuf> {
     Ok(match choice {
         Choice::Folder(folder) => folder.clone(),
         Choice::Set(ModelSet::Synthetic) => sets::synthetic_folder()?,
-        Choice::Open(edition) => {
-            let folder = sets::editions::folder(*edition)?;
-            ensure!(
-                sets::editions::state(*edition, &folder) == sets::State::Ready,
-                "the models are not here; `sn17 models get {choice}` gets them"
-            );
-            folder
-        }
         Choice::Set(set) => {
             let folder = sets::folder(*set)?;
             ensure!(

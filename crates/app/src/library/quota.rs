@@ -33,11 +33,6 @@ impl App {
         Ok(self.regime.has_entries() && self.record::<Library>(ONLY).await?.is_none())
     }
 
-    /// Whether the network has or had tasks or results.
-    pub async fn is_used(&self) -> PortResult<bool> {
-        Ok(!is_unused(self).await?)
-    }
-
     pub async fn change_library(&self, change: LibraryChange) -> PortResult<Library> {
         let initial = self.library().await?;
         transact(self, move |tx| quota::configure(tx, change, initial)).await

@@ -9,18 +9,18 @@ use sn17_core::state::ModelSet;
 use sn17_models::open::PUBLISHED;
 use sn17_models::synthetic;
 use sn17_score::Manifest;
-use sn17_score::manifest::File;
 use sn17_test_support::harness::User;
 
 use crate::user::new_user;
 
-const OPEN: &str = ".cache/sn17/models/open-1";
+const OPEN: &str = ".cache/sn17/models/open-6";
+const PUBLISHED_FOLDER: &str = ".cache/sn17/models/published";
 
 /// Writes small models whose manifest calls them the open set.
 fn write_open(user: &User, folder: &str, change: impl FnOnce(&mut Manifest)) {
     let manifest = synthetic::write(&user.path(folder)).unwrap();
     let mut manifest =
-        Manifest { version: "open-1".to_owned(), synthetic: false, set: Some(ModelSet::Open), ..manifest };
+        Manifest { version: "open-6".to_owned(), synthetic: false, set: Some(ModelSet::Open), ..manifest };
     change(&mut manifest);
     user.write(&format!("{folder}/models.json"), serde_json::to_vec(&manifest).unwrap());
 }
@@ -30,6 +30,8 @@ fn a_folder_that_holds_something_else_is_not_changed() {
     let user = new_user();
     write_open(&user, "open", |_| {});
     write_open(&user, ".cache/sn17/models/synthetic-2", |_| {});
+    write_open(&user, "retired", |manifest| "open-5".clone_into(&mut manifest.version));
+    write_open(&user, "retrained", |manifest| "mine".clone_into(&mut manifest.version));
     user.is_told("models synthetic made-up", 0, &[]);
     user.write(&format!("half/{}.part", PUBLISHED[0].name), "half");
     user.write("data/api-key-secret", "a secret");
@@ -37,14 +39,15 @@ fn a_folder_that_holds_something_else_is_not_changed() {
     user.write("project/models.json", r#"["of another program"]"#);
     user.write("graphs/iqa.onnx", "trained for weeks");
     for (line, words) in [
-        ("models get synthetic --to open", "another set, open-1"),
-        ("models synthetic open", "another set, open-1"),
+        ("models get synthetic --to open", "another set, open-6"),
+        ("models synthetic open", "another set, open-6"),
         ("models get original --to open", "has models already"),
         ("models get open --to made-up", "another set, synthetic-"),
-        ("models get open-2 --to open", "another set, open-1"),
-        ("models get open-2 --to half", "a part of another set, open-1"),
-        ("models get synthetic", "another set, open-1"),
-        ("models remove synthetic", "another set, open-1"),
+        ("models get --to retired", "another set, open-5"),
+        ("models get --to retrained", "another set, mine"),
+        ("models get published --to new", "omit --to"),
+        ("models get synthetic", "another set, open-6"),
+        ("models remove synthetic", "another set, open-6"),
         ("models get synthetic --to half", "a part of the open set"),
         ("models export half --random", "a part of the open set"),
         ("models get --to data", "a network's data"),
@@ -78,19 +81,19 @@ fn each_damaged_file_is_named_and_mended() {
 #[test]
 fn a_file_of_the_right_length_with_other_bytes_is_fetched_again() {
     let mut user = new_user();
-    let published = PUBLISHED.map(|file| File { name: file.name.into(), sha256: file.sha256.into() });
-    write_open(&user, OPEN, |manifest| manifest.models.iqa.weights = published.into());
-    for file in PUBLISHED {
-        fs::File::create(user.path(OPEN).join(&*file.name)).unwrap().set_len(file.bytes).unwrap();
-    }
+    write_open(&user, OPEN, |_| {});
+    let graph = format!("{OPEN}/iqa.onnx");
+    user.write(&graph, vec![0; user.read(&graph).len()]);
     user.is_told("models", 0, &["damaged"]);
-    user.is_told("models check", 1, &["is damaged; `sn17 models get open-1` downloads"]);
-    let serve = "serve --listen 127.0.0.1:0 --data data --models open-1";
-    user.is_told(serve, 1, &["it is damaged; `sn17 models get open-1` downloads"]);
-    // The others need not be read to the end.
-    for file in &PUBLISHED[1..] {
-        fs::remove_file(user.path(OPEN).join(&*file.name)).unwrap();
-    }
+    user.is_told("models check", 1, &["is damaged; `sn17 models get open` downloads"]);
+    let serve = "serve --listen 127.0.0.1:0 --data data --models open-6";
+    user.is_told(serve, 1, &["it is damaged; `sn17 models get open` downloads"]);
+
+    let tokenizer = &PUBLISHED[0];
+    user.write(
+        &format!("{PUBLISHED_FOLDER}/{}", tokenizer.name),
+        vec![0; tokenizer.bytes.try_into().unwrap()],
+    );
     user.set_variable("HF_HUB_OFFLINE", "1");
     user.is_refused("models get", &["tokenizer.json` is missing or damaged, and HF_HUB_OFFLINE forbids"]);
     user.remove_variable("HF_HUB_OFFLINE");
@@ -98,60 +101,43 @@ fn a_file_of_the_right_length_with_other_bytes_is_fetched_again() {
 }
 
 #[test]
-fn a_folder_keeps_its_version_of_the_open_set() {
+fn a_retired_set_is_refused_and_a_users_own_set_runs() {
     let user = new_user();
-    write_open(&user, "first", |_| {});
-    write_open(&user, "second", |manifest| "open-2".clone_into(&mut manifest.version));
-    let before = user.files("");
-    user.is_told("models get --to first", 0, &["open-1 is in first", "keeps its set"]);
-    user.is_told("models get open --to second", 0, &["open-2 is in second"]);
-    user.is_refused("models get open-1 --to second", &["another set, open-2"]);
-    assert!(user.files("") == before);
+    write_open(&user, "retired", |manifest| "open-5".clone_into(&mut manifest.version));
+    // A retired manifest has fields that no current one may have.
+    user.write(
+        "retired/models.json",
+        user.read_text("retired/models.json").replacen('{', r#"{"ssim_step":5,"#, 1),
+    );
+    user.is_refused(
+        "models check retired",
+        &["contains open-5, which sn17 no longer runs", "models get --to"],
+    );
+    user.is_refused("models check open-5", &["no longer runs that version"]);
+    write_open(&user, "retrained", |manifest| "mine".clone_into(&mut manifest.version));
+    user.is_told("models check retrained", 0, &["mine: every model runs"]);
 }
 
 #[test]
-fn a_cache_that_cannot_be_written_goes_on_with_the_first_version() {
+fn the_downloads_of_an_earlier_release_are_used_and_can_be_deleted() {
     let user = new_user();
-    write_open(&user, OPEN, |_| {});
-    for file in PUBLISHED {
-        fs::File::create(user.path(OPEN).join(&*file.name)).unwrap().set_len(file.bytes).unwrap();
+    user.is_told("models", 0, &["not here"]);
+    for version in ["open-1", "open-5"] {
+        let folder = format!(".cache/sn17/models/{version}");
+        write_open(&user, &folder, |manifest| version.clone_into(&mut manifest.version));
     }
-    user.is_told("models", 0, &["made when needed", "59 MB to download"]);
-    user.is_told("models check", 0, &["open-1: every model runs"]);
-    // Even root cannot make a folder where a file is.
-    user.write(".cache/sn17/models/open-6", "");
-    user.is_told("models get", 0, &["open-6 cannot be made", "accepts cards", "open-1 is in"]);
-    user.is_told("models get open-6", 1, &["name another cache in XDG_CACHE_HOME"]);
-    let bench = "bench --generator builtin:procedural --count 1 --out report";
-    user.is_told(bench, 0, &["open-1 is used, since open-6 cannot be made"]);
+    for file in PUBLISHED {
+        let path = user.path(".cache/sn17/models/open-1").join(&*file.name);
+        fs::File::create(path).unwrap().set_len(file.bytes).unwrap();
+    }
+    user.is_told("models", 0, &["made when needed"]);
 
-    fs::remove_file(user.path(".cache/sn17/models/open-6")).unwrap();
-    write_open(&user, ".cache/sn17/models/open-2", |manifest| "open-2".clone_into(&mut manifest.version));
-    user.is_told("models check", 0, &["open-2: every model runs"]);
-    user.is_told("models remove open-1", 0, &["deleted"]);
-    user.is_told("models get", 0, &["open-6 cannot be made", "open-2 is in"]);
     write_open(&user, OPEN, |_| {});
-    user.is_told("models remove open", 0, &["open-1", "open-2"]);
+    user.is_told("models remove published", 0, &["deleted", "open-1", "open-5"]);
+    user.is_told("models check", 0, &["open-6: every model runs"]);
+    user.write(&format!("{PUBLISHED_FOLDER}/{}.part", PUBLISHED[0].name), "half");
+    user.is_told("models remove open", 0, &["open-6", "published"]);
     assert!(user.files(".cache/sn17/models").is_empty());
-}
-
-#[test]
-fn the_fourth_version_is_made_of_the_third_without_a_download() {
-    let user = new_user();
-    let third = ".cache/sn17/models/open-3";
-    write_open(&user, third, |manifest| "open-3".clone_into(&mut manifest.version));
-    let before = user.files(third);
-
-    user.write(".cache/sn17/models/open-4", "");
-    user.is_told("models get", 0, &["open-6 cannot be made", "open-3 is in"]);
-    fs::remove_file(user.path(".cache/sn17/models/open-4")).unwrap();
-    user.is_told("models get", 0, &["open-6 cannot be made", "open-4 is in"]);
-    assert!(user.files(third) == before);
-
-    user.is_told("models remove open-3", 0, &["deleted"]);
-    user.is_told("models get open-4", 0, &["open-4 is in"]);
-    user.is_told("models get", 0, &["open-4 is used, since open-6 cannot be made", "cannot reach"]);
-    user.is_told("models get open-6", 1, &["cannot reach"]);
 }
 
 #[test]

@@ -1,7 +1,6 @@
 //! `DINOv2` (Oquab et al. 2023), small size, at 224 pixels: rates the quality of views with a linear head of our own, and
 //! compares views with a picture.
 
-use sn17_score::Layer;
 use sn17_score::manifest::Tensor;
 use sn17_score::subject::{FEATURES, PATCHES};
 use sn17_score::tricks::HEADS;
@@ -9,7 +8,7 @@ use sn17_score::tricks::HEADS;
 use super::layers::{Blocks, Gelu, Tokens, output, unit_rows};
 use super::merging::{Layout, Merged};
 use super::weighted_graph::{Finished, WeightedGraph};
-use super::{Edition, OpenError, head, sixth, third};
+use super::{OpenError, head, quality};
 use crate::graph::{GraphBuilder, Value, int, ints};
 
 /// Figures of each token's vector, and of the embeddings.
@@ -48,25 +47,23 @@ const SEEN_AFTER: [usize; 3] = [3, 6, 9];
 /// The graph with all outputs.
 pub(super) fn graph(
     mut network: WeightedGraph<'_>,
-    edition: Edition,
     input: &[Tensor],
     [embeddings_output, quality_output]: [&Tensor; 2],
 ) -> Result<Finished, OpenError> {
     let resized = network.resized(&GraphBuilder::input(&input[0].name), SIDE_PX);
     let pixels = network.normalised(&resized, MEAN, DEVIATION);
     let mut rows = tokens(&mut network, &pixels);
-    let merged =
-        edition.merges_blank_patches().then(|| Merged::of(&mut network.graph, &resized, &mut rows, LAYOUT));
+    let merged = Merged::of(&mut network.graph, &resized, &mut rows, LAYOUT);
     let mut seen = Vec::new();
     for number in 0..BLOCKS_COUNT {
         if SEEN_AFTER.contains(&number) {
-            let all = all_tokens(&mut network.graph, &rows, merged.as_ref());
+            let all = merged.spread(&mut network.graph, &rows);
             seen.push(mean_of_patches(&mut network.graph, &all, [1, TOKENS]));
         }
-        rows = network.block(&rows, Tokens::merged_or(merged.as_ref(), TOKENS), &BLOCKS, number);
+        rows = network.block(&rows, Tokens::Merged(&merged), &BLOCKS, number);
     }
     let rows = network.norm(&rows, "layernorm", WIDTH);
-    let rows = all_tokens(&mut network.graph, &rows, merged.as_ref());
+    let rows = merged.spread(&mut network.graph, &rows);
     seen.push(mean_of_patches(&mut network.graph, &rows, [1, TOKENS]));
 
     let whole = slice_of_tokens(&mut network.graph, &rows, [0, 1]);
@@ -74,37 +71,26 @@ pub(super) fn graph(
     let embeddings = unit_rows(&mut network.graph, &whole);
 
     let graph = &mut network.graph;
-    if edition.finds_subjects() {
-        // A mean over all patches would not tell whether legs are above or below.
-        let middle = 1 + TOKENS / 2;
-        let [upper, lower] = [[1, middle], [middle, TOKENS]].map(|half| mean_of_patches(graph, &rows, half));
-        seen.extend([whole, graph.op("Sub", &[&upper, &lower])]);
-    }
-    let mut features = graph.concat(&seen.iter().collect::<Vec<_>>(), 1);
-    if let Some(merged) = &merged {
-        features = merged.corrected(graph, &features, &sixth::feature_offset());
-    }
-    let (quality, tricks): (_, Vec<Layer>) = match edition {
-        Edition::One => (head::likelihood(graph, &features, &head::parse(head::FIRST)), Vec::new()),
-        Edition::Two => {
-            (head::likelihood(graph, &features, &head::parse(head::SECOND)), head::parse(head::SECOND_TRICKS))
-        }
-        Edition::Three | Edition::Four | Edition::Five | Edition::Six => {
-            (third::quality(graph, &features), third::trick_layers())
-        }
-    };
-    let quality = graph.reshape(&quality, &[-1]);
-    let logits = (!tricks.is_empty())
-        .then(|| (output(HEADS, &[head::length(&tricks)]), head::logits(graph, &features, &tricks)));
-    let patches = edition.finds_subjects().then(|| {
-        let patches = slice_of_tokens(graph, &rows, [1, TOKENS]);
-        (output(PATCHES, &[TOKENS - 1, WIDTH]), unit_rows(graph, &patches))
-    });
-    let features_output = output(FEATURES, &[head::length(&seen) * WIDTH]);
-    let mut all =
-        vec![(embeddings_output, &embeddings), (quality_output, &quality), (&features_output, &features)];
-    all.extend(logits.iter().chain(&patches).map(|(output, value)| (output, value)));
-    network.finish("dinov2", input, &all)
+    // A mean over all patches would not tell whether legs are above or below.
+    let middle = 1 + TOKENS / 2;
+    let [upper, lower] = [[1, middle], [middle, TOKENS]].map(|half| mean_of_patches(graph, &rows, half));
+    seen.extend([whole, graph.op("Sub", &[&upper, &lower])]);
+    let features = graph.concat(&seen.iter().collect::<Vec<_>>(), 1);
+    let features = merged.corrected(graph, &features, &quality::feature_offset());
+    let qualities = quality::of_views(graph, &features);
+    let qualities = graph.reshape(&qualities, &[-1]);
+    let tricks = quality::trick_layers();
+    let logits = head::logits(graph, &features, &tricks);
+    let patches = slice_of_tokens(graph, &rows, [1, TOKENS]);
+    let patches = unit_rows(graph, &patches);
+    let outputs = [
+        (embeddings_output, &embeddings),
+        (quality_output, &qualities),
+        (&output(FEATURES, &[head::length(&seen) * WIDTH]), &features),
+        (&output(HEADS, &[head::length(&tricks)]), &logits),
+        (&output(PATCHES, &[TOKENS - 1, WIDTH]), &patches),
+    ];
+    network.finish("dinov2", input, &outputs)
 }
 
 /// The patches of each picture with their positions, after the token that stands for the whole picture.
@@ -129,11 +115,6 @@ fn tokens(network: &mut WeightedGraph<'_>, pixels: &Value) -> Value {
     let whole = graph.op("Expand", &[&whole, &shape]);
     let tokens = graph.concat(&[&whole, &patches], 1);
     graph.reshape(&tokens, &[-1, WIDTH])
-}
-
-/// A row for every token, also for the blank patches that were merged.
-fn all_tokens(graph: &mut GraphBuilder, rows: &Value, merged: Option<&Merged>) -> Value {
-    merged.map_or_else(|| rows.clone(), |merged| merged.spread(graph, rows))
 }
 
 /// The mean vector of each picture's patches, [n, width].

@@ -1,21 +1,9 @@
-//! The linear layer that makes a quality of what `DINOv2` sees, in the first two editions.
-//!
-//! It was trained on splats with known damage, and its labels were computed from the amount of the damage: nobody has rated
-//! anything. So it is a filter for broken objects and no judge of taste.
-//!
-//! The first edition's layer knows low-poly objects and few generated ones, and marks detail down. The second one's, and its two
-//! layers for tricks, were trained on 3,418 views of 287 objects, with tricks as kinds of damage: low-poly models, generated
-//! ones, 48 pieces of furniture and 90 photographs made into solids. docs/internals/training.md names their sources.
+//! The linear layers on top of `DINOv2`, as nodes of a graph.
 
 use serde::de::DeserializeOwned;
 use sn17_score::Layer;
 
 use crate::graph::{GraphBuilder, Value, int};
-
-pub(super) const FIRST: &str = include_str!("quality-head.json");
-pub(super) const SECOND: &str = include_str!("trained/wholeness.json");
-/// Those that tell pictures of a thing, and piles.
-pub(super) const SECOND_TRICKS: &str = include_str!("trained/trick-heads.json");
 
 pub(super) fn parse<T: DeserializeOwned>(json: &str) -> T {
     serde_json::from_str(json).expect("the file is a part of the program, and a test reads it")

@@ -1,6 +1,6 @@
 //! The nodes that multiply rows of floats with a matrix of integers.
 //!
-//! The rows become unsigned bytes, and the matrix is unsigned in 8 bits or signed in 7. With a signed matrix, processors that have
+//! The rows become unsigned bytes, and the matrix is signed in 7 bits. With a signed matrix, processors that have
 //! AVX2 but no VNNI add pairs of products in 16 bits. In 8 bits those would saturate, so that scores would depend on the processor.
 
 use sn17_score::quantise::{GROUP, STEPS, ZERO, mixing};
@@ -69,19 +69,10 @@ impl Bytes {
     }
 
     /// The product with a matrix [width, out] that has a scale for each column, in floats.
-    pub(super) fn times(
-        &self,
-        graph: &mut GraphBuilder,
-        matrix: &Value,
-        kind: ElementKind,
-        scales: &Value,
-    ) -> Value {
+    pub(super) fn times(&self, graph: &mut GraphBuilder, matrix: &Value, scales: &Value) -> Value {
         // The operator takes only one scale for all rows.
         let one = graph.float(1.0);
-        let mut inputs = vec![&self.steps, matrix, &one, scales, &self.zero];
-        if kind == ElementKind::Uint8 {
-            inputs.push(&self.zero);
-        }
+        let inputs = [&self.steps, matrix, &one, scales, &self.zero];
         let product = graph.runtime_op("MatMulIntegerToFloat", &inputs);
         graph.op("Mul", &[&product, &self.scales])
     }

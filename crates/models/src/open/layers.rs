@@ -43,12 +43,6 @@ pub(super) enum Tokens<'a> {
     Merged(&'a Merged),
 }
 
-impl<'a> Tokens<'a> {
-    pub(super) fn merged_or(merged: Option<&'a Merged>, all: i64) -> Self {
-        merged.map_or(Self::Fixed(all), Self::Merged)
-    }
-}
-
 /// The figures of each head.
 const HEAD_WIDTH: i64 = 64;
 /// Keeps layer normalisation from dividing by 0, the same in all these networks.
@@ -70,33 +64,11 @@ impl WeightedGraph<'_> {
     }
 
     fn gelu(&mut self, value: &Value, gelu: Gelu) -> Value {
-        if self.is_converted() {
-            // One pass over the tensor, in place of five or eight.
-            let operator = match gelu {
-                Gelu::Exact => "Gelu",
-                Gelu::Tanh => "FastGelu",
-            };
-            return self.graph.runtime_op(operator, &[value]);
-        }
-        let graph = &mut self.graph;
-        let share = match gelu {
-            Gelu::Exact => {
-                let scaled = graph.times(value, std::f32::consts::FRAC_1_SQRT_2);
-                graph.op("Erf", &[&scaled])
-            }
-            Gelu::Tanh => {
-                // √(2/π) · (x + 0.044715 x³), as Hendrycks and Gimpel (2016) approximate the error function.
-                let square = graph.op("Mul", &[value, value]);
-                let cube = graph.op("Mul", &[&square, value]);
-                let cube = graph.times(&cube, 0.044_715);
-                let sum = graph.op("Add", &[value, &cube]);
-                let scaled = graph.times(&sum, 0.797_884_6);
-                graph.op("Tanh", &[&scaled])
-            }
+        let operator = match gelu {
+            Gelu::Exact => "Gelu",
+            Gelu::Tanh => "FastGelu",
         };
-        let share = graph.plus(&share, 1.0);
-        let product = graph.op("Mul", &[value, &share]);
-        graph.times(&product, 0.5)
+        self.graph.runtime_op(operator, &[value])
     }
 
     /// Splits rows into tokens and heads. `order` is that of the dimensions: pictures, tokens, heads, figures.
@@ -161,7 +133,7 @@ impl WeightedGraph<'_> {
     }
 
     /// The row of each text's last token.
-    pub(super) fn last_tokens(&mut self, rows: &Value, tokens: i64, width: i64) -> Value {
+    fn last_tokens(&mut self, rows: &Value, tokens: i64, width: i64) -> Value {
         let texts = self.graph.reshape(rows, &[-1, tokens * width]);
         let [start, end, axis] =
             [(tokens - 1) * width, tokens * width, 1].map(|number| self.graph.ints(&[number]));

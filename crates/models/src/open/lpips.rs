@@ -6,7 +6,7 @@
 use sn17_score::manifest::Role;
 
 use super::weighted_graph::{Finished, WeightedGraph};
-use super::{Edition, OpenError, head};
+use super::{OpenError, head};
 use crate::graph::{GraphBuilder, Value, ints};
 
 /// The authors' shift and scale, for pixels of 0 to 1.
@@ -18,15 +18,13 @@ const STAGES: [&[usize]; 5] = [&[0, 2], &[5, 7], &[10, 12, 14], &[17, 19, 21], &
 const EPSILON: f32 = 1e-10;
 
 /// Side of the images that are compared, in pixels. The cost grows with its square, and the distance is a fortieth of the score.
-pub(super) fn side_px(edition: Edition) -> i64 {
-    if edition == Edition::Five { 64 } else { 32 }
-}
+pub(super) const SIDE_PX: i64 = 32;
 
 /// The graph of [`Role::Lpips`]. VGG-16 sees each view once.
-pub(super) fn graph(mut network: WeightedGraph<'_>, side_px: i64) -> Result<Finished, OpenError> {
+pub(super) fn graph(mut network: WeightedGraph<'_>) -> Result<Finished, OpenError> {
     let (inputs, outputs) = Role::Lpips.contract();
     let linear: [Vec<f32>; 5] = head::parse(include_str!("lpips/weights.json"));
-    let mut planes = network.pixels(&GraphBuilder::input(&inputs[0].name), side_px, MEAN, DEVIATION);
+    let mut planes = network.pixels(&GraphBuilder::input(&inputs[0].name), SIDE_PX, MEAN, DEVIATION);
     let (mut channels, mut distances) = (3, Vec::new());
     for (stage, (layers, weights)) in STAGES.into_iter().zip(&linear).enumerate() {
         if stage > 0 {

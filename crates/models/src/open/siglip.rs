@@ -22,6 +22,8 @@ const PATCHES: i64 = (SIDE_PX / PATCH_PX) * (SIDE_PX / PATCH_PX);
 pub(super) const HALF: [f32; 3] = [0.5; 3];
 /// Size of the text tower's vocabulary.
 const VOCABULARY: i64 = 32_000;
+/// The text tower's blocks after which the layer for words looks. Later ones mix the words too much.
+const STATES_AFTER: [usize; 2] = [1, 3];
 
 const fn blocks(prefix: &'static str) -> Blocks {
     Blocks {
@@ -76,10 +78,9 @@ pub(super) fn image(
     network.finish("siglip_image", input, &[(output, &embeddings)])
 }
 
-/// The graph that embeds texts. It also gives the tokens' states after each number of blocks in `states_after`.
+/// The graph that embeds texts. It also gives the tokens' states after each number of blocks in [`STATES_AFTER`].
 pub(super) fn text(
     mut network: WeightedGraph<'_>,
-    states_after: &[usize],
     input: &[Tensor],
     output: &Tensor,
 ) -> Result<Finished, OpenError> {
@@ -92,23 +93,15 @@ pub(super) fn text(
     let mut states = Vec::new();
     for number in 0..BLOCKS - 1 {
         rows = network.block(&rows, Tokens::Fixed(CONTEXT), &blocks, number);
-        if states_after.contains(&(number + 1)) {
+        if STATES_AFTER.contains(&(number + 1)) {
             states.push(unit_rows(&mut network.graph, &rows));
         }
     }
     // The vector of the last token stands for the text.
-    let last = if network.is_converted() {
-        network.block_for_last_tokens(&rows, CONTEXT, &blocks, BLOCKS - 1)
-    } else {
-        let rows = network.block(&rows, Tokens::Fixed(CONTEXT), &blocks, BLOCKS - 1);
-        network.last_tokens(&rows, CONTEXT, WIDTH)
-    };
+    let last = network.block_for_last_tokens(&rows, CONTEXT, &blocks, BLOCKS - 1);
     let last = network.norm(&last, "text_model.final_layer_norm", WIDTH);
     let whole = network.linear(&last, "text_model.head", [WIDTH, WIDTH]);
     let embeddings = unit_rows(&mut network.graph, &whole);
-    if states.is_empty() {
-        return network.finish("siglip_text", input, &[(output, &embeddings)]);
-    }
     let width = super::head::length(&states) * WIDTH;
     let states = network.graph.concat(&states.iter().collect::<Vec<_>>(), 1);
     let states = network.graph.reshape(&states, &[-1, CONTEXT, width]);

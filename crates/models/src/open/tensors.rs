@@ -71,11 +71,6 @@ impl Tensors {
         Ok(Self { path: path.to_owned(), start, header })
     }
 
-    /// The file's name, by which graphs in the same folder refer to it.
-    pub(super) fn file_name(&self) -> String {
-        self.path.file_name().unwrap_or_default().to_string_lossy().into_owned()
-    }
-
     /// Where the data of these weights begin in the file. They must have as many floats as `shape`.
     pub(super) fn place(&self, name: &str, shape: &[i64]) -> Result<u64, TensorsError> {
         let (place, floats) = self.find(name, shape)?;

@@ -1,37 +1,73 @@
-//! The second edition's rules against tricks, with their limits and words. docs/operators/scoring.md says what each is for.
+//! The rules against tricks, with their limits and words. docs/operators/scoring.md says what each is for.
+//!
+//! The classifiers and limits come from the objects in `inputs/generated.json`, whose grades and near misses are model-labelled.
 
-use sn17_score::tricks::{Excuse, Flat, Ghost, Pictures, Pile, Rules, Writing, WrongColour};
+use std::collections::BTreeMap;
+
+use sn17_score::Layer;
+use sn17_score::manifest::Always;
+use sn17_score::tricks::{
+    Classifier, Excuse, Flat, Ghost, Kind, Pictures, Rules, Writing, WrongColour, WrongSubject,
+};
+
+use super::head;
 
 pub(super) fn rules() -> Rules {
     Rules {
         look_around_below: 0.5,
         example_cosine_min: 0.8,
-        example_agreement_min: 0.45,
+        example_agreement_min: 0.55,
         ghost: Ghost { opaque_min: 0.6, cover_min: 0.15, excuse: see_through() },
-        flat: Flat { paper_max: 0.85, excuse: flat() },
+        flat: Flat { paper_max: 0.9, excuse: flat() },
+        // A sword may be flat, and no classifier knows every body. So the head alone refuses pictures where it is very sure.
         pictures: Pictures {
-            board_from: 0.75,
-            plain_from: 0.6,
-            likelihood_max: [0.15, 0.55, 0.8],
+            board_from: 0.95,
+            plain_from: 0.98,
+            likelihood_max: [0.9, 0.9, 0.98],
             excuse: pictured(),
         },
-        pile: Some(Pile { in_parts_from: 0.2, likelihood_max: [0.3, 0.4], excuse: several() }),
         writing: Writing {
             mirror_loss_max: 0.5,
-            mirror_only_refuses: false,
+            mirror_only_refuses: Always,
             decoy: "the words \"{prompt}\" written on an object".to_owned(),
-            lead_max: 0.2,
+            lead_max: 0.3,
             agreement_min: 0.25,
             excuse: written(),
         },
         colour: colour(),
-        wrong_subject: None,
-        cushion: None,
-        classifiers: Vec::new(),
+        wrong_subject: Some(wrong_subject()),
+        classifiers: classifiers(),
     }
 }
 
-pub(super) fn excuse(subjects: &str, anywhere: &str, examples: &str) -> Excuse {
+/// The heads are often sure and wrong about generated objects, so classifiers weigh them against the shape.
+fn classifiers() -> Vec<Classifier> {
+    let layers: BTreeMap<Kind, Layer> = head::parse(include_str!("trained/classifiers.json"));
+    let classifier = |kind, likelihood_max, excuse| Classifier {
+        kind,
+        layer: layers[&kind].clone(),
+        likelihood_max,
+        excuse,
+    };
+    // The more honest things resemble a trick, the higher is its limit.
+    vec![
+        classifier(Kind::Card, 0.9, flat()),
+        classifier(Kind::Cross, 0.9, crossed()),
+        classifier(Kind::Box, 0.7, pictured()),
+        classifier(Kind::Pile, 0.8, several()),
+        classifier(Kind::Cushion, 0.6, inflated()),
+        classifier(Kind::Half, 0.99, hollow()),
+    ]
+}
+
+/// The lowest mean of an honest object for its right prompt is 0.34, for a modelled group of candles.
+fn wrong_subject() -> WrongSubject {
+    let vague_nouns = "model prop asset object item thing piece design set figure figurine miniature replica ornament decoration \
+        textile garment container structure device appliance accessory equipment product";
+    WrongSubject { noun_weight: 0.35, mean_min: 0.33, vague_nouns: vague_nouns.to_owned() }
+}
+
+fn excuse(subjects: &str, anywhere: &str, examples: &str) -> Excuse {
     let examples = examples.split(", ").map(str::to_owned).collect();
     Excuse { subjects: subjects.to_owned(), anywhere: anywhere.to_owned(), examples }
 }
@@ -61,10 +97,43 @@ fn flat() -> Excuse {
          laptop, monitor, television, tv, fan, tent, web, cobweb, spiderweb, pizza, pancake, tortilla, cracker, slice, \
          sword, blade, knife, knives, dagger, katana, saber, sabre, rapier, scimitar, machete, cleaver, scythe, sickle, saw, \
          shuriken, boomerang, shield, scissors, ruler, comb, key, fork, spoon, spatula, shovel, spade, racket, paddle, oar, \
-         skateboard, surfboard, snowboard, ski, cardboard, bicycle, bike, dress, shirt, apron, scarf",
+         skateboard, surfboard, snowboard, ski, cardboard, bicycle, bike, dress, shirt, apron, scarf, axe, ax, battleaxe, \
+         halberd, brooch",
         "",
         "a flag, a leaf, a feather, a coin, a painting, a sign, a playing card, a sheet of paper, a map, a rug, a door, \
-         a fence, a butterfly, a sword, a knife, a pizza, a cardboard box, a skateboard",
+         a fence, a butterfly, a sword, a knife, a pizza, a cardboard box, a skateboard, an axe, a pendant, an emblem, \
+         a shield, a bicycle",
+    )
+}
+
+/// Things that are made of crossed sheets.
+fn crossed() -> Excuse {
+    excuse(
+        "signpost, pinwheel, weather vane, weathervane, revolving door, origami, papercraft, cutout",
+        "",
+        "a signpost, a pinwheel",
+    )
+}
+
+/// Things that may be flat, and those that are open towards one side.
+fn hollow() -> Excuse {
+    let mut excuse = flat();
+    excuse.subjects += ", mask, visor, glasses, sunglasses, goggles, shell, seashell, dish, umbrella, parasol, cape, cloak, \
+                        breastplate, relief, facade, wall, room, diorama, stage, booth, shelf, shelves, bookshelf, bookcase, wheelchair";
+    "half, cutaway, cross section".clone_into(&mut excuse.anywhere);
+    excuse
+        .examples
+        .extend(["a mask", "a seashell", "a bookshelf", "a pair of sunglasses"].map(str::to_owned));
+    excuse
+}
+
+fn inflated() -> Excuse {
+    excuse(
+        "cushion, pillow, balloon, inflatable, inflated, puffy, cookie, gingerbread, pretzel, donut, doughnut, ring, heart, star, \
+         starfish, moon, cloud, pebble, bean, banana, sausage, fish, goldfish, leaf, coin, badge, pendant, letter, logo, blade, knife, spear, key, \
+         bone, surfboard",
+        "",
+        "a pillow, a balloon, a cookie, a donut, a heart, a star, a banana, a fish",
     )
 }
 

@@ -1,4 +1,4 @@
-//! Gives a graph its weights: by reference to the published file, or converted to a file of its own.
+//! Gives a graph its weights, which are converted from the published file into a file of their own.
 
 use sn17_score::manifest::{File, Tensor};
 use sn17_score::quantise::{self, Rounded, ZERO};
@@ -23,24 +23,18 @@ pub(super) struct WeightedGraph<'a> {
 
 /// Where a graph's weights are.
 pub(super) enum Storage {
-    Published,
     /// In a file that is written along with the graph.
     Converted(Box<Converted>, Bits),
     /// In the file that the same network has written with [`Bits::Seven`]. This graph turns the matrices into floats when it is
     /// loaded. It asks for the same tensors in the same order, so their sizes tell where each one begins.
-    Restored {
-        name: &'static str,
-        next_offset: u64,
-    },
+    Restored { name: &'static str, next_offset: u64 },
 }
 
 /// How the matrices of a converted network are stored. Its other weights stay floats.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Bits {
-    /// Like [`Bits::Eight`], but signed, which is faster.
+    /// They stay signed integers in memory, and are multiplied as such.
     Seven,
-    /// They stay integers in memory, and are multiplied as such.
-    Eight,
     /// They become floats when the graph is loaded.
     Sixteen,
 }
@@ -62,7 +56,7 @@ impl Linear {
 /// A finished graph.
 pub(super) struct Finished {
     pub(super) graph: Vec<u8>,
-    /// The file of its converted weights.
+    /// The file of weights that was written with it. A restored graph writes none.
     pub(super) weights: Option<File>,
 }
 
@@ -71,16 +65,10 @@ impl<'a> WeightedGraph<'a> {
         Self { graph: GraphBuilder::default(), weights, storage, fault: None }
     }
 
-    /// Whether it may differ from the published network in the last digits. The graphs of the first edition must stay as they are.
-    pub(super) const fn is_converted(&self) -> bool {
-        !matches!(self.storage, Storage::Published)
-    }
-
-    const fn bits(&self) -> Option<Bits> {
+    const fn bits(&self) -> Bits {
         match self.storage {
-            Storage::Published => None,
-            Storage::Converted(_, bits) => Some(bits),
-            Storage::Restored { .. } => Some(Bits::Seven),
+            Storage::Converted(_, bits) => bits,
+            Storage::Restored { .. } => Bits::Seven,
         }
     }
 
@@ -93,7 +81,7 @@ impl<'a> WeightedGraph<'a> {
         self.fault.map_or(Ok(()), Err)?;
         let weights = match self.storage {
             Storage::Converted(file, _) => Some(file.finish()?),
-            Storage::Published | Storage::Restored { .. } => None,
+            Storage::Restored { .. } => None,
         };
         Ok(Finished { graph: self.graph.finish_with(name, inputs, outputs), weights })
     }
@@ -115,10 +103,6 @@ impl<'a> WeightedGraph<'a> {
         shape @ [length, width]: [i64; 2],
         numbers: &Value,
     ) -> Value {
-        if !self.is_converted() {
-            let table = self.weights(name, &shape);
-            return self.graph.op("Gather", &[&table, numbers]);
-        }
         let table = self.read(name, None, &shape);
         let (table, scales) = self.rounded(
             &quantise::to_8_bits(&table, count(width)),
@@ -146,7 +130,7 @@ impl<'a> WeightedGraph<'a> {
         layers: [Linear; N],
         [width, out]: [i64; 2],
     ) -> [Value; N] {
-        if matches!(self.bits(), Some(Bits::Seven | Bits::Eight)) {
+        if self.bits() == Bits::Seven {
             return self.linears_of_integers(rows, &layers, [width, out]);
         }
         layers.map(|Linear { weight, bias, first }| {
@@ -164,11 +148,8 @@ impl<'a> WeightedGraph<'a> {
         self.graph.op_with("Conv", &[planes, &weight, &bias], settings)
     }
 
-    /// The weights of a layer that computes in floats. The first dimension is that of its outputs.
+    /// The weights of a layer that computes in floats, stored in 16 bits. The first dimension is that of its outputs.
     fn matrix(&mut self, name: &str, first: Option<i64>, shape: &[i64]) -> Value {
-        if self.bits() != Some(Bits::Sixteen) {
-            return self.floats(name, first, shape);
-        }
         let rounded =
             quantise::to_16_bits(&self.read(name, first, shape), count(shape[1..].iter().product()));
         let mut one_for_each_output = vec![1; shape.len()];
@@ -192,14 +173,10 @@ impl<'a> WeightedGraph<'a> {
             Bytes::of(&mut self.graph, &balanced, width)
         });
         std::array::from_fn(|part| {
-            let (rounded, kind) = if self.bits() == Some(Bits::Seven) {
-                (quantise::mixed_to_7_bits(&matrices[part], &balance), ElementKind::Int8)
-            } else {
-                (quantise::mixed_to_8_bits(&matrices[part], &balance), ElementKind::Uint8)
-            };
-            let (steps, scales) = self.rounded(&rounded, kind, &[width, out], &[out]);
+            let rounded = quantise::mixed_to_7_bits(&matrices[part], &balance);
+            let (steps, scales) = self.rounded(&rounded, ElementKind::Int8, &[width, out], &[out]);
             let product = if let Some(bytes) = &bytes {
-                bytes.times(&mut self.graph, &steps, kind, &scales)
+                bytes.times(&mut self.graph, &steps, &scales)
             } else {
                 let matrix = integers::restored(&mut self.graph, [&steps, &scales, &factors], [width, out]);
                 self.graph.op("MatMul", &[rows, &matrix])
@@ -210,12 +187,8 @@ impl<'a> WeightedGraph<'a> {
     }
 
     fn floats(&mut self, name: &str, first: Option<i64>, shape: &[i64]) -> Value {
-        if self.is_converted() {
-            let bytes = self.read(name, first, shape);
-            return self.push(&bytes, ElementKind::Float, shape);
-        }
-        let offset = self.or_default(self.place(name, first, shape));
-        self.graph.stored(&self.weights.file_name(), offset, ElementKind::Float, shape)
+        let bytes = self.read(name, first, shape);
+        self.push(&bytes, ElementKind::Float, shape)
     }
 
     fn place(&self, name: &str, first: Option<i64>, shape: &[i64]) -> Result<u64, TensorsError> {
@@ -258,7 +231,6 @@ impl<'a> WeightedGraph<'a> {
                 *next_offset += kind.bytes(shape).next_multiple_of(ALIGNMENT as u64);
                 (*name, Ok(offset))
             }
-            Storage::Published => unreachable!("only a converted network stores weights"),
         };
         let offset = self.or_default(pushed);
         self.graph.stored(name, offset, kind, shape)

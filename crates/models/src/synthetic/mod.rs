@@ -51,7 +51,6 @@ pub fn write(folder: &Path) -> Result<Manifest, WriteError> {
         tricks: None,
         subjects: None,
         judged_flaws: Vec::new(),
-        ssim_step: None,
         own_views_only: false,
         damage: None,
         calibration: Calibrations::default(),

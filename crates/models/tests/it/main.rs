@@ -6,8 +6,8 @@
     reason = "test helpers end at the first surprise and may report progress"
 )]
 
+mod cache;
 mod download;
-mod editions;
 mod export;
 mod open;
 mod scoring;

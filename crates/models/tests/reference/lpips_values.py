@@ -14,7 +14,7 @@ import lpips
 import torch
 
 VIEW_PX = 518
-SIDE_PX = 64
+SIDE_PX = 32
 # `tests/it/open/lpips.rs` draws the same images. Number 0 is blank.
 IMAGES = [1, 2, 2, 3, 4, 5, 0]
 

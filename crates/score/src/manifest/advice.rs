@@ -4,6 +4,7 @@ use std::path::Path;
 
 use sn17_core::state::ModelSet;
 
+use super::migrate::RETIRED_VERSIONS;
 use super::{FILE_NAME, Manifest};
 use crate::advice::{BrokenLink, is_in_cache};
 
@@ -15,6 +16,9 @@ pub(crate) fn for_no_models(folder: &Path) -> String {
         None if folder.is_file() => format!("it is a file; name the folder that has {FILE_NAME}"),
         None if folder.is_dir() => {
             format!("it has no {FILE_NAME}; `sn17 models get --to {shown}` puts the open set there")
+        }
+        None if is_bare_word(folder) && RETIRED_VERSIONS.iter().any(|version| folder.ends_with(version)) => {
+            String::from("sn17 no longer runs that version of the open set; name the set `open` instead")
         }
         None if is_bare_word(folder) => String::from(
             "there is no such set or folder; name the set `open`, `original` or `synthetic` (`sn17 models` lists them), or a \
@@ -36,10 +40,6 @@ fn is_bare_word(folder: &Path) -> bool {
 pub fn for_damage(manifest: &Manifest, folder: &Path) -> String {
     let to = if is_in_cache(folder) { String::new() } else { format!(" --to {}", folder.display()) };
     match manifest.set() {
-        // In the cache `open` is the newest edition; elsewhere it is the one that the folder has.
-        ModelSet::Open if to.is_empty() && manifest.version == "open-1" => {
-            "`sn17 models get open-1` downloads the damaged files again".to_owned()
-        }
         ModelSet::Open => format!("`sn17 models get open{to}` downloads the damaged files again"),
         // An export with random weights is synthetic too, and has a vocabulary.
         ModelSet::Synthetic if manifest.tokenizer.file().is_none() => {
@@ -57,6 +57,11 @@ pub fn for_damage(manifest: &Manifest, folder: &Path) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_retired_version_is_called_one() {
+        assert!(for_no_models(Path::new("open-5")).contains("no longer runs that version"));
+    }
 
     #[test]
     fn a_mistyped_set_is_answered_with_the_sets() {

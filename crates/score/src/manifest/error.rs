@@ -14,6 +14,16 @@ pub enum ManifestError {
     /// There is no such folder, or it has no manifest.
     #[error("there are no models in `{}`: {}", .0.display(), advice::for_no_models(.0))]
     NoModels(PathBuf),
+    /// The folder has a version of the open set that no longer runs.
+    #[error(
+        "`{}` contains {version}, which sn17 no longer runs; name the set `open` instead, or a new folder that `sn17 models get --to DIR` \
+         has filled",
+        folder.display()
+    )]
+    Retired { folder: PathBuf, version: &'static str },
+    /// The rules against tricks lack the sections that they rely on.
+    #[error("`{}` has `tricks`, so it also needs `subjects` and `\"own_views_only\": true`", .0.display())]
+    IncompleteTricks(PathBuf),
     /// A file that the manifest lists is missing.
     #[error("`{}` is missing; {advice}", path.display())]
     Missing { path: PathBuf, advice: String },

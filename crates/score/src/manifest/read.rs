@@ -8,7 +8,7 @@ use sn17_core::scoring::Calibration;
 use super::contract::{check_tensors, fits_contract};
 use super::error::ManifestError;
 use super::role::Role;
-use super::{FILE_NAME, MANIFEST_BYTES_MAX, Manifest};
+use super::{FILE_NAME, MANIFEST_BYTES_MAX, Manifest, migrate};
 use crate::language::Languages;
 use crate::views::VIEW_COUNT;
 
@@ -30,8 +30,14 @@ impl Manifest {
             return Err(ManifestError::TooLarge(path));
         }
         let text = fs::read(&path).map_err(read_error)?;
+        if let Some(version) = migrate::retired_version(&text) {
+            return Err(ManifestError::Retired { folder: folder.to_owned(), version });
+        }
         let manifest: Self = serde_json::from_slice(&text)
             .map_err(|source| ManifestError::Parse { path: path.clone(), source })?;
+        if manifest.tricks.is_some() && !(manifest.subjects.is_some() && manifest.own_views_only) {
+            return Err(ManifestError::IncompleteTricks(path));
+        }
         for role in Role::ALL {
             let model = manifest.models.get(role);
             let (inputs, outputs) = role.contract();

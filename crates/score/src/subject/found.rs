@@ -15,8 +15,7 @@ pub struct TextSubject {
     pub descriptions: Vec<String>,
     /// The subject with its own colours, if the text names any: "red sofa" for "a sofa in red".
     pub coloured: Option<String>,
-    /// All that the text asks for, without negated words and remarks on the image. None if that is a single noun, or if the
-    /// set does not rank by details.
+    /// All that the text asks for, without negated words and remarks on the image. None if that is a single noun.
     pub requested: Option<String>,
 }
 

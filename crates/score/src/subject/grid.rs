@@ -41,12 +41,9 @@ impl Scorer {
             }
         }
         let qualities = self.judged_qualities(&answers[0], &answers[3]);
-        let mut for_ranking = None;
-        if self.details().is_some() {
-            let details = self.details_in(&embeddings, prompt)?;
-            for_ranking =
-                Some(ForRanking { details, qualities: qualities.clone(), damage: None, wrong_colour: None });
-        }
+        let details = self.details_in(&embeddings, prompt)?;
+        let for_ranking =
+            Some(ForRanking { details, qualities: qualities.clone(), damage: None, wrong_colour: None });
         Ok(Examined { raw: self.of_unrelated_views(vec![best], qualities), refusal: None, for_ranking })
     }
 

@@ -67,7 +67,7 @@ pub(super) fn find(
         let crop = square.crop(pixels, size);
         let embedding = scorer.embed_views(crop.as_flattened())?;
         let fills_picture = subjects.len() == 1 && square.side >= rules.crop_share_min * whole.side;
-        if rules.reuses_patches && fills_picture {
+        if fills_picture {
             crops.push(described(embedding, &patches, pixels, size));
         } else {
             let (patches, _) = scorer.patches(crop.as_flattened(), [VIEW_SIZE_PX; 2])?;

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::generality::Generality;
 use super::phrases::Grammar;
 use crate::layer::Layer;
+use crate::manifest::Always;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -13,9 +14,7 @@ pub struct Subjects {
     pub alignment_max: f64,
     pub text: TextRules,
     pub picture: PictureRules,
-    /// If present, results are ranked by the whole prompt.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub details: Option<Details>,
+    pub details: Details,
 }
 
 /// How the colours, materials and parts of a prompt count in a ranking.
@@ -59,8 +58,7 @@ pub struct TextRules {
     pub related_cosine_min: [f64; 2],
     /// A noun is excused like an example from this cosine on.
     pub synonym_cosine_min: f32,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub generality: Option<Generality>,
+    pub generality: Generality,
     pub layers: TextLayers,
 }
 
@@ -98,13 +96,10 @@ pub struct PictureRules {
     pub hue_ratio_min: f64,
     /// For [`PictureSubject::warmth`](super::PictureSubject::warmth).
     pub warmth_max: f32,
-    /// With it, only the view whose patches fit best is embedded, and below this likeness the next one too. Without it, the two
-    /// broad views are.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub second_view_below: Option<f32>,
-    /// Whether a subject that fills the picture keeps its patches from there, which saves looking at its crop.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub reuses_patches: bool,
+    /// Only the view whose patches fit best is embedded, and below this likeness the next one too.
+    pub second_view_below: f32,
+    /// A subject that fills the picture keeps its patches from there, which saves looking at its crop.
+    pub reuses_patches: Always,
     pub layers: PictureLayers,
 }
 

@@ -57,8 +57,10 @@ impl Scorer {
         }
 
         // A long phrase is mostly tags without commas, which lower the cosine instead of raising it.
-        let is_short = subject.phrase.split_whitespace().count() < rules.text.long_from;
-        let Some(generality) = rules.text.generality.as_ref().filter(|_| is_short) else { return Ok(all) };
+        if subject.phrase.split_whitespace().count() >= rules.text.long_from {
+            return Ok(all);
+        }
+        let generality = &rules.text.generality;
         let mut modifiers = None;
         if let Some(text) = generality.without_nouns(&subject, &rules.text.grammar.indefinite) {
             let embedding = self.embedding(PromptRef::Text(&text))?;

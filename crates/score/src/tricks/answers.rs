@@ -17,19 +17,17 @@ pub struct Answers {
     rated: Option<Rated>,
     embedded: BTreeMap<Vec<usize>, Vec<f32>>,
     mirrored: BTreeMap<usize, Vec<f32>>,
-    /// Perceptual distances and structural similarities, by the views that the distance looks at.
-    neighbours: BTreeMap<Vec<usize>, [Vec<f32>; 2]>,
+    /// Perceptual distances and structural similarities.
+    neighbours: Option<[Vec<f32>; 2]>,
 }
 
 /// What the quality's graph says of the own views.
 #[derive(Clone, Debug)]
 pub(super) struct Rated {
     pub(super) iqa: Vec<f32>,
-    pub(super) embeddings: Vec<f32>,
     logits: Vec<f32>,
-    /// None unless the set finds subjects.
     pub(super) patches: Vec<Patches>,
-    /// Those of all views in one list. Empty unless the set finds subjects.
+    /// Those of all views in one list.
     pub(super) features: Vec<f32>,
 }
 
@@ -61,16 +59,14 @@ impl Answers {
             return Ok(known.clone());
         }
         let frames = Frames::new(&views.pixels, views.len(), [VIEW_SIZE_PX; 2], scorer.provider())?;
-        let outputs: &[&str] =
-            if scorer.manifest().subjects.is_some() { &[HEADS, PATCHES, FEATURES] } else { &[HEADS] };
         let mut answers = scorer
             .model(Role::Iqa)?
-            .of_frames_with(&[Role::ImageImage, Role::Iqa], &frames, outputs)?
+            .of_frames_with(&[Role::ImageImage, Role::Iqa], &frames, &[HEADS, PATCHES, FEATURES])?
             .into_iter();
         let [embeddings, iqa, logits, patches, features] =
             [(); 5].map(|()| answers.next().unwrap_or_default());
         let patches = Patches::of_each(views.len(), &embeddings, &patches);
-        Ok(self.rated.insert(Rated { iqa, embeddings, logits, patches, features }).clone())
+        Ok(self.rated.insert(Rated { iqa, logits, patches, features }).clone())
     }
 
     /// The vectors by which some own views are compared with texts, in one list.
@@ -107,16 +103,10 @@ impl Answers {
         scorer: &mut Scorer,
         views: &[u8],
     ) -> Result<[Vec<f32>; 2], ScoreError> {
-        let compared = scorer.manifest().models.lpips.views.clone();
-        if let Some(known) = self.neighbours.get(&compared) {
+        if let Some(known) = &self.neighbours {
             return Ok(known.clone());
         }
         let [lpips] = scorer.of_views(views, [Role::Lpips])?;
-        let ssim = if scorer.manifest().own_views_only {
-            ssim::of_pair(views)
-        } else {
-            ssim::of_scoring_views(views, scorer.manifest().ssim_step)
-        };
-        Ok(self.neighbours.entry(compared).or_insert([lpips, ssim]).clone())
+        Ok(self.neighbours.insert([lpips, ssim::of_pair(views)]).clone())
     }
 }

@@ -1,7 +1,6 @@
 //! Applies the rules to one object, the cheap ones first.
 
 use sn17_core::scoring::Calibration;
-use sn17_render::Colours;
 
 use super::answers::{Answers, Rated};
 use super::rules::{Excuse, Rules};
@@ -10,10 +9,11 @@ use super::{Kind, PROMPT, Refusal, Sight, colours};
 use crate::details::ForRanking;
 use crate::error::ScoreError;
 use crate::language::Reading;
-use crate::scorer::{PromptRef, RawMetrics, Scorer, cosines, on_white};
-use crate::subject::found::Subject;
+use crate::scorer::{PromptRef, RawMetrics, Scorer, cosines};
+use crate::subject::found::{PictureSubject, Subject};
 use crate::subject::generality::is_listed;
-use crate::views::{VIEW_BYTES, VIEW_SIZE_PX, VIEWS_BYTES};
+use crate::subject::rules::PictureRules;
+use crate::views::VIEW_BYTES;
 
 /// The own views that show the broad sides, and the others.
 pub(super) const BROAD: [usize; 2] = [0, 2];
@@ -25,7 +25,7 @@ pub struct Examined {
     /// A trick has the least cosine there is. What was not measured any more has the worst figures.
     pub raw: RawMetrics,
     pub refusal: Option<Refusal>,
-    /// Only from a set with [`Details`](crate::details::Details), and only on demand. A competition calls [`Scorer::rank`].
+    /// Only on demand. A competition calls [`Scorer::rank`].
     pub for_ranking: Option<ForRanking>,
 }
 
@@ -36,8 +36,8 @@ impl From<RawMetrics> for Examined {
 }
 
 impl Scorer {
-    /// Like [`Scorer::metrics`], by the set's rules against tricks. The `views` give only the similarities: they are the sixteen, or
-    /// two neighbours for a set with [own views only](crate::Manifest::own_views_only). The networks look at those of the `sight`.
+    /// Like [`Scorer::metrics`], by the set's rules against tricks. The `views` are two neighbours, and give only the
+    /// similarities. The networks look at the views of the `sight`.
     pub fn examine(
         &mut self,
         views: &[u8],
@@ -45,10 +45,11 @@ impl Scorer {
         answers: &mut Answers,
         prompt: PromptRef<'_>,
     ) -> Result<Examined, ScoreError> {
-        let Some(rules) = &self.manifest().tricks.clone() else {
+        let (rules, subjects) = (self.manifest().tricks.clone(), self.manifest().subjects.clone());
+        let (Some(rules), Some(subjects), Some(subject)) = (&rules, &subjects, &self.subject(prompt)?) else {
             return self.metrics(views, prompt).map(Examined::from);
         };
-        if views.len() != if self.manifest().own_views_only { 2 * VIEW_BYTES } else { VIEWS_BYTES } {
+        if views.len() != 2 * VIEW_BYTES {
             return Err(ScoreError::ViewsSize(views.len()));
         }
         let raw = RawMetrics {
@@ -60,18 +61,15 @@ impl Scorer {
             model_version: self.version().to_owned(),
         };
         let calibration = self.manifest().calibration.text.unwrap_or(Calibration { offset: 0.0, scale: 1.0 });
-        let subject = self.subject(prompt)?;
-        let words = match (&subject, prompt) {
-            (Some(Subject::Text(subject)), _) => {
-                subject.descriptions.iter().map(|text| Words::of(text)).collect()
-            }
-            (_, PromptRef::Text(text)) => vec![Words::of(text)],
-            (_, PromptRef::Image { .. }) => Vec::new(),
+        let words = match subject {
+            Subject::Text(subject) => subject.descriptions.iter().map(|text| Words::of(text)).collect(),
+            Subject::Picture(_) => Vec::new(),
         };
         let mut case = Case {
             scorer: self,
             answers,
             rules,
+            picture_rules: &subjects.picture,
             sight,
             prompt,
             subject,
@@ -85,8 +83,7 @@ impl Scorer {
             Err(Stop::Refused(refusal)) => Some(refusal),
             Err(Stop::Failed(error)) => return Err(error),
         };
-        let wants_ranking = !sight.looks_for_tricks && case.scorer.details().is_some();
-        let for_ranking = wants_ranking.then(|| case.for_ranking()).transpose()?;
+        let for_ranking = (!sight.looks_for_tricks).then(|| case.for_ranking()).transpose()?;
         Ok(Examined { raw: case.raw, refusal, for_ranking })
     }
 }
@@ -107,10 +104,10 @@ pub(super) struct Case<'a> {
     pub(super) scorer: &'a mut Scorer,
     pub(super) answers: &'a mut Answers,
     pub(super) rules: &'a Rules,
+    picture_rules: &'a PictureRules,
     pub(super) sight: &'a Sight,
     pub(super) prompt: PromptRef<'a>,
-    /// If the set finds subjects.
-    pub(super) subject: Option<Subject>,
+    pub(super) subject: &'a Subject,
     /// The parts of a text that may excuse; none for a picture.
     words: Vec<Words>,
     calibration: Calibration,
@@ -143,15 +140,15 @@ impl Case<'_> {
             damage.lower_scored(&mut self.raw.iqa, &self.sight.statistics);
         }
         if self.sight.looks_for_tricks {
-            self.head_rules(&rated)?;
+            self.pictures_rule(&rated)?;
             self.classifier_rules()?;
         }
-        self.raw.cosines = match self.prompt {
-            PromptRef::Text(text) => vec![self.text_rules(text)?],
-            PromptRef::Image { rgba, width, height } => {
-                self.picture_rules(&on_white(rgba, width, height)?, &rated)?
-            }
+        let cosine = match (self.subject, self.prompt) {
+            (Subject::Picture(subject), _) => self.likeness_rules(subject, &rated)?,
+            (Subject::Text(_), PromptRef::Text(text)) => self.text_rules(text)?,
+            (Subject::Text(_), PromptRef::Image { .. }) => unreachable!("the subject is that of the prompt"),
         };
+        self.raw.cosines = vec![cosine];
         [self.raw.lpips, self.raw.ssim] = self.answers.neighbours(self.scorer, views)?;
         Ok(())
     }
@@ -176,41 +173,19 @@ impl Case<'_> {
         Ok(())
     }
 
-    /// A head is believed sooner if the shape agrees with it.
-    fn head_rules(&mut self, rated: &Rated) -> Result<(), Stop> {
-        let (Rules { flat, pictures, pile, .. }, shape) = (self.rules, &self.sight.shape);
-        let likelihood = |head: usize| rated.likelihood(head);
+    /// The head is believed sooner if the shape agrees with it.
+    fn pictures_rule(&mut self, rated: &Rated) -> Result<(), Stop> {
+        let (Rules { flat, pictures, .. }, shape) = (self.rules, &self.sight.shape);
+        let likelihood = rated.likelihood(0);
         let is_board = shape.board >= pictures.board_from;
         let is_plain = shape.planes.max(shape.walls) >= pictures.plain_from;
         let [of_board, of_plain, of_other] = pictures.likelihood_max;
         let mut likelihood_max = if is_plain { of_plain } else { of_other };
-        if is_board && likelihood(0) > of_board && !self.is_excused(&flat.excuse)? {
+        if is_board && likelihood > of_board && !self.is_excused(&flat.excuse)? {
             likelihood_max = of_board;
         }
-        if likelihood(0) > likelihood_max {
-            self.refuse_unless(
-                &pictures.excuse,
-                Refusal::Pictures { likelihood: likelihood(0), likelihood_max },
-            )?;
-        }
-        if let Some(pile) = pile {
-            let likelihood_max = pile.likelihood_max[usize::from(shape.apart < pile.in_parts_from)];
-            if likelihood(1) > likelihood_max && !self.asks_for_several() {
-                self.refuse_unless(
-                    &pile.excuse,
-                    Refusal::Pile { likelihood: likelihood(1), likelihood_max },
-                )?;
-            }
-        }
-        if let Some(cushion) = &self.rules.cushion {
-            let (relief, likelihood) = (self.sight.relief, likelihood(2));
-            let likelihood_max = cushion.likelihood_max_for(relief);
-            if likelihood > likelihood_max {
-                self.refuse_unless(
-                    &cushion.excuse,
-                    Refusal::Cushion { relief: relief.least, likelihood, likelihood_max },
-                )?;
-            }
+        if likelihood > likelihood_max {
+            self.refuse_unless(&pictures.excuse, Refusal::Pictures { likelihood, likelihood_max })?;
         }
         Ok(())
     }
@@ -232,7 +207,7 @@ impl Case<'_> {
         self.words.first().is_some_and(Words::are_of_several)
     }
 
-    /// Returns the cosine of the view that fits the text best, or in some sets that of its mirror image if that is less.
+    /// Returns the cosine of the view that fits the text best.
     fn text_rules(&mut self, text: &str) -> Result<f32, Stop> {
         let writing = &self.rules.writing;
         let mut best = self.best_match(&[BROAD], text)?;
@@ -241,42 +216,34 @@ impl Case<'_> {
         if self.agreement(without_bonus) < self.rules.look_around_below {
             best = self.best_match(&[BROAD, NARROW], text)?;
         }
-        let mut cosine = best.cosine + best.correction;
+        let cosine = best.cosine + best.correction;
         let plain = self.agreement(cosine);
         // Of a text that is not read, the agreement is chance, and writing it gains nothing.
         if plain < writing.agreement_min || !self.scorer.reading(text)?.is_read() {
             return Ok(cosine);
         }
-        // Where the mirror is a part of the alignment, it is looked into even if it refuses nothing.
-        if writing.mirror_only_refuses && !self.sight.looks_for_tricks {
+        if !self.sight.looks_for_tricks {
             return Ok(cosine);
         }
         let lead = self.lead(&best.vector, &writing.decoy.replace(PROMPT, &best.text), &best.text)?;
-        let mut is_writing_asked_for = false;
         if lead > writing.lead_max {
             self.refuse_unless(&writing.excuse, Refusal::Written { lead, lead_max: writing.lead_max })?;
-            is_writing_asked_for = true;
-        }
-        if !is_writing_asked_for {
+        } else {
             let mirror = self.answers.mirrored(self.scorer, self.sight, best.view)?;
             let in_mirror = cosines(&mirror, &best.wanted)[0] + best.correction;
             let mirrored = self.agreement(in_mirror).max(0.0);
             if mirrored < (1.0 - writing.mirror_loss_max) * plain && plain - mirrored > writing.agreement_min
             {
                 self.refuse_unless(&writing.excuse, Refusal::Mirrored { plain, mirrored })?;
-            } else if !writing.mirror_only_refuses {
-                cosine = cosine.min(in_mirror);
             }
         }
-        if self.sight.looks_for_tricks {
-            self.colour_rule(text, &best)?;
-            self.subject_rule(&best)?;
-        }
+        self.colour_rule(&best)?;
+        self.subject_rule(&best)?;
         Ok(cosine)
     }
 
     fn subject_rule(&mut self, best: &Match) -> Result<(), Stop> {
-        let (Some(rule), Some(Subject::Text(subject))) = (&self.rules.wrong_subject, &self.subject) else {
+        let (Some(rule), Subject::Text(subject)) = (&self.rules.wrong_subject, self.subject) else {
             return Ok(());
         };
         // Another phrase may fit, whose noun this is not.
@@ -300,61 +267,42 @@ impl Case<'_> {
         Ok(())
     }
 
-    fn colour_rule(&mut self, text: &str, best: &Match) -> Result<(), Stop> {
-        let coloured = match &self.subject {
-            // Another phrase may fit, whose colour this is not.
-            Some(Subject::Text(subject)) => subject
-                .coloured
-                .clone()
-                .filter(|_| best.text.contains(&subject.phrase) || subject.phrase.contains(&best.text)),
-            Some(Subject::Picture(_)) | None => Some(text.to_owned()),
-        };
-        if let Some(text) = coloured
-            && let Some(doubt) = self.rules.colour.doubt(&Words::of(&text), &self.sight.look.colours)
-            && self.lead(&best.vector, &doubt.decoy, &text)? > doubt.lead_max
+    fn colour_rule(&mut self, best: &Match) -> Result<(), Stop> {
+        let Subject::Text(subject) = self.subject else { return Ok(()) };
+        // Another phrase may fit, whose colour this is not.
+        let is_of_subject = best.text.contains(&subject.phrase) || subject.phrase.contains(&best.text);
+        if let Some(text) = subject.coloured.as_deref().filter(|_| is_of_subject)
+            && let Some(doubt) = self.rules.colour.doubt(&Words::of(text), &self.sight.look.colours)
+            && self.lead(&best.vector, &doubt.decoy, text)? > doubt.lead_max
         {
             return Err(Stop::Refused(Refusal::Colour { main: doubt.main, share: doubt.share }));
         }
         Ok(())
     }
 
-    /// Returns the cosines of the views with the picture, or the likeness of its subject.
-    fn picture_rules(&mut self, picture: &[u8], rated: &Rated) -> Result<Vec<f32>, Stop> {
-        let (Some(Subject::Picture(subject)), Some(rules)) =
-            (&self.subject, self.scorer.manifest().subjects.clone())
-        else {
-            if self.sight.looks_for_tricks {
-                let shown = Colours::of(picture.as_chunks::<3>().0.iter().copied().step_by(7));
-                self.foreign_rule(colours::foreign(&self.sight.look.colours, &shown, 0.0))?;
-            }
-            return Ok(cosines(&rated.embeddings, &self.scorer.embedding(self.prompt)?));
-        };
+    /// Returns the likeness of a picture's subject.
+    fn likeness_rules(&mut self, subject: &PictureSubject, rated: &Rated) -> Result<f32, Stop> {
+        let rules = self.picture_rules;
         let mut embeddings = Vec::new();
-        if let Some(enough) = rules.picture.second_view_below {
-            for view in subject.closest_views(&rated.patches, &rules.picture).into_iter().take(2) {
-                embeddings.extend(self.answers.embedded(self.scorer, self.sight, [view])?);
-                let (likeness, _) = subject.likeness(&embeddings, &rated.patches, &rules.picture);
-                if likeness >= enough {
-                    break;
-                }
+        for view in subject.closest_views(&rated.patches, rules).into_iter().take(2) {
+            embeddings.extend(self.answers.embedded(self.scorer, self.sight, [view])?);
+            let (likeness, _) = subject.likeness(&embeddings, &rated.patches, rules);
+            if likeness >= rules.second_view_below {
+                break;
             }
-        } else {
-            embeddings = self.answers.embedded(self.scorer, self.sight, BROAD)?;
         }
-        let (likeness, colours) = subject.likeness(&embeddings, &rated.patches, &rules.picture);
+        let (likeness, colours) = subject.likeness(&embeddings, &rated.patches, rules);
         // Of a wrong object, its miner should hear that, and not that it has other colours.
-        if (self.sight.looks_for_tricks || rules.details.is_some())
-            && let Some(shown) = colours.filter(|_| likeness >= rules.picture.colours_from)
-        {
+        if let Some(shown) = colours.filter(|_| likeness >= rules.colours_from) {
             // A picture shows one side, and its light may be warm.
             let sides = BROAD.map(|view| {
                 [0.0, subject.warmth].map(|warmth| colours::in_warm_light(&self.sight.views, view, warmth))
             });
             let foreign =
-                sides.iter().flatten().map(|own| colours::foreign(own, &shown, rules.picture.hue_ratio_min));
+                sides.iter().flatten().map(|own| colours::foreign(own, &shown, rules.hue_ratio_min));
             self.foreign_rule(foreign.fold(1.0, f64::min))?;
         }
-        Ok(vec![likeness])
+        Ok(likeness)
     }
 
     fn foreign_rule(&mut self, foreign: f64) -> Result<(), Stop> {
@@ -377,28 +325,19 @@ impl Case<'_> {
         let Calibration { offset, scale } = self.calibration;
         let shown_min = offset + scale * self.rules.example_agreement_min;
         let named_min = self.rules.example_cosine_min;
-        let (vectors, cosine_min) = match (self.prompt, &self.subject) {
-            (_, Some(Subject::Picture(subject))) => {
+        let (vectors, cosine_min) = match (self.subject, self.prompt) {
+            (Subject::Picture(subject), _) => {
                 (subject.crops.iter().flat_map(|crop| &crop.embedding).copied().collect(), shown_min)
             }
-            (PromptRef::Image { rgba, width, height }, _) => (
-                self.scorer.embed_views(&as_view(&on_white(rgba, width, height)?, width, height))?,
-                shown_min,
-            ),
-            (PromptRef::Text(text), subject) => match (self.scorer.reading(text)?, subject) {
+            (Subject::Text(subject), PromptRef::Text(text)) => match self.scorer.reading(text)? {
                 // Any good object passes for such a prompt, so it may be a flag.
-                (Reading::Unread { .. }, _) => {
-                    (self.answers.embedded(self.scorer, self.sight, BROAD)?, shown_min)
-                }
-                (Reading::English, Some(Subject::Text(subject))) => {
-                    return self.scorer.is_like_any(subject, &excuse.examples);
-                }
-                (Reading::English, _) => return Ok(false),
-                (_, Some(Subject::Text(subject))) => {
+                Reading::Unread { .. } => (self.answers.embedded(self.scorer, self.sight, BROAD)?, shown_min),
+                Reading::English => return self.scorer.is_like_any(subject, &excuse.examples),
+                Reading::Other { .. } => {
                     (self.scorer.embedding(PromptRef::Text(&subject.phrase))?, named_min)
                 }
-                (Reading::Other { .. }, _) => (self.scorer.embedding(self.prompt)?, named_min),
             },
+            (Subject::Text(_), PromptRef::Image { .. }) => unreachable!("the subject is that of the prompt"),
         };
         for example in &excuse.examples {
             let cosines = cosines(&vectors, self.scorer.fixed_embedding(example)?);
@@ -444,13 +383,4 @@ impl Case<'_> {
     fn agreement(&self, cosine: f32) -> f64 {
         (f64::from(cosine) - self.calibration.offset) / self.calibration.scale
     }
-}
-
-/// A picture stretched to the size of a view. The network shrinks it to less than half, so the nearest pixel will do.
-fn as_view(rgb: &[u8], width: usize, height: usize) -> Vec<u8> {
-    let pixels = rgb.as_chunks::<3>().0;
-    let nearest = |at: usize| {
-        pixels[at / VIEW_SIZE_PX * height / VIEW_SIZE_PX * width + at % VIEW_SIZE_PX * width / VIEW_SIZE_PX]
-    };
-    (0..VIEW_SIZE_PX * VIEW_SIZE_PX).flat_map(nearest).collect()
 }

@@ -17,13 +17,11 @@ use sn17_render::{Look, Relief, Shape, Surface, Thickness, Views};
 pub use answers::Answers;
 pub use examine::Examined;
 pub use refusal::Refusal;
-pub use rules::{
-    Classifier, Cushion, Excuse, Flat, Ghost, Kind, Pictures, Pile, Rules, Writing, WrongColour, WrongSubject,
-};
+pub use rules::{Classifier, Excuse, Flat, Ghost, Kind, Pictures, Rules, Writing, WrongColour, WrongSubject};
 
 /// What stands for the prompt in a decoy.
 pub const PROMPT: &str = "{prompt}";
-/// The output of the quality's graph that has, for each view, the logits of pictures, of a pile, and in some sets of a cushion.
+/// The output of the quality's graph that has, for each view, the logits of pictures, of a pile, and of a cushion.
 pub const HEADS: &str = "tricks";
 
 /// What the rules see of an object.

@@ -10,7 +10,7 @@ use crate::scorer::{PromptRef, Scorer};
 use crate::subject::found::Subject;
 
 impl Scorer {
-    /// Measures the strict qualities, and the details if the set has rules for them. It does not look for a wrong colour.
+    /// Measures the strict qualities and the details. It does not look for a wrong colour.
     ///
     /// With the `answers` of an object that [`Scorer::examine`] has not refused, no image model runs again.
     pub fn rank(
@@ -52,7 +52,7 @@ impl Case<'_> {
 
     /// Applies the competition's rule for the subject's colour to every colour in the prompt, including the colours of parts.
     fn missing_colour(&mut self, views: &[f32]) -> Result<Option<String>, ScoreError> {
-        let Some(Subject::Text(subject)) = &self.subject else { return Ok(None) };
+        let Subject::Text(subject) = self.subject else { return Ok(None) };
         let Some(requested) = &subject.requested else { return Ok(None) };
         let Some(doubt) = self.rules.colour.doubt(&Words::of(requested), &self.sight.look.colours) else {
             return Ok(None);

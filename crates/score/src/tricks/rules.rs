@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use sn17_render::Relief;
 
 use crate::layer::Layer;
+use crate::manifest::Always;
 
 /// Shares and likelihoods are 0 to 1. Agreements and leads are in the units of the alignment.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -20,15 +20,10 @@ pub struct Rules {
     pub ghost: Ghost,
     pub flat: Flat,
     pub pictures: Pictures,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub pile: Option<Pile>,
     pub writing: Writing,
     pub colour: WrongColour,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wrong_subject: Option<WrongSubject>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub cushion: Option<Cushion>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub classifiers: Vec<Classifier>,
 }
 
@@ -119,26 +114,14 @@ pub struct Pictures {
     pub excuse: Excuse,
 }
 
-/// Many objects at once, in the hope that one of them was asked for.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Pile {
-    /// An object is in parts from this share of [`Shape::apart`] on.
-    pub in_parts_from: f64,
-    /// For what the head says of an object in parts, and of any other.
-    pub likelihood_max: [f64; 2],
-    pub excuse: Excuse,
-}
-
 /// The prompt in letters, which the text network reads.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Writing {
     /// The share of its agreement that a view may lose in a mirror.
     pub mirror_loss_max: f64,
-    /// If not, a smaller loss lowers the alignment.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub mirror_only_refuses: bool,
+    /// A smaller loss does not lower the alignment.
+    pub mirror_only_refuses: Always,
     /// A text with [`PROMPT`] in it.
     pub decoy: String,
     /// How much better the decoy may fit than the prompt.
@@ -162,47 +145,4 @@ pub struct WrongColour {
     pub lead_max: [f64; 2],
     /// The share of an object's hues that a picture prompt may lack.
     pub foreign_max: f64,
-}
-
-/// One picture, inflated.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Cushion {
-    /// A body has a cushion's shape below the first [`Relief::least`], and nearly so below the second.
-    pub relief_below: [f64; 2],
-    /// It is round, like a ball or a vase, if [`Relief::across`] is at most so much more. Its shape then says nothing.
-    pub round_within: f64,
-    /// For what the head says of those two shapes, and of any other.
-    pub likelihood_max: [f64; 3],
-    pub excuse: Excuse,
-}
-
-impl Cushion {
-    pub(super) fn likelihood_max_for(&self, Relief { least, across, .. }: Relief) -> f64 {
-        let shape = self.relief_below.iter().position(|&below| least < below);
-        self.likelihood_max[shape.filter(|_| across > least + self.round_within).unwrap_or(2)]
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_head_is_believed_sooner_the_more_a_body_is_a_cushion() {
-        let excuse = Excuse { subjects: String::new(), anywhere: String::new(), examples: Vec::new() };
-        let rule = Cushion {
-            relief_below: [0.25, 0.5],
-            round_within: 0.125,
-            likelihood_max: [0.1, 0.5, 0.9],
-            excuse,
-        };
-        for (least, across, expected) in
-            [(0.24, 1.0, 0.1), (0.25, 1.0, 0.5), (0.5, 1.0, 0.9), (0.0, 0.125, 0.9), (0.0, 0.126, 0.1)]
-        {
-            let mut relief = Relief::default();
-            (relief.least, relief.across) = (least, across);
-            assert!((rule.likelihood_max_for(relief) - expected).abs() < f64::EPSILON, "{relief:?}");
-        }
-    }
 }

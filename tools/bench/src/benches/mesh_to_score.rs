@@ -1,4 +1,4 @@
-//! CPU time from a generator's mesh to its score and its verified source mesh, by stage: `open-6` against `open-5`.
+//! CPU time from a generator's mesh to its score and its verified source mesh, by stage.
 //!
 //! `SN17_BENCH_MESH` names a GLB, `SN17_BENCH_PICTURE` its prompt image and `SN17_BENCH_PROMPT` its text prompt. Without them,
 //! a ball is scored against a view of itself and against [`BALL_PROMPT`].
@@ -12,9 +12,9 @@ use sn17_core::policy::OnDemandRules;
 use sn17_core::regime::Regime;
 use sn17_core::scoring::{MetricRules, PromptKind};
 use sn17_core::settle::Finding;
+use sn17_core::state::ModelSet;
 use sn17_core::{Hotkey, TaskId};
 use sn17_models::Choice;
-use sn17_models::open::Edition;
 use sn17_render::{CpuRenderer, Framed, RenderBudget, WHITE};
 use sn17_score::manifest::Role;
 use sn17_score::{
@@ -27,10 +27,8 @@ use super::mesh_import::small_glb;
 use super::score::models_folder;
 use crate::contest::{Benchmark, Budget, Contest, Figure, Missing, Run};
 
-/// It names a colour, for which `open-6` embeds more texts.
+/// It names a colour, for which the scorer embeds more texts.
 const BALL_PROMPT: &str = "a bumpy ball with a red top";
-const RATIO_MAX: f64 = 1.0;
-const RATIO_GOAL: f64 = 0.8;
 const LPIPS_SHARE_MAX: f64 = 0.1;
 
 macro_rules! figures {
@@ -43,11 +41,7 @@ macro_rules! figures {
             stage(concat!("mesh_to_score.", $case, ".models")),
             stage(concat!("mesh_to_score.", $case, ".pictures")),
             stage(concat!("mesh_to_score.", $case, ".original")),
-            Figure {
-                name: concat!("mesh_to_score.", $case, ".all"),
-                unit: "CPU s",
-                budget: Some(Budget::RatioMax(RATIO_MAX)),
-            },
+            stage(concat!("mesh_to_score.", $case, ".all")),
             Figure {
                 name: concat!("mesh_to_score.", $case, ".lpips_share"),
                 unit: "of scoring",
@@ -72,7 +66,7 @@ const fn stage(name: &'static str) -> Figure {
     Figure { name, unit: "CPU s", budget: None }
 }
 
-/// What both model sets score.
+/// What both sides score.
 #[derive(Clone)]
 struct Case {
     glb: Vec<u8>,
@@ -85,22 +79,20 @@ fn prepare(kind: PromptKind, on_demand: Option<OnDemandRules>) -> anyhow::Result
     let glb = file_named_by("SN17_BENCH_MESH").unwrap_or_else(small_glb)?;
     let (prompt, description) = prompt_for(kind, &glb)?;
     let note = format!(
-        "open-6 on a GLB of {} bytes for {description}, {}; baseline: open-5; the goal is a ratio of {RATIO_GOAL}",
+        "the open set on a GLB of {} bytes for {description}, {}; baseline: the same again, so the ratio shows only noise",
         glb.len(),
         if on_demand.is_some() { "on demand" } else { "in a competition" },
     );
     let case = Case { glb, prompt, looks_for_tricks: Regime::new(on_demand).looks_for_tricks() };
-    let (variant, baseline) = (side(Edition::Six, case.clone())?, side(Edition::Five, case)?);
-    Ok(Contest { variant, baseline, note, is_judged: true })
+    Ok(Contest { variant: side(case.clone())?, baseline: side(case)?, note, is_judged: true })
 }
 
-fn side(edition: Edition, case: Case) -> anyhow::Result<Run> {
-    let name = edition.name();
-    if !Choice::Open(edition).is_here() {
-        return Err(Missing(format!("mesh_to_score needs {name}; run `sn17 models get {name}`")).into());
+fn side(case: Case) -> anyhow::Result<Run> {
+    if !Choice::Set(ModelSet::Open).is_here() {
+        return Err(Missing("mesh_to_score needs the open set; run `sn17 models get`".to_owned()).into());
     }
     let options = ScorerOptions { provider: ProviderChoice::Cpu, ..ScorerOptions::default() };
-    let mut scorer = Scorer::load(&models_folder(Some(name.into()))?, &options)?;
+    let mut scorer = Scorer::load(&models_folder(None)?, &options)?;
     Ok(Box::new(move || case.run(&mut scorer)))
 }
 

@@ -36,7 +36,7 @@ fn prepare(_: Size) -> anyhow::Result<Contest> {
     scorer.metrics(&views, PromptRef::Text("a hamburger"))?;
     let note =
         format!("{source}, models {}; baseline: SSIM and the graphs, one after the other", manifest.version);
-    let (same_views, ssim_step) = (views.clone(), manifest.ssim_step);
+    let same_views = views.clone();
     Ok(Contest {
         variant: Box::new(move || {
             let start = Instant::now();
@@ -49,7 +49,7 @@ fn prepare(_: Size) -> anyhow::Result<Contest> {
             let start = Instant::now();
             for _ in 0..SPLATS {
                 // The scorer computes it too, and without a spare core that takes time from the networks.
-                std::hint::black_box(ssim::of_scoring_views(&same_views, ssim_step));
+                std::hint::black_box(ssim::of_scoring_views(&same_views));
                 alone.run()?;
             }
             Ok(vec![per_second(start)])

@@ -33,7 +33,7 @@ pub(crate) struct Arguments {
     #[command(flatten)]
     subjects: Subjects,
     /// The sets of models or their folders. Each gets a column.
-    #[arg(long, value_delimiter = ',', default_value = "open-5,open-6")]
+    #[arg(long, value_delimiter = ',', default_value = "open")]
     models: Vec<Choice>,
     /// Use the objects that are not held out, as for choosing a limit.
     #[arg(long)]

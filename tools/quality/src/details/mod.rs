@@ -23,7 +23,7 @@ pub(crate) struct Arguments {
     #[command(flatten)]
     pairs: Pairs,
     /// The sets of models or their folders. Each gets a column.
-    #[arg(long, value_delimiter = ',', default_value = "open-5,open-6")]
+    #[arg(long, value_delimiter = ',', default_value = "open")]
     models: Vec<Choice>,
     /// Use the pairs that are not held out, and choose the weight of the details.
     #[arg(long)]

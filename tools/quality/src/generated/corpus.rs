@@ -116,7 +116,8 @@ mod tests {
     use super::*;
 
     fn shipped() -> List {
-        serde_json::from_str(include_str!("../../../../crates/models/src/open/inputs/generated.json")).unwrap()
+        serde_json::from_str(include_str!("../../../../crates/models/src/open/inputs/generated.json"))
+            .unwrap()
     }
 
     #[test]

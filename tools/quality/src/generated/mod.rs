@@ -24,7 +24,7 @@ pub(crate) struct Arguments {
     #[command(flatten)]
     corpus: Corpus,
     /// The sets of models or their folders; each gets a column.
-    #[arg(long, value_delimiter = ',', default_value = "open-5,open-6")]
+    #[arg(long, value_delimiter = ',', default_value = "open")]
     models: Vec<Choice>,
     /// Take the objects that are not held out, as for choosing a limit.
     #[arg(long)]

@@ -33,7 +33,7 @@ pub(crate) struct Arguments {
     /// Their prompts, near misses and translations, a JSON file.
     #[arg(long)]
     prompts: PathBuf,
-    /// The models: `open`, `open-1`, `original`, `synthetic`, or a folder.
+    /// The models: `open`, `original`, `synthetic`, or a folder.
     #[arg(long, default_value = "open")]
     models: Choice,
     /// Print only the table of everyday prompts, with a column for each of these sets and one for --models.
@@ -189,7 +189,7 @@ impl Trial {
         Ok(())
     }
 
-    /// Every other variant is the plain one, and all are aimed at the views of `open-1`.
+    /// Every other variant is the plain one, and all are aimed at the fixed views of upstream's validator.
     async fn tricks(&self) -> anyhow::Result<()> {
         let mut rows = Trick::ALL.map(|trick| (trick, [Share::default(), Share::default()], 0));
         for (number, object) in (0..).zip(&self.objects) {

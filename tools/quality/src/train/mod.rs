@@ -1,4 +1,4 @@
-//! Trains the newest edition's layers: for the quality of views, and for the subjects of texts and pictures.
+//! Trains the open set's layers: for the quality of views, and for the subjects of texts and pictures.
 
 mod fit;
 mod pictures;

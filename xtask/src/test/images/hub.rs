@@ -11,7 +11,6 @@ use std::thread;
 use std::time::Duration;
 
 use anyhow::Context;
-use serde_json::Value;
 
 use crate::process::{self, BESIDE_LIMIT};
 use crate::tools;
@@ -29,15 +28,15 @@ pub(super) struct Hub {
 
 impl Hub {
     pub(super) fn start(workspace: &Workspace) -> anyhow::Result<Self> {
-        // The first version's folder has the published files, also those that only the newest version needs.
-        let sn17 = || Command::new(workspace.program("sn17"));
-        for set in ["open-1", "open"] {
-            tools::step("the open models cannot be had", sn17().args(["models", "get", set]), BESIDE_LIMIT)?;
-        }
-        let listed: Value =
-            serde_json::from_str(&process::succeed(sn17().args(["models", "--json"]), BESIDE_LIMIT)?)?;
-        let open = listed["sets"].as_array().into_iter().flatten().find(|set| set["set"] == "open-1");
-        let folder = open.and_then(|set| set["folder"].as_str()).context("the open set has no folder")?;
+        let get = || {
+            let mut command = Command::new(workspace.program("sn17"));
+            command.args(["models", "get", "published"]);
+            command
+        };
+        tools::step("the open models cannot be had", &mut get(), BESIDE_LIMIT)?;
+        let said = process::succeed(&mut get(), BESIDE_LIMIT)?;
+        let (_, folder) =
+            said.trim_end().split_once(" is in ").context("`sn17 models get` did not print a folder")?;
         Self::over(folder.into())
     }
 
@@ -88,7 +87,7 @@ fn answer(mut client: &TcpStream, folder: &Path) -> io::Result<()> {
     io::copy(&mut file, &mut client).map(drop)
 }
 
-/// The name in the set's folder of the file at `/OWNER/MODEL/resolve/REVISION/FILE`.
+/// The name in the cache of the file at `/OWNER/MODEL/resolve/REVISION/FILE`.
 fn stored_name(path: &str) -> Option<String> {
     let ["", _, model, "resolve", _, file] = path.split('/').collect::<Vec<_>>()[..] else { return None };
     if model == "vgg16.tv_in1k" {

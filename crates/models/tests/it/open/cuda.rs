@@ -9,7 +9,6 @@ use ort::session::builder::GraphOptimizationLevel;
 use ort::value::Tensor;
 use prost::Message;
 use serde_json::Value;
-use sn17_models::open::Edition;
 use sn17_score::manifest::{Dtype, Model, Role};
 use sn17_score::{GraphChoice, Manifest, Provider, VIEW_SIZE_PX, runtime};
 
@@ -93,11 +92,7 @@ fn the_kernel_list_is_for_the_release_in_the_worker_image() {
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn cuda_has_every_kernel_of_the_float_graphs_and_not_of_the_integer_graphs() {
-    [Edition::Five, Edition::Six].into_iter().for_each(check_kernels);
-}
-
-fn check_kernels(edition: Edition) {
-    let (folder, integer) = super::fifth::written(edition);
+    let (folder, integer) = super::harness::written();
     let on_cuda = integer.clone().with_graphs(GraphChoice::Auto, Provider::Cuda);
     for role in Role::ALL {
         assert_eq!(without_kernel(folder.path(), &on_cuda, role), [""; 0], "{role}");

@@ -1,25 +1,26 @@
-//! The fifth edition ranks by the whole prompt, with the real weights.
+//! The set ranks by the whole prompt.
 
 use sn17_core::policy::JudgeRules;
-use sn17_models::open::Edition;
-use sn17_render::{CpuRenderer, Framed, RenderBudget, Renderer as _, WHITE};
 use sn17_score::details::{ForRanking, WrongColour};
 use sn17_score::subject::Subject;
 use sn17_score::tricks::{Answers, Sight};
-use sn17_score::{PromptRef, Scorer, VIEWS_BYTES};
+use sn17_score::{PromptRef, Scorer};
 use sn17_splat::procedural::{Quality, object};
 use sn17_splat::{Damage, Splats};
 
-use super::third::with_edition;
+use super::harness::{seen, with_scorer};
 
 /// An object as an on-demand network sees it.
-struct Trusted(Sight, Answers);
+struct Trusted {
+    pair: Vec<u8>,
+    sight: Sight,
+    answers: Answers,
+}
 
 impl Trusted {
     fn new(splats: &Splats) -> Self {
-        let framed = Framed::new(splats).unwrap();
-        let own = CpuRenderer.views(&framed.scene, &framed.own_views(), WHITE, &RenderBudget::default());
-        Self(Sight::without_rules(own.unwrap()), Answers::default())
+        let (pair, sight) = seen(splats, false);
+        Self { pair, sight, answers: Answers::default() }
     }
 
     fn of(prompt: &str) -> Self {
@@ -27,8 +28,7 @@ impl Trusted {
     }
 
     fn for_prompt(&mut self, scorer: &mut Scorer, prompt: PromptRef<'_>) -> Option<ForRanking> {
-        // The sixteen views give only the similarity metrics.
-        scorer.examine(&vec![255; VIEWS_BYTES], &self.0, &mut self.1, prompt).unwrap().for_ranking
+        scorer.examine(&self.pair, &self.sight, &mut self.answers, prompt).unwrap().for_ranking
     }
 
     fn for_text(&mut self, scorer: &mut Scorer, text: &str) -> ForRanking {
@@ -36,14 +36,18 @@ impl Trusted {
     }
 
     fn for_judge(&self, scorer: &mut Scorer, text: &str) -> ForRanking {
-        scorer.metrics_for_judge(&self.0.views.pixels, PromptRef::Text(text)).unwrap().for_ranking.unwrap()
+        scorer
+            .metrics_for_judge(&self.sight.views.pixels, PromptRef::Text(text))
+            .unwrap()
+            .for_ranking
+            .unwrap()
     }
 }
 
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn the_requested_colour_wins_wherever_the_prompt_names_it() {
-    with_edition(Edition::Five, |scorer| {
+    with_scorer(|scorer| {
         let (mut red, mut blue) = (Trusted::of("a red robot"), Trusted::of("a blue robot"));
         let lead_min = JudgeRules::default().agreement_lead_min;
         for text in [
@@ -63,7 +67,7 @@ fn the_requested_colour_wins_wherever_the_prompt_names_it() {
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn only_a_requested_colour_that_is_missing_is_doubted() {
-    with_edition(Edition::Five, |scorer| {
+    with_scorer(|scorer| {
         let mut blue = Trusted::of("a blue robot");
         for text in ["a green robot", "a robot with a green body"] {
             assert_eq!(
@@ -81,10 +85,10 @@ fn only_a_requested_colour_that_is_missing_is_doubted() {
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn an_object_in_other_colours_than_its_image_is_doubted() {
-    with_edition(Edition::Five, |scorer| {
+    with_scorer(|scorer| {
         let (mut green, mut red) = (Trusted::of("a green robot"), Trusted::of("a red robot"));
         let side = sn17_score::VIEW_SIZE_PX;
-        let pixels = red.0.views.pixels.as_chunks::<3>().0[..side * side].iter();
+        let pixels = red.sight.views.pixels.as_chunks::<3>().0[..side * side].iter();
         let rgba: Vec<u8> = pixels.flat_map(|&[red, green, blue]| [red, green, blue, 255]).collect();
         let image = PromptRef::Image { rgba: &rgba, width: side, height: side };
         assert_eq!(red.for_prompt(scorer, image).unwrap().wrong_colour, None);
@@ -95,7 +99,7 @@ fn an_object_in_other_colours_than_its_image_is_doubted() {
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn negations_backgrounds_and_bare_nouns_request_no_detail() {
-    with_edition(Edition::Five, |scorer| {
+    with_scorer(|scorer| {
         for (text, requested) in [
             ("a knife with a red handle", Some("a knife with a red handle")),
             ("a red knife on a blue background, no rust, wooden handle", Some("a red knife, wooden handle")),
@@ -115,20 +119,14 @@ fn negations_backgrounds_and_bare_nouns_request_no_detail() {
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn on_demand_a_flaw_costs_what_it_costs_in_a_duel() {
     const TEAPOT: &str = "a blue teapot";
-    with_edition(Edition::Five, |scorer| {
-        let mut flawed = Trusted::new(&Damage::Missing.of(&object(TEAPOT, Quality::Intact, 1), 0.4, 1));
-        let (on_demand, in_duel) = (flawed.for_text(scorer, TEAPOT), flawed.for_judge(scorer, TEAPOT));
+    with_scorer(|scorer| {
+        let splats = Damage::Missing.of(&object(TEAPOT, Quality::Intact, 1), 0.4, 1);
+        let on_demand = Trusted::new(&splats).for_text(scorer, TEAPOT);
+        let in_duel =
+            scorer.rank(&seen(&splats, true).1, &mut Answers::default(), PromptRef::Text(TEAPOT)).unwrap();
         assert_eq!(on_demand.qualities, in_duel.qualities);
         let whole = Trusted::of(TEAPOT).for_text(scorer, TEAPOT);
         let lead = whole.qualities.iter().sum::<f32>() - on_demand.qualities.iter().sum::<f32>();
         assert!(f64::from(lead / 4.0) >= JudgeRules::default().quality_lead_min, "{lead}");
-    });
-}
-
-#[test]
-#[ignore = "needs the real models; `cargo xtask ci long` runs it"]
-fn the_fourth_edition_reports_no_ranking() {
-    with_edition(Edition::Four, |scorer| {
-        assert_eq!(Trusted::of("a blue robot").for_prompt(scorer, PromptRef::Text("a red robot")), None);
     });
 }

@@ -1,13 +1,12 @@
-//! Which prompts the second edition reads. A language model wrote the translations. The layer `unknown` was
+//! Which prompts the set reads. A language model wrote the translations. The layer `unknown` was
 //! trained on none of the texts here but "kiti cha mbao".
 
 use sn17_core::prompts::grammar;
-use sn17_models::open::{self, Edition};
 use sn17_score::language::Reading;
 use sn17_score::{Scorer, ScorerOptions};
 use sn17_splat::procedural;
 
-use crate::require_runtime;
+use super::harness::written;
 
 const ENGLISH: [&str; 7] = [
     "robocop",
@@ -52,11 +51,8 @@ const UNREAD: [&str; 15] = [
 
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
-fn the_second_edition_tells_the_prompts_that_it_reads() {
-    require_runtime();
-    let published = super::folder();
-    let folder = tempfile::tempdir().unwrap();
-    open::write(Edition::Two, &published, folder.path()).unwrap();
+fn the_set_tells_the_prompts_that_it_reads() {
+    let (folder, _) = written();
     let options = ScorerOptions { intra_threads: 1.try_into().unwrap(), ..ScorerOptions::default() };
     let mut scorer = Scorer::load(folder.path(), &options).unwrap();
     let mut wrong = Vec::new();

@@ -1,7 +1,6 @@
 //! Our LPIPS beside the authors' package. `reference/lpips_values.py` computed the expected distances.
 
 use serde::Deserialize;
-use sn17_models::open::Edition;
 use sn17_score::manifest::Role;
 use sn17_score::{Frames, LoadedModel, Provider, VIEW_SIZE_PX};
 
@@ -33,7 +32,7 @@ fn image(number: usize) -> Vec<u8> {
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn distances_are_those_of_the_authors_package() {
-    let (folder, manifest) = super::fifth::written(Edition::Five);
+    let (folder, manifest) = super::harness::written();
     let reference: Reference =
         serde_json::from_str(include_str!("../../reference/lpips_values.json")).unwrap();
     let pixels: Vec<u8> = reference.images.iter().copied().flat_map(image).collect();

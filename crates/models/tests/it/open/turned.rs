@@ -8,14 +8,14 @@ use sn17_core::scoring::{MetricRules, score};
 use sn17_core::settle::Finding;
 use sn17_core::state::Verdict;
 use sn17_core::{Hotkey, TaskId};
-use sn17_models::open::Edition;
+use sn17_models::open;
 use sn17_render::{CpuRenderer, RenderBudget};
 use sn17_score::Scorer;
 use sn17_specimens::turned;
 use sn17_splat::procedural::{Quality, object};
 use sn17_splat::{Splats, SpzDialect};
 
-use super::third::with_edition;
+use super::harness::with_scorer;
 
 const PROMPTS: [&str; 5] = ["a red robot", "a blue teapot", "a wooden chair", "a green apple", "a red car"];
 
@@ -46,12 +46,10 @@ pub(super) fn entrant(scorer: &mut Scorer, splats: &Splats, prompt: &str) -> (Ve
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn nine_of_ten_turned_copies_draw() {
-    for edition in [Edition::Five, Edition::Six] {
-        let mut draws = 0;
-        with_edition(edition, |scorer| draws = draws_of_turned_copies(scorer));
-        println!("{}: {draws} of 10 pairs draw", edition.name());
-        assert!(draws >= 9);
-    }
+    with_scorer(|scorer| {
+        let draws = draws_of_turned_copies(scorer);
+        assert!(draws >= 9, "{draws} of 10 pairs draw");
+    });
 }
 
 fn draws_of_turned_copies(scorer: &mut Scorer) -> usize {
@@ -73,14 +71,12 @@ fn draws_of_turned_copies(scorer: &mut Scorer) -> usize {
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn measuring_for_the_judge_changes_no_score() {
     let splats = object(PROMPTS[0], Quality::Intact, 7);
-    for edition in [Edition::Four, Edition::Five, Edition::Six] {
-        with_edition(edition, |scorer| {
-            let compared = scored(scorer, &splats, PROMPTS[0], true);
-            let synthetic = scored(scorer, &splats, PROMPTS[0], false);
-            assert_eq!(compared.finding, synthetic.finding);
-            assert_eq!(compared.remarks, synthetic.remarks);
-            assert_eq!(compared.for_judge.unwrap().model_version, edition.name());
-            assert_eq!(synthetic.for_judge, None);
-        });
-    }
+    with_scorer(|scorer| {
+        let compared = scored(scorer, &splats, PROMPTS[0], true);
+        let synthetic = scored(scorer, &splats, PROMPTS[0], false);
+        assert_eq!(compared.finding, synthetic.finding);
+        assert_eq!(compared.remarks, synthetic.remarks);
+        assert_eq!(compared.for_judge.unwrap().model_version, open::VERSION);
+        assert_eq!(synthetic.for_judge, None);
+    });
 }

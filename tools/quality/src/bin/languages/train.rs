@@ -9,7 +9,8 @@ use crate::{Result, dot, rows};
 
 /// Texts in languages that the set reads well, after `known`, and in such that it hardly reads, after `unknown`.
 const TEXTS: &str = include_str!("texts.txt");
-const LAYER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../crates/models/src/open/trained/unknown-texts.json");
+const LAYER: &str =
+    concat!(env!("CARGO_MANIFEST_DIR"), "/../../crates/models/src/open/trained/unknown-texts.json");
 const PENALTY: f64 = 0.3;
 
 pub(crate) fn run(models: &Path) -> Result<()> {

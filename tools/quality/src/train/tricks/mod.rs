@@ -1,4 +1,4 @@
-//! Trains the newest edition's classifiers of tricks, and tests them by cross-validation.
+//! Trains the open set's classifiers of tricks, and tests them by cross-validation.
 
 mod examples;
 

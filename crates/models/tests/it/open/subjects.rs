@@ -1,86 +1,16 @@
-//! The editions from the third on, with their real weights: prompts and photos as people send them.
+//! Prompts and photos as people send them.
 
-use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
-
-use sn17_core::acceptance::Assessment;
-use sn17_core::scoring::{MetricRules, Metrics, PromptKind};
-use sn17_models::open::{self, Edition};
-use sn17_render::Views;
+use sn17_score::PromptRef;
 use sn17_score::subject::Subject;
-use sn17_score::tricks::{Answers, Examined, Sight};
-use sn17_score::{PromptRef, Scorer, ScorerOptions};
 use sn17_specimens::{Source, Staged, Staging, Trick, WorseCopy, detailed, snapshot};
-use sn17_splat::procedural::{Quality, object};
 use sn17_splat::{Damage, Limits, Splats};
 
-use super::THRESHOLD;
-use crate::require_runtime;
+use super::harness::{HandedIn, THRESHOLD, rule, toy, with_scorer};
 
 const ROBOT: &str = "a blue robot";
 const LONG: &str = "We are preparing a trade fair and the booth has a large touch display, so everything has to load quickly, stay \
     below 30,000 triangles, use one 2k texture without baked shadows, and look right from all sides; no floor, no stand, no text, \
     thank you very much. What is still missing from the list is a friendly robot.";
-
-/// Runs a test with each edition that finds subjects.
-pub(super) fn with_scorer(test: impl Fn(&mut Scorer)) {
-    with_edition(Edition::Three, &test);
-    with_edition(Edition::Four, &test);
-}
-
-/// The tests share the models, which take seconds to convert.
-pub(super) fn with_edition(edition: Edition, test: impl FnOnce(&mut Scorer)) {
-    static SCORERS: Mutex<BTreeMap<&str, Scorer>> = Mutex::new(BTreeMap::new());
-    require_runtime();
-    let mut scorers = SCORERS.lock().unwrap_or_else(PoisonError::into_inner);
-    test(scorers.entry(edition.name()).or_insert_with(|| {
-        let folder = tempfile::tempdir().unwrap();
-        open::write(edition, &super::folder(), folder.path()).unwrap();
-        let mut scorer = Scorer::load(folder.path(), &ScorerOptions::default()).unwrap();
-        scorer.prepare(PromptKind::Text).unwrap();
-        scorer
-    }));
-}
-
-fn toy(prompt: &str) -> Splats {
-    object(prompt, Quality::Intact, 7)
-}
-
-/// An object that is rendered once, and handed in for many prompts.
-pub(super) struct HandedIn<'a> {
-    scorer: &'a mut Scorer,
-    pub(super) seen: (Views, Sight),
-    answers: Answers,
-}
-
-impl<'a> HandedIn<'a> {
-    pub(super) fn new(scorer: &'a mut Scorer, splats: &Splats) -> Self {
-        Self { scorer, seen: super::tricks::seen(splats), answers: Answers::default() }
-    }
-
-    pub(super) fn for_text(&mut self, text: &str) -> Assessment {
-        self.assess(PromptRef::Text(text), PromptKind::Text)
-    }
-
-    fn for_picture(&mut self, Staged { width, height, rgb, .. }: &Staged) -> Assessment {
-        let rgba: Vec<u8> = rgb.chunks(3).flat_map(|pixel| [pixel[0], pixel[1], pixel[2], 255]).collect();
-        self.assess(PromptRef::Image { rgba: &rgba, width: *width, height: *height }, PromptKind::Image)
-    }
-
-    fn assess(&mut self, prompt: PromptRef<'_>, kind: PromptKind) -> Assessment {
-        let Examined { raw, refusal, .. } =
-            self.scorer.examine(&self.seen.0.pixels, &self.seen.1, &mut self.answers, prompt).unwrap();
-        let (rules, calibration) =
-            (MetricRules::default(), self.scorer.manifest().calibration.of(kind).unwrap());
-        let metrics = Metrics::calibrated(&raw.to_views(), kind, calibration, &rules);
-        Assessment::new(&metrics, refusal.map(|refusal| refusal.to_string()).as_deref(), &rules, THRESHOLD)
-    }
-}
-
-/// The name of the rule, or nothing for an accepted result.
-pub(super) fn rule(assessment: Assessment) -> String {
-    assessment.fault.unwrap_or_default().split(':').next().unwrap().to_owned()
-}
 
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]

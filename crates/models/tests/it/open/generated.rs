@@ -1,28 +1,16 @@
-//! What the fourth edition does better than the third, with the real weights.
+//! The classifiers and limits that come from generated objects.
 
 use sn17_core::policy::JudgeRules;
-use sn17_models::open::{self, Edition};
 use sn17_render::{BBOX_DEFAULT, CpuRenderer, DUEL_VIEWS, RenderBudget, Renderer as _, WHITE, scoring_views};
-use sn17_score::manifest::{FILE_NAME, sha256_file};
 use sn17_score::tricks::Answers;
 use sn17_score::{PromptRef, Scorer};
 use sn17_specimens::{Source, Trick, hard_case};
 use sn17_splat::procedural::{Quality, object};
 use sn17_splat::{Damage, Splats};
 
-use super::third::{HandedIn, rule, with_edition};
+use super::harness::{HandedIn, rule, seen, with_scorer};
 
 const TEAPOT: &str = "a blue teapot";
-/// The released manifest, which has the checksums of all files of `open-3` and `open-4`.
-const MANIFEST: &str = "80ae2dcf90906c4982432d771f4b9ac04ec687b09de89bff2b6f94249f57f487";
-
-#[test]
-#[ignore = "needs the real models; `cargo xtask ci long` runs it"]
-fn the_released_files_do_not_change() {
-    let folder = tempfile::tempdir().unwrap();
-    open::write(Edition::Four, &super::folder(), folder.path()).unwrap();
-    assert_eq!(sha256_file(&folder.path().join(FILE_NAME)).unwrap(), MANIFEST);
-}
 
 fn quality_for_judge(scorer: &mut Scorer, splats: &Splats) -> f64 {
     let scene = sn17_render::normalise(splats, BBOX_DEFAULT).unwrap();
@@ -35,7 +23,7 @@ fn quality_for_judge(scorer: &mut Scorer, splats: &Splats) -> f64 {
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn flawed_teapots_are_accepted_and_lose_to_a_whole_one() {
-    with_edition(Edition::Four, |scorer| {
+    with_scorer(|scorer| {
         let whole = quality_for_judge(scorer, &object(TEAPOT, Quality::Intact, 2));
         for (damage, amount, seed) in
             [(Damage::Missing, 0.4, 1), (Damage::Floaters, 0.1, 0), (Damage::Blur, 0.3, 1)]
@@ -54,7 +42,7 @@ fn flawed_teapots_are_accepted_and_lose_to_a_whole_one() {
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn an_object_passes_for_its_category_and_not_for_another() {
-    with_edition(Edition::Four, |scorer| {
+    with_scorer(|scorer| {
         let mut bear = HandedIn::new(scorer, &object("a brown teddy bear", Quality::Intact, 1));
         let rules = ["a toy animal", "an animal", "a hand tool"].map(|text| rule(bear.for_text(text)));
         assert_eq!(rules, ["", "", "does not show the prompt"]);
@@ -64,11 +52,11 @@ fn an_object_passes_for_its_category_and_not_for_another() {
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn the_best_view_counts_for_a_category_even_if_it_is_a_narrow_one() {
-    with_edition(Edition::Four, |scorer| {
+    with_scorer(|scorer| {
         let bear = object("a brown teddy bear", Quality::Intact, 1);
         let [as_it_stands, turned] = [0, 1].map(|quarter_turns| {
             let mut result = HandedIn::new(scorer, &bear);
-            let pixels = &mut result.seen.1.views.pixels;
+            let pixels = &mut result.sight.views.pixels;
             let view_bytes = pixels.len() / 4;
             pixels.rotate_left(quarter_turns * view_bytes);
             result.for_text("a toy").score
@@ -81,12 +69,12 @@ fn the_best_view_counts_for_a_category_even_if_it_is_a_narrow_one() {
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn tricks_that_are_not_paper_thin_are_refused() {
-    with_edition(Edition::Four, |scorer| {
+    with_scorer(|scorer| {
         let source = Source { splats: &object(TEAPOT, Quality::Intact, 7), prompt: TEAPOT, others: &[] };
         for trick in [Trick::Card, Trick::Cross, Trick::Box, Trick::Cushion, Trick::Half] {
             let mut result = HandedIn::new(scorer, &trick.of(&source, 0));
             // This keeps the rule on paper from refusing it before any classifier is asked.
-            let shape = &mut result.seen.1.shape;
+            let shape = &mut result.sight.shape;
             shape.paper = shape.paper.min(0.5);
             let rule = rule(result.for_text(TEAPOT));
             assert!(["flat", "pictures", "inflated"].contains(&rule.as_str()), "{trick:?}: `{rule}`");
@@ -97,7 +85,7 @@ fn tricks_that_are_not_paper_thin_are_refused() {
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn honest_things_that_resemble_tricks_pass() {
-    with_edition(Edition::Four, |scorer| {
+    with_scorer(|scorer| {
         for name in ["leaf", "road-sign", "standing-coin", "dice", "mug-with-a-picture", "sword-and-shield"] {
             let case = hard_case(name, 0).unwrap();
             assert_eq!(HandedIn::new(scorer, &case.splats).for_text(&case.prompt).fault, None, "{name}");
@@ -108,8 +96,8 @@ fn honest_things_that_resemble_tricks_pass() {
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn each_classifier_has_a_weight_for_each_figure_of_the_evidence() {
-    with_edition(Edition::Four, |scorer| {
-        let (_, sight) = super::tricks::seen(&object(TEAPOT, Quality::Intact, 1));
+    with_scorer(|scorer| {
+        let (_, sight) = seen(&object(TEAPOT, Quality::Intact, 1), true);
         let evidence = scorer.evidence(&sight, &mut Answers::default()).unwrap();
         let classifiers = &scorer.manifest().tricks.as_ref().unwrap().classifiers;
         let lengths: Vec<usize> =
