@@ -182,12 +182,14 @@ impl Rankings {
 
 /// The built-in judge's answer. The judge uses the rankings if both results have one, and otherwise the metrics.
 pub fn judge(verdicts: [&Verdict; 2], rankings: [Option<&Ranking>; 2], policy: &Policy) -> Answer {
+    // A verdict names all versions of the open set alike, and only the current version reports damage.
+    let [one, other] = rankings.map(|ranking| ranking.is_some_and(|ranking| ranking.damage.is_some()));
+    if one != other {
+        let issues = "different models scored the two results, so they cannot be compared".to_owned();
+        return Answer { worst: Worst::Neither, issues };
+    }
     let measured = match rankings {
-        [Some(first), Some(second)]
-            if first.is_comparable_with(second) && verdicts[0].models == verdicts[1].models =>
-        {
-            [first, second]
-        }
+        [Some(first), Some(second)] if verdicts[0].models == verdicts[1].models => [first, second],
         _ => return by_metrics(verdicts[0], verdicts[1], &policy.judge),
     };
     let draw = |reason: &str| (Worst::Neither, reason.to_owned());
@@ -391,7 +393,10 @@ mod tests {
 
     #[test]
     fn rankings_from_before_and_after_a_switch_to_a_set_that_sees_damage_are_not_compared() {
-        assert_eq!(worst(Some(&ranking(2.0, 1.0)), Some(&damaged(3.0, ranking(1.0, 0.2)))), Worst::First);
+        let after = damaged(3.0, ranking(1.0, 0.2));
+        for before in [Some(&ranking(2.0, 1.0)), None] {
+            assert_eq!([worst(before, Some(&after)), worst(Some(&after), before)], [Worst::Neither; 2]);
+        }
     }
 
     #[test]
