@@ -9,8 +9,8 @@ use sn17_program::runtime;
 
 #[derive(Args, Debug)]
 pub struct DevicesArgs {
-    /// The scoring models to time. Accepts a folder, `open-1` to `open-6` (versions of the openly licensed models),
-    /// `original` (404-GEN's models) or `synthetic` (test stubs). `open` selects `open-6` [default: open].
+    /// The scoring models to time. Accepts a folder, `open` (the openly licensed models),
+    /// `original` (404-GEN's models) or `synthetic` (test stubs) [default: open].
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     #[command(flatten)]

@@ -15,7 +15,6 @@ use sn17_jobs::{DeviceArgs, JobError, measure};
 use sn17_list_file::prompt_set::pictures::fitted;
 use sn17_miner::precheck;
 use sn17_models::Choice;
-use sn17_models::open::Edition;
 use sn17_program::runtime;
 use sn17_program::terminal::printable;
 use sn17_render::RenderError;
@@ -45,8 +44,8 @@ pub struct ScoreArgs {
     /// The image that the object was generated from (PNG, JPEG, WebP).
     #[arg(long, value_name = "FILE")]
     image: Option<PathBuf>,
-    /// The scoring models to use. Accepts a folder, `open-1` to `open-6` (versions of the openly licensed models),
-    /// `original` (404-GEN's models) or `synthetic` (test stubs). `open` selects `open-6` [default: open].
+    /// The scoring models to use. Accepts a folder, `open` (the openly licensed models),
+    /// `original` (404-GEN's models) or `synthetic` (test stubs) [default: open].
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     /// Score as an on-demand network does: skip the anti-cheating checks, and also print the figures that rank the
@@ -137,10 +136,6 @@ pub fn run(args: &ScoreArgs) -> anyhow::Result<()> {
         }
         println!("{result}");
         return Ok(());
-    }
-    if Edition::of(scorer.manifest()).is_some_and(|edition| !edition.has_lpips()) {
-        // Not on standard output, where scripts expect a metric's line to end with its number.
-        eprintln!("with {}, lpips is computed by SSIM of small images", scorer.version());
     }
     println!("alignment  {alignment:.4}");
     println!("iqa        {iqa:.4}");

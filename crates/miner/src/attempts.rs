@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sn17_app::Scorer;
-use sn17_models::open::Edition;
 use sn17_wire::synapse::ProtocolTask;
 use tokio::time::Instant;
 
@@ -29,13 +28,11 @@ pub(super) struct Attempts {
     pub(super) within: Duration,
     /// Scores objects before they are submitted.
     pub(super) scorer: Option<Arc<dyn Scorer>>,
-    /// These take its place for a validator that says that it scores by an earlier edition.
-    pub(super) earlier_scorers: Vec<(Edition, Arc<dyn Scorer>)>,
 }
 
 impl Default for Attempts {
     fn default() -> Self {
-        Self { objects_max: OBJECTS, within: GENERATED_WITHIN, scorer: None, earlier_scorers: Vec::new() }
+        Self { objects_max: OBJECTS, within: GENERATED_WITHIN, scorer: None }
     }
 }
 
@@ -79,7 +76,7 @@ impl Attempts {
                 report(Event::Failed("the generator makes the same object with another seed".to_owned()));
                 break Ending::Failed;
             }
-            let Err(flaw) = precheck::examine(&spz, &task, rules, self.scorer_for(rules)).await else {
+            let Err(flaw) = precheck::examine(&spz, &task, rules, self.scorer.as_deref()).await else {
                 return Ending::Object(spz, original);
             };
             let goes_on = generator.may_differ()
@@ -102,11 +99,6 @@ impl Attempts {
         }
         report(Event::Failed(format!("skipping the task with an empty result: {why}")));
         refused.unwrap_or(without_object)
-    }
-
-    fn scorer_for(&self, rules: &Rules) -> Option<&dyn Scorer> {
-        let earlier = self.earlier_scorers.iter().find(|(edition, _)| rules.edition == Some(*edition));
-        earlier.map(|(_, scorer)| &**scorer).or(self.scorer.as_deref())
     }
 
     /// Asks for one object, and again after each failure until the deadline.
@@ -178,29 +170,6 @@ mod tests {
 
     fn submitted(splats: Splats) -> Ending {
         Ending::Object(network_splat(&encode_ply(&splats).unwrap()).unwrap(), None)
-    }
-
-    #[test]
-    fn objects_are_scored_by_the_edition_that_their_validator_names() {
-        let [first, second, .., fourth, newest] =
-            Edition::ALL.map(|_| Arc::new(Scores(Mutex::new(Vec::new().into_iter()))) as Arc<dyn Scorer>);
-        let earlier_scorers = vec![
-            (Edition::One, Arc::clone(&first)),
-            (Edition::Two, Arc::clone(&second)),
-            (Edition::Four, Arc::clone(&fourth)),
-        ];
-        let attempts = Attempts { scorer: Some(Arc::clone(&newest)), earlier_scorers, ..Attempts::default() };
-        for (edition, expected) in [
-            (None, &newest),
-            (Some(Edition::NEWEST), &newest),
-            (Some(Edition::Four), &fourth),
-            (Some(Edition::Two), &second),
-            (Some(Edition::One), &first),
-        ] {
-            let mut rules = Rules::default();
-            rules.edition = edition;
-            assert!(std::ptr::addr_eq(attempts.scorer_for(&rules).unwrap(), Arc::as_ptr(expected)));
-        }
     }
 
     /// What a generator with these answers comes to, the last of them again and again; the seeds that it got, and what was

@@ -84,15 +84,9 @@ pub(super) async fn run(args: &DoctorArgs) -> anyhow::Result<()> {
     };
     // These can be checked alone.
     let is_alone = miner.has_source() || miner.notify.is_some() || args.splat.is_some();
-    let mut models = miner.models.clone();
     let mut links = Vec::new();
     match miner.identity.open() {
-        Ok(opened) => {
-            links = check_validators(&opened, &mut line).await?;
-            if args.splat.is_some() && miner.follows_editions() {
-                models = told_edition(&opened).await.or(models);
-            }
-        }
+        Ok(opened) => links = check_validators(&opened, &mut line).await?,
         Err(error) if !is_alone => return Err(error),
         Err(_) if !miner.identity.is_given() => {
             eprintln!("     validator      not checked: no hotkey, and no --validator or --network given");
@@ -110,7 +104,7 @@ pub(super) async fn run(args: &DoctorArgs) -> anyhow::Result<()> {
         line("notify", async { Webhook::new(url.expose_secret())?.test().await }.await);
     }
     if let (Some(file), Some(prompt)) = (&args.splat, &args.prompt) {
-        line("splat", local_score(file, prompt, models.as_ref(), looks_for_tricks).await);
+        line("splat", local_score(file, prompt, miner.models.as_ref(), looks_for_tricks).await);
     }
     anyhow::ensure!(troubles == 0, "{troubles} of these must be fixed before mining");
     Ok(())
@@ -125,12 +119,6 @@ async fn are_all_on_demand(links: &[Link]) -> bool {
         }
     }
     !links.is_empty()
-}
-
-/// The edition of the open set that the first of the named validators says that it scores by.
-async fn told_edition(opened: &Opened) -> Option<Choice> {
-    let link = opened.link(opened.validators.first()?.clone()).ok()?;
-    link.rules().await.ok()??.edition.map(Choice::Open)
 }
 
 /// Asks each source of splats for one object, and loads the models that are named for scoring them. Returns the bytes of the
@@ -364,7 +352,7 @@ fn signature_advice(link: &Link, reason: &str) -> &'static str {
 async fn large_result(link: &Link, bytes: usize) -> anyhow::Result<String> {
     let mut rules = Rules::default();
     if let Ok(Some(published)) = link.rules().await {
-        rules.note_published(&published.rules);
+        rules.note_published(&published);
     }
     let inline_max = link.inline_bytes_max();
     let sent = bytes.min(inline_max.unwrap_or(rules.submissions.splat_bytes_max).try_into()?);

@@ -48,7 +48,6 @@ use sn17_core::state::ModelSet;
 use sn17_generator::{Generator, GeneratorArgs, list_presets, preset_text};
 use sn17_jobs::{DeviceArgs, ScoringProcess};
 use sn17_models::Choice;
-use sn17_models::open::Edition;
 use sn17_program::exit_gate::{stop_after_paid_responses, wait_for_paid_responses};
 use sn17_program::runtime;
 use sn17_program::terminal::{print, print_json};
@@ -256,10 +255,8 @@ struct RunArgs {
     /// for a paid generator.
     #[arg(long, value_name = "N")]
     attempts: Option<NonZeroUsize>,
-    /// The models for scoring objects locally before submission. Accepts a folder, `open-1` to `open-6` (versions of
-    /// the openly licensed models), or `original` (404-GEN's models). `open` selects `open-6`, unless a validator
-    /// reports that it uses an earlier version. Without this option, the miner uses `open` if those models are already
-    /// downloaded.
+    /// The models for scoring objects locally before submission. Accepts a folder, `open` (the openly licensed models), or
+    /// `original` (404-GEN's models). Without this option, the miner uses `open` if those models are already downloaded.
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     /// Submit objects without scoring them locally first.
@@ -276,11 +273,6 @@ struct RunArgs {
 impl RunArgs {
     fn has_source(&self) -> bool {
         !self.generator.is_empty() || self.splats.is_some() || self.procedural
-    }
-
-    /// Whether it is left to each validator which edition of the open set scores for it.
-    fn follows_editions(&self) -> bool {
-        matches!(self.models, None | Some(Choice::Set(ModelSet::Open)))
     }
 
     fn folder(&self) -> Option<anyhow::Result<Generator>> {
@@ -327,7 +319,6 @@ async fn mine(args: &RunArgs) -> anyhow::Result<()> {
     let is_unasked = opened.invitation.is_some() && args.models.is_none();
     let scorer =
         if args.no_score || is_unasked || generator.is_built_in() { None } else { scorer(args).await? };
-    let earlier_scorers = if scorer.is_some() { earlier_scorers(args).await? } else { Vec::new() };
     if let Some(left) = generator.calls_left().filter(|_| generator.is_paid()) {
         let limit = args.generating.calls_per_day;
         tracing::info!(
@@ -335,12 +326,7 @@ async fn mine(args: &RunArgs) -> anyhow::Result<()> {
         );
     }
     let usual = Attempts::of(&generator);
-    let attempts = Attempts {
-        objects_max: args.attempts.unwrap_or(usual.objects_max),
-        scorer,
-        earlier_scorers,
-        ..usual
-    };
+    let attempts = Attempts { objects_max: args.attempts.unwrap_or(usual.objects_max), scorer, ..usual };
     let (notifier, sending) = Notifier::start(opened.keypair.hotkey(), webhook);
     tokio::select! {
         mined = mine_for_all(opened, Arc::new(generator), attempts, notifier, args) => mined?,
@@ -362,10 +348,11 @@ async fn scorer(args: &RunArgs) -> anyhow::Result<Option<Arc<dyn Scorer>>> {
         let ready = process.start().await.context("scoring cannot start (--no-score mines without it)")?;
         anyhow::Ok((!ready.synthetic).then(|| Arc::new(process) as Arc<dyn Scorer>))
     };
+    let open = Choice::Set(ModelSet::Open);
     let scorer = match &args.models {
         Some(Choice::Set(ModelSet::Synthetic)) => None,
         Some(named) => start(named).await?,
-        None if let Some(open) = installed_models() => {
+        None if open.is_here() => {
             start(&open).await.inspect_err(|error| tracing::warn!("{error:#}")).unwrap_or_default()
         }
         None => None,
@@ -377,37 +364,6 @@ async fn scorer(args: &RunArgs) -> anyhow::Result<Option<Arc<dyn Scorer>>> {
         ),
     }
     Ok(scorer)
-}
-
-/// The newest open models that need no download.
-fn installed_models() -> Option<Choice> {
-    let earlier = [Edition::Five, Edition::Four, Edition::Two].map(Choice::Open);
-    [Choice::Set(ModelSet::Open)].into_iter().chain(earlier).find(Choice::is_here)
-}
-
-/// The scoring processes for validators that keep an earlier edition, if that is on this machine. Each starts with its first object.
-async fn earlier_scorers(args: &RunArgs) -> anyhow::Result<Vec<(Edition, Arc<dyn Scorer>)>> {
-    // The main scorer has these models loaded, and a second process would take their memory again.
-    let loaded = args.models.clone().or_else(installed_models);
-    let mut scorers = Vec::new();
-    for edition in Edition::ALL {
-        let models = Choice::Open(edition);
-        if edition == Edition::NEWEST
-            || loaded.as_ref() == Some(&models)
-            || !args.follows_editions()
-            || !models.is_here()
-        {
-            continue;
-        }
-        let folder = sn17_models::for_scoring(Some(&models)).await;
-        if let Ok(folder) = folder.inspect_err(|error| tracing::warn!("{error:#}")) {
-            scorers.push((
-                edition,
-                Arc::new(ScoringProcess::new(folder, &Policy::default(), args.devices)?.quiet()) as _,
-            ));
-        }
-    }
-    Ok(scorers)
 }
 
 /// Fails if anything is missing, and names all of it at once.

@@ -5,22 +5,12 @@ use serde_json::Value;
 use sn17_core::alerts::Alert;
 use sn17_core::policy::SubmissionRules;
 use sn17_core::scoring::MetricRules;
-use sn17_models::open::Edition;
-
-/// The answer to `GET /v1/rules`.
-#[derive(Debug)]
-pub(super) struct Published {
-    pub(super) rules: Value,
-    /// That of the open set, if the validator says that it scores by one.
-    pub(super) edition: Option<Edition>,
-}
 
 /// The defaults, until a validator says otherwise. Each tells its threshold with a task; `sn17 serve` has `GET /v1/rules`.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Rules {
     pub(crate) submissions: SubmissionRules,
     pub(crate) metrics: MetricRules,
-    pub(super) edition: Option<Edition>,
     version: Option<String>,
     /// As the last task has told it.
     threshold: Option<f64>,

@@ -415,10 +415,7 @@ async fn follow_rules(link: &Link, rules: &mut Rules, due: &mut Instant, report:
         return;
     }
     match link.rules().await {
-        Ok(Some(published)) => {
-            rules.edition = published.edition;
-            tell(rules.note_published(&published.rules), report);
-        }
+        Ok(Some(published)) => tell(rules.note_published(&published), report),
         Ok(None) => *due = Instant::now() + RULES_AGAIN_AFTER,
         // The pull that follows says what is wrong.
         Err(_) => {}

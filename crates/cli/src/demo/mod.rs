@@ -29,8 +29,8 @@ pub(crate) struct DemoArgs {
     /// The output folder. Its `data` subfolder is recreated on every run.
     #[arg(long, default_value = "sn17-demo")]
     out: PathBuf,
-    /// The scoring models to use. Accepts a folder, `open-1` to `open-6` (versions of the openly licensed models),
-    /// `original` (404-GEN's models) or `synthetic` (test stubs). `open` selects `open-6` [default: open].
+    /// The scoring models to use. Accepts a folder, `open` (the openly licensed models),
+    /// `original` (404-GEN's models) or `synthetic` (test stubs) [default: open].
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     /// A folder of splat files for the first miner to submit, instead of objects built from simple shapes.

@@ -26,7 +26,7 @@ use sn17_input_file::policy_file;
 use sn17_jobs::{BuiltInJudge, DeviceArgs, ScoringProcess};
 use sn17_llm::JudgeArgs;
 use sn17_models::Choice;
-use sn17_models::open::Edition;
+use sn17_models::sets::RETIRED_VERSIONS;
 use sn17_outbound::address;
 use sn17_program::exit_gate::stop_after_paid_responses;
 use sn17_program::runtime;
@@ -80,8 +80,8 @@ pub struct BenchArgs {
     /// anti-cheating checks) or a JSON file.
     #[arg(long, value_name = "POLICY", default_value = "default")]
     policy: PathBuf,
-    /// The scoring models to use. Accepts a folder, `open-1` to `open-6` (versions of the openly licensed models),
-    /// `original` (404-GEN's models) or `synthetic` (test stubs). `open` selects `open-6` [default: open].
+    /// The scoring models to use. Accepts a folder, `open` (the openly licensed models),
+    /// `original` (404-GEN's models) or `synthetic` (test stubs) [default: open].
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     #[command(flatten)]
@@ -130,9 +130,10 @@ async fn bench(args: &BenchArgs) -> anyhow::Result<()> {
     args.out.as_deref().map(Folder::check).transpose()?;
     check_generators(args, &generators, rival.as_ref()).await?;
 
-    let models = args.models.clone().or_else(|| earlier_models(args, rival.as_ref(), &prompts, seed));
+    check_models_of_earlier_run(args, &prompts, seed)?;
     let process =
-        ScoringProcess::new(sn17_models::for_scoring(models.as_ref()).await?, &policy, args.devices)?.quiet();
+        ScoringProcess::new(sn17_models::for_scoring(args.models.as_ref()).await?, &policy, args.devices)?
+            .quiet();
     let ready = process.start().await?;
     let timeout = args.generating.timeout.unwrap_or_else(|| generators[0].timeout().as_secs());
     let [settings, rival_settings] =
@@ -203,20 +204,20 @@ async fn bench(args: &BenchArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// `open-5`, if that earlier default has scored the run that continues or the report to compare with. With another set, the run would
-/// start again and pay its generator twice, and the scores could not be compared.
-fn earlier_models(args: &BenchArgs, rival: Option<&Rival>, prompts: &[Prompt], seed: u32) -> Option<Choice> {
+/// Fails if the run would continue one of a retired model set, unless the user has named the models. It would start again, and pay
+/// its generator twice.
+fn check_models_of_earlier_run(args: &BenchArgs, prompts: &[Prompt], seed: u32) -> anyhow::Result<()> {
     let mut earlier = Folder::runs_of(args.out.as_deref(), &args.generator);
     earlier.retain(|settings| settings.asks_for(prompts, seed));
-    if let (true, Some(Rival::Report(_, report))) = (earlier.is_empty(), rival) {
-        earlier.push(report.settings.clone());
+    let are_all_retired = earlier.iter().all(|settings| RETIRED_VERSIONS.contains(&settings.models.as_str()));
+    match earlier.first() {
+        Some(settings) if are_all_retired && args.models.is_none() => anyhow::bail!(
+            "an earlier run of these prompts was scored with {}, which sn17 no longer runs; finish it with the release that began \
+             it, or pass `--models open` and another --out to generate all objects again",
+            settings.models
+        ),
+        Some(_) | None => Ok(()),
     }
-    let edition = Edition::Five;
-    if earlier.is_empty() || earlier.iter().any(|settings| settings.models != edition.name()) {
-        return None;
-    }
-    eprintln!("scoring with {}, as the earlier run did; --models chooses another set", edition.name());
-    Some(Choice::Open(edition))
 }
 
 /// Fails if a side has no generator that runs, before models are downloaded or a folder is made. Asks for no object.

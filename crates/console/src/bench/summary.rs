@@ -88,7 +88,6 @@ impl Summary {
             ("  alignment", metric(|all| all.alignment)),
             ("  ssim", metric(|all| all.ssim)),
             ("  lpips", metric(|all| all.lpips)),
-            ("    before open-5", or_none(self.metrics.map(|_| "by SSIM".to_owned()))),
             ("time (median, 95 %)", spread(self.seconds, seconds)),
             ("splats (median, 95 %)", spread(self.splats, |splats| format!("{splats:.0}"))),
             ("  as a file", spread(self.file_bytes, megabytes)),

@@ -53,9 +53,8 @@ pub struct TryArgs {
     /// a JSON file.
     #[arg(long, value_name = "POLICY", default_value = "default")]
     policy: PathBuf,
-    /// The scoring models for the built-in judge. Accepts a folder, `open-1` to `open-6` (versions of the openly
-    /// licensed models), `original` (404-GEN's models) or `synthetic` (test stubs). `open` selects `open-6` [default:
-    /// open].
+    /// The scoring models for the built-in judge. Accepts a folder, `open` (the openly licensed models), `original`
+    /// (404-GEN's models) or `synthetic` (test stubs) [default: open].
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     #[command(flatten)]

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use serde_json::json;
 use sn17_core::state::ModelSet;
-use sn17_models::open::Edition;
-use sn17_models::sets::{self, State, editions};
+use sn17_models::sets::{self, State};
+use sn17_models::{Choice, open};
 use sn17_program::table::{Column, table_lines};
 use sn17_program::terminal::print_json;
 use sn17_score::advice::BrokenLink;
@@ -20,18 +20,9 @@ struct Row {
 }
 
 impl Row {
-    fn of_edition(edition: Edition) -> anyhow::Result<Self> {
-        let folder = editions::folder(edition)?;
-        let absent = if editions::is_here(edition) {
-            "made when needed".to_owned()
-        } else if editions::is_here(Edition::One) {
-            format!("{} MB to download", editions::bytes_to_download(edition).div_ceil(1_000_000))
-        } else {
-            "not here".to_owned()
-        };
-        let state = in_words(editions::state(edition, &folder), &folder, &absent);
-        let set = if edition == Edition::NEWEST { ModelSet::Open.name() } else { edition.name() };
-        Ok(Self { set, licence: edition.licence(), bytes: Some(edition.bytes()), state, folder })
+    fn of_open_set() -> anyhow::Result<Self> {
+        let absent = if Choice::Set(ModelSet::Open).is_here() { "made when needed" } else { "not here" };
+        Ok(Self { bytes: Some(open::BYTES), ..Self::of_set(ModelSet::Open, open::LICENCE, absent)? })
     }
 
     fn of_set(set: ModelSet, licence: &'static str, absent: &str) -> anyhow::Result<Self> {
@@ -59,14 +50,9 @@ fn size_of(folder: &Path) -> Option<u64> {
 
 pub(super) fn print(json: bool) -> anyhow::Result<()> {
     let rows = [
-        Row::of_edition(Edition::NEWEST)?,
+        Row::of_open_set()?,
         Row::of_set(ModelSet::Original, "MIT, Apache-2.0, and others", "not here")?,
         Row::of_set(ModelSet::Synthetic, "as sn17", "written when needed")?,
-        Row::of_edition(Edition::One)?,
-        Row::of_edition(Edition::Two)?,
-        Row::of_edition(Edition::Three)?,
-        Row::of_edition(Edition::Four)?,
-        Row::of_edition(Edition::Five)?,
     ];
     if json {
         let sets = rows.map(|Row { set, licence, bytes, state, folder }| {

@@ -11,8 +11,8 @@ use serde_json::json;
 use sn17_core::scoring::PromptKind;
 use sn17_core::state::ModelSet;
 use sn17_models::export::{ExportOptions, WeightsSource, export};
-use sn17_models::open::Edition;
-use sn17_models::sets::{self, Removed, editions};
+use sn17_models::sets::open_set::{self, PUBLISHED_NAME};
+use sn17_models::sets::{self, Removed};
 use sn17_models::{Choice, ProgressLine, synthetic};
 use sn17_program::runtime;
 use sn17_program::terminal::print_json;
@@ -30,13 +30,20 @@ pub struct ModelsArgs {
     json: bool,
 }
 
-/// A set by its name. An argument of the type [`Choice`] would be read as a path, too.
-#[derive(Clone, Debug)]
-struct Named(Choice);
+/// What `get` and `remove` take. An argument of the type [`Choice`] would be read as a path, too.
+#[derive(Clone, Copy, Debug)]
+enum Named {
+    Set(ModelSet),
+    /// The files that the open set is converted from.
+    Published,
+}
 
 fn set_parser() -> impl TypedValueParser<Value = Named> {
-    let named = |name: String| Choice::named(&name).map(Named).ok_or("it is not a set of models");
-    PossibleValuesParser::new(Choice::names()).try_map(named)
+    let named = |name: String| match Choice::named(&name) {
+        Some(Choice::Set(set)) => Named::Set(set),
+        Some(Choice::Folder(_)) | None => Named::Published,
+    };
+    PossibleValuesParser::new(Choice::names().chain([PUBLISHED_NAME])).map(named)
 }
 
 #[derive(Debug, Subcommand)]
@@ -44,8 +51,7 @@ enum ModelsCommand {
     /// Download or repair a set of scoring models in your cache. For 404-GEN's models (`original`), use `models export`
     /// instead.
     Get {
-        /// The set of scoring models to download. `open` selects the newest version of the openly licensed models. If
-        /// the --to folder already contains a version, `open` selects that version instead.
+        /// The set of scoring models to download. `published` downloads only the files that the open set is converted from.
         #[arg(value_parser = set_parser(), default_value = "open")]
         set: Named,
         /// Store the models in this folder instead of your cache (by default, ~/.cache/sn17/models).
@@ -54,9 +60,8 @@ enum ModelsCommand {
     },
     /// Verify the scoring models' checksums and ONNX graphs, and run each model once.
     Check {
-        /// The scoring models to check, as a set's name or a folder that contains `models.json`. The sets are `open-1`
-        /// to `open-6` (versions of the openly licensed models), `open` (their default version), `original` (404-GEN's
-        /// models) and `synthetic` (test stubs).
+        /// The scoring models to check, as a set's name or a folder that contains `models.json`. The sets are `open`
+        /// (the openly licensed models), `original` (404-GEN's models) and `synthetic` (test stubs).
         #[arg(value_name = "SET|DIR", default_value = "open")]
         models: PathBuf,
         /// Print the report as JSON.
@@ -65,7 +70,8 @@ enum ModelsCommand {
     },
     /// Delete a set of scoring models from your cache (by default, ~/.cache/sn17/models).
     Remove {
-        /// The set of scoring models to delete. `open` deletes every version of the openly licensed models.
+        /// The set of scoring models to delete. `published` deletes the files that the open set was converted from,
+        /// and its earlier versions. `open` deletes those too.
         #[arg(value_parser = set_parser())]
         set: Named,
     },
@@ -106,13 +112,13 @@ enum ModelsCommand {
 pub fn run(args: &ModelsArgs) -> anyhow::Result<()> {
     let Some(command) = &args.command else { return list::print(args.json) };
     match command {
-        ModelsCommand::Get { set, to } => get(&set.0, to.as_deref())?,
+        ModelsCommand::Get { set, to } => get(*set, to.as_deref())?,
         ModelsCommand::Check { models, json } => {
             // A set goes before a folder of its name.
             let set = models.to_str().and_then(Choice::named);
             checked(&folder_of(&set.unwrap_or_else(|| Choice::Folder(models.clone())))?, *json)?;
         }
-        ModelsCommand::Remove { set } => remove(&set.0)?,
+        ModelsCommand::Remove { set } => remove(*set)?,
         ModelsCommand::Synthetic { folder } => {
             sets::get_synthetic(folder)?;
             println!("wrote {} (synthetic) to {}", synthetic::VERSION, folder.display());
@@ -133,100 +139,70 @@ pub fn run(args: &ModelsArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn get(models: &Choice, to: Option<&Path>) -> anyhow::Result<()> {
-    // A network may score with that folder, so its edition stays.
-    let edition = edition_of(models, || to.and_then(editions::in_folder));
-    let mut folder = to.map_or_else(|| place_of(models, edition), |folder| Ok(folder.to_owned()))?;
-    if let Some(edition) = edition {
-        let line = ProgressLine::default();
-        let is_named = *models == Choice::Open(edition);
-        let (runtime, show) = (runtime()?, |progress| line.show(progress));
-        match runtime.block_on(editions::get(edition, &folder, &show)) {
-            Err(error) if !is_named && to.is_none() => {
-                (_, folder) = runtime.block_on(editions::earlier_instead(error, &show))?;
-                sets::whole(&folder)?;
-            }
-            got => got?,
-        }
-        if edition != Edition::NEWEST && !is_named {
-            eprintln!("the folder keeps its set; `sn17 models get --to` puts open-6 into a new one");
-        }
-    } else if *models == Choice::Set(ModelSet::Synthetic) {
-        sets::get_synthetic(&folder)?;
-    } else if sets::state(ModelSet::Original, &folder) == sets::State::Ready {
-        sets::whole(&folder)?;
-    } else {
-        let options = ExportOptions { weights: WeightsSource::Hub, half: false, python: None };
-        export(&folder, &options, &mut |step| println!("{step}"))?;
-    }
-    let manifest = Manifest::read(&folder)?;
-    println!("{} is in {}", manifest.version, folder.display());
-    Ok(())
-}
-
-/// The edition that is meant, if it is the open set: the one that is named, else the one that is `there`, else the newest.
-fn edition_of(models: &Choice, there: impl FnOnce() -> Option<Edition>) -> Option<Edition> {
-    match models {
-        Choice::Open(edition) => Some(*edition),
-        Choice::Set(ModelSet::Open) => Some(there().unwrap_or(Edition::NEWEST)),
-        Choice::Set(_) | Choice::Folder(_) => None,
-    }
-}
-
-/// Where these models are or will be.
-fn place_of(models: &Choice, edition: Option<Edition>) -> anyhow::Result<PathBuf> {
-    Ok(match (models, edition) {
-        (Choice::Folder(folder), _) => folder.clone(),
-        (Choice::Open(edition), _) => editions::folder(*edition)?,
-        (Choice::Set(_), Some(edition)) => editions::folder(edition)?,
-        (Choice::Set(set), None) => sets::folder(*set)?,
-    })
-}
-
-fn remove(models: &Choice) -> anyhow::Result<()> {
-    let named = if *models == Choice::Set(ModelSet::Open) {
-        Edition::ALL.map(Choice::Open).into()
-    } else {
-        vec![models.clone()]
+fn get(named: Named, to: Option<&Path>) -> anyhow::Result<()> {
+    let line = ProgressLine::default();
+    let show = |progress| line.show(progress);
+    let Named::Set(set) = named else {
+        anyhow::ensure!(to.is_none(), "the published files are kept in the cache; omit --to");
+        let folder = runtime()?.block_on(open_set::get_published(&show))?;
+        drop(line);
+        println!("{PUBLISHED_NAME} is in {}", folder.display());
+        return Ok(());
     };
-    for models in named {
-        let folder = place_of(&models, None)?;
-        let removed = match models {
-            Choice::Open(edition) => editions::remove(edition, &folder)?,
-            Choice::Set(set) => sets::remove(set, &folder)?,
-            Choice::Folder(_) => anyhow::bail!("`{models}` is not a set of models"),
-        };
-        let shown = folder.display();
-        match removed {
-            Removed::Nothing => println!("there was nothing in {shown}"),
-            Removed::Folder => println!("deleted {shown}"),
-            Removed::Link(target) => {
-                let target = target.display();
-                println!("{shown} was a link to {target}: the link is deleted, and what is there stays");
-            }
+    let folder = to.map_or_else(|| sets::folder(set), |folder| Ok(folder.to_owned()))?;
+    match set {
+        ModelSet::Open => runtime()?.block_on(open_set::get(&folder, &show))?,
+        ModelSet::Synthetic => sets::get_synthetic(&folder)?,
+        ModelSet::Original | ModelSet::Other if sets::state(set, &folder) == sets::State::Ready => {
+            sets::whole(&folder)?;
+        }
+        ModelSet::Original | ModelSet::Other => {
+            let options = ExportOptions { weights: WeightsSource::Hub, half: false, python: None };
+            export(&folder, &options, &mut |step| println!("{step}"))?;
+        }
+    }
+    drop(line);
+    println!("{} is in {}", Manifest::read(&folder)?.version, folder.display());
+    Ok(())
+}
+
+fn remove(named: Named) -> anyhow::Result<()> {
+    if let Named::Set(set) = named {
+        let folder = sets::folder(set)?;
+        print_removed(&folder, sets::remove(set, &folder)?);
+    }
+    if matches!(named, Named::Set(ModelSet::Open) | Named::Published) {
+        for folder in open_set::spare_folders()? {
+            print_removed(&folder, open_set::remove_spare(&folder)?);
         }
     }
     Ok(())
 }
 
-/// The folder of models that are on this machine. Of the open set it is the newest edition that is.
+fn print_removed(folder: &Path, removed: Removed) {
+    let shown = folder.display();
+    match removed {
+        Removed::Nothing => println!("there was nothing in {shown}"),
+        Removed::Folder => println!("deleted {shown}"),
+        Removed::Link(target) => {
+            let target = target.display();
+            println!("{shown} was a link to {target}: the link is deleted, and what is there stays");
+        }
+    }
+}
+
+/// The folder of models that are on this machine.
 fn folder_of(models: &Choice) -> anyhow::Result<PathBuf> {
-    let is_there = |edition: &Edition| {
-        editions::folder(*edition).is_ok_and(|folder| folder.is_symlink() || Manifest::read(&folder).is_ok())
-    };
-    let edition = edition_of(models, || Edition::ALL.into_iter().rfind(is_there));
-    let folder = place_of(models, edition)?;
     let set = match models {
-        Choice::Folder(_) => return Ok(folder),
-        Choice::Open(_) => ModelSet::Open,
+        Choice::Folder(folder) => return Ok(folder.clone()),
         Choice::Set(set) => *set,
     };
+    let folder = sets::folder(set)?;
     if let Some(link) = BrokenLink::above(&folder) {
         anyhow::bail!("{link}");
     }
     anyhow::ensure!(
-        Manifest::read(&folder).is_ok_and(|manifest| manifest.set() == set)
-            && editions::in_folder(&folder) == edition,
+        Manifest::read(&folder).is_ok_and(|manifest| manifest.set() == set),
         "the set `{models}` is not on this machine; `sn17 models get {models}` downloads it"
     );
     Ok(folder)

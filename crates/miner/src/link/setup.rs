@@ -3,13 +3,11 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use sn17_models::open::Edition;
 use sn17_program::host;
 use sn17_wire::members::{JoinLink, JoinRequest};
 
 use super::connection::{Link, PULL_TIMEOUT, parse_offline_after};
 use super::error::{LinkError, excerpt};
-use crate::rules::Published;
 
 /// Timeout of the requests for the validator's time and rules.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(15);
@@ -53,20 +51,18 @@ impl Link {
     }
 
     /// The response to `GET /v1/rules`; `None` if the validator has no such route.
-    pub(crate) async fn rules(&self) -> Result<Option<Published>, LinkError> {
+    pub(crate) async fn rules(&self) -> Result<Option<serde_json::Value>, LinkError> {
         let url = format!("{}/v1/rules", self.base);
         let response = self.client.get(url).timeout(QUERY_TIMEOUT).send().await;
         let mut response = response.map_err(|error| self.transport_error(error))?;
         if let Some(secs) = parse_offline_after(response.headers()) {
             self.offline_after_secs.store(secs, Ordering::Relaxed);
         }
-        let version = response.headers().get("x-sn17-models-version");
-        let edition = version.and_then(|version| Edition::named(version.to_str().ok()?));
         let (status, headers, body) = self.read_response(&mut response).await?;
         let mut rules = serde_json::from_slice(&body).ok().filter(|_| status == 200);
         if let Some(rules) = &mut rules {
             self.apply_staging_limit(&headers, rules);
         }
-        Ok(rules.map(|rules| Published { rules, edition }))
+        Ok(rules)
     }
 }

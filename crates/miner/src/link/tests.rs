@@ -111,7 +111,7 @@ async fn a_splat_is_thinned_to_fit_a_request_if_the_server_cannot_stage_it() {
         answer(200, &headers, br#"{"results": "", "signature": "", "submit_time": 1}"#)
     })
     .await;
-    assert_eq!(link.rules().await.unwrap().unwrap().rules["submissions"]["splat_bytes_max"], 32 << 20);
+    assert_eq!(link.rules().await.unwrap().unwrap()["submissions"]["splat_bytes_max"], 32 << 20);
     let task =
         ProtocolTask { seed: None, kind: PromptKind::Text, id: "the task".into(), prompt: "a lamp".into() };
     let mut ending = Ending::Object(lamp, None);
