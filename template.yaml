@@ -146,13 +146,6 @@ Parameters:
     Description: >-
       What scores submissions. Lambda is a function. GPU adds containers on EC2 with a GPU to that function. GPU-only and CPU
       (on Fargate) are containers without the function. auto is CPU if WorkerImage is set, else Lambda.
-  Models:
-    Type: String
-    Default: open
-    AllowedValues: [open, open-1, open-2, open-3, open-4, open-5, open-6]
-    Description: >-
-      The version of the open models that scores. With open, a network that has scored by one keeps it, and any other gets
-      open-6. open-1 accepts cards, boxes with pictures, painted words and other tricks.
   ScorerConcurrency:
     Type: Number
     Default: 2
@@ -505,9 +498,6 @@ Conditions:
   # Containers.
   HasWorker: !Not [!Or [!Condition HasOnlyScorer, !Equals [!Ref Worker, none]]]
   IsGpu: !Or [!Equals [!Ref Worker, GPU], !Equals [!Ref Worker, GPU-only]]
-  NamesModels: !Not [!Equals [!Ref Models, open]]
-  # An image of containers may have other models.
-  KnowsModels: !And [!Condition HasScorer, !Condition NamesModels]
   HasBedrock: !Equals [!Ref Bedrock, "true"]
   HasJudgeUrl: !And [!Equals [!Ref Judge, auto], !Not [!Equals [!Ref JudgeUrl, ""]]]
   HasBedrockJudge: !And [!Condition HasBedrock, !Equals [!Ref Judge, auto], !Equals [!Ref JudgeUrl, ""]]
@@ -875,7 +865,8 @@ Resources:
           SN17_PUBLIC_URL: !Ref PublicUrl
           SN17_NETWORK_NAME: !If [HasNetworkName, !Ref NetworkName, !Ref "AWS::NoValue"]
           SN17_CONTACT: !If [HasContact, !Ref Contact, !Ref "AWS::NoValue"]
-          SN17_MODELS_VERSION: !If [KnowsModels, !Ref Models, !Ref "AWS::NoValue"]
+          # Without the function, an image of containers may have other models.
+          SN17_MODELS_VERSION: !If [HasScorer, open-6, !Ref "AWS::NoValue"]
           SN17_EDGE_URL: !If [HasEdge, !Ref EdgeUrl, !Ref "AWS::NoValue"]
           SN17_FRONT_SECRET: !Sub "{{resolve:secretsmanager:${FrontSecret}}}"
       FunctionUrlConfig:
@@ -1505,7 +1496,7 @@ Resources:
       # The most that a new account allows. It holds the models and the largest submission, and comes with 1.7 processors.
       # No canary: two versions would score the two sides of a duel.
       MemorySize: 3008
-      # For the models, of which open-1 has 904 MB.
+      # For the models.
       EphemeralStorage: { Size: 1536 }
       # A job may take three times SN17_RENDER_SECS, after the models are loaded.
       Timeout: 180
@@ -1521,7 +1512,7 @@ Resources:
           SN17_SHARDS: !Ref Shards
           SN17_POLICY: !Ref Policy
           SN17_VALIDATOR_HOTKEY: !Ref ValidatorHotkey
-          SN17_MODELS_PREFIX: !Sub "models/${Models}"
+          SN17_MODELS_PREFIX: models/open-6
           SN17_RENDERER: cpu
           SN17_PROVIDER: cpu
           SN17_RENDER_SECS: "40"
@@ -1639,7 +1630,7 @@ Resources:
                 Resource: !GetAtt Table.Arn
                 Condition:
                   ForAllValues:StringLike:
-                    dynamodb:LeadingKeys: ["Z#counter", "Z#health", "Z#originals", "Z#profiles", "Z#scored-by", "Z#worker-note", "X#backlog-consumers"]
+                    dynamodb:LeadingKeys: ["Z#counter", "Z#health", "Z#originals", "Z#profiles", "Z#worker-note", "X#backlog-consumers"]
               # Whether a task has to end after a verdict, and why.
               - Sid: RecordsOfEndings
                 Effect: Allow
@@ -2747,7 +2738,6 @@ Resources:
         WorkerInstanceTypes: !Ref WorkerInstanceTypes
         Spot: !Ref Spot
         StackMetrics: !Sub "sn17/${AWS::StackName}"
-        Models: !Ref Models
         LogRetentionDays: !Ref LogRetentionDays
         AlarmTopic: !Ref Alarms
         Table: !Ref Table
@@ -2816,8 +2806,8 @@ Outputs:
     Description: The bucket of blobs.
     Value: !Ref Bucket
   ModelsUri:
-    Description: Where the scoring function expects the files that `sn17 models get VERSION --to DIR` writes; VERSION is its last part.
-    Value: !If [NamesModels, !Sub "s3://${Bucket}/models/${Models}/", !Sub "s3://${Bucket}/models/open-6/"]
+    Description: Where the scoring function expects the files that `sn17 models get --to DIR` writes.
+    Value: !Sub "s3://${Bucket}/models/open-6/"
   Scoring:
     Description: What scores - Lambda, CPU, GPU or none.
     Value: !If [HasOnlyScorer, Lambda, !If [IsGpu, GPU, !If [HasWorker, CPU, none]]]

@@ -34,8 +34,7 @@ const RESERVE: Duration = Duration::from_secs(10);
 #[derive(Args, Clone, Debug)]
 pub struct FunctionArgs {
     /// The folder in the network's S3 bucket that contains the scoring models, such as `models/open-6`. The folder's
-    /// name is the version of the models. Pass `models/open` to keep the version that the network already uses. For a
-    /// new network, `models/open` selects `models/open-6`.
+    /// name is the version of the models.
     #[arg(long, env = "SN17_MODELS_PREFIX", value_name = "PREFIX")]
     models_prefix: String,
     #[command(flatten)]

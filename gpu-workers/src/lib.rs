@@ -5,7 +5,6 @@
 //! `sn17-aws`.
 
 pub mod duelist;
-pub mod edition;
 mod fleet;
 pub mod function;
 pub mod heartbeat;

@@ -19,11 +19,6 @@ Parameters:
     Type: Number
     AllowedValues: [0, 1]
     Description: Workers that run while nothing waits.
-  Models:
-    Type: String
-    Default: open
-    AllowedValues: [open, open-1, open-2, open-3, open-4, open-5, open-6]
-    Description: The version of the open models that scores; with open the one that the network has paid by, or else the newest.
   OpenModelsOnly:
     Type: String
     Default: "false"
@@ -224,8 +219,6 @@ Resources:
             - { Name: SN17_SHARDS, Value: !Ref Shards }
             - { Name: SN17_POLICY, Value: !Ref Policy }
             - !If [UsesOpenModelsOnly, { Name: SN17_MODELS, Value: open }, !Ref "AWS::NoValue"]
-            # Not in SN17_MODELS, which an image may set itself, and in which earlier images would take a version for a folder.
-            - { Name: SN17_OPEN_VERSION, Value: !Ref Models }
             - { Name: SN17_JUDGE, Value: !Ref Judge }
             - { Name: SN17_JUDGING_QUEUE_URL, Value: !Ref JudgingQueueUrl }
             # Empty where there is no vision model, which counts as unset. The scorer asks none, but its verdicts lead to one.
@@ -350,7 +343,7 @@ Resources:
                 Resource: !Ref TableArn
                 Condition:
                   ForAllValues:StringLike:
-                    dynamodb:LeadingKeys: ["Z#health", "Z#originals", "Z#profiles", "Z#scored-by", "Z#worker-note", "X#backlog-consumers"]
+                    dynamodb:LeadingKeys: ["Z#health", "Z#originals", "Z#profiles", "Z#worker-note", "X#backlog-consumers"]
               # Whether a task has to end after a verdict, and why.
               - Sid: RecordsOfEndings
                 Effect: Allow
@@ -364,11 +357,6 @@ Resources:
                 Resource: !Ref TableArn
                 Condition:
                   ForAllValues:StringLike: { "dynamodb:LeadingKeys": ["Z#presence"] }
-              # Where images of releases up to 0.4 note the version of their models.
-              - Sid: ScoredBy
-                Effect: Allow
-                Action: [s3:AbortMultipartUpload, s3:GetObject, s3:PutObject]
-                Resource: !Sub "arn:${AWS::Partition}:s3:::${Bucket}/models/scored-by"
               - Sid: Previews
                 Effect: Allow
                 Action: [s3:AbortMultipartUpload, s3:PutObject]

@@ -214,7 +214,6 @@ fn environments_are_what_the_settings_read() {
         "SN17_DRAIN_SECS",
         "SN17_HEARTBEAT",
         "SN17_MODELS",
-        "SN17_OPEN_VERSION",
         "SN17_PROVIDER",
         "SN17_REQUIRE_GPU",
         "SN17_STAGE",

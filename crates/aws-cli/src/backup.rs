@@ -20,7 +20,7 @@ use sn17_deploy::sn17::Sn17;
 use sn17_deploy::source::Source;
 use sn17_deploy::stack::Stack;
 use sn17_deploy::target::Target;
-use sn17_deploy::{edition, models, plan, table_format};
+use sn17_deploy::{models, plan, table_format};
 use sn17_store::transfer::DumpWriter;
 use sn17_store::{Clock, Embedded, Options};
 use tempfile::NamedTempFile;
@@ -113,11 +113,8 @@ impl<'a> Network<'a> {
             (HOTKEY, stack.parameter(plan::HOTKEY).to_owned()),
             (JUDGED_BY, stack.output("Judge")?),
             (POLICY, stack.parameter("Policy").to_owned()),
+            (SCORED_BY, models::VERSION.to_owned()),
         ]);
-        let named = Some(stack.parameter("Models").to_owned()).filter(|name| name.starts_with("open-"));
-        network
-            .small_files
-            .extend(edition::noted(account, &stack.name)?.or(named).map(|name| (SCORED_BY, name)));
         Ok(network)
     }
 

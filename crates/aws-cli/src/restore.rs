@@ -207,21 +207,13 @@ fn parameters(
     shorten: impl FnOnce(&Path) -> anyhow::Result<String>,
     progress: Progress,
 ) -> anyhow::Result<Values> {
-    let models = match small_file(backup, SCORED_BY)?.as_deref() {
-        Some("open") => Some("open-1".to_owned()),
-        Some(name) if matches!(name.strip_prefix("open-").map(str::parse::<u8>), Some(Ok(_))) => {
-            Some(name.to_owned())
-        }
-        _ => {
-            progress.say("models", "the backup names no open models, so the stack's own will score; synthetic scores set no weights");
-            None
-        }
-    };
-    let all = [
-        ("Models", models),
-        (policy::POLICY, policy_of(backup, shorten)?),
-        (plan::HOTKEY, small_file(backup, HOTKEY)?),
-    ];
+    if !small_file(backup, SCORED_BY)?.is_some_and(|name| name == "open" || name.starts_with("open-")) {
+        progress.say(
+            "models",
+            "the backup names no open models, so the stack's own will score; synthetic scores set no weights",
+        );
+    }
+    let all = [(policy::POLICY, policy_of(backup, shorten)?), (plan::HOTKEY, small_file(backup, HOTKEY)?)];
     Ok(all.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect())
 }
 

@@ -23,9 +23,7 @@ use crate::sn17::{Access, Sn17};
 use crate::source::Source;
 use crate::stack::{self, Stack};
 use crate::target::Target;
-use crate::{
-    budget, edges, edition, emulator_proxy, front, hotkey, model_checks, models, parameters, quotas,
-};
+use crate::{budget, edges, emulator_proxy, front, hotkey, model_checks, models, parameters, quotas};
 
 /// Where the sweeper looks for the operator's list of prompts, in the bucket.
 const PROMPTS: &str = "own/prompts.txt";
@@ -405,8 +403,8 @@ fn reminders(account: &Account, stack: &Stack) -> anyhow::Result<Vec<String>> {
 
 /// `aws models`.
 pub fn upload_models(source: &dyn Source, account: &Account, stack: &str) -> anyhow::Result<()> {
-    let uri = edition::models_uri(account, &Stack::get(account, stack)?)?;
-    let folder = source.sn17(Progress::shown())?.open_models(edition::of_uri(&uri))?;
+    let uri = models::uri(&Stack::get(account, stack)?)?;
+    let folder = source.sn17(Progress::shown())?.open_models()?;
     models::upload(account, &folder, &uri, Progress::shown()).map(drop)
 }
 

@@ -12,7 +12,6 @@ mod change_set;
 pub mod delete;
 pub mod deploy;
 pub mod edges;
-pub mod edition;
 pub mod emulator_proxy;
 mod estimate;
 mod front;

@@ -12,10 +12,18 @@ use sha2::{Digest, Sha256};
 use crate::account::Account;
 use crate::progress::Progress;
 use crate::sdk::Refusal;
+use crate::stack::Stack;
 
+/// The version of the open set that the template names.
+pub const VERSION: &str = "open-6";
 pub const MANIFEST: &str = "models.json";
 /// The metadata of an object that holds its SHA-256. S3's own checksum of a large one depends on its parts.
 const SUM: &str = "sha256";
+
+/// The folder of a stack's bucket for [`VERSION`], even if the stack still scores with another version.
+pub(crate) fn uri(stack: &Stack) -> anyhow::Result<String> {
+    Ok(format!("s3://{}/models/{VERSION}/", stack.output("BucketName")?))
+}
 
 /// Uploads to `uri` what is missing there or differs, the manifest last; the names of these files.
 pub fn upload(
@@ -92,6 +100,14 @@ pub fn sha256(file: &Path) -> anyhow::Result<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_template_names_this_version() {
+        assert!(
+            include_str!("../../../template.yaml")
+                .contains(&format!("\"s3://${{Bucket}}/models/{VERSION}/\""))
+        );
+    }
 
     #[test]
     fn every_file_goes_once_and_the_manifest_last() {

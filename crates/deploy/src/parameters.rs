@@ -227,7 +227,6 @@ pub mod tests {
             "WorkerImage": { "Type": "String", "Default": "", "MaxLength": 5 },
             "Domains": { "Type": "String", "Default": "" },
             "CertificateArn": { "Type": "String", "Default": "" },
-            "Models": { "Type": "String", "Default": "open", "AllowedValues": ["open", "open-1", "open-2", "open-3", "open-4", "open-5", "open-6"] },
             "WorkerInstanceTypes": { "Type": "String", "Default": "g6.xlarge,g5.xlarge" },
             "Judge": { "Type": "String", "Default": "auto" },
             "JudgeUrl": { "Type": "String", "Default": "" },

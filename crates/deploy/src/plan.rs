@@ -19,9 +19,7 @@ use crate::sn17::Sn17;
 use crate::source::{Code, Source};
 use crate::stack::{self, Stack};
 use crate::worker_image::{WORKER_IMAGE, WorkerImage};
-use crate::{
-    budget, edition, hotkey, model_checks, models, quotas, revision, sam, table_format, target, workers,
-};
+use crate::{budget, hotkey, model_checks, models, quotas, revision, sam, table_format, target, workers};
 
 /// The parameter that every network's stack has.
 pub const HOTKEY: &str = "ValidatorHotkey";
@@ -116,10 +114,6 @@ impl<'a> Plan<'a> {
         let values =
             present.as_ref().map(|stack| present_values(account, stack)).transpose()?.unwrap_or_default();
         let mut parameters = Parameters::new(&template, values, named)?;
-        edition::choose(&mut parameters, || edition::noted(account, stack))?;
-        if let Some(warning) = edition::warning(&parameters) {
-            progress.say("models", &warning);
-        }
         let image = WorkerImage::plan(account, stack, &mut parameters)?;
         if is_upgrade {
             workers::check_upgrade(&parameters, image.is_some())?;
@@ -192,9 +186,7 @@ impl<'a> Plan<'a> {
         if self.image.is_some() {
             WorkerImage::check_engine(&self.parameters)?;
         }
-        let version = edition::needed(&self.parameters);
-        let models =
-            self.parameters.has_scoring_function().then(|| sn17.open_models(&version)).transpose()?;
+        let models = self.parameters.has_scoring_function().then(|| sn17.open_models()).transpose()?;
         let (template, mut parameters) = self.build(temporary.path(), &secrets)?;
         let template = &template;
         if let Some(image) = &self.image {
@@ -202,6 +194,10 @@ impl<'a> Plan<'a> {
         }
         if self.parameters.has_containers() {
             account.provide_role_of_ecs(progress);
+        }
+        if let (Some(folder), Some(Ok(uri))) = (&models, self.present.as_ref().map(models::uri)) {
+            // A function that changes its models needs them as soon as it is updated.
+            models::upload(account, folder, &uri, progress)?;
         }
         let is_prod = |parameters: &Parameters| parameters.get("Stage") == "prod";
         if is_prod(&self.parameters) && self.parameters.before().is_none() {

@@ -96,12 +96,11 @@ impl Sn17 {
         answer(self.operator(access).args(["miners", "price", miner, "none", "--url", access.url])).map(drop)
     }
 
-    /// The folder of a version of the open set in the user's cache. It is downloaded if need be, with a line that shows how far
-    /// that is.
-    pub fn open_models(&self, version: &str) -> anyhow::Result<PathBuf> {
+    /// The folder of the open set in the user's cache. It is downloaded if need be, with a line that shows how far that is.
+    pub fn open_models(&self) -> anyhow::Result<PathBuf> {
         let mut get = Command::new(&self.program);
         let got =
-            get.args(["models", "get", version]).stdin(Stdio::null()).stderr(Stdio::inherit()).output()?;
+            get.args(["models", "get", "open"]).stdin(Stdio::null()).stderr(Stdio::inherit()).output()?;
         anyhow::ensure!(
             got.status.success(),
             "the models cannot be downloaded; the next run resumes the download"

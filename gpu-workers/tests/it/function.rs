@@ -10,11 +10,9 @@ use std::time::Duration;
 use sn17_app::ports::BlobKey;
 use sn17_core::ledger::QueueName;
 use sn17_core::state::SubmissionState;
-use sn17_gpu_workers::edition;
 use sn17_gpu_workers::function::{AGAIN_SECS, Function, Models, NO_MODELS};
 use sn17_jobs::{DeviceArgs, Message, RendererChoice};
-use sn17_models::open::Edition;
-use sn17_models::synthetic;
+use sn17_models::{open, synthetic};
 use sn17_score::manifest::{FILE_NAME, Manifest};
 use sn17_splat::procedural::Quality;
 use tempfile::TempDir;
@@ -130,27 +128,9 @@ async fn a_submission_waits_until_the_models_are_whole_and_then_they_stay_loaded
 
 #[tokio::test]
 async fn synthetic_models_do_not_take_the_place_of_the_open_set() {
-    let lambda = Lambda::new(Edition::One.name(), Path::new(PROGRAM)).await;
+    let lambda = Lambda::new(open::VERSION, Path::new(PROGRAM)).await;
     lambda.upload().await;
     lambda.is_put_off().await;
-}
-
-#[tokio::test]
-async fn a_function_without_a_version_takes_the_noted_one_and_no_other() {
-    let mut lambda = Lambda::new("open", Path::new(PROGRAM)).await;
-    lambda.world.put(&BlobKey(edition::NOTE.to_owned()), "open-1".into()).await;
-    for edition in [Edition::Two, Edition::One] {
-        let manifest =
-            Manifest { version: edition.name().to_owned(), ..Manifest::read(&lambda.set()).unwrap() };
-        fs::write(lambda.set().join(FILE_NAME), serde_json::to_vec(&manifest).unwrap()).unwrap();
-        lambda.prefix = format!("models/{}", edition.name());
-        lambda.upload().await;
-        if edition == Edition::Two {
-            lambda.is_put_off().await;
-        }
-    }
-    assert_eq!(lambda.invoke().await, (1, Message::Finished));
-    lambda.is_scored(1).await;
 }
 
 #[tokio::test]
@@ -229,12 +209,9 @@ fn the_bootstrap_starts_the_function_or_says_how_to_build_it() {
 fn the_template_knows_the_models_and_the_line_that_says_that_they_are_missing() {
     let template = fs::read_to_string(Path::new(FOLDER).join("../../template.yaml")).unwrap();
     assert!(template.contains(&format!("{{ $.message = \"{NO_MODELS}\" }}")));
-    assert!(
-        template.contains(&format!("AllowedValues: [open, {}]", Edition::ALL.map(Edition::name).join(", ")))
-    );
-    assert!(template.contains(&format!("/models/{}/\"", Edition::NEWEST.name())));
-    assert!(template.contains("\"Z#scored-by\""));
+    assert!(template.contains(&format!("SN17_MODELS_PREFIX: models/{}\n", open::VERSION)));
+    assert!(template.contains(&format!("SN17_MODELS_VERSION: !If [HasScorer, {},", open::VERSION)));
     let disk = template.split("EphemeralStorage: { Size: ").nth(1).unwrap();
     let disk_mb: u64 = disk.split(' ').next().unwrap().parse().unwrap();
-    assert!(disk_mb << 20 > sn17_models::sets::published_bytes() * 5 / 4, "{disk_mb} MB");
+    assert!(disk_mb << 20 > open::BYTES * 5 / 4, "{disk_mb} MB");
 }

@@ -5,7 +5,6 @@
 mod aws;
 mod containerfile;
 mod drain;
-mod edition;
 mod function;
 mod hostile;
 mod judging;

@@ -78,10 +78,9 @@ fn the_function_fits_a_new_account_and_finds_its_models() {
     let scorer = template.properties("Scorer");
     assert_eq!(scorer["MemorySize"], 3008);
     assert!(scorer.get("VpcConfig").is_none() && scorer.get("ReservedConcurrentExecutions").is_none());
-    let prefix = scorer["Environment"]["Variables"]["SN17_MODELS_PREFIX"]["Fn::Sub"].as_str().unwrap();
-    let uri = |folder: &str| json!({ "Fn::Sub": format!("s3://${{Bucket}}/{folder}/") });
-    let uris = json!({ "Fn::If": ["NamesModels", uri(prefix), uri("models/open-6")] });
-    assert_eq!(template.section("Outputs")["ModelsUri"]["Value"], uris);
+    let prefix = scorer["Environment"]["Variables"]["SN17_MODELS_PREFIX"].as_str().unwrap();
+    let uri = json!({ "Fn::Sub": format!("s3://${{Bucket}}/{prefix}/") });
+    assert_eq!(template.section("Outputs")["ModelsUri"]["Value"], uri);
     for source in scorer["Events"].as_object().unwrap().values() {
         assert_eq!(source["Properties"]["BatchSize"], 1);
         assert_eq!(source["Properties"]["FunctionResponseTypes"], json!(["ReportBatchItemFailures"]));

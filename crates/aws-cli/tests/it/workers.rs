@@ -84,10 +84,7 @@ fn check_outputs(operator: &Operator, scoring: &str, judge: &str) {
 fn check_scores_and_judges(workers: &Nested<'_>, most: &str) {
     let (operator, stack) = (workers.operator, workers.operator.stack());
     assert_eq!(workers.container()["Image"], IMAGE);
-    assert_eq!(
-        [workers.variable("SN17_JUDGE"), workers.variable("SN17_OPEN_VERSION")],
-        ["built-in", "open-6"]
-    );
+    assert_eq!(workers.variable("SN17_JUDGE"), "built-in");
     for (variable, output) in
         [("SN17_SCORING_QUEUE_URL", "ScoringQueueUrl"), ("SN17_JUDGING_QUEUE_URL", "JudgingQueueUrl")]
     {
@@ -186,12 +183,12 @@ fn a_stack_on_fargate_gets_duelists_and_gpus_and_is_deleted() {
 
     let types = ["g6e.xlarge", "g4dn.xlarge", "g5.xlarge", "g6.xlarge", "g6.2xlarge", "g6.16xlarge"];
     let update = format!(
-        "sn17-aws deploy Worker=GPU-only WorkerInstanceTypes={} Models=open-4 JudgeUrl=https://judge.invalid/v1 JudgeImage={IMAGE}",
+        "sn17-aws deploy Worker=GPU-only WorkerInstanceTypes={} JudgeUrl=https://judge.invalid/v1 JudgeImage={IMAGE}",
         types.join(",")
     );
     operator.fails(&update, "deploy with Worker=Lambda first");
     operator.succeeds("sn17-aws deploy Worker=Lambda --no-smoke", "/models/open-6/");
-    operator.succeeds(&update, "most of SigLIP runs on the CPU");
+    operator.succeeds(&update, "will be updated");
     check_outputs(&operator, "GPU", "model");
     let workers = Nested::of(&operator, "WorkerStack");
     assert_eq!(workers.instance_types(), types);
