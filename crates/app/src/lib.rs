@@ -53,7 +53,7 @@ pub use competition::duels::{DUELS_PAGE_MAX, DuelPicture, DuelSide};
 pub use competition::gallery::{GALLERY_PLACES, GALLERY_SPLAT_BYTES_MAX, Winner};
 pub use competition::ranking::{MinerList, RankedMiner, Ranking, WorkFigures};
 pub use competition::standings::{RestoreMode, STANDINGS_PAGE_MAX, is_really_scored};
-pub use files::blobs::{former_blob, peek};
+pub use files::blobs::peek;
 pub use files::expiry::ExpiryClock;
 pub use files::exports::{ExportKind, ExportRequest, ExportResult, ExportedMesh, Exporter, NoExport};
 pub use files::meshes::{MeshRequest, NoMesh};
