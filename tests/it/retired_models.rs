@@ -67,12 +67,12 @@ async fn a_network_switches_by_itself_says_so_once_and_keeps_its_ratings() {
     };
     let before = records();
     for (note, retired, arguments) in [
-        ("open", "open-1", &[][..]),
-        ("open-5", "open-5", &["--models", "open"]),
-        (text(&copy), "open-3", &[]),
+        ("open", "open-1", vec![]),
+        ("open-5", "open-5", vec!["--models", "open"]),
+        (text(&copy), "open-3", vec![]),
     ] {
         fs::write(data.join("scored-by"), format!("{note}\n")).unwrap();
-        let log = log_of_start(&cache, &data, arguments).await;
+        let log = log_of_start(&cache, &data, &arguments).await;
         assert!(log.contains(&format!("has scored with {retired}, which sn17 no longer runs")), "{log}");
     }
     let log = log_of_start(&cache, &data, &["--models", "open-6"]).await;
@@ -94,7 +94,11 @@ fn a_benchmark_that_a_retired_set_began_starts_again_only_on_request() {
             "1",
         ]);
         let output = command.args(arguments).output().unwrap();
-        output.status.success().ok_or_else(|| String::from_utf8_lossy(&output.stderr).into_owned())
+        if output.status.success() {
+            Ok(())
+        } else {
+            Err(String::from_utf8_lossy(&output.stderr).into_owned())
+        }
     };
     bench(&[]).unwrap();
     // A run without its report was interrupted.

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 
-use crate::process::{self, BESIDE_LIMIT};
+use crate::process::BESIDE_LIMIT;
 use crate::tools;
 use crate::workspace::Workspace;
 
@@ -28,13 +28,12 @@ pub(super) struct Hub {
 
 impl Hub {
     pub(super) fn start(workspace: &Workspace) -> anyhow::Result<Self> {
-        let get = || {
-            let mut command = Command::new(workspace.program("sn17"));
-            command.args(["models", "get", "published"]);
-            command
-        };
-        tools::step("the open models cannot be had", &mut get(), BESIDE_LIMIT)?;
-        let said = process::succeed(&mut get(), BESIDE_LIMIT)?;
+        let mut get = Command::new(workspace.program("sn17"));
+        let said = tools::step(
+            "the open models cannot be had",
+            get.args(["models", "get", "published"]),
+            BESIDE_LIMIT,
+        )?;
         let (_, folder) =
             said.trim_end().split_once(" is in ").context("`sn17 models get` did not print a folder")?;
         Self::over(folder.into())
