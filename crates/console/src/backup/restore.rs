@@ -8,6 +8,7 @@ use anyhow::Context as _;
 use clap::Args;
 use sn17_app::records::{self, ONLY};
 use sn17_app::{LastRestore, Revocations};
+use sn17_core::UnixMs;
 use sn17_program::host::SystemClock;
 use sn17_program::runtime;
 use sn17_program::terminal::printable;
@@ -212,14 +213,14 @@ impl Restore<'_> {
         for other in self.previous.folders() {
             match previous::access(&other, draft, now) {
                 Ok(access) => {
-                    latest = latest.or(access.is_as_recent_as(&backup).then_some(other));
+                    latest = latest.or(access.is_as_recent_as(&backup).then_some((other, UnixMs(0))));
                     others.push(access);
                 }
                 Err(error) => {
                     let store = other.ledger().display().to_string();
                     notes.push(format!("warning: the revocations in {store} cannot be read: {error:#}"));
-                    // The network that is being replaced most likely ran after its backup.
-                    latest = latest.or(others.is_empty().then_some(other));
+                    // Only the files' own times can tell whether they are newer than the backup.
+                    latest = latest.or(Some((other, backup.active_at)));
                 }
             }
         }
@@ -229,7 +230,8 @@ impl Restore<'_> {
             self.runtime.block_on(app.carry_over(&revocations))?;
         }
         notes.extend(revocations.report());
-        for name in latest.map(|latest| folder.take_access_files(&latest)).transpose()?.unwrap_or_default() {
+        let taken = latest.map(|(latest, since)| folder.take_access_files(&latest, since)).transpose()?;
+        for name in taken.unwrap_or_default() {
             notes.push(format!("{name} has changed since the backup, and the newer file is kept"));
         }
         Ok(notes)

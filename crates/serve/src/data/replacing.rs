@@ -1,5 +1,8 @@
 //! What a restore needs to know about the network that it replaces.
 
+use std::time::{Duration, UNIX_EPOCH};
+
+use sn17_core::UnixMs;
 use sn17_program::whole_file::write_secret;
 
 use super::kind::UPGRADE;
@@ -27,14 +30,16 @@ impl DataFolder {
         })
     }
 
-    /// Takes the admin key and the metagraph from a later state of this network, because both grant access. Returns the names of
-    /// the files that have changed.
-    pub fn take_access_files(&self, later: &Self) -> anyhow::Result<Vec<&'static str>> {
+    /// Takes the admin key and the metagraph from a later state of this network, because both grant access. Ignores a file that
+    /// was last written before `since`. Returns the names of the files that have changed.
+    pub fn take_access_files(&self, later: &Self, since: UnixMs) -> anyhow::Result<Vec<&'static str>> {
         let has_metagraph = later.has(METAGRAPH) && metagraph::read(&later.metagraph()).is_ok();
         let mut changed = Vec::new();
         for (name, is_usable) in [(ADMIN_KEY, later.admin_key().is_ok()), (METAGRAPH, has_metagraph)] {
             let own = self.root.join(name);
             if is_usable
+                && later.root.join(name).metadata()?.modified()?
+                    >= UNIX_EPOCH + Duration::from_millis(since.0)
                 && let content = std::fs::read(later.root.join(name))?
                 && !std::fs::read(&own).is_ok_and(|own| own.trim_ascii() == content.trim_ascii())
             {

@@ -228,6 +228,21 @@ fn a_replaced_admin_key_stays_replaced_although_the_store_is_damaged() {
 }
 
 #[test]
+fn the_admin_key_of_a_damaged_folder_that_is_older_than_the_backup_is_not_taken() {
+    let (operator, _) = with_revoked_key();
+    restore(&operator, "saved --data moved");
+    let replaced = "7".repeat(64);
+    operator.write("moved/admin-key", &replaced);
+    drop(operator.serve("--no-worker --data moved"));
+    add_key(&operator, "--owner late --data moved");
+    operator.stdout("backup newer --data moved");
+
+    operator.write("data/ledger/version", "damaged");
+    restore(&operator, "newer");
+    assert_eq!(operator.read_text("data/admin-key"), replaced);
+}
+
+#[test]
 fn a_running_network_another_network_and_other_files_are_refused() {
     let (operator, _) = with_revoked_key();
     drop(operator.serve("--no-worker --data other"));
