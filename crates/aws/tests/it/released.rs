@@ -329,13 +329,16 @@ async fn the_table_of_72308dad_opens_whole() {
         ("/leaderboard", "leaderboard", "/rows"),
         (format!("/leaderboard/{CHARGED}/history").as_str(), "duel-history", "/duels"),
         (format!("/v1/miners/{CHARGED}").as_str(), "verdicts", "/verdicts"),
-        (format!("/v1/miners/{CHARGED}").as_str(), "verdicts", "/alerts"),
         ("/admin/standings", "standings", "/miners"),
         ("/admin/status", "status", "/health/history"),
         ("/admin/status", "status", "/health/last_day"),
     ] {
         stack.assert_answers_as_released(path, file, pointer).await;
     }
+    // The published rules have lost settings since then, and a miner is told of every change.
+    let alerts = &parsed(&stack.get(&format!("/v1/miners/{CHARGED}")).await)["alerts"];
+    let deduction = &read(stack.files.path(), "expected/verdicts.json")["alerts"][0];
+    assert_contains(alerts, &json!([{ "kind": "new_rules" }, deduction]), "alerts");
     for (path, hash) in read(stack.files.path(), "expected/files.json").as_object().unwrap() {
         assert_eq!(stack.sha256_of(path).await, *hash, "{path}");
     }
