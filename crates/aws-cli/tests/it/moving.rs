@@ -111,7 +111,7 @@ fn a_key_that_one_stack_has_revoked_stays_revoked_in_the_next() {
     operator.succeeds("sn17-aws restore saved Worker=none", &format!("the API key {prefix} of "));
     let first = operator.deployed();
     let revocation = format!("DELETE /admin/keys/{prefix}");
-    assert_eq!(first.send(&revocation, ("x-admin-key", &first.admin_key), &json!({})).0, 200);
+    assert_eq!(first.send(&revocation, ("accept", "application/json"), &Value::Null).0, 200);
 
     let next = Operator::of("revoked", "ap-southeast-2");
     let saved = operator.path("saved");
