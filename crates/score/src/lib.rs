@@ -12,6 +12,7 @@
 //! The crate `models` makes such folders.
 
 pub mod advice;
+mod always;
 mod cache;
 pub mod damage;
 pub mod details;

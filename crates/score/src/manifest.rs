@@ -7,7 +7,6 @@
 //! views each model receives, and how its cosines become an alignment. The score formula is the same for all sets.
 
 mod advice;
-mod always;
 mod contract;
 mod error;
 mod files;
@@ -19,13 +18,13 @@ use serde::{Deserialize, Serialize};
 use sn17_core::scoring::{Calibration, PromptKind};
 use sn17_core::state::ModelSet;
 
+pub use crate::always::Always;
 use crate::damage::DamageRules;
 use crate::flaw::Flaw;
 pub use crate::language::Languages;
 use crate::subject::rules::Subjects;
 use crate::tricks::rules::Rules;
 pub use advice::for_damage;
-pub use always::Always;
 pub(crate) use contract::{check_tensors, is_same_tensor};
 pub use error::ManifestError;
 pub use files::{sha256_file, sha256_hex};

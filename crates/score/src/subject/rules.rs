@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use super::generality::Generality;
 use super::phrases::Grammar;
+use crate::always::Always;
 use crate::layer::Layer;
-use crate::manifest::Always;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]

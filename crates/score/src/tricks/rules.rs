@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::always::Always;
 use crate::layer::Layer;
-use crate::manifest::Always;
 
 /// Shares and likelihoods are 0 to 1. Agreements and leads are in the units of the alignment.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
