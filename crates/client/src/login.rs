@@ -42,11 +42,15 @@ pub struct AccessArgs {
     url: Option<String>,
     /// Your API key. Prefer `sn17 login` or the environment variable, because other users of this machine can see
     /// command-line arguments.
-    #[arg(long, value_name = "KEY", env = "SN17_KEY", hide_env_values = true, value_parser = any_secret())]
-    key: Option<SecretString>,
+    #[arg(long, value_name = "KEY", env = "SN17_KEY", hide_env_values = true, value_parser = any_secret().map(UncheckedKey))]
+    key: Option<UncheckedKey>,
     #[command(flatten)]
     trust: TrustArgs,
 }
+
+/// The command line rejects a malformed `SecretString` key at once, but `mcp` must start in order to tell the assistant what is wrong.
+#[derive(Clone, Debug)]
+struct UncheckedKey(SecretString);
 
 #[derive(Args, Debug)]
 pub struct LoginArgs {
@@ -69,7 +73,7 @@ struct Login {
     local: Option<LocalNetwork>,
 }
 
-/// Accepts every value, because `mcp` must start in order to tell the assistant what is wrong with the key.
+/// Accepts every value, also one that is not UTF-8.
 fn any_secret() -> impl TypedValueParser<Value = SecretString> {
     OsStringValueParser::new().map(|text| SecretString::from(text.to_string_lossy().into_owned()))
 }
@@ -200,7 +204,7 @@ impl AccessArgs {
     }
 
     pub(crate) fn direct(url: &str, key: SecretString) -> Self {
-        Self { url: Some(url.to_owned()), key: Some(key), ..Self::default() }
+        Self { url: Some(url.to_owned()), key: Some(UncheckedKey(key)), ..Self::default() }
     }
 
     pub(crate) fn default_network(&self) -> DefaultNetwork {
@@ -240,7 +244,7 @@ impl AccessArgs {
     }
 
     fn key(&self) -> Option<SecretString> {
-        let key = meant(self.key.as_ref()?.expose_secret());
+        let key = meant(self.key.as_ref()?.0.expose_secret());
         (!key.is_empty()).then(|| key.into())
     }
 }
