@@ -157,11 +157,11 @@ async fn make_duel(
 ) -> PortResult<Option<DuelNonce>> {
     let now = app.now();
     let text_share = app.policy.miners.text_share;
-    let random = app.random();
+    let (random, task) = (app.random(), TaskId::without_time(app.random()));
     let prompt = pace
         .can_pair()
         .then(|| app.prompts.draw_any(app.avoided_prompts(), app.random(), text_share, &app.prompt_check));
-    let draw = Draw { task: TaskId::without_time(app.random()), prompt, random, backlog };
+    let draw = Draw { task, prompt, random, backlog };
     transact_at(app, now, move |tx| competition::make_duel(tx, &draw, &pace, rule)).await
 }
 
