@@ -7,7 +7,6 @@ use sn17_app::App;
 use sn17_core::TaskId;
 use sn17_core::ledger::{DecisionId, View};
 use sn17_core::matchmaking::{self, Draw, MatchmakingRule, Pace};
-use sn17_core::policy::IncentiveRules;
 use sn17_core::state::{Key, Prompt};
 
 use crate::host::{Host, on_every_host};
@@ -82,9 +81,7 @@ async fn make_duel(app: &App, miners: &[Miner; 2]) {
             let decide = move |view: &View| {
                 let sessions = hotkeys.map(|hotkey| view.session(&hotkey).unwrap().1.clone());
                 let pace = Pace::among(&sessions, now, &policy);
-                MatchmakingRule::default()
-                    .decide(view, &draw, &pace, &IncentiveRules::DEFAULT, now, &policy)
-                    .map(|_| Vec::new())
+                MatchmakingRule::default().decide(view, &draw, &pace, now, &policy).map(|_| Vec::new())
             };
             let ledger = &app.ports().ledger;
             ledger.transact(DecisionId(app.random()), now, load.clone(), Box::new(decide)).await.unwrap();

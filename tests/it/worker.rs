@@ -26,7 +26,7 @@ pub(crate) const OPEN_TASKS_MAX: usize = 500;
 #[derive(Clone, Debug, Deserialize)]
 pub(crate) struct Outputs {
     pub(crate) validator: String,
-    #[serde(deserialize_with = "without_incentives")]
+    #[serde(deserialize_with = "policy_file")]
     pub(crate) policy: Policy,
     pub(crate) endpoint: String,
     pub(crate) region: String,
@@ -40,7 +40,7 @@ pub(crate) struct Outputs {
     pub(crate) api_key_secret: String,
 }
 
-fn without_incentives<'de, D: serde::Deserializer<'de>>(file: D) -> Result<Policy, D::Error> {
+fn policy_file<'de, D: serde::Deserializer<'de>>(file: D) -> Result<Policy, D::Error> {
     let text = serde_json::Value::deserialize(file)?.to_string();
     sn17_wire::policy::from_json(&text).map_err(serde::de::Error::custom)
 }

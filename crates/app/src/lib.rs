@@ -29,8 +29,7 @@ use std::num::NonZero;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
-use sn17_core::policy::{IncentiveRules, Policy};
-use sn17_core::regime::Regime;
+use sn17_core::policy::Policy;
 use sn17_core::{Hotkey, UnixMs};
 
 use ports::{Blobs, Ledger, Queue};
@@ -154,8 +153,6 @@ pub struct App {
     ports: Ports,
     host: Host,
     policy: Policy,
-    regime: Regime,
-    incentives: IncentiveRules,
     owners: roster::OwnersCache,
     arrivals: Option<queue::arrivals::Arrivals>,
     rules_version: u64,
@@ -210,8 +207,6 @@ impl App {
             ports,
             host,
             policy,
-            regime: Regime::default(),
-            incentives: IncentiveRules::default(),
             owners: roster::OwnersCache::default(),
             arrivals: None,
             rules_version: sn17_wire::rules::version(&policy),
@@ -283,13 +278,6 @@ impl App {
     #[must_use]
     pub fn with_prompt_check(mut self, check: PromptCheck) -> Self {
         self.prompt_check = check;
-        self
-    }
-
-    /// Replaces the default incentives with the policy file's section `incentives`.
-    #[must_use]
-    pub const fn with_incentives(mut self, incentives: IncentiveRules) -> Self {
-        self.incentives = incentives;
         self
     }
 

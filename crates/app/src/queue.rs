@@ -13,19 +13,11 @@ mod search;
 pub(crate) mod upkeep;
 
 use sn17_core::policy::OnDemandRules;
-use sn17_core::regime::Regime;
 
 use crate::App;
 use crate::queue::arrivals::Arrivals;
 
 impl App {
-    /// Makes the network an on-demand network if `rules` is `Some`.
-    #[must_use]
-    pub const fn with_on_demand(mut self, rules: Option<OnDemandRules>) -> Self {
-        self.regime = Regime::new(rules);
-        self
-    }
-
     /// Holds pulls open until a task arrives. Only for a single-process network, because the process must see every commit.
     #[must_use]
     pub fn with_held_pulls(mut self) -> Self {
@@ -34,6 +26,6 @@ impl App {
     }
 
     pub const fn on_demand(&self) -> Option<&OnDemandRules> {
-        self.regime.presence_rules()
+        self.policy.presence_rules()
     }
 }

@@ -24,7 +24,7 @@ impl App {
 
 /// `None` while scoring keeps up. A failed read counts as no slowdown, because it must not fail a miner's request.
 pub(crate) async fn current_slowdown(app: &App) -> Option<Slowdown> {
-    let cache = app.slowdown.as_ref().filter(|_| app.regime.slows_down_under_load())?;
+    let cache = app.slowdown.as_ref().filter(|_| app.policy.slows_down_under_load())?;
     let (now, (cached, until)) = (app.now(), cache.lock().clone());
     if is_fresh(until, CACHE_SECS * 1000, now) {
         return cached;

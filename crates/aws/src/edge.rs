@@ -66,8 +66,8 @@ impl Edge {
         let (network, access) = (settings.deployment()?, settings.access()?);
         let host = platform.host.clone();
         let clients = clients(access, platform);
-        let ledger =
-            LedgerOptions::new(&settings.table).with_shards(network.shards, network.on_demand.is_some());
+        let ledger = LedgerOptions::new(&settings.table)
+            .with_shards(network.shards, network.policy.on_demand.is_some());
         let blobs = BlobOptions { uploads_max: UPLOADS_MAX, ..BlobOptions::new(&network.bucket) };
         let dynamodb = clients.dynamodb();
         let ports = Ports {

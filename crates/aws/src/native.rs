@@ -96,10 +96,11 @@ pub fn app(
 /// For a role that runs none.
 pub fn ports(settings: &Settings, clients: &Clients, host: &Host) -> Result<Ports, SettingsError> {
     let network = settings.deployment()?;
-    let ledger = LedgerOptions::new(&settings.table).with_shards(network.shards, network.on_demand.is_some());
+    let ledger =
+        LedgerOptions::new(&settings.table).with_shards(network.shards, network.policy.on_demand.is_some());
     let ledger = DynamoLedger::new(clients.dynamodb(), ledger, host.clone(), clients.sleep());
     // On demand, all work is for clients.
-    let queue: Arc<dyn Queue> = if network.on_demand.is_some() {
+    let queue: Arc<dyn Queue> = if network.policy.on_demand.is_some() {
         Arc::new(queue(settings, clients, host))
     } else {
         Arc::new(priority_queue(settings, clients, host))

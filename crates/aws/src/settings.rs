@@ -43,7 +43,7 @@ use std::num::NonZero;
 use secrecy::SecretString;
 use sn17_app::{App, Host, KeySecret, NetworkInfo, Ports, PromptBook, PromptCheck, PublicUrl};
 use sn17_core::Hotkey;
-use sn17_core::policy::{FullPolicy, IncentiveRules, OnDemandRules, Policy};
+use sn17_core::policy::Policy;
 use sn17_wire::prompt::RefusedWords;
 
 use crate::queue_urls::QueueUrls;
@@ -99,8 +99,6 @@ pub struct Deployment {
     pub shards: u16,
     /// The validated policy. The judge is enabled if the policy says so, or if there is one.
     pub policy: Policy,
-    pub on_demand: Option<OnDemandRules>,
-    pub incentives: IncentiveRules,
     pub judge: JudgeChoice,
     /// How many miners may wait for their verdicts at once, in all instances together; any number if none.
     pub waiting_miners: Option<NonZero<u32>>,
@@ -124,8 +122,6 @@ impl Deployment {
     /// The use cases of this network, on any host of a deployment.
     pub fn app(&self, ports: Ports, host: Host, key_secret: KeySecret) -> App {
         App::new(ports, host, self.policy, self.validator, key_secret, PromptBook::default())
-            .with_on_demand(self.on_demand)
-            .with_incentives(self.incentives)
             .with_prompt_set()
             .with_generated_images()
             .with_worker_notes()
@@ -196,13 +192,11 @@ impl Settings {
         let network = role.variables().contains(&Variable::Bucket).then(|| {
             let bucket = reader.required(Variable::Bucket, bucket_name);
             let shards = reader.optional(Variable::Shards, shards).unwrap_or(SHARDS_DEFAULT);
-            let (FullPolicy { base: policy, on_demand, .. }, incentives) = reader.policy(judge);
+            let policy = reader.policy(judge);
             Deployment {
                 bucket,
                 shards,
                 policy,
-                on_demand,
-                incentives,
                 judge,
                 waiting_miners: reader.optional(Variable::WaitingMiners, count).and_then(NonZero::new),
                 refused_words: reader.optional(Variable::RefusedWords, refused_words).unwrap_or_default(),
@@ -319,10 +313,10 @@ impl<F: Fn(&str) -> Option<String>> Reader<F> {
     }
 
     /// The policy. Naming a judge also enables it, so that nobody has to configure it twice.
-    fn policy(&mut self, judge: JudgeChoice) -> (FullPolicy, IncentiveRules) {
-        let (mut rules, incentives) = self.optional(Variable::Policy, policy).unwrap_or_default();
-        rules.base.judge.enabled |= judge != JudgeChoice::None;
-        (rules, incentives)
+    fn policy(&mut self, judge: JudgeChoice) -> Policy {
+        let mut rules = self.optional(Variable::Policy, policy).unwrap_or_default();
+        rules.judge.enabled |= judge != JudgeChoice::None;
+        rules
     }
 
     /// A variable that must be set for the roles that read it.

@@ -3,9 +3,8 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use serde::Serialize;
 use serde_json::Value;
-use sn17_core::policy::{FullPolicy, IncentiveRules};
+use sn17_core::policy::Policy;
 use sn17_input_file::policy_file::Request;
 
 #[derive(Args, Debug)]
@@ -22,41 +21,24 @@ pub struct PolicyArgs {
     on_demand: bool,
 }
 
-/// All settings, in the form of a policy file.
-#[derive(Serialize)]
-struct Settings {
-    #[serde(flatten)]
-    policy: FullPolicy,
-    /// Only a competition has incentives.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    incentives: Option<IncentiveRules>,
-}
-
-impl Settings {
-    fn new(policy: FullPolicy, incentives: IncentiveRules) -> Self {
-        Self { policy, incentives: policy.on_demand.is_none().then_some(incentives) }
-    }
-}
-
 pub fn run(args: &PolicyArgs) -> anyhow::Result<()> {
     let request = Request::read(&args.policy)?;
-    let Request { policy, incentives, .. } = if args.on_demand { request.on_demand() } else { request };
+    let policy = if args.on_demand { request.on_demand() } else { request }.policy;
     policy.validate()?;
-    incentives.validate()?;
     let text = if args.changes {
-        serde_json::to_string_pretty(&changes(&policy, incentives)?)?
+        serde_json::to_string_pretty(&changes(&policy)?)?
     } else {
-        serde_json::to_string_pretty(&Settings::new(policy, incentives))?
+        serde_json::to_string_pretty(&policy)?
     };
     println!("{text}");
     Ok(())
 }
 
 /// The numbers that differ from the defaults, in the form of a policy.
-fn changes(policy: &FullPolicy, incentives: IncentiveRules) -> serde_json::Result<Value> {
-    let defaults = if policy.on_demand.is_some() { FullPolicy::on_demand() } else { FullPolicy::default() };
-    let mut parts = serde_json::to_value(Settings::new(*policy, incentives))?;
-    let defaults = serde_json::to_value(Settings::new(defaults, IncentiveRules::DEFAULT))?;
+fn changes(policy: &Policy) -> serde_json::Result<Value> {
+    let defaults = if policy.on_demand.is_some() { Policy::on_demand() } else { Policy::default() };
+    let mut parts = serde_json::to_value(policy)?;
+    let defaults = serde_json::to_value(defaults)?;
     for (name, part) in parts.as_object_mut().into_iter().flatten() {
         if let Value::Object(numbers) = part {
             numbers.retain(|number, value| *value != defaults[name][number]);
@@ -72,43 +54,34 @@ fn changes(policy: &FullPolicy, incentives: IncentiveRules) -> serde_json::Resul
 
 #[cfg(test)]
 mod tests {
-    use sn17_core::policy::Policy;
-    use sn17_wire::policy::full_from_json;
+    use sn17_wire::policy::from_json;
 
     use super::*;
 
-    fn changes(policy: &FullPolicy) -> serde_json::Result<Value> {
-        super::changes(policy, IncentiveRules::DEFAULT)
-    }
-
     #[test]
     fn the_part_on_demand_brings_its_own_defaults() {
-        let mut policy = FullPolicy::on_demand();
+        let mut policy = Policy::on_demand();
         assert_eq!(changes(&policy).unwrap().to_string(), r#"{"on_demand":{}}"#);
-        policy.base.miners.penalty_secs = Policy::default().miners.penalty_secs;
+        policy.miners.penalty_secs = Policy::default().miners.penalty_secs;
         policy.on_demand.as_mut().unwrap().idle_secs = 2;
         for text in [changes(&policy).unwrap().to_string(), serde_json::to_string(&policy).unwrap()] {
-            assert_eq!(full_from_json(&text).unwrap(), policy);
-        }
-        for bad in ["{\"on_demand\": {\n\"idle\": 1}}", "{\"on_demand\": {},\n\"tasks\": {\"copies\": -1}}"] {
-            assert_eq!(full_from_json(bad).unwrap_err().line(), 2);
+            assert_eq!(from_json(&text).unwrap(), policy);
         }
     }
 
     #[test]
     fn the_printed_settings_are_a_policy() {
-        let printed =
-            serde_json::to_string(&Settings::new(FullPolicy::default(), IncentiveRules::DEFAULT)).unwrap();
-        assert_eq!(full_from_json(&printed).unwrap(), FullPolicy::default());
+        let printed = serde_json::to_string(&Policy::default()).unwrap();
+        assert_eq!(from_json(&printed).unwrap(), Policy::default());
     }
 
     #[test]
     fn changes_are_a_policy_by_themselves() {
         for policy in [Policy::default(), Policy::small(), Policy::upstream()] {
-            let changes = changes(&FullPolicy::new(policy, None)).unwrap();
+            let changes = changes(&policy).unwrap();
             assert_eq!(serde_json::from_value::<Policy>(changes).unwrap(), policy);
         }
-        assert_eq!(changes(&FullPolicy::default()).unwrap(), serde_json::json!({}));
+        assert_eq!(changes(&Policy::default()).unwrap(), serde_json::json!({}));
     }
 
     #[test]
@@ -126,10 +99,6 @@ mod tests {
         let names = |value: &Value| {
             value.as_object().unwrap().values().map(|part| part.as_object().unwrap().len()).sum::<usize>()
         };
-        assert_eq!(
-            names(&listed),
-            names(&changes(&FullPolicy::new(Policy::small(), None)).unwrap()),
-            "a number that is no change"
-        );
+        assert_eq!(names(&listed), names(&changes(&Policy::small()).unwrap()), "a number that is no change");
     }
 }

@@ -53,7 +53,6 @@ pub mod policy;
 pub mod prompts;
 pub mod pull;
 pub mod random;
-pub mod regime;
 pub mod repeats;
 pub mod request;
 pub mod reveals;

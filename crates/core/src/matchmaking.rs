@@ -6,7 +6,7 @@ mod pace;
 use alloc::vec;
 
 use crate::ledger::{LoadSpec, Step, Stored, View, Write};
-use crate::policy::{IncentiveRules, Policy};
+use crate::policy::Policy;
 use crate::state::{
     Duel, DuelNonce, DuelState, Entry, Item, Key, Matchmaker, Neuron, PendingDuel, Prompt, Session, Side,
 };
@@ -70,7 +70,6 @@ impl MatchmakingRule {
         view: &View,
         draw: &Draw,
         pace: &Pace,
-        incentives: &IncentiveRules,
         now: UnixMs,
         policy: &Policy,
     ) -> Step<Option<DuelNonce>> {
@@ -92,7 +91,7 @@ impl MatchmakingRule {
             return Step::Reply(None);
         };
         let secs = now.secs().max(matchmaker.last_nonce.secs().saturating_add(1));
-        let search = Search { rule: self, incentives, view, roster, pace, now, policy };
+        let search = Search { rule: self, view, roster, pace, now, policy };
         let found = draw.prompt.as_ref().map_or(Ok(None), |prompt| search.run(prompt, draw.random, secs));
         let Match { nonce, prompt, slots, left, right, decoys } = match found {
             Ok(Some(found)) => found,

@@ -6,6 +6,8 @@ mod incentives;
 mod lending;
 mod on_demand;
 mod prompts;
+mod regime;
+mod sections;
 mod small;
 
 use serde::{Deserialize, Serialize};
@@ -19,16 +21,19 @@ use checks::{Limit, setting};
 
 pub use checks::PolicyError;
 pub use competition::{DuelRules, FairPlayRules, FewMiners, JudgeRules, WeightRules, WeightScheme};
-pub use incentives::{IncentiveRules, IncentivesSection};
+pub use incentives::IncentiveRules;
 pub use lending::{GatewayRules, LendingRules, OrganicRoute};
-pub use on_demand::{FullPolicy, OnDemandRules};
+pub use on_demand::OnDemandRules;
 
 /// Verdicts on a full page of a history, which keeps at least one page.
 pub(crate) const PAGE_VERDICTS: u64 = 8;
 
 /// The parameters of the network's rules. `Default` follows the original validator and gateway of October 2025, adds
 /// limits that they lack, and has fairer duels. [`Policy::upstream`] follows the original wherever a setting can.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+///
+/// Read an operator's file with `sn17_wire::policy::from_json`, because the meaning of an omitted setting depends on the rest of
+/// the file. `Deserialize` takes every omitted setting from `Default`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Policy {
     /// Pulling, cooldowns and violations.
@@ -63,6 +68,11 @@ pub struct Policy {
     pub nonces: NonceRules,
     /// What is kept of each miner's verdicts.
     pub history: HistoryRules,
+    /// If this section is present, miners work only for clients. Otherwise the network is a competition.
+    #[serde(deserialize_with = "sections::present")]
+    pub on_demand: Option<OnDemandRules>,
+    /// These settings count only if [`Policy::applies_incentives`].
+    pub incentives: IncentiveRules,
 }
 
 /// Pulling, cooldowns and violations.
@@ -280,6 +290,16 @@ impl Default for HistoryRules {
 const SECS_MAX: u64 = 365 * 24 * 3600;
 
 impl Policy {
+    /// The built-in policy `default`, `small` or `on-demand`.
+    pub fn named(name: &str) -> Option<Self> {
+        match name {
+            "default" => Some(Self::default()),
+            "small" => Some(Self::small()),
+            "on-demand" => Some(Self::on_demand()),
+            _ => None,
+        }
+    }
+
     /// The original's behaviour wherever a setting selects it, including its faults, for comparisons with it.
     pub fn upstream() -> Self {
         Self {
@@ -308,7 +328,9 @@ impl Policy {
         self.check_tasks()?;
         self.check_competition()?;
         prompts::check(self)?;
-        lending::check(self)
+        lending::check(self)?;
+        on_demand::check(self)?;
+        incentives::check(self)
     }
 
     /// Checks the parameters of miners, tasks, submissions and rewards.

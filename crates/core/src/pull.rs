@@ -12,12 +12,14 @@ use serde::{Deserialize, Serialize};
 use crate::cooldown::is_on_cooldown;
 use crate::index::{OpenPosition, OpenQueue};
 use crate::ledger::{LoadSpec, OpenPage, Step, Stored, View, Write};
-use crate::policy::{IncentiveRules, MinerRules, Policy};
+use crate::policy::{MinerRules, Policy};
 use crate::state::{Assignment, Item, Key, PendingDuel, Prompt, Session, Task, TaskKind};
 use crate::task;
 use crate::{Hotkey, TaskId, UnixMs};
 use rationing::is_abandoned;
-use waiting_duel::{duel_keys, needs_first_copy};
+use waiting_duel::{
+    displaces_extra_copy, duel_keys, has_doubtful_first_result, needs_first_copy, would_come_too_late,
+};
 
 pub use owners::Owners;
 
@@ -85,8 +87,6 @@ pub struct PullRule<'a> {
     pub withheld: Withheld,
     /// When a miner whose task is withheld may pull again.
     pub retry_at: UnixMs,
-    /// How duels compete with clients' tasks.
-    pub incentives: &'a IncentiveRules,
     /// Set if a task's copies go to different coldkeys (AS-2).
     pub owners: Option<&'a Owners>,
     /// The new end of the client's task that the miner gets, which waits for the miner (TK-3).
@@ -111,7 +111,6 @@ impl Default for PullRule<'_> {
             replaces_overdue: false,
             withheld: Withheld::Nothing,
             retry_at: UnixMs(0),
-            incentives: &IncentiveRules::DEFAULT,
             owners: None,
             task_end: None,
             rationing: None,
@@ -146,8 +145,8 @@ impl PullRule<'_> {
         let hotkey = pull.hotkey;
         let pending = session.next_duel(now).filter(|_| !self.is_scripted);
         // DU-4: only a first copy goes ahead of such a duel.
-        let reserved = pending.filter(|_| self.incentives.duel_share > 0.0);
-        let may_take = |task: &Task| self.may_take(task, &hotkey, session, now);
+        let reserved = pending.filter(|_| policy.incentives.duel_share > 0.0);
+        let may_take = |task: &Task| self.may_take(task, &hotkey, session, now, policy);
         let is_preferred =
             |task: &Task| may_take(task) && self.is_preferred(task, session, reserved, now, policy);
         let has_clients_tasks = policy.tasks.organic_route.has_miners();
@@ -203,7 +202,7 @@ impl PullRule<'_> {
         let is_timely = |task: &Task| {
             let prefers_first_copies =
                 self.rationing.is_some() || (reserved.is_none() && self.has_few_miners(policy));
-            prefers_first_copies && may_take(task) && !self.would_come_too_late(task, now, policy)
+            prefers_first_copies && may_take(task) && !would_come_too_late(task, now, policy)
         };
         let extra_copy = next_in_turn(&is_timely).or_else(|| next_in_turn(&may_take));
         let has_first_pages = pages.is_empty() || !view.pages().is_empty();
@@ -216,8 +215,8 @@ impl PullRule<'_> {
             return Step::Load(LoadSpec { keys, open_tasks: pages });
         }
         let displaces = |pending| {
-            self.has_rationed_duel(session, now)
-                || self.displaces_extra_copy(view, &hotkey, pending, now, policy)
+            self.has_rationed_duel(session, now, policy)
+                || displaces_extra_copy(view, &hotkey, pending, now, policy)
         };
         if let Some(candidate) = extra_copy.filter(|_| !reserved.is_some_and(displaces)) {
             return hand_out_copy(candidate);
@@ -262,9 +261,9 @@ impl PullRule<'_> {
             (None, None) if self.has_few_miners(policy) => {
                 needs_first_copy(task)
                     || is_abandoned(task, now, policy)
-                    || self.has_doubtful_first_result(task, policy)
+                    || has_doubtful_first_result(task, policy)
             }
-            (None, None) => !self.would_come_too_late(task, now, policy),
+            (None, None) => !would_come_too_late(task, now, policy),
         }
     }
 
@@ -290,9 +289,9 @@ impl PullRule<'_> {
     }
 
     /// AS-2: whether the miner may get a copy of the task.
-    fn may_take(self, task: &Task, hotkey: &Hotkey, session: &Session, now: UnixMs) -> bool {
+    fn may_take(self, task: &Task, hotkey: &Hotkey, session: &Session, now: UnixMs, policy: &Policy) -> bool {
         let is_reserved =
-            now < task.created.plus_secs(self.incentives.other_owners_secs) && !needs_first_copy(task);
+            now < task.created.plus_secs(policy.incentives.other_owners_secs) && !needs_first_copy(task);
         let owners = self.owners.filter(|_| is_reserved);
         task.is_assignable(hotkey, session.strong, now)
             && !owners.is_some_and(|owners| owners.would_crowd_out(hotkey, task))

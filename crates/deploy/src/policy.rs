@@ -1,7 +1,9 @@
 //! Which policy a stack gets. A network on demand stays so until another policy is named, since a competition makes work for
 //! idle miners, which costs money with a rented generator.
 
-pub(crate) mod migrate;
+// The file is shared, because a dependency on `sn17-wire` would make `xtask` wait for the network's crates to build.
+#[path = "../../wire/src/policy/migrate.rs"]
+pub mod migrate;
 
 use std::ffi::OsStr;
 

@@ -16,8 +16,7 @@ use std::collections::BTreeMap;
 
 use sn17_core::UnixMs;
 use sn17_core::ledger::{Change, LoadSpec, Step, View, Write};
-use sn17_core::policy::{IncentiveRules, Policy};
-use sn17_core::regime::Regime;
+use sn17_core::policy::Policy;
 use sn17_core::state::{Item, Key};
 
 use crate::model::event::Event;
@@ -61,32 +60,14 @@ pub struct Changes {
 pub struct Transaction<'a> {
     pub now: UnixMs,
     pub policy: &'a Policy,
-    pub regime: &'a Regime,
-    /// They count only if [`Regime::applies_incentives`].
-    pub incentives: &'a IncentiveRules,
     items: &'a View,
     snapshot: &'a Snapshot,
     changes: Changes,
 }
 
 impl<'a> Transaction<'a> {
-    pub fn new(snapshot: &'a Snapshot, now: UnixMs, policy: &'a Policy, regime: &'a Regime) -> Self {
-        let incentives = &IncentiveRules::DEFAULT;
-        Self {
-            now,
-            policy,
-            regime,
-            incentives,
-            items: &snapshot.items,
-            snapshot,
-            changes: Changes::default(),
-        }
-    }
-
-    /// Replaces the default incentives.
-    #[must_use]
-    pub fn with_incentives(self, incentives: &'a IncentiveRules) -> Self {
-        Self { incentives, ..self }
+    pub fn new(snapshot: &'a Snapshot, now: UnixMs, policy: &'a Policy) -> Self {
+        Self { now, policy, items: &snapshot.items, snapshot, changes: Changes::default() }
     }
 
     /// Uses the items that a ledger has just loaded, instead of the snapshot's items.

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use serde_json::{Value, json};
-use sn17_core::policy::{FullPolicy, IncentiveRules, IncentivesSection, Policy};
-use sn17_wire::policy::migrate;
+use sn17_core::policy::{OnDemandRules, Policy};
+use sn17_wire::policy::{from_json, migrate};
 
 use crate::{TextFile, WRITTEN_BYTES_MAX};
 
@@ -21,10 +21,9 @@ const IF_MALFORMED: &str =
 /// What `--policy` asks for. A file without the part `on_demand` only changes settings, so its meaning depends on the network.
 #[derive(Clone, Debug)]
 pub struct Request {
-    pub policy: FullPolicy,
-    pub incentives: IncentiveRules,
+    pub policy: Policy,
     /// The policy that counts instead for a network that is on demand. None if the request says which kind it wants.
-    pub if_on_demand: Option<FullPolicy>,
+    pub if_on_demand: Option<Policy>,
     /// None for a built-in policy.
     pub file: Option<PathBuf>,
     /// What the operator wrote, without the defaults: a built-in policy's name, or JSON. The JSON has the part `on_demand`
@@ -52,19 +51,19 @@ impl Request {
     /// The built-in policy `on-demand`, or else `default`.
     pub fn built_in(is_on_demand: bool) -> Self {
         if is_on_demand {
-            Self::with_name("on-demand", FullPolicy::on_demand())
+            Self::with_name("on-demand", Policy::on_demand())
         } else {
-            Self::with_name("default", FullPolicy::default())
+            Self::with_name("default", Policy::default())
         }
     }
 
     fn named(name: &str) -> Option<Self> {
-        FullPolicy::named(name).map(|policy| Self::with_name(name, policy))
+        Policy::named(name).map(|policy| Self::with_name(name, policy))
     }
 
-    fn with_name(name: &str, policy: FullPolicy) -> Self {
+    fn with_name(name: &str, policy: Policy) -> Self {
         let text = name.to_owned();
-        Self { policy, incentives: IncentiveRules::DEFAULT, if_on_demand: None, file: None, text }
+        Self { policy, if_on_demand: None, file: None, text }
     }
 
     pub const fn is_on_demand(&self) -> bool {
@@ -91,18 +90,8 @@ impl Request {
 }
 
 /// Reads a policy as a new network takes it.
-pub fn read_full(name: &Path) -> anyhow::Result<FullPolicy> {
-    Ok(Request::read(name)?.policy)
-}
-
-/// The same, for commands that assign no tasks.
 pub fn read(name: &Path) -> anyhow::Result<Policy> {
-    Ok(read_full(name)?.base)
-}
-
-/// The same, or the default policy if none is named.
-pub fn read_or_default(name: Option<&Path>) -> anyhow::Result<Policy> {
-    name.map_or_else(|| Ok(Policy::default()), read)
+    Ok(Request::read(name)?.policy)
 }
 
 /// Reads an operator's file. A removed setting is an error there, because the operator expects it to have an effect.
@@ -120,34 +109,23 @@ fn read_file(file: &Path) -> anyhow::Result<Request> {
 
 /// `json` is the file's text, or its upgraded form.
 fn request_of(file: &Path, text: &TextFile, json: &str) -> anyhow::Result<Request> {
-    let policy = parse(json).map_err(|error| {
+    let policy = from_json(json).map_err(|error| {
         match unknown_name(&error.to_string()).and_then(|name| proposal(name, json)) {
             Some(words) => text.fault(&error, &words),
             None => anyhow::anyhow!("{}; {IF_MALFORMED}", text.malformed(&error)),
         }
     });
     let no_policy = || format!("{} is not a policy", file.display());
-    let (policy, incentives) = policy.with_context(no_policy)?;
+    let policy = policy.with_context(no_policy)?;
     let names_its_kind = policy.on_demand.is_some();
     let if_on_demand =
         if names_its_kind { None } else { Some(over_on_demand(json).with_context(no_policy)?) };
-    Ok(Request {
-        policy,
-        incentives,
-        if_on_demand,
-        file: Some(file.to_owned()),
-        text: json.trim().to_owned(),
-    })
-}
-
-fn parse(text: &str) -> serde_json::Result<(FullPolicy, IncentiveRules)> {
-    let policy = sn17_wire::policy::full_from_json(text)?;
-    Ok((policy, serde_json::from_str::<IncentivesSection>(text)?.incentives))
+    Ok(Request { policy, if_on_demand, file: Some(file.to_owned()), text: json.trim().to_owned() })
 }
 
 /// The policy `on-demand` with the settings of a file that lacks that part.
-fn over_on_demand(text: &str) -> serde_json::Result<FullPolicy> {
-    sn17_wire::policy::full_from_json(&with_on_demand(text)?)
+fn over_on_demand(text: &str) -> serde_json::Result<Policy> {
+    from_json(&with_on_demand(text)?)
 }
 
 fn with_on_demand(text: &str) -> serde_json::Result<String> {
@@ -164,8 +142,8 @@ fn unknown_name(message: &str) -> Option<&str> {
 /// Proposes the known names that are nearest to an unknown one: those in the same part of the policy first, unless another
 /// part has the very name.
 fn proposal(unknown: &str, text: &str) -> Option<String> {
-    let mut known = serde_json::to_value(FullPolicy::on_demand()).ok()?;
-    known["incentives"] = serde_json::to_value(IncentiveRules::DEFAULT).ok()?;
+    let mut known = json!(Policy::default());
+    known["on_demand"] = json!(OnDemandRules::default());
     let known = names(&known);
     let given = names(&serde_json::from_str(text).unwrap_or_default());
     // The parts that have the unknown name.
@@ -276,6 +254,8 @@ mod tests {
             (r#"{"copies": 1}"#, "did you mean `copies` in `lending` or `copies` in `tasks`?"),
             (r#"{"miner": {"cooldown_secs": 1}}"#, "did you mean `miners`?"),
             (r#"{"glicko": {"initial": {"raiting": 1}}}"#, "did you mean `rating` in `glicko.initial`?"),
+            (r#"{"on_demand": {"idle": 1}}"#, "did you mean `idle_secs` in `on_demand`?"),
+            (r#"{"incentives": {"duel_shares": 1}}"#, "did you mean `duel_share` in `incentives`?"),
             (r#"{"miners": {"colour": "red"}}"#, "unknown field `colour`, expected one of `cooldown_secs`"),
         ] {
             let error = format!("{:#}", read_text(text).unwrap_err());
@@ -305,21 +285,21 @@ mod tests {
         // The deadline is a competition's default, and must not be lost for that.
         std::fs::write(file.path(), r#"{"tasks": {"kept_days": 9, "deadline_secs": 600}}"#).unwrap();
         let request = Request::read(file.path()).unwrap();
-        let with_settings = |mut policy: FullPolicy| {
-            policy.base.tasks.kept_days = 9;
-            policy.base.tasks.deadline_secs = 600;
+        let with_settings = |mut policy: Policy| {
+            policy.tasks.kept_days = 9;
+            policy.tasks.deadline_secs = 600;
             policy
         };
-        assert_eq!(request.clone().on_demand().policy, with_settings(FullPolicy::on_demand()));
-        let mut competition = with_settings(FullPolicy::default());
-        competition.base.tasks.fit_few_miners = false;
+        assert_eq!(request.clone().on_demand().policy, with_settings(Policy::on_demand()));
+        let mut competition = with_settings(Policy::default());
+        competition.tasks.fit_few_miners = false;
         assert_eq!(request.competition().unwrap().on_demand().policy, competition);
     }
 
     #[test]
     fn a_built_in_policy_names_its_kind() {
         let named = |name| Request::read(Path::new(name)).unwrap();
-        assert_eq!(named("default").on_demand().policy, FullPolicy::default());
+        assert_eq!(named("default").on_demand().policy, Policy::default());
         assert!(named("on-demand").competition().is_err());
     }
 
@@ -333,9 +313,9 @@ mod tests {
         assert!(error.ends_with("remove `duels.choice`, `incentives.hidden_duels`"), "{error}");
 
         let saved = Request::read_saved(file.path()).unwrap();
-        assert_eq!(saved.policy.base.duels.per_minute, 2);
-        assert_eq!(read_text(&saved.text).unwrap(), saved.policy.base);
-        assert_eq!(saved.on_demand().policy.base.duels.per_minute, 2);
+        assert_eq!(saved.policy.duels.per_minute, 2);
+        assert_eq!(read_text(&saved.text).unwrap(), saved.policy);
+        assert_eq!(saved.on_demand().policy.duels.per_minute, 2);
     }
 
     #[test]

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use sn17_app::{NetworkInfo, OverloadResponse, PolicyKind, PublicUrl};
 use sn17_core::Hotkey;
-use sn17_core::policy::{IncentiveRules, OnDemandRules, Policy};
+use sn17_core::policy::Policy;
 use sn17_http::{RateLimits, Routes};
 use sn17_input_file::policy_file::Request;
 use sn17_jobs::{DeviceArgs, PoolArgs};
@@ -29,11 +29,7 @@ pub struct Config {
     pub metagraph: Option<PathBuf>,
     pub chain: ChainArgs,
     pub policy: Policy,
-    /// The policy's part of that name.
-    pub on_demand: Option<OnDemandRules>,
-    /// The policy's part of that name.
-    pub incentives: IncentiveRules,
-    /// If set, these options and the data folder's saved policy replace the three fields above.
+    /// If set, these options and the data folder's saved policy replace `policy`.
     pub policy_options: Option<PolicyOptions>,
     pub verdicts: Verdicts,
     pub overload_response: OverloadResponse,
@@ -98,8 +94,6 @@ impl Default for Config {
             metagraph: None,
             chain: ChainArgs::default(),
             policy: Policy::default(),
-            on_demand: None,
-            incentives: IncentiveRules::DEFAULT,
             policy_options: None,
             overload_response: OverloadResponse::SlowDown,
             verdicts: Verdicts::Scored { program: None },

@@ -5,7 +5,7 @@ use anyhow::Context as _;
 use sn17_app::records::Records as _;
 use sn17_app::{PolicyKind, PolicyTraces};
 use sn17_core::UnixMs;
-use sn17_core::policy::{FullPolicy, Policy};
+use sn17_core::policy::Policy;
 use sn17_http::Routes;
 use sn17_input_file::policy_file::Request;
 use sn17_store::Embedded;
@@ -51,10 +51,10 @@ pub(crate) fn line(request: &Request) -> String {
     if request.is_on_demand() {
         return format!("on-demand{settings}: miners work only for clients");
     }
-    let mut small = Policy::small();
+    let mut small = Policy { incentives: request.policy.incentives, ..Policy::small() };
     // `--no-worker` changes this setting.
-    small.submissions.wait_secs = request.policy.base.submissions.wait_secs;
-    let name = if request.policy.base == small { "small" } else { "default" };
+    small.submissions.wait_secs = request.policy.submissions.wait_secs;
+    let name = if request.policy == small { "small" } else { "default" };
     format!("{name}{settings}: a competition, in which idle miners get synthetic tasks")
 }
 
@@ -73,15 +73,11 @@ fn recognise(mut traces: PolicyTraces, store: &Embedded) -> anyhow::Result<Reque
 fn checked(config: &Config, saved: impl FnOnce() -> anyhow::Result<Request>) -> anyhow::Result<Request> {
     let mut request = match &config.policy_options {
         Some(options) => choose(options, saved)?,
-        None => Request {
-            policy: FullPolicy::new(config.policy, config.on_demand),
-            incentives: config.incentives,
-            ..Request::built_in(config.on_demand.is_some())
-        },
+        None => Request { policy: config.policy, ..Request::built_in(config.policy.on_demand.is_some()) },
     };
     if config.verdicts == Verdicts::Off {
         // Nobody scores here, so no verdict can come while a miner waits.
-        request.policy.base.submissions.wait_secs = 0;
+        request.policy.submissions.wait_secs = 0;
     }
     match &request.file {
         // `sn17 policy FILE` may have found nothing wrong, since it starts from a competition's defaults.
@@ -94,7 +90,6 @@ fn checked(config: &Config, saved: impl FnOnce() -> anyhow::Result<Request>) -> 
         })?,
         _ => request.policy.validate()?,
     }
-    request.incentives.validate()?;
     Ok(request)
 }
 

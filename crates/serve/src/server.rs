@@ -7,10 +7,9 @@ use std::sync::Arc;
 
 use secrecy::ExposeSecret as _;
 use sn17_app::{App, Exporter, KeySecret, OverloadResponse, Ports, PromptBook};
-use sn17_core::policy::FullPolicy;
+use sn17_core::policy::Policy;
 use sn17_core::state::ModelSet;
 use sn17_http::{AdminKey, Blocking, Fetch, HttpOptions, ListReader, RosterSource, Routes};
-use sn17_input_file::policy_file::Request;
 use sn17_jobs::Work;
 use sn17_list_file::prompt_set::{PromptList, pictures};
 use sn17_models::Choice;
@@ -103,7 +102,7 @@ impl Server {
     ) -> anyhow::Result<(Self, T)> {
         sn17_program::choose_tls_library();
         // What is read of it before the store is open does not depend on the kind of policy.
-        let expected = policy_choice::expected(config)?.policy.base;
+        let expected = policy_choice::expected(config)?.policy;
         anyhow::ensure!(
             config.verdicts != Verdicts::Scripted || config.listen.ip().is_loopback(),
             "--simulate (SN17_SIMULATE) invents verdicts, so it listens on loopback only: use --listen 127.0.0.1:{}",
@@ -140,8 +139,8 @@ impl Server {
         let changes = folder.changes();
         let mut request = policy_choice::settle(config, &folder, &store).await?;
         let policy_line = policy_choice::line(&request);
-        request.policy.base.judge.enabled = judge != JudgeChoice::None;
-        let Opened { blobs, ports, secret } = open_ports(&folder, &store, &request.policy.base)?;
+        request.policy.judge.enabled = judge != JudgeChoice::None;
+        let Opened { blobs, ports, secret } = open_ports(&folder, &store, &request.policy)?;
         folder.forget_running();
         folder.has_begun()?;
         if has_network {
@@ -150,7 +149,7 @@ impl Server {
             folder.note_start()?;
         }
         folder.note_judge(judge)?;
-        let app = app(config, request, prompts, &folder, (ports, secret), &clock)
+        let app = app(config, &request.policy, prompts, &folder, (ports, secret), &clock)
             .await?
             .with_vision_judge(judge == JudgeChoice::Model)
             .with_built_in_judge(judge == JudgeChoice::BuiltIn)
@@ -355,7 +354,7 @@ fn check_purpose(config: &Config) -> anyhow::Result<()> {
 /// The use cases, set up as configured.
 async fn app(
     config: &Config,
-    Request { policy: FullPolicy { base: policy, on_demand, .. }, incentives, .. }: Request,
+    policy: &Policy,
     prompts: Vec<String>,
     folder: &DataFolder,
     (ports, secret): (Ports, KeySecret),
@@ -371,8 +370,7 @@ async fn app(
     }
     let prompts = PromptBook::new(prompts, images);
     let webhooks = if config.private_webhooks { WebhookSender::anywhere() } else { WebhookSender::new() };
-    let app =
-        App::new(ports, host::host(clock), policy, validator, secret, prompts).with_incentives(incentives);
+    let app = App::new(ports, host::host(clock), *policy, validator, secret, prompts);
     let app = app.with_exporter(Exporter {
         export: sn17_export::stored::export,
         preview: sn17_export::stored::preview,
@@ -381,7 +379,6 @@ async fn app(
         tokio::task::spawn_blocking(|| tokio::runtime::Handle::current().block_on(work));
     });
     Ok(app
-        .with_on_demand(on_demand)
         .with_generated_images()
         .with_slowdown()
         .with_counting(sn17_app::Counting::Buffered)

@@ -2,33 +2,32 @@
 
 pub mod migrate;
 
-use core::fmt;
-
-use serde::de::value::MapAccessDeserializer;
-use serde::de::{DeserializeSeed, IgnoredAny, IntoDeserializer as _, MapAccess, Visitor};
-use serde::{Deserialize as _, Deserializer as _};
+use serde::Deserialize as _;
 use serde_json::Value;
-use sn17_core::policy::{DuelRules, FullPolicy, OnDemandRules, Policy, TaskRules};
+use sn17_core::policy::{DuelRules, Policy, TaskRules};
 
-const ON_DEMAND: &str = "on_demand";
-/// [`Policy`] has no place for this part, so the programs that use the part read it themselves.
-const INCENTIVES: &str = "incentives";
-
-/// Reads a policy file. If it has the part `on_demand`, what it leaves out is as in [`FullPolicy::on_demand`].
+/// Reads a policy file. If the file has the section `on_demand`, omitted settings are as in [`Policy::on_demand`].
 ///
 /// # Errors
-/// If the text is no policy. Whether its numbers fit together is not checked.
-pub fn full_from_json(text: &str) -> serde_json::Result<FullPolicy> {
-    let mut named: Value = serde_json::from_str(text)?;
-    let Some(on_demand) = named.as_object_mut().and_then(|parts| parts.remove(ON_DEMAND)) else {
-        return Ok(FullPolicy::new(from_json(text)?, None));
-    };
+/// If the text is no policy. [`Policy::validate`] checks whether the values fit together.
+pub fn from_json(text: &str) -> serde_json::Result<Policy> {
+    // A `Policy` cannot tell a setting that the file names from an omitted setting.
+    let named: Value = serde_json::from_str(text)?;
     // Only an error from the text itself has a line.
-    frozen_parts(text, true)?;
-    named.as_object_mut().and_then(|parts| parts.remove(INCENTIVES));
-    let mut base = serde_json::to_value(FullPolicy::on_demand().base)?;
-    overlay(&mut base, named);
-    Ok(FullPolicy::new(serde_json::from_value(base)?, Some(serde_json::from_value(on_demand)?)))
+    let mut policy: Policy = match serde_json::from_str(text) {
+        // This section may be repeated, and the last occurrence counts.
+        Err(error) if error.to_string().starts_with("duplicate field `on_demand`") => {
+            Policy::deserialize(&named)?
+        }
+        parsed => parsed?,
+    };
+    if policy.on_demand.is_some() {
+        let mut settings = serde_json::to_value(Policy::on_demand())?;
+        overlay(&mut settings, named);
+        return Policy::deserialize(&settings);
+    }
+    hold_named_defaults(&mut policy, &named);
+    Ok(policy)
 }
 
 fn overlay(base: &mut Value, named: Value) {
@@ -42,67 +41,8 @@ fn overlay(base: &mut Value, named: Value) {
     }
 }
 
-fn frozen_parts(text: &str, may_be_on_demand: bool) -> serde_json::Result<Policy> {
-    let mut json = serde_json::Deserializer::from_str(text);
-    let policy = json.deserialize_map(ReadParts { may_be_on_demand })?;
-    json.end().map(|()| policy)
-}
-
-struct ReadParts {
-    may_be_on_demand: bool,
-}
-
-impl<'de> Visitor<'de> for ReadParts {
-    type Value = Policy;
-
-    fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str("a policy")
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, parts: A) -> Result<Policy, A::Error> {
-        Policy::deserialize(MapAccessDeserializer::new(FrozenParts {
-            parts,
-            may_be_on_demand: self.may_be_on_demand,
-        }))
-    }
-}
-
-/// The parts that [`Policy`] knows. The newer parts are skipped.
-struct FrozenParts<A> {
-    parts: A,
-    may_be_on_demand: bool,
-}
-
-impl<'de, A: MapAccess<'de>> MapAccess<'de> for FrozenParts<A> {
-    type Error = A::Error;
-
-    fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, A::Error> {
-        while let Some(name) = self.parts.next_key::<String>()? {
-            match name.as_str() {
-                ON_DEMAND if self.may_be_on_demand => self.parts.next_value::<OnDemandRules>().map(drop)?,
-                INCENTIVES => self.parts.next_value::<IgnoredAny>().map(drop)?,
-                _ => return seed.deserialize(name.into_deserializer()).map(Some),
-            }
-        }
-        Ok(None)
-    }
-
-    fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, A::Error> {
-        self.parts.next_value_seed(seed)
-    }
-}
-
-/// Reads a policy. A number of the duels or a time of the tasks that it names holds with few miners too, even if it equals the default.
-///
-/// # Errors
-/// If the text is no policy. Whether its numbers fit together is not checked.
-pub fn from_json(text: &str) -> serde_json::Result<Policy> {
-    let parts: Value = serde_json::from_str(text)?;
-    let mut policy = if parts.get(INCENTIVES).is_some() {
-        frozen_parts(text, false)?
-    } else {
-        serde_json::from_str(text)?
-    };
+/// A number of the duels or a time of the tasks that a file names holds with few miners too, even if the value equals the default.
+fn hold_named_defaults(policy: &mut Policy, parts: &Value) {
     let named = &parts["duels"];
     // A copy of all numbers names the defaults too, but says by itself which of them give way.
     if named["few_miners"]["fit_slots"].is_null() {
@@ -118,7 +58,6 @@ pub fn from_json(text: &str) -> serde_json::Result<Policy> {
             policy.tasks.fit_few_miners = false;
         }
     }
-    Ok(policy)
 }
 
 #[cfg(test)]
@@ -136,6 +75,35 @@ mod tests {
         assert_eq!(fitted(r#"{"duels": {"start_delay_secs": 1800, "per_minute": 6}}"#), [true, false, false]);
         let printed = serde_json::to_string(&Policy::default()).unwrap();
         assert_eq!(from_json(&printed).unwrap(), Policy::default());
+    }
+
+    #[test]
+    fn one_file_gives_every_section() {
+        let mut competition = Policy::default();
+        competition.incentives.duel_share = 0.2;
+        assert_eq!(from_json(r#"{"incentives": {"duel_share": 0.2}}"#).unwrap(), competition);
+
+        let mut on_demand = Policy { incentives: competition.incentives, ..Policy::on_demand() };
+        on_demand.on_demand.as_mut().unwrap().idle_secs = 2;
+        for text in [
+            r#"{"incentives": {"duel_share": 0.2}, "on_demand": {"idle_secs": 2}}"#,
+            r#"{"on_demand": {"hold_secs": 1}, "incentives": {"duel_share": 0.2}, "on_demand": {"idle_secs": 2}}"#,
+        ] {
+            assert_eq!(from_json(text).unwrap(), on_demand, "{text}");
+        }
+    }
+
+    #[test]
+    fn an_error_in_any_section_has_its_line() {
+        for text in [
+            "{\"on_demand\": {\n\"idle\": 1}}",
+            "{\"on_demand\": {},\n\"tasks\": {\"copies\": -1}}",
+            "{\"on_demand\": {},\n\"incentives\": {\"share\": 1}}",
+            "{\n\"on_demand\": null}",
+            "{\"tasks\": {},\n\"tasks\": {}}",
+        ] {
+            assert_eq!(from_json(text).unwrap_err().line(), 2, "{text}");
+        }
     }
 
     #[test]

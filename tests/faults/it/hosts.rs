@@ -58,5 +58,5 @@ fn start(world: &Arc<World>, host: usize) -> Process {
     };
     let prompts = PromptBook::new(["a chair", "a table", "a lamp"].map(str::to_owned).to_vec(), Vec::new());
     let app = App::new(ports, host, world.plan.policy, VALIDATOR.hotkey(), KeySecret::new([7; 32]), prompts);
-    Process { app: Arc::new(app.with_on_demand(world.plan.on_demand)), link }
+    Process { app: Arc::new(app), link }
 }

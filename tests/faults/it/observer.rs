@@ -78,11 +78,8 @@ pub(crate) struct Observer {
 
 impl Observer {
     pub(crate) fn new(plan: &Plan) -> Self {
-        let mut laws = Laws::default();
-        laws.on_demand = plan.on_demand;
         Self {
             policy: plan.policy,
-            laws,
             is_calm: plan.is_calm(),
             is_studio: plan.studio.is_some(),
             ..Self::default()

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use sn17_core::policy::{FullPolicy, OnDemandRules, Policy};
+use sn17_core::policy::{OnDemandRules, Policy};
 use sn17_model::Random;
 use sn17_store::stepped::Crash;
 
@@ -25,7 +25,6 @@ pub(crate) const QUOTA: u32 = 4;
 pub(crate) struct Plan {
     pub(crate) seed: u64,
     pub(crate) policy: Policy,
-    pub(crate) on_demand: Option<OnDemandRules>,
     /// With it, the miners are those of `studio`.
     pub(crate) studio: Option<Studio>,
     /// The time within which everything must end.
@@ -178,16 +177,15 @@ impl Plan {
         }));
         whats.extend((0..if is_calm { 0 } else { random.between(4, 30) }).map(|_| fault(random)));
         // These miners come by chance, so a task must not wait for longer than the run.
-        let mut impatient = OnDemandRules::default();
-        impatient.queue_secs = policy.tasks.deadline_secs;
-        let on_demand = (seed % 5 == 3).then_some(impatient);
-        if on_demand.is_some() {
+        let impatient = OnDemandRules { queue_secs: policy.tasks.deadline_secs, ..OnDemandRules::default() };
+        policy.on_demand = (seed % 5 == 3).then_some(impatient);
+        if policy.on_demand.is_some() {
             (policy.miners.cooldown_secs, policy.miners.throttle_secs, policy.miners.penalty_secs) =
                 (0, 0, 0);
             whats.extend((0..4).map(What::Invite));
         }
         let events = in_bursts(whats, random);
-        Self { seed, policy, on_demand, studio: None, length_ms: BUSY_MS + CALM_MS, skews_ms, events }
+        Self { seed, policy, studio: None, length_ms: BUSY_MS + CALM_MS, skews_ms, events }
     }
 
     /// A team's queue, while its generators are down, paused and killed, and its network stops and suffers all other faults.
@@ -235,10 +233,10 @@ impl Plan {
     }
 
     fn on_demand(seed: u64, studio: Studio, length_ms: u64, events: Vec<Event>) -> Self {
-        let FullPolicy { base: mut policy, on_demand, .. } = FullPolicy::on_demand();
+        let mut policy = Policy::on_demand();
         policy.judge.enabled = true;
         policy.submissions.resend_secs = 240;
-        Self { seed, policy, on_demand, studio: Some(studio), length_ms, skews_ms: [0, 700, -700], events }
+        Self { seed, policy, studio: Some(studio), length_ms, skews_ms: [0, 700, -700], events }
     }
 
     pub(crate) fn is_calm(&self) -> bool {

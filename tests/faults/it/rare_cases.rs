@@ -12,7 +12,7 @@ use sn17_app::{
     ScoringJob, SubmitNotes,
 };
 use sn17_core::ledger::{LoadSpec, QueueName};
-use sn17_core::policy::FullPolicy;
+use sn17_core::policy::Policy;
 use sn17_core::state::{Key, Origin, Prompt, Submission, SubmissionState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_teams::model::report::Report;
@@ -48,14 +48,13 @@ fn miner() -> Hotkey {
 
 impl Network {
     async fn start(policy_name: &str) -> Self {
-        let FullPolicy { base: mut policy, on_demand, .. } = FullPolicy::named(policy_name).unwrap();
+        let mut policy = Policy::named(policy_name).unwrap();
         policy.judge.enabled = true;
         policy.submissions.wait_secs = 0;
         policy.duels.start_delay_secs = 0;
         let clock = Arc::new(Mutex::new(START));
         let shared_clock = Arc::clone(&clock);
         let (app, digest) = recorder::start(policy, move || *shared_clock.lock());
-        let app = app.with_on_demand(on_demand);
         for (name, key) in ["first", "second"].into_iter().zip(KEYS.iter()) {
             app.add_member(name, key.hotkey()).await.unwrap();
         }

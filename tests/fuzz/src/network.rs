@@ -16,7 +16,7 @@ use sn17_app::{
 };
 use sn17_core::ledger::QueueName;
 use sn17_core::likeness::{Likeness, Sketch};
-use sn17_core::policy::{OnDemandRules, Policy};
+use sn17_core::policy::Policy;
 use sn17_core::scoring::Metrics;
 use sn17_core::settle::{Finding, Remarks};
 use sn17_core::state::{ModelSet, Neuron, Origin};
@@ -46,7 +46,7 @@ pub(crate) struct Network {
 
 impl Network {
     /// Nothing in it waits, since its clock stands still. It opens no connection, whatever URL it is given.
-    pub(crate) async fn start(mut policy: Policy, on_demand: Option<OnDemandRules>) -> Self {
+    pub(crate) async fn start(mut policy: Policy) -> Self {
         policy.submissions.wait_secs = 0;
         policy.judge.enabled = true;
         let (now_ms, drawn) = (Arc::new(AtomicU64::new(1_800_000_000_000)), AtomicU64::new(1));
@@ -65,7 +65,7 @@ impl Network {
         let prompts =
             PromptBook::new((2..10).map(|legs| format!("a chair with {legs} legs")).collect(), Vec::new());
         let app = App::new(ports, host, policy, validator.hotkey(), KeySecret::new([7; 32]), prompts);
-        let app = Arc::new(app.with_on_demand(on_demand).with_webhooks(Arc::new(Unsent)));
+        let app = Arc::new(app.with_webhooks(Arc::new(Unsent)));
         let neuron = |(uid, miner): (u16, &Keypair)| Neuron {
             uid,
             hotkey: miner.hotkey(),

@@ -7,7 +7,7 @@ use axum::body::Body;
 use axum::http::{HeaderName, HeaderValue, Request, Uri};
 use serde_json::json;
 use sn17_app::LoadedPrompt;
-use sn17_core::policy::{FullPolicy, OrganicRoute, Policy};
+use sn17_core::policy::{OrganicRoute, Policy};
 use sn17_wire::members::{JoinLink, JoinRequest};
 use sn17_wire::prompts::GetPrompts;
 use sn17_wire::validators::Proof;
@@ -49,7 +49,7 @@ impl Target {
     async fn start() -> Self {
         let mut policy = Policy::small();
         policy.tasks.organic_route = OrganicRoute::Both;
-        let network = Network::start(policy, None).await;
+        let network = Network::start(policy).await;
         let (app, [miner, validator]) = (&network.app, &network.miners);
         let ended = network.add_task(LoadedPrompt::Image(PICTURE)).await.expect("the policy allows it");
         for _ in 0..ROUNDS_TO_A_DUEL {
@@ -105,8 +105,7 @@ impl Target {
 
     /// An on-demand network with a batch. One row has an object, one row's task is in the trash, and one row is waiting.
     async fn start_with_batch() -> Self {
-        let policy = FullPolicy::on_demand();
-        let network = Network::start(policy.base, policy.on_demand).await;
+        let network = Network::start(Policy::on_demand()).await;
         network.play_round(1).await;
         let mut target = Self { network, words: Vec::new() };
         let rows = ["a chair", "a mug", "a pot"].map(|prompt| json!({ "prompt": prompt }));
@@ -225,10 +224,10 @@ fn send(
 
 /// A network can run under every policy that passes the checks.
 pub(crate) fn policy(input: &[u8]) -> bool {
-    let policy = str::from_utf8(input).ok().and_then(|text| sn17_wire::policy::full_from_json(text).ok());
+    let policy = str::from_utf8(input).ok().and_then(|text| sn17_wire::policy::from_json(text).ok());
     let Some(policy) = policy.filter(|policy| policy.validate().is_ok()) else { return false };
     block_on(async {
-        let network = Network::start(policy.base, policy.on_demand).await;
+        let network = Network::start(policy).await;
         network.add_task(LoadedPrompt::Text("a blue table".to_owned())).await;
         for secs in [1, 100, 100, 400, 86_400] {
             network.play_round(secs).await;

@@ -175,12 +175,10 @@ pub(super) async fn open_at(data: &Path, now: UnixMs) -> Opened {
     let random = Arc::new(move || u128::from(drawn.fetch_add(1, Ordering::Relaxed)));
     let host = Host { now: Arc::new(move || now), random };
 
-    let policy = sn17_wire::policy::full_from_json(&read(&data.with_file_name("policy.json"))).unwrap();
+    let policy = sn17_wire::policy::from_json(&read(&data.with_file_name("policy.json"))).unwrap();
     let secret = hex::decode(read(&data.join("api-key-secret"))).unwrap();
     let secret = KeySecret::new(secret.try_into().unwrap());
-    let app = App::new(ports, host, policy.base, validator(data), secret, PromptBook::default())
-        .with_on_demand(policy.on_demand)
-        .with_slowdown();
+    let app = App::new(ports, host, policy, validator(data), secret, PromptBook::default()).with_slowdown();
     let app = Arc::new(app);
 
     let admin_key = AdminKey::new(read(&data.join("admin-key")));

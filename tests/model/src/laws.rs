@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sn17_core::ledger::{Change, Stored, Write};
 use sn17_core::library::filing;
-use sn17_core::policy::{OnDemandRules, Policy};
+use sn17_core::policy::Policy;
 use sn17_core::pull::PullReply;
 use sn17_core::state::{
     Assignment, Duel, DuelState, Entry, Item, Key, Prompt, Record, Session, Submission, SubmissionState,
@@ -41,11 +41,9 @@ type Checked = Result<(), Broken>;
 /// An item that a commit has changed, as it was.
 pub(crate) type Before = (Key, Option<Item>);
 
-/// What the laws remember of a season.
+/// What the laws remember of a season. The laws OD-1, OD-2, OD-4 and OD-7 hold only under an on-demand policy.
 #[derive(Debug, Default)]
 pub struct Laws {
-    /// With these, the laws OD-1, OD-2, OD-4 and OD-7 hold.
-    pub on_demand: Option<OnDemandRules>,
     /// OD-4: ratings that a comparison of a client's results has changed.
     pub rated: u64,
     /// OD-7: losses of failed answers.
@@ -105,7 +103,7 @@ impl Laws {
         before: &[Before],
         writes: &[Write],
     ) -> Checked {
-        let commit = Commit { ledger, now, policy, on_demand: self.on_demand, before, writes };
+        let commit = Commit { ledger, now, policy, before, writes };
         if self.forfeits.check(&commit, &self.failed)? {
             self.forfeited += 1;
             return Ok(());
@@ -297,10 +295,10 @@ impl Laws {
             let is_forgotten =
                 *new == (Submission { prompt: Prompt::Text(String::new()), blob: None, ..old.clone() });
             // On demand it is written again as it is, to live for as long as its task is open.
-            let is_renewed = self.on_demand.is_some() && new == old;
+            let is_renewed = commit.policy.on_demand.is_some() && new == old;
             let filed_blob = old.blob.as_ref().map(|_| filing::splat_blob(task, &hotkey));
             let is_filed =
-                self.on_demand.is_some() && *new == (Submission { blob: filed_blob, ..old.clone() });
+                commit.policy.on_demand.is_some() && *new == (Submission { blob: filed_blob, ..old.clone() });
             if is_forgotten || is_renewed || is_filed {
                 return Ok(());
             }

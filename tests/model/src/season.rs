@@ -276,7 +276,7 @@ impl Season {
             meanwhile: None,
             tournament: None,
         };
-        season.laws.incentives.rules = setup.incentives;
+        season.laws.incentives.rules = setup.policy.incentives;
         for uid in 0..setup.miners {
             let miner = season.draw_miner(uid);
             season.miners.push(miner);

@@ -25,7 +25,6 @@ pub struct Setup {
     /// The share of miners whose quality changes once, in the middle half of the season, in thousandths.
     pub changing_per_mille: u64,
     pub policy: Policy,
-    pub incentives: IncentiveRules,
 }
 
 impl Setup {
@@ -47,7 +46,6 @@ impl Setup {
             accuracy: Accuracy::Graded,
             changing_per_mille: 0,
             policy,
-            incentives: IncentiveRules::DEFAULT,
         }
     }
 
@@ -70,7 +68,7 @@ impl Setup {
             policy.fair_play = FairPlayRules::upstream();
         }
         // No miner of this season neglects clients, so only a small tolerance makes charges common.
-        let strict = IncentiveRules { shortfall_tolerance: 0.005, ..IncentiveRules::DEFAULT };
+        let strict = IncentiveRules { shortfall_tolerance: 0.005, ..IncentiveRules::default() };
         let lenient = IncentiveRules {
             concealed_secs: 0,
             changed_rating_deviation: 0.0,
@@ -78,8 +76,9 @@ impl Setup {
             shortfall_cost: 0.0,
             extra_wait_secs: 0,
             other_owners_secs: 0,
-            ..IncentiveRules::DEFAULT
+            ..IncentiveRules::default()
         };
+        policy.incentives = if seed % 4 == 3 { lenient } else { strict };
         let accuracy = Accuracy::Graded;
         Self {
             seed,
@@ -90,7 +89,6 @@ impl Setup {
             accuracy,
             changing_per_mille: 100,
             policy,
-            incentives: if seed % 4 == 3 { lenient } else { strict },
         }
     }
 }

@@ -122,7 +122,7 @@ async fn with_a_profile() -> Operation {
 
 /// The dearer kind of an idle miner's pulls, which renews its presence.
 async fn idle_on_demand() -> Operation {
-    let mut network = Network::under(&sn17_core::policy::FullPolicy::on_demand()).await;
+    let mut network = Network::under(&sn17_core::policy::Policy::on_demand()).await;
     assert!(matches!(ask(&network, 4).await, PullAnswer::Wait { .. }));
     network.measure("pull on demand, nothing waits").await
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use sn17_app::{AddTask, KeyLimits, LoadedPrompt};
 use sn17_core::ledger::Effect;
 use sn17_core::library::Filter;
-use sn17_core::policy::FullPolicy;
+use sn17_core::policy::Policy;
 use sn17_core::state::Origin;
 use sn17_scaling::costs::{Operation, team};
 
@@ -13,7 +13,7 @@ use crate::costs::{pull, settle, submit};
 use crate::network::Network;
 
 pub(crate) async fn measure() -> [Operation; 3] {
-    let mut network = Network::under(&FullPolicy::on_demand()).await;
+    let mut network = Network::under(&Policy::on_demand()).await;
     let app = Arc::clone(&network.app);
     let key = app.add_key("owner", KeyLimits::default()).await.expect("a key is made");
     let caller = app.authenticate(&key.text).await.expect("it can be read").expect("it is good");

@@ -21,7 +21,7 @@ use sn17_aws::schema::row::Row;
 use sn17_aws::schema::units::{Commit, write};
 use sn17_core::UnixMs;
 use sn17_core::ledger::{DecisionId, Effect, QueueName};
-use sn17_core::policy::{FullPolicy, Policy};
+use sn17_core::policy::Policy;
 use sn17_core::state::Neuron;
 use sn17_scaling::costs::Operation;
 use sn17_scaling::random::Random;
@@ -201,12 +201,12 @@ pub(crate) struct Network {
 impl Network {
     /// With these changes to the default policy.
     pub(crate) async fn start(change: impl Fn(&mut Policy)) -> Self {
-        let mut policy = FullPolicy::default();
-        change(&mut policy.base);
+        let mut policy = Policy::default();
+        change(&mut policy);
         Self::under(&policy).await
     }
 
-    pub(crate) async fn under(policy: &FullPolicy) -> Self {
+    pub(crate) async fn under(policy: &Policy) -> Self {
         let (engine, calls, time) = (Engine::dynoxide().await, Calls::default(), Time::default());
         time.pass(1_750_000_000_000);
         let (client, observer) = (engine.client(calls.over(http())), engine.client(http()));
@@ -227,8 +227,8 @@ impl Network {
                 queue: Arc::clone(&queue) as Arc<dyn Queue>,
             };
             let prompts = PromptBook::new(vec!["a very large red stone castle".to_owned()], Vec::new());
-            let app = App::new(ports, host.clone(), policy.base, validator, KeySecret::new([7; 32]), prompts);
-            Arc::new(app.with_on_demand(policy.on_demand))
+            let app = App::new(ports, host.clone(), *policy, validator, KeySecret::new([7; 32]), prompts);
+            Arc::new(app)
         };
         let (app, elsewhere) = (app(client), app(observer.clone()));
         let miners: Vec<Keypair> = (1..=5).map(|number| Keypair::from_mini_secret(&[number; 32])).collect();

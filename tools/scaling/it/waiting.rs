@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use sn17_app::{AddTask, KeyLimits, LoadedPrompt, PullAnswer, PullOptions};
-use sn17_core::policy::FullPolicy;
+use sn17_core::policy::Policy;
 use sn17_core::state::Origin;
 use sn17_scaling::costs::{Operation, waiting};
 
@@ -10,7 +10,7 @@ use crate::network::Network;
 
 /// The dearest case: pictures, which have files, and a present miner that takes only texts and so has to pass them all.
 pub(crate) async fn measure() -> [Operation; 4] {
-    let mut network = Network::under(&FullPolicy::on_demand()).await;
+    let mut network = Network::under(&Policy::on_demand()).await;
     let app = std::sync::Arc::clone(&network.app);
     let no_limits = KeyLimits { hourly: Some(0), daily: Some(0) };
     let key = app.add_key("owner", no_limits).await.expect("a key is made");
@@ -47,7 +47,7 @@ pub(crate) async fn measure() -> [Operation; 4] {
 #[tokio::test]
 async fn an_idle_miner_reads_the_tasks_of_another_once() {
     const TASKS: u16 = 300;
-    let mut network = Network::under(&FullPolicy::on_demand()).await;
+    let mut network = Network::under(&Policy::on_demand()).await;
     let app = std::sync::Arc::clone(&network.app);
     let key = app.add_key("owner", KeyLimits::default()).await.expect("a key is made");
     let caller = app.authenticate(&key.text).await.expect("it can be read").expect("it is good");

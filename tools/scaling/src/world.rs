@@ -108,6 +108,8 @@ impl World {
         let mut policy = Policy::default();
         // The default bound is a million: at this rate every client would be refused after ten seconds.
         policy.tasks.open_max = u64::MAX;
+        // The model has no duels, so it neither reads them nor reorders copies for them.
+        policy.incentives.duel_share = 0.0;
         let mut random = Random::new(17);
         let begin = UnixMs(BEGIN.0 - WARM_UP_MS);
         let gateways = Gateways::new(&load, begin, &mut random);

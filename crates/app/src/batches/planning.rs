@@ -64,7 +64,7 @@ impl App {
         if request.binding {
             estimator.allow_retries();
         }
-        let estimate = estimator.finish(request.defaults.queue_secs.or(self.regime.queue_secs(&self.policy)));
+        let estimate = estimator.finish(request.defaults.queue_secs.or(self.policy.queue_secs()));
         let dropped = Box::pin(dropped_rows(self, caller, &comparison, &plans)).await?;
         let leaving: BTreeSet<_> = dropped.iter().map(|row| row.asset).collect();
         let staying =

@@ -83,7 +83,7 @@ impl App {
         if is_binding {
             estimator.allow_retries();
         }
-        let estimate = estimator.finish(self.regime.queue_secs(&self.policy));
+        let estimate = estimator.finish(self.policy.queue_secs());
         // Reading the assets may have changed them.
         let limit = if is_binding {
             Some(new_limit(self, &load_batch(self, caller, id).await?, &estimate))

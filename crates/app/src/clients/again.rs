@@ -77,7 +77,7 @@ impl App {
             extras: Extras { seed, ..Extras::default() },
             ..AddTask::new(prompt, task.origin)
         };
-        if self.regime.has_entries() {
+        if self.policy.has_entries() {
             request.options.miners =
                 metadata.requested_miners().iter().map(|miner| ss58::encode(&miner.hotkey)).collect();
             request.options.labels = metadata.labels;

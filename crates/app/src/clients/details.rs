@@ -160,7 +160,7 @@ pub(crate) async fn details_of(
 
 fn are_results_too_close(app: &App, task: &Task, metadata: &TaskMetadata) -> bool {
     let ranked = metadata.rankings.applied_to(task, &app.policy);
-    is_too_close(ranked.as_ref().unwrap_or(task), metadata.votes.as_ref(), app.regime.close_scores())
+    is_too_close(ranked.as_ref().unwrap_or(task), metadata.votes.as_ref(), app.policy.close_scores())
 }
 
 fn result_order(app: &App, task: &Task, metadata: &TaskMetadata) -> Vec<Hotkey> {
@@ -200,7 +200,7 @@ async fn with_verdicts(app: &App, details: Option<TaskDetails>) -> PortResult<Op
 /// Adds the current names of the tasks' miners, falling back to the names in the metadata.
 pub(crate) async fn name_miners(app: &App, tasks: &mut [TaskDetails]) -> PortResult<()> {
     let has_answer = |details: &TaskDetails| details.task.holders.iter().any(|holder| holder.finished);
-    if !app.regime.names_miners_to_clients() || !tasks.iter().any(has_answer) {
+    if !app.policy.names_miners_to_clients() || !tasks.iter().any(has_answer) {
         return Ok(());
     }
     let names = app.miner_names().await?;

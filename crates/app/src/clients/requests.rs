@@ -209,10 +209,10 @@ impl App {
 }
 
 fn check_regime(app: &App, request: &AddTask) -> Result<(), AddTaskError> {
-    if request.options.queue_secs.is_some() && app.regime.queue_secs(&app.policy).is_none() {
+    if request.options.queue_secs.is_some() && app.policy.queue_secs().is_none() {
         return Err(AddTaskError::HasClock);
     }
-    if app.regime.has_entries() {
+    if app.policy.has_entries() {
         return Ok(());
     }
     match request.options.field_for_entry().or_else(|| request.inputs().field()) {

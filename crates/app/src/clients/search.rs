@@ -103,7 +103,7 @@ impl App {
     /// The filter for a miner's name or SS58 address.
     pub async fn miner_filter(&self, name: &str) -> PortResult<MinerFilter> {
         let names =
-            if self.regime.names_miners_to_clients() { self.miner_names().await? } else { BTreeMap::new() };
+            if self.policy.names_miners_to_clients() { self.miner_names().await? } else { BTreeMap::new() };
         let named = names.into_iter().find(|(_, known)| known.eq_ignore_ascii_case(name));
         let hotkey = named.map(|(hotkey, _)| hotkey).or_else(|| ss58::decode(name).ok());
         Ok(MinerFilter { name: name.to_owned(), hotkey })
@@ -133,7 +133,7 @@ async fn walk_tasks(app: &App, query: Query<'_>) -> PortResult<Hits> {
     let page = app.ports.ledger.tasks_of(app.now(), &query.owner, query.before, query.limit).await?;
     let next = page.last().filter(|_| page.len() == query.limit).map(|(position, _)| *position);
     let has_metadata =
-        |stored: &Stored| matches!(&stored.item, Item::Task(task) if may_have_metadata(task, &app.regime));
+        |stored: &Stored| matches!(&stored.item, Item::Task(task) if may_have_metadata(task, &app.policy));
     let labelled: Vec<TaskId> =
         page.iter().filter(|(_, stored)| has_metadata(stored)).map(|(position, _)| position.task).collect();
     let mut metadata_by_task = metadata_of_tasks(app, query.owner, &labelled).await?;

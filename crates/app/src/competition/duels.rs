@@ -51,7 +51,7 @@ impl App {
     /// # Errors
     /// Those of the ports; duels already made stay.
     pub async fn make_duels(&self) -> PortResult<usize> {
-        if !self.policy.judge.enabled || !self.regime.makes_duels() {
+        if !self.policy.judge.enabled || !self.policy.makes_duels() {
             return Ok(0);
         }
         let backlog = self.ports.queue.backlog(QueueName::Judging).await?;
@@ -135,7 +135,7 @@ impl App {
     /// Computes the standings from every registered miner's record and saves them.
     pub async fn note_leaderboard(&self) -> PortResult<Leaderboard> {
         let mut leaderboard = current_leaderboard(self).await?;
-        if self.regime.ranks_by_rating() {
+        if self.policy.ranks_by_rating() {
             let performances =
                 crate::records::list::<sn17_core::on_demand::Performance>(&*self.ports.ledger, self.now())
                     .await?;

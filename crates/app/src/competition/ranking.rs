@@ -102,7 +102,7 @@ impl App {
         let saved = self.leaderboard().await?;
         let miners = saved.as_ref().map_or(0, |saved| saved.rows.len());
         let leaderboard = match saved {
-            _ if self.regime.ranks_by_rating() && miners <= LIVE_MINERS_MAX => {
+            _ if self.policy.ranks_by_rating() && miners <= LIVE_MINERS_MAX => {
                 current_leaderboard(self).await?
             }
             Some(saved) if miners > 0 || self.roster().await?.is_empty() => saved,
@@ -131,7 +131,7 @@ impl App {
 
 async fn activity_of_all(app: &App) -> PortResult<BTreeMap<String, MinerActivity>> {
     let mut all = BTreeMap::new();
-    if app.regime.presence_rules().is_some() {
+    if app.policy.presence_rules().is_some() {
         return Ok(all);
     }
     let now = app.now();
@@ -154,7 +154,7 @@ async fn activity_of_all(app: &App) -> PortResult<BTreeMap<String, MinerActivity
 async fn ranking_of(app: &App, mut leaderboard: Leaderboard) -> PortResult<Ranking> {
     let store = &*app.ports.ledger;
     let now = app.now();
-    let on_demand = app.regime.ranks_by_rating();
+    let on_demand = app.policy.ranks_by_rating();
     let mut present = BTreeMap::new();
     let mut performances = BTreeMap::new();
     if on_demand {
@@ -166,7 +166,7 @@ async fn ranking_of(app: &App, mut leaderboard: Leaderboard) -> PortResult<Ranki
     let LeaderboardReply { taken, synthetic, rows } = LeaderboardReply::of(&leaderboard);
     let synthetic = synthetic || performances.values().any(|performance| performance.synthetic);
     let opinions = opinions_of(app, &leaderboard.rows).await?;
-    let precedence = match opinions.as_ref().zip(app.regime.presence_rules()) {
+    let precedence = match opinions.as_ref().zip(app.policy.presence_rules()) {
         Some((opinions, rules)) => opinions.precedence(&performances, rules),
         None => Precedence::default(),
     };

@@ -22,7 +22,7 @@ pub(crate) async fn input_image(
     has_room: impl FnOnce(u64) -> bool + Send,
 ) -> PortResult<Bytes> {
     let image = match app.ports.blobs.get(&BlobKey(blob.to_owned())).await {
-        Err(error) if error.kind == PortErrorKind::NotFound && app.regime.has_entries() => {
+        Err(error) if error.kind == PortErrorKind::NotFound && app.policy.has_entries() => {
             let id = blob.strip_prefix("prompts/").and_then(|id| id.parse().ok()).ok_or(error)?;
             app.ports.blobs.get(&BlobKey(filing::prompt_blob(id))).await?
         }
@@ -33,7 +33,7 @@ pub(crate) async fn input_image(
 
 /// Fails a task whose input image is lost. Otherwise every miner would get the task in turn and be blamed for the failure.
 pub(crate) async fn fail_for_lost_image(app: &App, id: TaskId) -> PortResult<()> {
-    if app.regime.presence_rules().is_none() {
+    if app.policy.presence_rules().is_none() {
         return Ok(());
     }
     let now = app.now();

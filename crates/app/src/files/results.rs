@@ -13,7 +13,7 @@ impl App {
     /// The results that were rejected or could not be scored. On demand, the client gets them because somebody paid for
     /// them. Empty in a competition, unless the task is in the library.
     pub async fn rejected_results(&self, id: TaskId, task: &Task) -> PortResult<Vec<RejectedResult>> {
-        let load = results::load_rejected(id, task, &self.regime);
+        let load = results::load_rejected(id, task, &self.policy);
         if load.keys.is_empty() {
             return Ok(Vec::new());
         }
@@ -37,5 +37,5 @@ impl App {
 
 /// A competition withholds the files of an open task, so that no miner can submit a copy.
 pub(crate) fn withholds_files(app: &App, task: &Task) -> bool {
-    results::are_withheld(task, app.now(), &app.regime)
+    results::are_withheld(task, app.now(), &app.policy)
 }

@@ -63,18 +63,18 @@ pub(crate) async fn offers_and_gaps(
     task: &Task,
     metadata: &mut TaskMetadata,
 ) -> PortResult<BTreeMap<Hotkey, SourceMeshOffer>> {
-    let has_any = task.holders.iter().any(|holder| results::is_delivered(task, holder.hotkey, &app.regime));
+    let has_any = task.holders.iter().any(|holder| results::is_delivered(task, holder.hotkey, &app.policy));
     if !has_any || withholds_files(app, task) {
         return Ok(BTreeMap::new());
     }
     let all = stored_source_meshes(app, id).await?;
-    source_meshes::show_gaps(metadata, &all, task, app.now(), &app.regime);
-    Ok(source_meshes::offers(&all, task, app.now(), &app.policy, &app.regime))
+    source_meshes::show_gaps(metadata, &all, task, app.now(), &app.policy);
+    Ok(source_meshes::offers(&all, task, app.now(), &app.policy))
 }
 
 /// Stores the mesh gaps in the task's metadata, which lists read and which lives as long as the task.
 pub(crate) async fn store_mesh_gaps(app: &App, id: TaskId, task: &Task) -> PortResult<()> {
-    if !stored::has_labels(task, &app.regime) {
+    if !stored::has_labels(task, &app.policy) {
         return Ok(());
     }
     let owner = task.owner;

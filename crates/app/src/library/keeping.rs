@@ -60,7 +60,7 @@ pub(crate) async fn keep_late_results(app: &App, id: TaskId, task: &Task) -> Por
         return archive_task(app, id).await;
     }
     let may_have_late_results =
-        app.regime.presence_rules().is_some() && Retention::of(task) != Retention::Expires;
+        app.policy.presence_rules().is_some() && Retention::of(task) != Retention::Expires;
     if may_have_late_results && let Err(reason) = keep_files(app, task.owner, id).await? {
         tracing::warn!(task.id = %id, %reason, "a late result could not be kept with its task");
     }

@@ -24,13 +24,13 @@ pub(crate) fn as_stored(value: &impl serde::Serialize) -> String {
 impl App {
     /// Whether a task can have a name and tags. A task in the library keeps both if the network becomes a competition.
     pub fn takes_labels(&self, task: &Task) -> bool {
-        stored::has_labels(task, &self.regime)
+        stored::has_labels(task, &self.policy)
     }
 }
 
 /// Returns empty metadata if the task has no record.
 pub(crate) async fn metadata_of(app: &App, id: TaskId, task: &Task) -> PortResult<TaskMetadata> {
-    if !stored::may_have_metadata(task, &app.regime) {
+    if !stored::may_have_metadata(task, &app.policy) {
         return Ok(TaskMetadata::default());
     }
     Ok(app.record(&keys::metadata(task.owner, id).id).await?.unwrap_or_default())

@@ -25,12 +25,12 @@ impl App {
 
     /// Returns `None` in a competition, where tasks expire regardless of the settings.
     pub async fn active_library(&self) -> PortResult<Option<Library>> {
-        if self.regime.has_entries() { self.library().await.map(Some) } else { Ok(None) }
+        if self.policy.has_entries() { self.library().await.map(Some) } else { Ok(None) }
     }
 
     /// Whether the next task must first store the library's default settings.
     pub async fn lacks_library_settings(&self) -> PortResult<bool> {
-        Ok(self.regime.has_entries() && self.record::<Library>(ONLY).await?.is_none())
+        Ok(self.policy.has_entries() && self.record::<Library>(ONLY).await?.is_none())
     }
 
     pub async fn change_library(&self, change: LibraryChange) -> PortResult<Library> {
@@ -41,7 +41,7 @@ impl App {
 
 /// The library for the caller's next task, or `None` if that task will expire.
 pub(crate) async fn library_for_new_task(app: &App, caller: &Caller) -> PortResult<Option<Library>> {
-    if !app.regime.has_entries() || caller.key.owner == SMOKE_OWNER {
+    if !app.policy.has_entries() || caller.key.owner == SMOKE_OWNER {
         return Ok(None);
     }
     let library = match app.record::<Library>(ONLY).await? {

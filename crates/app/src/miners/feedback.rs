@@ -31,7 +31,7 @@ impl App {
 
     /// `None` on an on-demand network, whose miners report their state instead.
     pub async fn miner_activity(&self, hotkey: Hotkey) -> PortResult<Option<MinerActivity>> {
-        if self.regime.presence_rules().is_some() {
+        if self.policy.presence_rules().is_some() {
             return Ok(None);
         }
         let now = self.now();

@@ -31,7 +31,7 @@ impl App {
     /// Whether this miner is working on a text task of an on-demand network.
     pub async fn expects_generated_image(&self, hotkey: Hotkey, id: TaskId) -> PortResult<bool> {
         let task = latest_task(self, id).await?;
-        Ok(self.regime.has_entries() && task.is_some_and(|task| generated_image::is_expected(&task, hotkey)))
+        Ok(self.policy.has_entries() && task.is_some_and(|task| generated_image::is_expected(&task, hotkey)))
     }
 
     /// Stores an [expected](Self::expects_generated_image) image that the caller has checked. Replaces the miner's earlier image.

@@ -98,7 +98,7 @@ impl App {
         let mut lost = None;
         loop {
             let Pulled { reply, seed, inputs, is_withdrawn, takes_late_object } =
-                match self.regime.presence_rules() {
+                match self.policy.presence_rules() {
                     Some(rules) => Box::pin(pull_on_demand(self, hotkey, &options, lost, rules)).await?,
                     None => {
                         decide_pull(self, hotkey, lost, options.may_lose_results && !options.is_heartbeat)
@@ -115,7 +115,7 @@ impl App {
                 PullReply::Task { id, prompt } => (id, prompt),
             };
             let is_image = matches!(prompt, Prompt::Image { .. });
-            let is_omitted = options.is_heartbeat && self.regime.presence_rules().is_some();
+            let is_omitted = options.is_heartbeat && self.policy.presence_rules().is_some();
             let prompt = if is_omitted { Prompt::Text(String::new()) } else { prompt };
             match prompt_text_within(self, &prompt, &mut has_room).await {
                 Ok(prompt) => {

@@ -79,7 +79,7 @@ impl App {
     pub async fn next_for_source_mesh(&self, task: TaskId, ticket: &str) -> Result<Next, SourceMeshError> {
         let (mesh, view) = source_mesh_of_ticket(self, task, ticket).await?;
         let upload = upload_key(task, mesh.hotkey);
-        let unwanted = match source_meshes::next_step(&view, task, &mesh, self.now(), &self.regime) {
+        let unwanted = match source_meshes::next_step(&view, task, &mesh, self.now(), &self.policy) {
             UploadStep::Wait => return Ok(Next::Wait),
             UploadStep::UploadOrCheck => return Ok(request_upload_or_check(self, task, &mesh).await?),
             UploadStep::Retain(stored) => {
@@ -163,7 +163,7 @@ async fn retain(app: &App, id: TaskId, task: &Task, hotkey: Hotkey) -> PortResul
 }
 
 fn is_delivered(app: &App, view: &View, task: TaskId, hotkey: Hotkey) -> bool {
-    view.task(task).is_some_and(|(_, task)| results::is_delivered(task, hotkey, &app.regime))
+    view.task(task).is_some_and(|(_, task)| results::is_delivered(task, hotkey, &app.policy))
 }
 
 async fn ask_for_check(app: &App, task: TaskId, hotkey: Hotkey) -> PortResult<()> {
@@ -186,7 +186,7 @@ async fn source_mesh_of_ticket(
     ticket: &str,
 ) -> Result<(SourceMesh, View), SourceMeshError> {
     // After a long outage, the miner's request may arrive before the sweep has renewed the ticket or archived the task.
-    let as_of = if app.regime.waits_for_originals() { UnixMs(0) } else { app.now() };
+    let as_of = if app.policy.waits_for_originals() { UnixMs(0) } else { app.now() };
     let all = source_meshes_as_of(app, task, as_of).await?;
     let found =
         all.into_iter().find(|one| one.ticket_sha256 == sha256(ticket.as_bytes()) && !one.is_expired(as_of));
@@ -195,7 +195,7 @@ async fn source_mesh_of_ticket(
     let load = LoadSpec::keys([Key::Task(task), Key::Submission(task, source_mesh.hotkey)]);
     let view = transact(app, move |tx| tx.load(load.clone()).cloned()).await?;
     if source_mesh.is_expired(app.now())
-        && app.regime.waits_for_originals()
+        && app.policy.waits_for_originals()
         && let Some((_, stored)) = view.task(task)
     {
         if !Retention::of(stored).is_library() && stored.state != TaskState::Open {

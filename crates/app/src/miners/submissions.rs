@@ -207,7 +207,7 @@ impl TakenSubmission<'_> {
             Err(error) => {
                 tracing::warn!(%error, "cannot record a source mesh");
                 // On demand it was noted in the submission's commit.
-                self.app.regime.presence_rules().map(|_| source_mesh.ticket)
+                self.app.policy.presence_rules().map(|_| source_mesh.ticket)
             }
         }
     }

@@ -23,8 +23,8 @@ impl App {
     /// At most `limit` of a miner's verdicts whose numbers are below `before`, the latest first.
     pub async fn miner_verdicts(&self, hotkey: Hotkey, before: u64, limit: u64) -> PortResult<Listing> {
         let miners = current_owners(self).await.miners();
-        let rule = if self.regime.applies_incentives() {
-            ListingRule::of(&self.incentives, miners, &self.policy)
+        let rule = if self.policy.applies_incentives() {
+            ListingRule::of(miners, &self.policy)
         } else {
             ListingRule::default()
         };

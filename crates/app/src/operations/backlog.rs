@@ -23,7 +23,7 @@ impl App {
     /// Updates the slowdown. `queued` is the length of the scoring queue. Call this at least once a minute.
     pub async fn publish_backlog(&self, queued: u64, response: OverloadResponse) -> PortResult<()> {
         let response =
-            if self.regime.slows_down_under_load() { response } else { OverloadResponse::KeepQueuing };
+            if self.policy.slows_down_under_load() { response } else { OverloadResponse::KeepQueuing };
         let Some(backlog) = Box::pin(measure(self, queued, response)).await? else { return Ok(()) };
         let measured = backlog.clone();
         let Published { previous, next } =

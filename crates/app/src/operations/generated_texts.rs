@@ -38,7 +38,7 @@ impl Record for PromptModelsNote {
 impl App {
     /// False on an on-demand network, and during a pause.
     pub async fn gives_synthetic_tasks(&self) -> PortResult<bool> {
-        Ok(self.regime.makes_duels() && self.switches().await?.mode == Mode::Running)
+        Ok(self.policy.makes_duels() && self.switches().await?.mode == Mode::Running)
     }
 
     /// Whether more text prompts are worth paying for. Without miners, one full batch is enough.

@@ -55,7 +55,7 @@ impl App {
         let replace =
             move |stored: Option<HealthRecord>| (stored.as_ref() != Some(&record)).then(|| record.clone());
         self.update_record(&HealthRecord::id(start, GAUGES), replace).await?;
-        Ok(needs_own_miners(self) && is_alarming(gauges, &last_hour, self.regime.presence_rules().is_none()))
+        Ok(needs_own_miners(self) && is_alarming(gauges, &last_hour, self.policy.presence_rules().is_none()))
     }
 }
 
@@ -64,7 +64,7 @@ pub(super) const fn needs_own_miners(app: &App) -> bool {
 }
 
 async fn miners_online(app: &App) -> PortResult<u64> {
-    if app.regime.presence_rules().is_none() {
+    if app.policy.presence_rules().is_none() {
         return Ok(online_sessions(app, usize::MAX).await?.len() as u64);
     }
     let miners = miner_statuses(app).await?;

@@ -6,7 +6,7 @@
 use serde::Deserialize;
 use sn17_core::UnixMs;
 use sn17_core::on_demand::Performance;
-use sn17_core::policy::FullPolicy;
+use sn17_core::policy::Policy;
 use sn17_core::state::{Item, TaskKind};
 use sn17_teams::model::miner::status::MinerStatus;
 
@@ -22,7 +22,7 @@ pub enum PolicyKind {
 }
 
 impl PolicyKind {
-    pub const fn of(policy: &FullPolicy) -> Self {
+    pub const fn of(policy: &Policy) -> Self {
         if policy.on_demand.is_some() { Self::OnDemand } else { Self::Competition }
     }
 

@@ -165,7 +165,7 @@ impl App {
             status.warnings.extend(health.warnings(status.figures.miners, needs_own_miners(self)));
         }
         // The weights are recorded only for a validator that is registered on a chain.
-        let pays_on_chain = status.weights.is_some() && self.regime.makes_duels();
+        let pays_on_chain = status.weights.is_some() && self.policy.makes_duels();
         // An unreadable bucket must not hide the rest of the status.
         if pays_on_chain && uses_grammar(self).await.unwrap_or(false) {
             status.warnings.push(GRAMMAR_WARNING.to_owned());

@@ -94,7 +94,7 @@ impl App {
         if let Err(error) = Box::pin(purge_due_tasks(self)).await {
             tracing::error!(%error, "the trash could not be read; the next sweep retries");
         }
-        if self.regime.has_entries()
+        if self.policy.has_entries()
             && let Err(error) = Box::pin(finish_pending_work(self)).await
         {
             tracing::error!(%error, "the pending work could not be read; the next sweep retries");

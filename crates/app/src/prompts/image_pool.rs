@@ -23,7 +23,7 @@ impl App {
 /// Reads the record if a read is due. After a failure, the process draws no generated images until the next read.
 pub(crate) async fn follow_generated_images(app: &App) {
     let Some(read_again_at) = &app.generated_images else { return };
-    if !app.regime.makes_duels() {
+    if !app.policy.makes_duels() {
         return;
     }
     let now = app.now();

@@ -89,7 +89,7 @@ pub(super) async fn with_vote_ratings(
 
 /// Returns `None` in a competition, whose miners send no heartbeats.
 pub(crate) async fn load_lineup(app: &App) -> PortResult<Option<Lineup>> {
-    if app.regime.presence_rules().is_none() {
+    if app.policy.presence_rules().is_none() {
         return Ok(None);
     }
     let (miners, names) = try_join(miner_statuses(app), app.miner_names()).await?;
@@ -108,7 +108,7 @@ pub(crate) async fn waiting_of(
         }
     }
     let lineup = if open.is_empty() { None } else { load_lineup(app).await? };
-    let Some((lineup, rules)) = lineup.zip(app.regime.presence_rules()) else {
+    let Some((lineup, rules)) = lineup.zip(app.policy.presence_rules()) else {
         return Ok(Box::pin(waiting_in_competition(app, open)).await);
     };
     let mut allowed = ChosenMiners::default();

@@ -35,7 +35,7 @@ pub(super) fn announce_place(app: &App) {
 }
 
 async fn try_to_review(app: &App, id: TaskId, is_new: bool) {
-    let Some(rules) = app.regime.presence_rules() else { return };
+    let Some(rules) = app.policy.presence_rules() else { return };
     if let Err(error) = Box::pin(load_and_review(app, id, is_new, rules)).await {
         tracing::warn!(task.id = %id, %error, "cannot determine yet whether a task is still waiting for miners");
     }

@@ -39,7 +39,7 @@ impl App {
     /// Catches up after downtime. A single-process network calls this at startup, before it serves requests or deletes
     /// expired data.
     pub async fn resume(&self) -> PortResult<()> {
-        let is_on_demand = self.regime.presence_rules().is_some();
+        let is_on_demand = self.policy.presence_rules().is_some();
         let now = self.now();
         let started = move |old: Uptime| old.swept(now, is_on_demand).restarted(now);
         let mut uptime = advance_uptime(self, started).await?;
@@ -62,7 +62,7 @@ impl App {
 /// Sweeps the queue, and reviews up to `items_max` tasks.
 pub(crate) async fn sweep_queue(app: &App, items_max: usize) -> PortResult<()> {
     let now = app.now();
-    let rules = app.regime.presence_rules();
+    let rules = app.policy.presence_rules();
     let is_on_demand = rules.is_some();
     let Some(uptime) = advance_uptime(app, move |old| old.swept(now, is_on_demand)).await? else {
         return Ok(());
@@ -92,7 +92,7 @@ async fn advance_uptime(
     app: &App,
     change: impl Fn(Uptime) -> Uptime + Send + Sync + 'static,
 ) -> PortResult<Option<Uptime>> {
-    let first = app.regime.presence_rules().map(|_| Uptime::new(app.now()));
+    let first = app.policy.presence_rules().map(|_| Uptime::new(app.now()));
     let updated = app.update_record(ONLY, move |stored: Option<Uptime>| {
         stored.or(first).map(&change).filter(|new| Some(*new) != stored)
     });

@@ -146,7 +146,7 @@ impl App {
             }
             Case::Task { task, pair, comparison, is_awaited } => {
                 transact_and_follow_up(self, move |tx| {
-                    if tx.regime.rates_by_clients_tasks() {
+                    if tx.policy.rates_by_clients_tasks() {
                         ratings::compare(tx, task, pair, comparison, judging)
                     } else {
                         knockout::compare(tx, task, pair, comparison, judging).map(drop)
@@ -241,7 +241,7 @@ async fn weigh_results(
     // The judge's answers cost money, and nothing depends on them once the task has ended.
     let contest = task.contest().filter(|_| task.state_at(app.now()) == TaskState::Open);
     let Some(contest) = contest else { return Ok(Weighed::Over(Disposition::Done)) };
-    let rankings = if app.regime.judges_by_stored_metrics() {
+    let rankings = if app.policy.judges_by_stored_metrics() {
         metadata_of(app, id, task).await?.rankings
     } else {
         Rankings::default()
@@ -318,7 +318,7 @@ async fn compare(
     let Some(rounds) = rounds else { return Ok(Ok(compare_metrics(app, left, right, rankings))) };
     // The built-in judge would run the models again, on views that depend on how each object is turned.
     if rounds.judge.kind() == JudgeKind::BuiltIn && left.verdict.and(right.verdict).is_some() {
-        if app.regime.judges_by_stored_metrics() {
+        if app.policy.judges_by_stored_metrics() {
             return Ok(Ok(compare_metrics(app, left, right, rankings)));
         }
         if let Some(stored) = measurements::rankings(app, task, [left.hotkey, right.hotkey]).await? {

@@ -29,7 +29,7 @@ pub struct ScoringJob {
     pub wants_likeness: bool,
     /// Whether the pictures include the neutral one, which only a vision judge looks at.
     pub wants_neutral: bool,
-    /// As [`sn17_core::regime::Regime::looks_for_tricks`] says.
+    /// As [`sn17_core::policy::Policy::looks_for_tricks`] says.
     pub looks_for_tricks: bool,
 }
 

@@ -88,7 +88,7 @@ impl App {
     pub async fn conclude(&self, conclusion: &Conclusion) -> PortResult<Disposition> {
         let Conclusion { task, hotkey, began, received, scored, disposition } = conclusion;
         let Scored { finding, remarks, ranking, for_judge, previews, thumbnail } = scored;
-        let for_judges = previews.as_ref().filter(|_| self.regime.looks_for_tricks());
+        let for_judges = previews.as_ref().filter(|_| self.policy.looks_for_tricks());
         let with_measurement = for_judges.map(|previews| measurements::embed(previews, for_judge.as_ref()));
         // The verdict is committed even if its pictures cannot be stored.
         if let Some(previews) = with_measurement.as_ref().or(previews.as_ref())
@@ -97,7 +97,7 @@ impl App {
             tracing::warn!(task.id = %task, %error, "the images of a submission are lost");
         }
         let mut remarks = remarks.clone();
-        if let Some(received) = received.as_ref().filter(|_| self.regime.searches_for_repeats()) {
+        if let Some(received) = received.as_ref().filter(|_| self.policy.searches_for_repeats()) {
             remarks.repeated_secs = note_profile(self, *task, *hotkey, received, scored).await;
         }
         let note = verdict_note(self, thumbnail.as_deref());
@@ -146,7 +146,7 @@ impl App {
 async fn commit_settlement(app: &App, settlement: Settlement) -> PortResult<bool> {
     let id = settlement.task;
     let (is_first, needs_judge) = transact_and_follow_up(app, move |tx| {
-        let is_first = match tx.regime.presence_rules() {
+        let is_first = match tx.policy.presence_rules() {
             Some(_) => on_demand::settle(tx, &settlement)?,
             None => submissions::settle(tx, &settlement)?,
         };
@@ -187,7 +187,7 @@ async fn scoring_job(
     match (splat, prompt) {
         (Ok(splat), Ok(prompt)) => {
             let rules = app.policy.metrics;
-            let looks_for_tricks = app.regime.looks_for_tricks();
+            let looks_for_tricks = app.policy.looks_for_tricks();
             let job = ScoringJob {
                 task,
                 hotkey,

@@ -9,8 +9,7 @@ use futures_util::future::try_join_all;
 use parking_lot::Mutex;
 use sn17_core::UnixMs;
 use sn17_core::ledger::{DecisionId, LoadSpec, Step, Stored, View};
-use sn17_core::policy::{IncentiveRules, Policy};
-use sn17_core::regime::Regime;
+use sn17_core::policy::Policy;
 use sn17_domain::model::event::Event;
 use sn17_domain::model::record::RecordWrite;
 use sn17_domain::transaction::{Changes, Decision, Interrupt, Snapshot, Transaction};
@@ -26,8 +25,6 @@ pub(super) struct Decider {
     pub(super) decide: ErasedDecision,
     pub(super) now: UnixMs,
     pub(super) policy: Policy,
-    pub(super) regime: Regime,
-    pub(super) incentives: IncentiveRules,
 }
 
 /// How the last run inside the ledger ended.
@@ -121,9 +118,7 @@ async fn run_in_ledger(
 
 impl Decider {
     fn run(&self, snapshot: &Snapshot, items: &View) -> Decision<Changes> {
-        let mut tx = Transaction::new(snapshot, self.now, &self.policy, &self.regime)
-            .with_incentives(&self.incentives)
-            .with_items(items);
+        let mut tx = Transaction::new(snapshot, self.now, &self.policy).with_items(items);
         (self.decide)(&mut tx)?;
         Ok(tx.into_changes())
     }

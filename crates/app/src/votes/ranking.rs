@@ -28,7 +28,7 @@ pub(crate) struct Opinions<'a> {
 
 /// `None` in a competition.
 pub(crate) async fn opinions_of<'a>(app: &App, miners: &'a [Standings]) -> PortResult<Option<Opinions<'a>>> {
-    let Some(certainty) = app.regime.certainty() else { return Ok(None) };
+    let Some(certainty) = app.policy.certainty() else { return Ok(None) };
     let tally = load_tally(app).await?;
     let ratings = Ratings::fit(&tally, &app.policy.glicko);
     Ok(Some(Opinions { miners, tally, ratings, certainty }))

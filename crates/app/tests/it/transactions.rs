@@ -1,11 +1,15 @@
 //! Two transactions on the same state, in each order of their reads and commits.
 
 use std::pin::pin;
+use std::sync::Arc;
 
 use futures_util::FutureExt as _;
 use futures_util::future::{join, maybe_done};
 use sn17_app::records::Record as _;
-use sn17_app::{AddTask, App, Caller, KeyLimits, KeyMove, LabelChange, LoadedPrompt, TaskMove};
+use sn17_app::{
+    AddTask, App, Caller, Host, KeyLimits, KeyMove, KeySecret, LabelChange, LoadedPrompt, PromptBook,
+    TaskMove,
+};
 use sn17_core::TaskId;
 use sn17_core::policy::{OnDemandRules, Policy};
 use sn17_core::state::Origin;
@@ -157,8 +161,13 @@ impl Network {
         let task = finish(&mut writer, app.add_task(&alone, request)).unwrap();
         let joining = KeyMove { key: key.clone(), team: Some("props".to_owned()), new_team: true };
         finish(&mut writer, app.move_key(&joining)).unwrap();
+        let (ports, validator) = (app.ports().clone(), app.validator());
+        // The random sequence continues. The store would take a repeated decision id for a commit that it already has.
+        let host = Host { now: Arc::new(move || clock.now()), random: Arc::new(move || app.random()) };
+        let policy = Policy { on_demand: Some(OnDemandRules::default()), ..Policy::default() };
+        let app = App::new(ports, host, policy, validator, KeySecret::new([7; 32]), PromptBook::default());
         let caller = finish(&mut writer, app.authenticate(&key)).unwrap().unwrap();
-        Self { app: app.with_on_demand(Some(OnDemandRules::default())), writer, key, caller, task }
+        Self { app, writer, key, caller, task }
     }
 }
 

@@ -1,8 +1,9 @@
 //! Parsers for the texts of the variables. No error message repeats a text that may be a secret.
 
 use sn17_core::Hotkey;
-use sn17_core::policy::{FullPolicy, IncentiveRules, IncentivesSection};
+use sn17_core::policy::Policy;
 use sn17_core::typed::bare;
+use sn17_wire::policy::{from_json, migrate};
 use sn17_wire::prompt::RefusedWords;
 use sn17_wire::ss58;
 
@@ -91,22 +92,12 @@ pub(super) fn edge_shards(text: &str) -> Result<u16, String> {
     ))
 }
 
-pub(super) fn policy(text: &str) -> Result<(FullPolicy, IncentiveRules), String> {
-    let named = FullPolicy::named(text).map(|policy| (policy, IncentiveRules::DEFAULT));
-    let parsed = named.map_or_else(|| policy_of_json(text), Ok);
-    let (policy, incentives) = parsed.map_err(|error| format!("is not a valid policy: {error}"))?;
-    policy
-        .validate()
-        .and(incentives.validate())
-        .map_err(|error| format!("is not a valid policy: {error}"))?;
-    Ok((policy, incentives))
-}
-
 /// A stack's parameter outlasts an upgrade that `sn17-aws` does not make, so the policy may have removed settings.
-fn policy_of_json(text: &str) -> serde_json::Result<(FullPolicy, IncentiveRules)> {
-    let text = sn17_wire::policy::migrate::upgraded(text);
-    let policy = sn17_wire::policy::full_from_json(&text)?;
-    Ok((policy, serde_json::from_str::<IncentivesSection>(&text)?.incentives))
+pub(super) fn policy(text: &str) -> Result<Policy, String> {
+    let parsed = Policy::named(text).map_or_else(|| from_json(&migrate::upgraded(text)), Ok);
+    let policy = parsed.map_err(|error| format!("is not a valid policy: {error}"))?;
+    policy.validate().map_err(|error| format!("is not a valid policy: {error}"))?;
+    Ok(policy)
 }
 
 pub(super) fn judge(text: &str) -> Result<JudgeChoice, String> {
@@ -146,7 +137,8 @@ mod tests {
     fn a_stacks_policy_may_have_removed_settings() {
         let stored =
             r#"{"duels": {"choice": "first"}, "incentives": {"balanced_pairing": false, "duel_share": 0.2}}"#;
-        let incentives = IncentiveRules { duel_share: 0.2, ..IncentiveRules::DEFAULT };
-        assert_eq!(policy(stored), Ok((FullPolicy::default(), incentives)));
+        let mut expected = Policy::default();
+        expected.incentives.duel_share = 0.2;
+        assert_eq!(policy(stored), Ok(expected));
     }
 }

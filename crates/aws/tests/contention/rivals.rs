@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use parking_lot::{Mutex, MutexGuard};
 use sn17_app::ports::{Ledger, PortErrorKind, PortResult};
 use sn17_core::ledger::{LoadSpec, View};
-use sn17_core::policy::{FairPlayRules, IncentiveRules, Policy};
+use sn17_core::policy::{FairPlayRules, Policy};
 use sn17_core::pull::{self, Pull, PullReply, PullRule};
 use sn17_core::state::{Key, Neuron, Prompt, Task, TaskState};
 use sn17_core::submit::{self, Submit, SubmitReply, SubmitRule};
@@ -154,6 +154,8 @@ impl Contest {
         // They hand in nothing, over and over.
         policy.fair_play = FairPlayRules::upstream();
         policy.tasks.copies = copies;
+        // Tasks are taken oldest first, however slow the emulator is.
+        policy.incentives.duel_share = 0.0;
         // However slow the machine is, no task becomes too old.
         policy.tasks.assignable_secs = 24 * 3600;
         policy.tasks.deadline_secs = 24 * 3600;
@@ -248,11 +250,7 @@ impl Contest {
         let synthetic = Prompt::Text("a very large red stone castle".to_owned());
         let pull = Pull { hotkey: hotkey(rival.number), synthetic_id, synthetic, lost: None };
         let load = pull::load(pull.hotkey);
-        // Tasks are taken oldest first, however slow the emulator is.
-        let incentives = IncentiveRules { duel_share: 0.0, ..IncentiveRules::DEFAULT };
-        let decide = move |view: &View| {
-            PullRule { incentives: &incentives, ..PullRule::default() }.decide(view, &pull, now, &policy)
-        };
+        let decide = move |view: &View| PullRule::default().decide(view, &pull, now, &policy);
         let reply = transact(&*rival.ledger, decision_id(), now, load, decide).await?;
         let PullReply::Task { id, .. } = reply else { panic!("no miner waits here: {reply:?}") };
         Ok((id, self.tasks.binary_search(&id).is_ok()))

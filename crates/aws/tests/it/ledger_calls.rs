@@ -13,7 +13,7 @@ use sn17_core::duel::{Ruled, Ruling, RulingRule};
 use sn17_core::glicko::Outcome;
 use sn17_core::ledger::{DecisionId, LoadSpec, Step, View, Write};
 use sn17_core::matchmaking::{self, Draw, MatchmakingRule, Pace};
-use sn17_core::policy::{IncentiveRules, Policy};
+use sn17_core::policy::Policy;
 use sn17_core::pull::{self, Pull, PullReply, PullRule};
 use sn17_core::scoring::Metrics;
 use sn17_core::settle::{self, Finding, Remarks, SettleRule};
@@ -77,9 +77,7 @@ impl World {
         let prompt = Some(Prompt::Text("a small wooden chair with 4 legs".to_owned()));
         let draw = Draw { task: task_id(self.now(), 98), prompt, random: 0, backlog: 0 };
         let (now, policy, pace) = (self.now(), self.policy, Pace::fixed(&self.policy.duels));
-        let decide = move |view: &View| {
-            MatchmakingRule::default().decide(view, &draw, &pace, &IncentiveRules::DEFAULT, now, &policy)
-        };
+        let decide = move |view: &View| MatchmakingRule::default().decide(view, &draw, &pace, now, &policy);
         self.decide(matchmaking::load(), decide).await
     }
 

@@ -27,7 +27,7 @@ use sn17_store::conformance::ManualClock;
 use sn17_store::{Embedded, Options};
 use sn17_teams::model::stack_generator::GeneratorState;
 use sn17_test_support::fixtures::assert_contains;
-use sn17_wire::policy::full_from_json;
+use sn17_wire::policy::from_json;
 use sn17_wire::prompts::GetPrompts;
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::ss58;
@@ -442,12 +442,10 @@ impl Stack {
         };
         let ledger = Arc::clone(&ports.ledger);
         assert_tasks_round_trip(&*ledger, root).await;
-        let policy = full_from_json(&fs::read_to_string(root.join("policy.json")).unwrap()).unwrap();
+        let policy = from_json(&fs::read_to_string(root.join("policy.json")).unwrap()).unwrap();
         let secret = key_secret(read(root, "stack.json")["ApiKeySecret"].as_str().unwrap());
         let validator = ss58::decode(release.validator).unwrap();
-        let app = App::new(ports, host, policy.base, validator, secret, PromptBook::default())
-            .with_on_demand(policy.on_demand)
-            .with_switches();
+        let app = App::new(ports, host, policy, validator, secret, PromptBook::default()).with_switches();
 
         let options =
             HttpOptions { admin_key: AdminKey::new(ADMIN_KEY.to_owned()), ..HttpOptions::default() };

@@ -20,7 +20,6 @@ use clap::Args;
 use futures_util::future::select_ok;
 use sn17_app::Judge;
 use sn17_core::policy::Policy;
-use sn17_core::regime::Regime;
 use sn17_generator::{ConsentArgs, Generator, GeneratorArgs};
 use sn17_input_file::policy_file;
 use sn17_jobs::{BuiltInJudge, DeviceArgs, ScoringProcess};
@@ -109,9 +108,8 @@ pub fn run(args: &BenchArgs) -> anyhow::Result<()> {
 }
 
 async fn bench(args: &BenchArgs) -> anyhow::Result<()> {
-    let full_policy = policy_file::read_full(&args.policy)?;
-    let looks_for_tricks = Regime::new(full_policy.on_demand).looks_for_tricks();
-    let policy = full_policy.base;
+    let policy = policy_file::read(&args.policy)?;
+    let looks_for_tricks = policy.looks_for_tricks();
     policy.validate()?;
     let options = args.generating.for_each(args.generator.len() + args.against.iter().len())?;
     let (options, rival_options) = options.split_at(args.generator.len());

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use sn17_core::Hotkey;
+use sn17_core::policy::Policy;
 use sn17_http::Routes;
 use sn17_input_file::policy_file;
 use sn17_serve::{ChainArgs, Config, JudgeChoice, JudgingArgs, ListenerArgs, Server, Verdicts};
@@ -36,13 +37,15 @@ pub(super) struct CollectorArgs {
 }
 
 pub(super) async fn run(args: CollectorArgs) -> anyhow::Result<()> {
+    let policy = args.policy.as_deref().map(policy_file::read).transpose()?.unwrap_or_default();
     let config = Config {
         listen: args.listen,
         data: args.data,
         validator: args.validator_hotkey,
         metagraph: args.metagraph,
         chain: args.chain,
-        policy: policy_file::read_or_default(args.policy.as_deref())?,
+        // A collector has no queue of tasks, so its folder must not look like an on-demand network's.
+        policy: Policy { on_demand: None, ..policy },
         verdicts: Verdicts::Off,
         judge: JudgingArgs::of(JudgeChoice::None),
         routes: Routes::Collector,

@@ -13,7 +13,7 @@ use alloc::vec::Vec;
 use super::{MatchmakingRule, Pace};
 use crate::duel::{pair_of_hash, published_prompt};
 use crate::ledger::{LoadSpec, View};
-use crate::policy::{IncentiveRules, Policy};
+use crate::policy::Policy;
 use crate::random::SplitMix;
 use crate::state::{DuelNonce, Key, Neuron, PendingDuel, Prompt, Roster, Session};
 use crate::{UnixMs, scale};
@@ -28,7 +28,6 @@ const REMAINDER_DIGITS: usize = 6;
 /// The inputs of one search for a pair.
 pub(super) struct Search<'a> {
     pub(super) rule: MatchmakingRule,
-    pub(super) incentives: &'a IncentiveRules,
     pub(super) view: &'a View,
     pub(super) roster: &'a Roster,
     pub(super) pace: &'a Pace,
@@ -66,7 +65,7 @@ impl<'a> Search<'a> {
     ) -> Result<Option<Match<'a>>, LoadSpec> {
         let mut random = SplitMix(u64::try_from(secret >> 64).unwrap_or_default());
         let Sample { miners, has_spare_miners } = self.sample(&self.shuffled(&mut random))?;
-        let is_open = random.bits() % 1000 < scale(1000, self.incentives.open_pairs_share);
+        let is_open = random.bits() % 1000 < scale(1000, self.policy.incentives.open_pairs_share);
         let mut pairs = if is_open { Vec::new() } else { self.pairs_within_halves(&miners) };
         if pairs.is_empty() {
             pairs = self.pairs_among(&miners);
@@ -80,7 +79,7 @@ impl<'a> Search<'a> {
         let miner = |uid| miners.iter().copied().find(|miner| miner.uid == uid);
         let Some((left, right)) = miner(uids.0).zip(miner(uids.1)) else { return Ok(None) };
         let others = miners.iter().copied().filter(|miner| miner.uid != left.uid && miner.uid != right.uid);
-        let has_decoys = self.incentives.duel_share > 0.0 && has_spare_miners;
+        let has_decoys = self.policy.incentives.duel_share > 0.0 && has_spare_miners;
         let decoys = others.take(if has_decoys { 2 } else { 0 }).collect();
         Ok(Some(Match { nonce, prompt, slots, left, right, decoys }))
     }

@@ -3,7 +3,12 @@
 use core::fmt;
 
 /// A setting with its value: `setting!(policy, tasks.copies)`.
+///
+/// An optional section is passed as a variable with the section's name: `setting!(on_demand.idle_secs)`.
 macro_rules! setting {
+    ($part:ident.$name:ident) => {
+        $crate::policy::checks::Setting::new(concat!(stringify!($part), ".", stringify!($name)), $part.$name)
+    };
     ($policy:expr, $part:ident$(.$name:ident)+) => {
         $crate::policy::checks::Setting::new(
             concat!(stringify!($part), $(".", stringify!($name)),+),

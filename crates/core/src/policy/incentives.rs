@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::checks::setting;
-use super::{PolicyError, SECS_MAX};
+use super::{Policy, PolicyError, SECS_MAX};
 
 /// The section `incentives` of a policy file. It applies only to a competition.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
@@ -44,67 +44,50 @@ pub struct IncentiveRules {
     pub staggered_returns: bool,
 }
 
-/// A policy file, of which only the section `incentives` is read.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
-#[serde(default)]
-pub struct IncentivesSection {
-    /// The section as it is written.
-    pub incentives: IncentiveRules,
-}
-
 impl Default for IncentiveRules {
     fn default() -> Self {
-        Self::DEFAULT
+        Self {
+            open_pairs_share: 0.1,
+            concealed_secs: 600,
+            change_deviations: 3.25,
+            changed_rating_deviation: 110.0,
+            duel_share: 0.4,
+            young_task_share: 0.2,
+            usual_alpha: 0.1,
+            shortfall_tolerance: 0.06,
+            shortfall_cost: 1.0,
+            witness_share: 0.1,
+            witness_pair_share: 0.04,
+            weak_score: 0.8,
+            fast_result_secs: 15,
+            extra_wait_secs: 60,
+            other_owners_secs: 20,
+            staggered_returns: true,
+        }
     }
 }
 
-impl IncentiveRules {
-    /// The settings of a policy file without this section.
-    pub const DEFAULT: Self = Self {
-        open_pairs_share: 0.1,
-        concealed_secs: 600,
-        change_deviations: 3.25,
-        changed_rating_deviation: 110.0,
-        duel_share: 0.4,
-        young_task_share: 0.2,
-        usual_alpha: 0.1,
-        shortfall_tolerance: 0.06,
-        shortfall_cost: 1.0,
-        witness_share: 0.1,
-        witness_pair_share: 0.04,
-        weak_score: 0.8,
-        fast_result_secs: 15,
-        extra_wait_secs: 60,
-        other_owners_secs: 20,
-        staggered_returns: true,
-    };
-
-    /// Like [`Policy::validate`](super::Policy::validate).
-    ///
-    /// # Errors
-    /// Names the first setting that is out of range.
-    pub fn validate(&self) -> Result<(), PolicyError> {
-        let file = IncentivesSection { incentives: *self };
-        let shares = [
-            setting!(file, incentives.open_pairs_share),
-            setting!(file, incentives.duel_share),
-            setting!(file, incentives.young_task_share),
-            setting!(file, incentives.usual_alpha),
-            setting!(file, incentives.witness_share),
-            setting!(file, incentives.witness_pair_share),
-            setting!(file, incentives.weak_score),
-        ];
-        shares.into_iter().try_for_each(|share| share.within(0.0, 1.0))?;
-        setting!(file, incentives.shortfall_tolerance).within(0.001, 1.0)?;
-        setting!(file, incentives.shortfall_cost).within(0.0, 10.0)?;
-        setting!(file, incentives.change_deviations).at_least(1.0)?;
-        setting!(file, incentives.changed_rating_deviation).within(0.0, 1000.0)?;
-        let times = [
-            setting!(file, incentives.concealed_secs),
-            setting!(file, incentives.fast_result_secs),
-            setting!(file, incentives.extra_wait_secs),
-            setting!(file, incentives.other_owners_secs),
-        ];
-        times.into_iter().try_for_each(|time| time.at_most_a_year(SECS_MAX))
-    }
+/// Checks the section `incentives`.
+pub(super) fn check(policy: &Policy) -> Result<(), PolicyError> {
+    let shares = [
+        setting!(policy, incentives.open_pairs_share),
+        setting!(policy, incentives.duel_share),
+        setting!(policy, incentives.young_task_share),
+        setting!(policy, incentives.usual_alpha),
+        setting!(policy, incentives.witness_share),
+        setting!(policy, incentives.witness_pair_share),
+        setting!(policy, incentives.weak_score),
+    ];
+    shares.into_iter().try_for_each(|share| share.within(0.0, 1.0))?;
+    setting!(policy, incentives.shortfall_tolerance).within(0.001, 1.0)?;
+    setting!(policy, incentives.shortfall_cost).within(0.0, 10.0)?;
+    setting!(policy, incentives.change_deviations).at_least(1.0)?;
+    setting!(policy, incentives.changed_rating_deviation).within(0.0, 1000.0)?;
+    let times = [
+        setting!(policy, incentives.concealed_secs),
+        setting!(policy, incentives.fast_result_secs),
+        setting!(policy, incentives.extra_wait_secs),
+        setting!(policy, incentives.other_owners_secs),
+    ];
+    times.into_iter().try_for_each(|time| time.at_most_a_year(SECS_MAX))
 }

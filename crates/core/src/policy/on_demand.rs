@@ -5,22 +5,9 @@ use serde::{Deserialize, Serialize};
 use super::checks::setting;
 use super::{Policy, PolicyError, SECS_MAX};
 
-/// All that a policy file says: the frozen [`Policy`], and the settings that came after it.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
-#[non_exhaustive]
-pub struct FullPolicy {
-    /// The settings of every network.
-    #[serde(flatten)]
-    pub base: Policy,
-    /// If it is there, miners work only for clients.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub on_demand: Option<OnDemandRules>,
-}
-
 /// How miners are chosen and waited for if they work only for clients.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct OnDemandRules {
     /// Seconds for which a task waits for a miner, unless its client asks for another time. The time of a stop is not counted.
     pub queue_secs: u64,
@@ -103,77 +90,53 @@ impl Default for OnDemandRules {
     }
 }
 
-impl FullPolicy {
-    /// The policy of these parts.
-    pub const fn new(base: Policy, on_demand: Option<OnDemandRules>) -> Self {
-        Self { base, on_demand }
-    }
-
+impl Policy {
     /// The policy `on-demand`, for miners whom the operator trusts. `docs/teams/generators.md` describes such a network.
     pub fn on_demand() -> Self {
-        let mut base = Policy::default();
-        let Policy { miners, tasks, submissions, fair_play, .. } = &mut base;
+        let mut policy = Self { on_demand: Some(OnDemandRules::default()), ..Self::default() };
+        let Self { miners, tasks, submissions, fair_play, .. } = &mut policy;
         (miners.cooldown_secs, miners.throttle_secs, miners.penalty_secs) = (0, 0, 0);
         (tasks.assignable_secs, tasks.deadline_secs, tasks.first_result_secs) = (3000, 3600, 600);
         // A generator would stand still while its miner waits for a verdict.
         submissions.wait_secs = 0;
         fair_play.pass_penalty_secs = 0;
-        Self::new(base, Some(OnDemandRules::default()))
+        policy
     }
+}
 
-    /// The built-in policy `default`, `small` or `on-demand`.
-    pub fn named(name: &str) -> Option<Self> {
-        match name {
-            "default" => Some(Self::default()),
-            "small" => Some(Self::new(Policy::small(), None)),
-            "on-demand" => Some(Self::on_demand()),
-            _ => None,
-        }
-    }
-
-    /// Like [`Policy::validate`].
-    ///
-    /// # Errors
-    /// Names the first rule that is broken.
-    pub fn validate(&self) -> Result<(), PolicyError> {
-        /// Gives the settings their names in the file.
-        struct File {
-            on_demand: OnDemandRules,
-        }
-        self.base.validate()?;
-        let Some(on_demand) = self.on_demand else { return Ok(()) };
-        let file = File { on_demand };
-        // A task stays open for replacements by the extra place of a strong miner.
-        setting!(self.base, miners.strong_miners).at_least(1_usize)?;
-        setting!(file, on_demand.idle_secs).within(1_u64, 3600_u64)?;
-        setting!(file, on_demand.hold_secs).at_most(25_u64)?;
-        setting!(file, on_demand.absent_secs).enough_for(
-            3 * on_demand.idle_secs.max(on_demand.hold_secs),
-            [setting!(file, on_demand.idle_secs), setting!(file, on_demand.hold_secs)],
-        )?;
-        setting!(file, on_demand.late_factor).within(1_u64, 1000_u64)?;
-        setting!(file, on_demand.random_share).within(0.0, 1.0)?;
-        // Without a lead, two equal miners would leave a task to each other.
-        setting!(file, on_demand.lead_points).at_least(1_u32)?;
-        // One search reads no further.
-        setting!(file, on_demand.patience_tasks).at_most(1000_u32)?;
-        setting!(file, on_demand.certainty).within(0.0, 10.0)?;
-        setting!(file, on_demand.close_scores).within(0.0, 1.0)?;
-        setting!(file, on_demand.replacements_max).at_most(16_u8)?;
-        setting!(file, on_demand.queue_secs).within(1_u64, OnDemandRules::QUEUE_SECS_MAX)?;
-        setting!(file, on_demand.tries_max).at_least(1_u32)?;
-        let times = [
-            setting!(file, on_demand.failing_secs),
-            setting!(file, on_demand.eager_secs),
-            setting!(file, on_demand.absent_secs),
-            setting!(file, on_demand.silent_secs),
-            setting!(file, on_demand.late_secs_min),
-            setting!(file, on_demand.late_secs_new),
-            setting!(file, on_demand.reserve_secs),
-            setting!(file, on_demand.patience_secs),
-            setting!(file, on_demand.backoff_secs),
-            setting!(file, on_demand.backoff_secs_max),
-        ];
-        times.into_iter().try_for_each(|time| time.at_most_a_year(SECS_MAX))
-    }
+/// Checks the section `on_demand`, if the policy has that section.
+pub(super) fn check(policy: &Policy) -> Result<(), PolicyError> {
+    let Some(on_demand) = &policy.on_demand else { return Ok(()) };
+    // A task stays open for replacements by the extra place of a strong miner.
+    setting!(policy, miners.strong_miners).at_least(1_usize)?;
+    setting!(on_demand.idle_secs).within(1_u64, 3600_u64)?;
+    setting!(on_demand.hold_secs).at_most(25_u64)?;
+    setting!(on_demand.absent_secs).enough_for(
+        3 * on_demand.idle_secs.max(on_demand.hold_secs),
+        [setting!(on_demand.idle_secs), setting!(on_demand.hold_secs)],
+    )?;
+    setting!(on_demand.late_factor).within(1_u64, 1000_u64)?;
+    setting!(on_demand.random_share).within(0.0, 1.0)?;
+    // Without a lead, two equal miners would leave a task to each other.
+    setting!(on_demand.lead_points).at_least(1_u32)?;
+    // One search reads no further.
+    setting!(on_demand.patience_tasks).at_most(1000_u32)?;
+    setting!(on_demand.certainty).within(0.0, 10.0)?;
+    setting!(on_demand.close_scores).within(0.0, 1.0)?;
+    setting!(on_demand.replacements_max).at_most(16_u8)?;
+    setting!(on_demand.queue_secs).within(1_u64, OnDemandRules::QUEUE_SECS_MAX)?;
+    setting!(on_demand.tries_max).at_least(1_u32)?;
+    let times = [
+        setting!(on_demand.failing_secs),
+        setting!(on_demand.eager_secs),
+        setting!(on_demand.absent_secs),
+        setting!(on_demand.silent_secs),
+        setting!(on_demand.late_secs_min),
+        setting!(on_demand.late_secs_new),
+        setting!(on_demand.reserve_secs),
+        setting!(on_demand.patience_secs),
+        setting!(on_demand.backoff_secs),
+        setting!(on_demand.backoff_secs_max),
+    ];
+    times.into_iter().try_for_each(|time| time.at_most_a_year(SECS_MAX))
 }

@@ -3,7 +3,7 @@
 //! Every assignment costs a score, so first copies go ahead of extra copies. Only the work that keeps ratings honest goes ahead of
 //! first copies: a ration of duels, and a random sample of second copies, against which a poor result shows (RW-2).
 
-use super::waiting_duel::{STALL_FACTOR, needs_first_copy, working_secs};
+use super::waiting_duel::{STALL_FACTOR, needs_first_copy, working_secs, would_come_too_late};
 use super::{PullRule, Rationing, Withheld};
 use crate::policy::Policy;
 use crate::state::{PendingDuel, Session, Task};
@@ -29,21 +29,21 @@ impl PullRule<'_> {
     ) -> bool {
         let needs_miner =
             (needs_first_copy(task) || is_abandoned(task, now, policy)) && !is_hopeless(task, now, policy);
-        if self.has_rationed_duel(session, now) {
+        if self.has_rationed_duel(session, now, policy) {
             return needs_miner && !self.has_next_miner(task, now, policy);
         }
         if rationing.samples_second_copy {
-            return task.holders.len() == 1 && !self.would_come_too_late(task, now, policy);
+            return task.holders.len() == 1 && !would_come_too_late(task, now, policy);
         }
         needs_miner && !reserved.is_some_and(|pending| self.yields_to_duel(task, pending, now, policy))
     }
 
     /// Whether a duel or a decoy within the ration waits for the miner. Earlier duels are too many to go first.
-    pub(super) fn has_rationed_duel(self, session: &Session, now: UnixMs) -> bool {
+    pub(super) fn has_rationed_duel(self, session: &Session, now: UnixMs, policy: &Policy) -> bool {
         let Some(since) = self.rationing.and_then(|rationing| rationing.duels_since) else { return false };
         let is_rationed = |duel: &PendingDuel| now < duel.pull_until && duel.nonce.secs() >= since.secs();
         let gives_duels = self.withheld == Withheld::Nothing && !self.is_scripted;
-        gives_duels && self.incentives.duel_share > 0.0 && session.duels.iter().any(is_rationed)
+        gives_duels && policy.incentives.duel_share > 0.0 && session.duels.iter().any(is_rationed)
     }
 
     /// TK-2: whether the task comes after other keys' tasks. Those can fill the capacity, so a task that the network has admitted

@@ -35,7 +35,8 @@ impl PullRule<'_> {
         now: UnixMs,
         policy: &Policy,
     ) -> bool {
-        let young_ms = scale(task.assignable_until.ms_since(task.created), self.incentives.young_task_share);
+        let young_ms =
+            scale(task.assignable_until.ms_since(task.created), policy.incentives.young_task_share);
         let is_young = now.ms_since(task.created) < young_ms;
         is_young && is_overdue(pending, now, policy) && self.has_next_miner(task, now, policy)
     }
@@ -47,46 +48,42 @@ impl PullRule<'_> {
         has_many_miners
             || now.plus_secs(policy.miners.cooldown_secs.saturating_mul(2)) <= task.assignable_until
     }
+}
 
-    /// Whether an extra copy would start so long after the first that the task would probably end without its result. Such a copy is
-    /// the last choice. Miners with a waiting duel start the young tasks, so under load the oldest open tasks are all about to end.
-    pub(super) fn would_come_too_late(self, task: &Task, now: UnixMs, policy: &Policy) -> bool {
-        let has_delivered =
-            |holder: &Holder| task.results.iter().any(|result| result.hotkey == holder.hotkey);
-        let leader = task.holders.iter().find(|holder| !holder.finished || has_delivered(holder));
-        let has_long_lead =
-            leader.is_some_and(|leader| now > leader.assigned_at.plus_secs(working_secs(policy) / 2));
-        let still_needs_miners =
-            is_stalled(task, now, policy) || self.has_doubtful_first_result(task, policy);
-        self.incentives.duel_share > 0.0 && has_long_lead && !still_needs_miners
-    }
+/// Whether an extra copy would start so long after the first that the task would probably end without its result. Such a copy is
+/// the last choice. Miners with a waiting duel start the young tasks, so under load the oldest open tasks are all about to end.
+pub(super) fn would_come_too_late(task: &Task, now: UnixMs, policy: &Policy) -> bool {
+    let has_delivered = |holder: &Holder| task.results.iter().any(|result| result.hotkey == holder.hotkey);
+    let leader = task.holders.iter().find(|holder| !holder.finished || has_delivered(holder));
+    let has_long_lead =
+        leader.is_some_and(|leader| now > leader.assigned_at.plus_secs(working_secs(policy) / 2));
+    let still_needs_miners = is_stalled(task, now, policy) || has_doubtful_first_result(task, policy);
+    policy.incentives.duel_share > 0.0 && has_long_lead && !still_needs_miners
+}
 
-    /// Such a task waits for a further miner (TK-3). Until a further miner has come, the task's end shows when the result came.
-    pub(super) fn has_doubtful_first_result(self, task: &Task, policy: &Policy) -> bool {
-        let Some((due, first)) = task.first_result_due.zip(task.results.first()) else { return false };
-        let maker = task.holders.iter().find(|holder| holder.hotkey == first.hotkey);
-        let took_ms =
-            |maker: &Holder| due.ms_since(maker.assigned_at.plus_secs(policy.tasks.first_result_secs));
-        !task.is_worked_on()
-            && maker.is_some_and(|maker| self.incentives.is_doubtful(first.score, took_ms(maker)))
-    }
+/// Such a task waits for a further miner (TK-3). Until a further miner has come, the task's end shows when the result came.
+pub(super) fn has_doubtful_first_result(task: &Task, policy: &Policy) -> bool {
+    let Some((due, first)) = task.first_result_due.zip(task.results.first()) else { return false };
+    let maker = task.holders.iter().find(|holder| holder.hotkey == first.hotkey);
+    let took_ms = |maker: &Holder| due.ms_since(maker.assigned_at.plus_secs(policy.tasks.first_result_secs));
+    !task.is_worked_on()
+        && maker.is_some_and(|maker| policy.incentives.is_doubtful(first.score, took_ms(maker)))
+}
 
-    /// Whether the waiting duel goes ahead of a task's extra copy. In a small network most tasks are duels, so clients would hardly
-    /// ever get a second result without the limit on the share.
-    pub(super) fn displaces_extra_copy(
-        self,
-        view: &View,
-        hotkey: &Hotkey,
-        pending: PendingDuel,
-        now: UnixMs,
-        policy: &Policy,
-    ) -> bool {
-        let recent_secs = policy.miners.cooldown_secs.saturating_mul(RECENT_ROUNDS);
-        let points = view.history(hotkey).map_or(&[][..], |(_, history)| &history.points);
-        let recent_duels = points.iter().filter(|point| point.at.plus_secs(recent_secs) > now).count();
-        is_overdue(pending, now, policy)
-            || (recent_duels as u64) < scale(RECENT_ROUNDS, self.incentives.duel_share)
-    }
+/// Whether the waiting duel goes ahead of a task's extra copy. In a small network most tasks are duels, so clients would hardly
+/// ever get a second result without the limit on the share.
+pub(super) fn displaces_extra_copy(
+    view: &View,
+    hotkey: &Hotkey,
+    pending: PendingDuel,
+    now: UnixMs,
+    policy: &Policy,
+) -> bool {
+    let recent_secs = policy.miners.cooldown_secs.saturating_mul(RECENT_ROUNDS);
+    let points = view.history(hotkey).map_or(&[][..], |(_, history)| &history.points);
+    let recent_duels = points.iter().filter(|point| point.at.plus_secs(recent_secs) > now).count();
+    is_overdue(pending, now, policy)
+        || (recent_duels as u64) < scale(RECENT_ROUNDS, policy.incentives.duel_share)
 }
 
 /// The time that a miner is expected to need.

@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use super::PAGE_VERDICTS;
 use crate::ledger::{LoadSpec, View};
-use crate::policy::{IncentiveRules, Policy};
+use crate::policy::Policy;
 use crate::state::{DuelState, Key, PastVerdict, SubmissionState, TaskKind};
 use crate::{Hotkey, UnixMs};
 
@@ -40,9 +40,9 @@ impl ListingRule {
     ///
     /// A miner that watches its rivals' histories could tell from their open duels how likely its own task is to be a duel. In a
     /// small network most tasks are duels anyway, so its miners see their prompts and thumbnails at once.
-    pub const fn of(incentives: &IncentiveRules, miners: usize, policy: &Policy) -> Self {
+    pub const fn of(miners: usize, policy: &Policy) -> Self {
         let conceals = policy.judge.enabled && miners >= policy.duels.few_miners.below;
-        Self { concealed_secs: if conceals { incentives.concealed_secs } else { 0 } }
+        Self { concealed_secs: if conceals { policy.incentives.concealed_secs } else { 0 } }
     }
 
     /// At most `limit` verdicts whose numbers are below `before`.

@@ -56,9 +56,9 @@ impl World {
     }
 
     pub(crate) fn make_duel_at(&mut self, draw: &Draw, pace: &Pace) -> Option<DuelNonce> {
-        let (now, policy, incentives) = (self.now, self.policy, self.incentives);
+        let (now, policy) = (self.now, self.policy);
         let rule = MatchmakingRule::default();
-        self.transact(matchmaking::load(), |view| rule.decide(view, draw, pace, &incentives, now, &policy))
+        self.transact(matchmaking::load(), |view| rule.decide(view, draw, pace, now, &policy))
     }
 
     /// Makes a duel and expects one.

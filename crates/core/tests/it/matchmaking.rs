@@ -36,14 +36,14 @@ impl World {
 
 #[test]
 fn du_5_every_miner_meets_miners_of_its_half_by_rating() {
-    let pairs = pairs(|world| world.incentives.open_pairs_share = 0.0);
+    let pairs = pairs(|world| world.policy.incentives.open_pairs_share = 0.0);
     assert!(pairs.iter().all(|[left, right]| left % 2 == right % 2), "{pairs:?}");
     assert_eq!(duelists(pairs), (0..8).collect());
 }
 
 #[test]
 fn an_open_pair_ignores_the_ratings() {
-    let pairs = pairs(|world| world.incentives.open_pairs_share = 1.0);
+    let pairs = pairs(|world| world.policy.incentives.open_pairs_share = 1.0);
     assert!(pairs.iter().any(|[left, right]| left % 2 != right % 2), "{pairs:?}");
 }
 
@@ -60,7 +60,7 @@ fn an_inactive_miner_is_passed_over() {
 #[test]
 fn a_miner_without_a_record_has_the_initial_rating() {
     let pairs = pairs(|world| {
-        world.incentives.open_pairs_share = 0.0;
+        world.policy.incentives.open_pairs_share = 0.0;
         world.rows.remove(&Key::Record(world.roster.neurons[0].hotkey));
     });
     assert!(pairs.iter().all(|[left, right]| left % 2 == right % 2), "{pairs:?}");

@@ -1,6 +1,6 @@
 //! The rules themselves.
 
-use sn17_core::policy::{FullPolicy, OnDemandRules, Policy};
+use sn17_core::policy::{OnDemandRules, Policy};
 
 #[track_caller]
 fn check_broken(change: impl FnOnce(&mut Policy), expected: &str) {
@@ -90,6 +90,8 @@ fn a_message_names_the_settings_with_their_values() {
         (r#"{"weights":{"curve_base":0}}"#, "weights.curve_base is 0, not above 0"),
         (r#"{"lending":{"copies":0}}"#, "lending.copies is 0, not within 1 and 16"),
         (r#"{"gateways":{"retry_secs":0}}"#, "gateways.retry_secs is 0, below 1"),
+        (r#"{"on_demand":{"hold_secs":26}}"#, "on_demand.hold_secs is 26, above 25"),
+        (r#"{"incentives":{"duel_share":2}}"#, "incentives.duel_share is 2, not within 0 and 1"),
         (r#"{"nonces":{"age_secs":31536001}}"#, year),
     ] {
         let error = serde_json::from_str::<Policy>(change).unwrap().validate().unwrap_err();
@@ -188,10 +190,19 @@ fn a_policy_survives_json() {
     policy.miners.cooldown_secs = 120;
     policy.submissions.threshold = 0.65;
     policy.metrics.lpips_weight = 0.123;
-    for policy in [policy, Policy::small(), Policy::upstream()] {
+    policy.incentives.duel_share = 0.2;
+    for policy in [policy, Policy::small(), Policy::upstream(), Policy::on_demand()] {
         let text = serde_json::to_string(&policy).unwrap();
         assert_eq!(serde_json::from_str::<Policy>(&text).unwrap(), policy);
     }
+}
+
+#[test]
+fn a_policy_is_written_with_the_sections_that_apply() {
+    let written = |policy: Policy| {
+        ["on_demand", "incentives"].map(|section| serde_json::json!(policy).get(section).is_some())
+    };
+    assert_eq!([written(Policy::default()), written(Policy::on_demand())], [[false, true], [true, false]]);
 }
 
 #[test]
@@ -220,7 +231,8 @@ fn a_policy_names_only_what_it_changes() {
 #[test]
 fn the_documentation_lists_every_rule_with_its_default() {
     let page = include_str!("../../../../docs/reference/policy.md");
-    let policy = serde_json::to_value(Policy::default()).unwrap();
+    let mut policy = serde_json::json!(Policy::default());
+    policy["on_demand"] = serde_json::json!(OnDemandRules::default());
     for (part, rules) in policy.as_object().unwrap() {
         let table = page.split_once(&format!("| `{part}` | default |")).expect(part).1;
         let rows = table.lines().skip(2).take_while(|line| line.starts_with("| `"));
@@ -252,10 +264,9 @@ fn the_documentation_lists_every_rule_with_its_default() {
 fn the_settings_on_demand_hold_up_to_their_limits() {
     let check = |name: &str, [last, beyond]: [u32; 2], set: fn(&mut OnDemandRules, u32)| {
         let validate = |value| {
-            let mut rules = OnDemandRules::default();
-            rules.absent_secs = 20_000;
+            let mut rules = OnDemandRules { absent_secs: 20_000, ..OnDemandRules::default() };
             set(&mut rules, value);
-            FullPolicy::new(Policy::default(), Some(rules)).validate()
+            Policy { on_demand: Some(rules), ..Policy::default() }.validate()
         };
         assert_eq!(validate(last), Ok(()));
         assert!(validate(beyond).unwrap_err().to_string().contains(name), "{name}");

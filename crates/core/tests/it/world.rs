@@ -6,7 +6,7 @@ use sn17_core::duel;
 use sn17_core::index::due_entry;
 use sn17_core::ledger::{Contest, LoadSpec, Stored};
 use sn17_core::miner::{self, Figures};
-use sn17_core::policy::{IncentiveRules, Policy};
+use sn17_core::policy::Policy;
 use sn17_core::pull::{self, Pull, PullReply, PullRule};
 use sn17_core::scoring::{MetricRules, Metrics};
 use sn17_core::settle::{self, Finding, Remarks, ResendRule, SettleRule};
@@ -24,8 +24,6 @@ pub(crate) const START: UnixMs = UnixMs(1_760_000_000_000);
 pub(crate) struct World {
     pub(crate) now: UnixMs,
     pub(crate) policy: Policy,
-    /// Clients' tasks always go ahead of duels, oldest first. `tests/faults` has the cases of the default precedence.
-    pub(crate) incentives: IncentiveRules,
     /// Timers not yet fired; clear it to lose them.
     pub(crate) timers: Vec<(UnixMs, TaskId)>,
     /// Scoring work not yet done.
@@ -56,12 +54,13 @@ impl World {
             },
             ..Policy::default()
         };
+        // Clients' tasks always go ahead of duels, oldest first. `tests/faults` has the cases of the default precedence.
+        policy.incentives.duel_share = 0.0;
         change(&mut policy);
         policy.validate().expect("the test's policy makes sense");
         Self {
             now: START,
             policy,
-            incentives: IncentiveRules { duel_share: 0.0, ..IncentiveRules::DEFAULT },
             timers: Vec::new(),
             scoring: Vec::new(),
             judging: Vec::new(),
@@ -187,8 +186,8 @@ impl World {
 
     pub(crate) fn pull_as(&mut self, request: &Pull) -> PullReply {
         self.ids += 1;
-        let (now, policy, incentives) = (self.now, self.policy, self.incentives);
-        let rule = PullRule { incentives: &incentives, ..PullRule::default() };
+        let (now, policy) = (self.now, self.policy);
+        let rule = PullRule::default();
         self.transact(pull::load(request.hotkey), |view| rule.decide(view, request, now, &policy))
     }
 

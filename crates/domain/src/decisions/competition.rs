@@ -28,13 +28,7 @@ pub fn pull(tx: &mut Transaction<'_>, request: &Pull, mode: &PullMode, owners: &
     let hotkey = request.hotkey;
     let view = tx.load(pull::load(hotkey))?;
     let PullMode { is_scripted, replaces_overdue, ref slowdown } = *mode;
-    let mut rule = PullRule {
-        is_scripted,
-        replaces_overdue,
-        incentives: tx.incentives,
-        owners: Some(owners),
-        ..PullRule::default()
-    };
+    let mut rule = PullRule { is_scripted, replaces_overdue, owners: Some(owners), ..PullRule::default() };
     if let Some((slowdown, random)) = slowdown {
         rule.withheld = slowdown.withheld;
         rule.retry_at = retry_time(tx.now, *random, tx.policy);
@@ -65,7 +59,7 @@ pub fn make_duel(
     rule: MatchmakingRule,
 ) -> Decision<Option<DuelNonce>> {
     let view = tx.load(matchmaking::load())?;
-    let made = tx.apply(rule.decide(view, draw, pace, tx.incentives, tx.now, tx.policy))?;
+    let made = tx.apply(rule.decide(view, draw, pace, tx.now, tx.policy))?;
     if let Some(nonce) = made {
         tx.emit(Event::Stage {
             task: draw.task,

@@ -41,7 +41,7 @@ pub struct AcceptedRequest {
 /// Returns the id of the new task, or of the task that an earlier request with the same idempotency key created.
 pub fn create(tx: &mut Transaction<'_>, request: &AcceptedRequest) -> Decision<TaskId> {
     let id = request.task.id;
-    let queue_secs = request.queue_secs.or(tx.regime.queue_secs(tx.policy));
+    let queue_secs = request.queue_secs.or(tx.policy.queue_secs());
     let usual = request.miners.map_or(tx.policy.tasks, |miners| tx.policy.tasks_among(miners));
     let rules = TaskRules {
         copies: copies_for(request.results, tx.policy),
@@ -78,7 +78,7 @@ pub fn create(tx: &mut Transaction<'_>, request: &AcceptedRequest) -> Decision<T
         let until = latest_end.plus_secs(2 * tx.policy.submissions.lifetime_secs);
         tx.create(&keys::mesh_mode(id), &MeshMode { until });
     }
-    if tx.regime.has_entries() {
+    if tx.policy.has_entries() {
         task.metadata.requested_results = request.results.filter(|results| *results > 1);
         task.metadata.index(&task.prompt);
         tx.create(&keys::metadata(task.owner, id), &task.metadata);

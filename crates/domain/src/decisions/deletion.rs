@@ -18,7 +18,7 @@ const LAST_REPORT_SECS: u64 = 24 * 3600;
 pub fn delete(tx: &mut Transaction<'_>, id: TaskId) -> Decision<Option<Task>> {
     let view = tx.load_keys([Key::Task(id)])?;
     let Some(deleted) = tx.apply(task::delete(view, id, tx.now))? else { return Ok(None) };
-    if stored::may_have_metadata(&deleted, tx.regime) {
+    if stored::may_have_metadata(&deleted, tx.policy) {
         let key = keys::metadata(deleted.owner, id);
         let assets = tx.get(&key)?.as_ref().map(assets_of).unwrap_or_default();
         if !assets.is_empty() && deleted.holders.iter().any(|holder| !holder.finished) {
@@ -31,7 +31,7 @@ pub fn delete(tx: &mut Transaction<'_>, id: TaskId) -> Decision<Option<Task>> {
     if let Retention::Library { bytes, .. } = retention {
         quota::resize(tx, 0, bytes)?;
     }
-    if retention.is_library() || tx.regime.waits_for_originals() {
+    if retention.is_library() || tx.policy.waits_for_originals() {
         release_source_meshes(tx, id)?;
     }
     Ok(Some(deleted))

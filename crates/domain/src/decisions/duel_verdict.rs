@@ -33,13 +33,13 @@ pub fn rule(
         let track = track_record(tx, hotkey)?;
         rule.deducted[place] = track.deducted_from(record);
         // A duel can outlast its network's change to an on-demand network.
-        if !tx.regime.applies_incentives() {
+        if !tx.policy.applies_incentives() {
             continue;
         }
-        if track.form.has_changed(tx.incentives) {
-            rule.deviation_min[place] = tx.incentives.changed_rating_deviation;
+        if track.form.has_changed(&tx.policy.incentives) {
+            rule.deviation_min[place] = tx.policy.incentives.changed_rating_deviation;
         }
-        rule.charged_share[place] = track.charged_share(record, tx.now, tx.policy, tx.incentives);
+        rule.charged_share[place] = track.charged_share(record, tx.now, tx.policy);
     }
     let ruled = tx.apply(rule.decide(view, nonce, ruling, tx.now, tx.policy))?;
     if let Some(Item::Duel(judged)) = tx.staged(Key::Duel(nonce))
@@ -71,7 +71,7 @@ fn note_verdict(
         && let Some((_, submission)) = view.submission(task, &side.hotkey)
     {
         let took = Duration::from_millis(submission.submitted_at.ms_since(submission.assigned_at));
-        track.note_duel_result(UsualWork { score, secs: took.as_secs_f64() }, tx.incentives);
+        track.note_duel_result(UsualWork { score, secs: took.as_secs_f64() }, &tx.policy.incentives);
     }
     tx.put(&keys::track_record(side.hotkey), &track)
 }

@@ -35,7 +35,7 @@ pub(super) fn extra_wait_secs(
 /// Whether this miner's submission is the task's only result, and is neither weak nor implausibly fast.
 pub(super) fn is_trusted(tx: &Transaction<'_>, task: &Task, hotkey: Hotkey, submission: &Submission) -> bool {
     let took_ms = submission.submitted_at.ms_since(submission.assigned_at);
-    matches!(&task.results[..], [result] if result.hotkey == hotkey && !tx.incentives.is_doubtful(result.score, took_ms))
+    matches!(&task.results[..], [result] if result.hotkey == hotkey && !tx.policy.incentives.is_doubtful(result.score, took_ms))
 }
 
 /// The later end of a task that has just got a further miner. `None` if the end stays.
@@ -78,13 +78,14 @@ fn limited_end(
 }
 
 fn limit_secs(tx: &Transaction<'_>) -> u64 {
-    tx.incentives.extra_wait_secs.min(tx.policy.tasks.first_result_secs.saturating_mul(WAIT_FACTOR_MAX))
+    let policy = tx.policy;
+    policy.incentives.extra_wait_secs.min(policy.tasks.first_result_secs.saturating_mul(WAIT_FACTOR_MAX))
 }
 
 /// The gateway that lent a task does not wait, and a validator's result is already the best of several.
 fn can_wait(tx: &Transaction<'_>, task: &Task) -> bool {
     let is_from_miner = task.results.first().is_some_and(|first| !task.has_loan(&first.hotkey));
-    let has_extra_wait = tx.regime.applies_incentives() && limit_secs(tx) > 0;
+    let has_extra_wait = tx.policy.applies_incentives() && limit_secs(tx) > 0;
     has_extra_wait && task.state == TaskState::Open && !task.owner.is_gateway() && is_from_miner
 }
 
@@ -103,7 +104,7 @@ fn wanted_end(
     let took_ms = first.submitted_at.ms_since(first.assigned_at);
     let outruns_others = usual_ms.get(usual_ms.len() / 2).is_some_and(|median| took_ms < median / 2);
     let is_doubtful =
-        task.results.first().is_some_and(|result| tx.incentives.is_doubtful(result.score, took_ms));
+        task.results.first().is_some_and(|result| tx.policy.incentives.is_doubtful(result.score, took_ms));
     if !is_doubtful && !outruns_others {
         return Ok(UnixMs(0));
     }

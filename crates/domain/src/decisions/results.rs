@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use sn17_core::ledger::{LoadSpec, View};
-use sn17_core::regime::Regime;
+use sn17_core::policy::Policy;
 use sn17_core::state::{Holder, Key, SubmissionState, Task, TaskRank, TaskResult, TaskState, Verdict};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
@@ -48,19 +48,19 @@ pub fn as_judged(task: &Task) -> Cow<'_, Task> {
 }
 
 /// A competition withholds the files of an open task, so that no miner can submit a copy.
-pub fn are_withheld(task: &Task, now: UnixMs, regime: &Regime) -> bool {
-    regime.withholds_open_results() && task.state_at(now) == TaskState::Open
+pub fn are_withheld(task: &Task, now: UnixMs, policy: &Policy) -> bool {
+    policy.withholds_open_results() && task.state_at(now) == TaskState::Open
 }
 
 /// Whether the client gets what this miner has submitted.
-pub fn is_delivered(task: &Task, hotkey: Hotkey, regime: &Regime) -> bool {
+pub fn is_delivered(task: &Task, hotkey: Hotkey, policy: &Policy) -> bool {
     let is_settled = task.holders.iter().any(|holder| holder.hotkey == hotkey && holder.finished);
-    is_accepted(task, hotkey) || (is_settled && delivers_rejected(task, regime))
+    is_accepted(task, hotkey) || (is_settled && delivers_rejected(task, policy))
 }
 
 /// The submissions that [`rejected`] needs.
-pub fn load_rejected(id: TaskId, task: &Task, regime: &Regime) -> LoadSpec {
-    if !delivers_rejected(task, regime) {
+pub fn load_rejected(id: TaskId, task: &Task, policy: &Policy) -> LoadSpec {
+    if !delivers_rejected(task, policy) {
         return LoadSpec::default();
     }
     let failed = task.holders.iter().filter(|holder| holder.finished && !is_accepted(task, holder.hotkey));
@@ -104,6 +104,6 @@ fn is_accepted(task: &Task, hotkey: Hotkey) -> bool {
     task.results.iter().any(|result| result.hotkey == hotkey)
 }
 
-fn delivers_rejected(task: &Task, regime: &Regime) -> bool {
-    regime.delivers_refused_results() || Retention::of(task).is_library()
+fn delivers_rejected(task: &Task, policy: &Policy) -> bool {
+    policy.delivers_refused_results() || Retention::of(task).is_library()
 }

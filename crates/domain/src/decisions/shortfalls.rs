@@ -41,7 +41,7 @@ pub fn task_to_review(tx: &Transaction<'_>, id: TaskId) -> Decision<Option<Task>
 }
 
 fn charges_shortfalls(tx: &Transaction<'_>) -> bool {
-    tx.regime.applies_incentives() && tx.incentives.shortfall_cost > 0.0
+    tx.policy.applies_incentives() && tx.policy.incentives.shortfall_cost > 0.0
 }
 
 /// Charges the poor results of a task that has ended. Safe to repeat.
@@ -120,7 +120,7 @@ fn charge(
     let Some(median) = witnesses.last() else { return Ok(()) };
     // An easy prompt, or a rival's perfect object, does not raise what is expected.
     let unexplained = accused.shortfall - median.shortfall.max(0.0);
-    let mut unpaid = (unexplained / tx.incentives.shortfall_tolerance - 1.0).min(1.0);
+    let mut unpaid = (unexplained / tx.policy.incentives.shortfall_tolerance - 1.0).min(1.0);
     let mut charged = track_record(tx, accused.hotkey)?;
     if charged.charges.iter().any(|charge| charge.task == task) {
         return Ok(());
@@ -147,7 +147,7 @@ fn evidence_left(tx: &Transaction<'_>, witness: &TrackRecord, owner: Hotkey, cha
     let against_all: f64 = witness.testimonies.iter().map(|testimony| testimony.amount).sum();
     let by_owner = charged.charges.iter().filter(|charge| charge.witness == owner);
     let against_miner: f64 = by_owner.map(|charge| charge.amount).sum();
-    let rules = tx.incentives;
+    let rules = &tx.policy.incentives;
     (rules.witness_share * rounds - against_all).min(rules.witness_pair_share * rounds - against_miner)
 }
 

@@ -67,7 +67,7 @@ pub fn settle(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<boo
     let is_slowed = slowdown.as_ref().is_some_and(Slowdown::delays_miners);
     let rule = SettleRule {
         stacks_penalty: is_slowed,
-        waives_threshold: remarks.is_placeholder && !tx.regime.rejects_by_placeholder_scores(),
+        waives_threshold: remarks.is_placeholder && !tx.policy.rejects_by_placeholder_scores(),
         ..SettleRule::default()
     };
     let decide = |rule: SettleRule| rule.decide(view, (id, hotkey), finding, remarks, tx.now, tx.policy);
@@ -86,7 +86,7 @@ pub fn settle(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<boo
     }
     // The ranking is stored first, because the same step may end the task and pick its best result.
     if let Some(ranking) = ranking
-        && tx.regime.judges_by_stored_metrics()
+        && tx.policy.judges_by_stored_metrics()
         && let Some(Item::Task(settled)) = written_by(&step, Key::Task(id))
         && settled.results.iter().any(|result| result.hotkey == hotkey)
         && let Some(mut task) = tx.task(id)?
@@ -119,7 +119,7 @@ fn review_if_late(
 /// Sends an overdue submission to scoring again. Returns false if the resend is postponed, or no longer needed.
 pub fn resend(tx: &mut Transaction<'_>, id: TaskId, hotkey: Hotkey, is_behind: bool) -> Decision<bool> {
     let view = tx.load(LoadSpec::keys([Key::Submission(id, hotkey)]))?;
-    let rule = ResendRule { is_behind, is_unlimited: !tx.regime.limits_wait_for_scores() };
+    let rule = ResendRule { is_behind, is_unlimited: !tx.policy.limits_wait_for_scores() };
     tx.apply(rule.decide(view, id, hotkey, tx.now, tx.policy))
 }
 

@@ -15,7 +15,7 @@ pub mod sessions;
 #[cfg(test)]
 mod tests;
 
-use sn17_core::regime::Regime;
+use sn17_core::policy::Policy;
 use sn17_core::state::{Extras, Kept, Task};
 use sn17_core::task::times::{QueueTimes, calendar_horizon};
 use sn17_core::{TaskId, UnixMs};
@@ -167,13 +167,13 @@ pub const fn queued_due_time(now: UnixMs) -> UnixMs {
 }
 
 /// Whether a task can have a name and tags. A task in the library keeps both if the network becomes a competition.
-pub fn has_labels(item: &Task, regime: &Regime) -> bool {
-    regime.has_entries() || item.is_in_library()
+pub fn has_labels(item: &Task, policy: &Policy) -> bool {
+    policy.has_entries() || item.is_in_library()
 }
 
 /// False if the task certainly has no metadata record, which saves a read in a competition.
-pub fn may_have_metadata(item: &Task, regime: &Regime) -> bool {
-    has_labels(item, regime) || item.results.len() > 1
+pub fn may_have_metadata(item: &Task, policy: &Policy) -> bool {
+    has_labels(item, policy) || item.results.len() > 1
 }
 
 const NEVER: UnixMs = UnixMs(u64::MAX);

@@ -97,13 +97,8 @@ impl TrackRecord {
     }
 
     /// The share of the rating to deduct, so that the charged results earn nothing.
-    pub fn charged_share(
-        &self,
-        record: &Record,
-        now: UnixMs,
-        policy: &Policy,
-        rules: &IncentiveRules,
-    ) -> f64 {
+    pub fn charged_share(&self, record: &Record, now: UnixMs, policy: &Policy) -> f64 {
+        let rules = &policy.incentives;
         let accepted = u32::try_from(record.accepted.count(now, &policy.rewards)).unwrap_or(u32::MAX);
         let mut by_witness: BTreeMap<Hotkey, f64> = BTreeMap::new();
         for charge in self.charges.iter().filter(|charge| is_in_window(charge.at, now, policy)) {

@@ -17,7 +17,7 @@ impl Transaction<'_> {
         let TaskState::Success { ended, .. } = task.state else { return Ok(()) };
         // After the end, only a vote may change the best result.
         let was_open = self.items.task(id).is_some_and(|(_, before)| before.state == TaskState::Open);
-        if !was_open || !self.regime.judges_by_stored_metrics() || !has_tie(task) {
+        if !was_open || !self.policy.judges_by_stored_metrics() || !has_tie(task) {
             return Ok(());
         }
         let Some(metadata) = self.get_latest(&keys::metadata(task.owner, id))? else { return Ok(()) };

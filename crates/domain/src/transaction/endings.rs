@@ -19,7 +19,7 @@ impl Transaction<'_> {
     }
 
     fn report_task(&mut self, id: TaskId, task: &Task) {
-        if self.regime.presence_rules().is_none() && task.waits_for_miners(self.now, self.policy) {
+        if self.policy.presence_rules().is_none() && task.waits_for_miners(self.now, self.policy) {
             self.emit(Event::TaskIdle(id, Box::new(task.clone())));
         }
         let Some(ended) = task.state.ended() else { return };

@@ -45,7 +45,7 @@ impl Transaction<'_> {
     }
 
     fn are_miners_slowed(&self) -> Decision<bool> {
-        if !self.regime.slows_down_under_load() {
+        if !self.policy.slows_down_under_load() {
             return Ok(false);
         }
         Ok(self.get(&RecordKey::<Slowdown>::new(ONLY))?.is_some_and(|slowdown| slowdown.delays_miners()))

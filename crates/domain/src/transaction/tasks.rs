@@ -49,7 +49,7 @@ impl<'a> Transaction<'a> {
     /// task's record expires with the task, and keeping the task later extends the record.
     fn blank_metadata(&self, item: Option<&Task>) -> TaskMetadata {
         let open =
-            item.filter(|item| item.state == TaskState::Open && !stored::has_labels(item, self.regime));
+            item.filter(|item| item.state == TaskState::Open && !stored::has_labels(item, self.policy));
         let until = match open.map(Schedule::of) {
             Some(Schedule::Deadline { deadline, .. }) => deadline.plus_secs(self.policy.tasks.lifetime_secs),
             Some(Schedule::Queued { .. }) | None => keeping::until(self.now, &self.policy.tasks),

@@ -9,7 +9,7 @@ use sn17_app::records::{ONLY, Records as _};
 use sn17_core::UnixMs;
 use sn17_core::ledger::{LoadSpec, QueueName};
 use sn17_core::library::{Library, filing};
-use sn17_core::policy::FullPolicy;
+use sn17_core::policy::Policy;
 use sn17_core::state::Key;
 use sn17_wire::originals::{BYTES_HEADER, TICKET_HEADER};
 use sn17_wire::ss58;
@@ -238,7 +238,7 @@ async fn a_change_to_a_competition_evicts_nothing() {
     let made = world.make_mesh_of_quality(0.9).await;
     world.act(Method::PATCH, &made.id, "", r#"{"name": "throne"}"#).await;
     world.fire_timers().await;
-    let world = world.restarted(&FullPolicy::default()).await;
+    let world = world.restarted(&Policy::default()).await;
     world.two_years_after(&made).await;
     assert_eq!(world.get("/v1/tasks?q=throne").await.json()["tasks"][0]["id"], made.id);
 }

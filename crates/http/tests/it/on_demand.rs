@@ -11,7 +11,7 @@ use sn17_app::ports::Queue as _;
 use sn17_app::{App, Judge, JudgeError, JudgeKind, MemberError, MemberRejection, Question, Weighed};
 use sn17_core::judging::Answer;
 use sn17_core::ledger::QueueName;
-use sn17_core::policy::FullPolicy;
+use sn17_core::policy::Policy;
 use sn17_core::random::mix;
 
 use crate::world::{World, measured, miner, world_on_demand};
@@ -177,8 +177,8 @@ async fn od_2_hanging_generators_are_replaced_three_times() {
 #[tokio::test]
 async fn open_tasks_outlast_a_change_of_policy() {
     let policy = |name| {
-        let mut policy = FullPolicy::named(name).unwrap();
-        policy.base.submissions.wait_secs = 0;
+        let mut policy = Policy::named(name).unwrap();
+        policy.submissions.wait_secs = 0;
         policy
     };
     for [before, after] in [["on-demand", "small"], ["small", "on-demand"]] {

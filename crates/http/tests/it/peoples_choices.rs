@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use sn17_app::records::Records as _;
 use sn17_core::UnixMs;
 use sn17_core::choices::CHOOSERS_MAX;
-use sn17_core::policy::FullPolicy;
+use sn17_core::policy::Policy;
 use sn17_wire::ss58;
 
 use crate::library::DAY_SECS;
@@ -282,8 +282,8 @@ async fn ch_1_a_choice_is_taken_out_of_the_ratings_even_while_the_network_is_a_c
     let id = made(&world, &CLEAR).await;
     choose(&world, &id, &prefer("m2")).await;
 
-    let world = world.restarted(&FullPolicy::default()).await;
+    let world = world.restarted(&Policy::default()).await;
     withdraw(&world, &id).await;
-    let world = world.restarted(&FullPolicy::on_demand()).await;
+    let world = world.restarted(&Policy::on_demand()).await;
     assert_eq!(leaderboard(&world).await["people"]["choices"], 0);
 }

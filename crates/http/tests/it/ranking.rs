@@ -5,7 +5,7 @@ use sn17_app::ports::Queue as _;
 use sn17_app::ranking::{Doubt, Ranking};
 use sn17_app::{Scored, Scorer, ScoringJob};
 use sn17_core::ledger::QueueName;
-use sn17_core::policy::FullPolicy;
+use sn17_core::policy::Policy;
 use sn17_store::conformance::work;
 use sn17_wire::ss58;
 
@@ -96,7 +96,7 @@ async fn the_higher_merit_of_a_draw_meets_the_next_result() {
 
 #[tokio::test]
 async fn the_right_subject_beats_the_right_colour_with_and_without_a_judge() {
-    for world in [present(2).await, present(2).await.restarted(&FullPolicy::on_demand()).await] {
+    for world in [present(2).await, present(2).await.restarted(&Policy::on_demand()).await] {
         let id = run_task(&world, &[ranked(0.65, 1.5, 0.8), ranked(1.0, -2.0, 0.8)]).await;
         assert_eq!(order(&world, &id).await, [2, 1]);
     }
@@ -104,7 +104,7 @@ async fn the_right_subject_beats_the_right_colour_with_and_without_a_judge() {
 
 #[tokio::test]
 async fn without_a_judge_the_last_results_ranking_counts_too() {
-    let world = present(2).await.restarted(&FullPolicy::on_demand()).await;
+    let world = present(2).await.restarted(&Policy::on_demand()).await;
     assert!(!world.app.policy().judge.enabled);
     let id = run_task(&world, &[ranked(0.95, 0.6, 0.8), ranked(0.8, 1.4, 0.8)]).await;
     assert_eq!(order(&world, &id).await, [2, 1]);

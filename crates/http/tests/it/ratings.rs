@@ -4,7 +4,7 @@ use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
 use sn17_core::on_demand::Performance;
-use sn17_core::policy::FullPolicy;
+use sn17_core::policy::Policy;
 use sn17_core::settle::Finding;
 
 use crate::choice::{address, pull_saying};
@@ -24,8 +24,8 @@ async fn games_of(world: &World, number: u8) -> [u64; 2] {
 }
 
 async fn without_a_judge(miners: u8) -> World {
-    let mut policy = FullPolicy::on_demand();
-    policy.base.tasks.copies = miners;
+    let mut policy = Policy::on_demand();
+    policy.tasks.copies = miners;
     present(miners).await.restarted(&policy).await
 }
 

@@ -7,7 +7,7 @@ use axum::http::{Method, Request};
 use serde_json::{Value, json};
 use sn17_app::ports::BlobKey;
 use sn17_core::library::filing;
-use sn17_core::policy::FullPolicy;
+use sn17_core::policy::Policy;
 use sn17_core::settle::Finding;
 use sn17_wire::originals::{BYTES_HEADER, TICKET_HEADER};
 use sn17_wire::report::{LATE_HEADER, REPORT_HEADER};
@@ -334,9 +334,9 @@ async fn a_thousand_tasks_outlast_the_removal_of_their_only_miner() {
 
 #[tokio::test]
 async fn a_long_queue_outlasts_a_change_to_a_competition_and_back() {
-    let mut competition = FullPolicy::named("small").unwrap();
-    competition.base.submissions.wait_secs = 0;
-    competition.base.tasks.ends_early = true;
+    let mut competition = Policy::named("small").unwrap();
+    competition.submissions.wait_secs = 0;
+    competition.tasks.ends_early = true;
     let world = present(1).await;
     let ids = world.queue(40).await;
     world.run_for(7200, 180).await;
@@ -350,10 +350,10 @@ async fn a_long_queue_outlasts_a_change_to_a_competition_and_back() {
         world.send_synapse(world.submit_request(&miner(1), &id, &prompt, &[1])).await;
         world.settle_next(measured(0.9, false).0).await;
         made += usize::from(ids.contains(&id));
-        world.run_for(competition.base.miners.cooldown_secs + 2, 1).await;
+        world.run_for(competition.miners.cooldown_secs + 2, 1).await;
     }
 
-    let world = world.restarted(&FullPolicy::on_demand()).await;
+    let world = world.restarted(&Policy::on_demand()).await;
     world.run_for(7200, 180).await;
     while let Some(id) = pull(&world, 1).await {
         deliver(&world, 1, &id, 0.9).await;

@@ -14,7 +14,7 @@ use http_body_util::BodyExt as _;
 use sn17_app::ports::{Blobs, Ledger, Queue as _};
 use sn17_app::{App, Host, KeyLimits, KeySecret, Ports, PromptBook, PromptCheck, Webhooks};
 use sn17_core::ledger::{Effect, QueueName};
-use sn17_core::policy::{FullPolicy, Policy};
+use sn17_core::policy::Policy;
 use sn17_core::scoring::{Metrics, score};
 use sn17_core::settle::Finding;
 use sn17_core::state::{ModelSet, Neuron};
@@ -135,16 +135,15 @@ pub(crate) async fn world_on_demand_over(
     set: impl FnOnce(App) -> App,
     ledger: impl FnOnce(Embedded) -> Arc<dyn Ledger>,
 ) -> World {
-    let ((now, clock), mut policy) = (clock_at(NOW_MS), FullPolicy::on_demand());
-    policy.base.judge.enabled = true;
+    let ((now, clock), mut policy) = (clock_at(NOW_MS), Policy::on_demand());
+    policy.judge.enabled = true;
     let store = Embedded::memory(clock.clone(), Options::default()).unwrap();
     let ports = Ports {
         ledger: ledger(store.clone()),
         blobs: Arc::new(MemoryBlobs::default()),
         queue: Arc::new(store.clone()),
     };
-    let app = set(App::new(ports, host(clock), policy.base, validator(), KeySecret::new([7; 32]), prompts())
-        .with_on_demand(policy.on_demand));
+    let app = set(App::new(ports, host(clock), policy, validator(), KeySecret::new([7; 32]), prompts()));
     for number in 1..=miners {
         app.add_member(&format!("m{number}"), miner(number).hotkey()).await.unwrap();
     }
@@ -236,7 +235,7 @@ impl World {
     }
 
     /// The same ledger after a restart with another policy. Blobs are not carried over.
-    pub(crate) async fn restarted(self, policy: &FullPolicy) -> Self {
+    pub(crate) async fn restarted(self, policy: &Policy) -> Self {
         let (store, now) = (Arc::new(self.store.clone()), Arc::clone(&self.now));
         let ports = Ports { ledger: store.clone(), blobs: Arc::new(MemoryBlobs::default()), queue: store };
         // The random sequence continues. The store would take a repeated decision id for a commit that it already has.
@@ -245,8 +244,8 @@ impl World {
             now: Arc::new(move || UnixMs(now.load(Ordering::SeqCst))),
             random: Arc::new(move || earlier.random()),
         };
-        let app = App::new(ports, host, policy.base, validator(), KeySecret::new([7; 32]), prompts());
-        let world = Self::of(app.with_on_demand(policy.on_demand), options(), self.key, self.store, self.now);
+        let app = App::new(ports, host, *policy, validator(), KeySecret::new([7; 32]), prompts());
+        let world = Self::of(app, options(), self.key, self.store, self.now);
         world.advance(1);
         world.app.resume().await.unwrap();
         world

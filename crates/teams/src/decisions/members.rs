@@ -275,7 +275,7 @@ fn is_in_roster(view: &View, hotkey: Hotkey) -> bool {
 }
 
 fn delete_records(tx: &mut Transaction<'_>, hotkey: Hotkey) -> Decision<()> {
-    if tx.regime.presence_rules().is_some() {
+    if tx.policy.presence_rules().is_some() {
         tx.delete(&keys::miner_status(hotkey))?;
         tx.delete(&keys::performance(hotkey))?;
         tx.delete(&keys::miner_bill(hotkey))?;

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use sn17_core::ledger::View;
 use sn17_core::originals::{BYTES_MAX, WITHIN_SECS};
 use sn17_core::policy::Policy;
-use sn17_core::regime::Regime;
 use sn17_core::state::{KeyHash, SubmissionState, Task, TaskState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_domain::decisions::results;
@@ -56,15 +55,15 @@ pub fn next_step<'a>(
     id: TaskId,
     mesh: &'a SourceMesh,
     now: UnixMs,
-    regime: &Regime,
+    policy: &Policy,
 ) -> UploadStep<'a> {
-    if awaits_verdict(view, id, mesh.hotkey, regime) {
+    if awaits_verdict(view, id, mesh.hotkey, policy) {
         return UploadStep::Wait;
     }
     let task = match view.task(id) {
-        Some((_, task)) if results::is_delivered(task, mesh.hotkey, regime) => task,
+        Some((_, task)) if results::is_delivered(task, mesh.hotkey, policy) => task,
         Some(_) => return UploadStep::Unwanted("its splat is not among the task's results"),
-        None if regime.waits_for_originals() && !mesh.is_task_deleted => {
+        None if policy.waits_for_originals() && !mesh.is_task_deleted => {
             return UploadStep::Unwanted("its task has expired, or was deleted before the result arrived");
         }
         None => return UploadStep::TaskGone,
@@ -155,11 +154,10 @@ pub fn offers(
     task: &Task,
     now: UnixMs,
     policy: &Policy,
-    regime: &Regime,
 ) -> BTreeMap<Hotkey, SourceMeshOffer> {
     let mut offers = BTreeMap::new();
     for mesh in meshes {
-        if is_offered(mesh, task, now, policy, regime) && results::is_delivered(task, mesh.hotkey, regime) {
+        if is_offered(mesh, task, now, policy) && results::is_delivered(task, mesh.hotkey, policy) {
             let offer = SourceMeshOffer {
                 bytes: mesh.bytes,
                 is_ready: mesh.gap().is_none(),
@@ -177,27 +175,27 @@ pub fn show_gaps(
     meshes: &[SourceMesh],
     task: &Task,
     now: UnixMs,
-    regime: &Regime,
+    policy: &Policy,
 ) {
     for mesh in meshes {
-        let is_delivered = results::is_delivered(task, mesh.hotkey, regime);
-        let gap = gap_at(mesh, task, now, regime).filter(|_| is_delivered || regime.waits_for_originals());
+        let is_delivered = results::is_delivered(task, mesh.hotkey, policy);
+        let gap = gap_at(mesh, task, now, policy).filter(|_| is_delivered || policy.waits_for_originals());
         metadata.mesh_gaps.retain(|(hotkey, _)| *hotkey != mesh.hotkey);
         metadata.mesh_gaps.extend(gap.map(|gap| (mesh.hotkey, gap)));
     }
 }
 
 /// A competition's miner may never upload its mesh. Only the miner's own time counts, not the waits for the score and the check.
-fn gap_at(mesh: &SourceMesh, task: &Task, now: UnixMs, regime: &Regime) -> Option<MeshGap> {
-    let is_overdue = !regime.waits_for_originals()
+fn gap_at(mesh: &SourceMesh, task: &Task, now: UnixMs, policy: &Policy) -> Option<MeshGap> {
+    let is_overdue = !policy.waits_for_originals()
         && mesh.stage == MeshStage::Announced
         && is_mesh_late(task, mesh.announced.unwrap_or_default(), WITHIN_SECS.into(), now);
     if is_overdue { Some(MeshGap::Overdue) } else { mesh.gap() }
 }
 
 /// The library accepts a source mesh at any time, but clients and deliveries must not wait for the mesh forever.
-fn is_offered(mesh: &SourceMesh, task: &Task, now: UnixMs, policy: &Policy, regime: &Regime) -> bool {
-    match gap_at(mesh, task, now, regime) {
+fn is_offered(mesh: &SourceMesh, task: &Task, now: UnixMs, policy: &Policy) -> bool {
+    match gap_at(mesh, task, now, policy) {
         None => true,
         Some(MeshGap::Pending(since)) => !is_mesh_late(task, since, policy.submissions.lifetime_secs, now),
         Some(MeshGap::Refused(_) | MeshGap::Overdue) => false,
@@ -205,13 +203,13 @@ fn is_offered(mesh: &SourceMesh, task: &Task, now: UnixMs, policy: &Policy, regi
 }
 
 /// Whether the upload must wait for the verdict on the splat. `view` contains the task and the submission.
-fn awaits_verdict(view: &View, id: TaskId, hotkey: Hotkey, regime: &Regime) -> bool {
+fn awaits_verdict(view: &View, id: TaskId, hotkey: Hotkey, policy: &Policy) -> bool {
     if let Some((_, submission)) = view.submission(id, &hotkey) {
         return matches!(submission.state, SubmissionState::Submitted { .. });
     }
     // After a long outage, the submissions of an open task read as expired until the sweep has renewed them.
     let Some((_, task)) = view.task(id) else { return false };
     task.state == TaskState::Open
-        && regime.waits_for_originals()
-        && !results::is_delivered(task, hotkey, regime)
+        && policy.waits_for_originals()
+        && !results::is_delivered(task, hotkey, policy)
 }

@@ -98,7 +98,7 @@ fn check(tx: &Transaction<'_>, item: &Task, task: &TaskModel, opinion: Opinion) 
         return if is_in_library { Ok(()) } else { Err(NotChosen::NotAccepted) };
     }
     // A competition reads the metadata of a task only if the task has several results.
-    let needs_several = opinion == Opinion::Equal || !stored::has_labels(item, tx.regime);
+    let needs_several = opinion == Opinion::Equal || !stored::has_labels(item, tx.policy);
     if needs_several && item.results.len() < 2 { Err(NotChosen::OneResult) } else { Ok(()) }
 }
 
@@ -118,7 +118,7 @@ fn vote_of(tx: &Transaction<'_>, caller: &Caller, item: &Task, ballot: Ballot) -
         is_blind: ballot.is_blind,
         at: tx.now,
         candidates: choices::candidates(&judged, ballot.opinion, results_seen),
-        rates_miners: tx.regime.rates_by_choices() && is_about_accepted && judged.results.len() > 1,
+        rates_miners: tx.policy.rates_by_choices() && is_about_accepted && judged.results.len() > 1,
     }
 }
 

@@ -1,10 +1,12 @@
 //! Policies of releases up to 0.9.0, which could select another pairing of duels.
+//!
+//! `sn17-deploy` compiles this file too, so the file can use only `serde_json`.
 
 use std::borrow::Cow;
 
 use serde_json::Value;
 
-/// Each setting's part and name. `sn17-deploy` has a copy, because it depends on no crate of the network.
+/// Each setting's part and name.
 const REMOVED: [(&str, &str); 4] = [
     ("duels", "choice"),
     ("duels", "draws"),

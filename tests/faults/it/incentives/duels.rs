@@ -39,7 +39,7 @@ async fn du_3_a_duel_has_an_id_like_a_synthetic_task_and_a_clients_task_keeps_it
 
 #[tokio::test]
 async fn du_2_the_published_check_gives_the_pair_but_the_time_does_not_give_the_nonce() {
-    let (network, nonce) = two_duelists(IncentiveRules::DEFAULT).await;
+    let (network, nonce) = two_duelists(IncentiveRules::default()).await;
     let created = network.app.now().secs();
     fight(&network, nonce).await;
     let record = network.app.duel_record(nonce).await.unwrap().unwrap();
@@ -52,7 +52,7 @@ async fn du_2_the_published_check_gives_the_pair_but_the_time_does_not_give_the_
 
 #[tokio::test]
 async fn a_stored_duel_with_a_short_nonce_finishes_and_is_listed_after_later_duels() {
-    let (network, nonce) = two_duelists(IncentiveRules::DEFAULT).await;
+    let (network, nonce) = two_duelists(IncentiveRules::default()).await;
     let short = network.shorten_nonce(nonce).await;
     fight(&network, short).await;
     let mut nonces = vec![short.0];
@@ -74,19 +74,19 @@ async fn a_stored_duel_with_a_short_nonce_finishes_and_is_listed_after_later_due
 
 #[tokio::test]
 async fn du_4_a_duel_displaces_an_extra_copy_but_not_the_first() {
-    let (network, nonce) = two_duelists(IncentiveRules::DEFAULT).await;
+    let (network, nonce) = two_duelists(IncentiveRules::default()).await;
     network.add_task().await;
     assert_eq!(network.pull_kind(0).await, TaskKind::Organic);
     assert_eq!(network.pull_kind(1).await, TaskKind::Duel(nonce));
 
-    let (network, _) = two_duelists(IncentiveRules { duel_share: 0.0, ..IncentiveRules::DEFAULT }).await;
+    let (network, _) = two_duelists(IncentiveRules { duel_share: 0.0, ..IncentiveRules::default() }).await;
     network.add_task().await;
     assert_eq!([network.pull_kind(0).await, network.pull_kind(1).await], [TaskKind::Organic; 2]);
 }
 
 #[tokio::test]
 async fn du_4_a_first_copy_behind_a_page_of_extra_copies_precedes_the_duel() {
-    let (network, _) = two_duelists(IncentiveRules::DEFAULT).await;
+    let (network, _) = two_duelists(IncentiveRules::default()).await;
     for _ in 0..=sn17_core::pull::PAGE {
         network.add_served_task().await;
         network.pass(1);
@@ -167,7 +167,7 @@ async fn du_3_under_client_load_half_of_the_other_tasks_are_decoys() {
 
 #[tokio::test]
 async fn as_2_extra_copies_are_reserved_for_other_coldkeys_for_a_while() {
-    let network = Network::start(&[0, 0, 0, 1, 2, 3], IncentiveRules::DEFAULT).await;
+    let network = Network::start(&[0, 0, 0, 1, 2, 3], IncentiveRules::default()).await;
     let task = network.add_task().await;
     assert_eq!(network.pull(0).await.id, task);
     network.pass(19);
@@ -179,7 +179,7 @@ async fn as_2_extra_copies_are_reserved_for_other_coldkeys_for_a_while() {
 
 #[tokio::test]
 async fn as_2_one_coldkey_gets_the_copies_that_no_other_could_use() {
-    let network = Network::start(&[0, 0, 0, 0, 1], IncentiveRules::DEFAULT).await;
+    let network = Network::start(&[0, 0, 0, 0, 1], IncentiveRules::default()).await;
     let task = network.add_task().await;
     let mut has_copy = Vec::new();
     for miner in 0..5 {
@@ -215,7 +215,7 @@ async fn du_3_a_large_networks_history_shows_an_open_duel_like_a_synthetic_task(
 #[tokio::test]
 async fn du_5_a_run_of_surprises_raises_the_deviation() {
     // Two miners' ratings meet again within a few duels, so their surprises stay below the default limit.
-    let incentives = IncentiveRules { change_deviations: 2.0, ..IncentiveRules::DEFAULT };
+    let incentives = IncentiveRules { change_deviations: 2.0, ..IncentiveRules::default() };
     let network = Network::start(&[0, 1], incentives).await;
     network.play_round(0.9).await;
     let mut deviations = Vec::new();

@@ -33,18 +33,18 @@ pub(super) struct Network {
 impl Network {
     /// Every miner has its own coldkey.
     pub(super) async fn of(miners: u8) -> Self {
-        Self::start(&Vec::from_iter(0..miners), IncentiveRules::DEFAULT).await
+        Self::start(&Vec::from_iter(0..miners), IncentiveRules::default()).await
     }
 
     /// Has one miner for each entry of `owners`. Miners with equal entries share a coldkey.
     pub(super) async fn start(owners: &[u8], incentives: IncentiveRules) -> Self {
-        let mut policy = Policy::default();
+        let mut policy = Policy { incentives, ..Policy::default() };
         policy.judge.enabled = true;
         policy.submissions.wait_secs = 0;
         policy.duels.start_delay_secs = 0;
         let clock = Arc::new(Mutex::new(START));
         let shared_clock = Arc::clone(&clock);
-        let app = recorder::start(policy, move || *shared_clock.lock()).0.with_incentives(incentives);
+        let app = recorder::start(policy, move || *shared_clock.lock()).0;
         let keys: Vec<Keypair> =
             (1..=u8::MAX).take(owners.len()).map(|seed| Keypair::from_mini_secret(&[seed; 32])).collect();
         let neuron = |(uid, (key, owner)): (u16, (&Keypair, &u8))| Neuron {

@@ -9,7 +9,7 @@ use super::network::Network;
 
 /// Miners whose usual score is 0.9.
 async fn established(owners: &[u8]) -> Network {
-    let network = Network::start(owners, IncentiveRules::DEFAULT).await;
+    let network = Network::start(owners, IncentiveRules::default()).await;
     for miner in 0..owners.len() {
         network.set_usual_work(miner, 0.9, 20.0).await;
     }
@@ -116,7 +116,8 @@ async fn draw_duel(network: &Network) -> (f64, f64) {
 #[tokio::test]
 async fn rw_2_a_charged_result_earns_nothing_until_it_leaves_the_window() {
     let network =
-        Network::start(&[0, 1], IncentiveRules { witness_pair_share: 1.0, ..IncentiveRules::DEFAULT }).await;
+        Network::start(&[0, 1], IncentiveRules { witness_pair_share: 1.0, ..IncentiveRules::default() })
+            .await;
     network.play_round(0.9).await;
     assert_eq!(draw_duel(&network).await, (1500.0, 1500.0));
     network.play_round(0.9).await;

@@ -140,7 +140,7 @@ impl Observer {
         // A studio's miners give tasks back.
         self.expect("AS-2", is_new || self.is_studio, || format!("{hotkey:?} gets {} again", new.task));
         // There the order depends on who is present, which the tests of `http` play through.
-        if self.laws.on_demand.is_some() {
+        if self.policy.on_demand.is_some() {
             return self.count("assignments on demand");
         }
         let could_have = |task: &Task| {

@@ -101,7 +101,7 @@ impl Observer {
                     (hotkey, UnixMs(ended.0 - PRESENT_MS))..(hotkey, UnixMs(ended.0 - PRESENT_MS / 3));
                 self.bills.pulls.range(before).next().is_none()
             });
-            let reserved_secs = self.laws.on_demand.unwrap().failing_secs;
+            let reserved_secs = self.policy.on_demand.unwrap().failing_secs;
             let was_parked_too_long = self.laws.parked.contains(&(id, hotkey))
                 && task.holders.iter().any(|holder| {
                     holder.hotkey == hotkey

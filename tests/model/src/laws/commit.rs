@@ -1,7 +1,7 @@
 //! The laws that one commit can be checked against, without those before it.
 
 use sn17_core::ledger::{Change, Write};
-use sn17_core::policy::{OnDemandRules, Policy};
+use sn17_core::policy::Policy;
 use sn17_core::state::{
     Assignment, Duel, DuelState, Holder, Item, Key, Prompt, Record, Roster, Session, Submission,
     SubmissionState, Task, TaskState,
@@ -17,7 +17,6 @@ pub(super) struct Commit<'a> {
     pub(super) ledger: &'a MapLedger,
     pub(super) now: UnixMs,
     pub(super) policy: &'a Policy,
-    pub(super) on_demand: Option<OnDemandRules>,
     pub(super) before: &'a [Before],
     pub(super) writes: &'a [Write],
 }
@@ -30,7 +29,7 @@ impl Commit<'_> {
     /// OD-1: on demand, only a client's open task is.
     pub(super) fn is_wanted(&self, task: TaskId) -> bool {
         let item = self.ledger.live(self.now, &Key::Task(task)).map(|stored| &stored.item);
-        self.on_demand.is_none()
+        self.policy.on_demand.is_none()
             || matches!(item, Some(Item::Task(task)) if task.state_at(self.now) == TaskState::Open)
     }
 
@@ -44,7 +43,7 @@ impl Commit<'_> {
             _ => false,
         };
         let records = self.writes.iter().filter(|write| matches!(write.key, Key::Record(_))).count();
-        self.on_demand.is_some() && records == 2 && self.writes.iter().any(is_compared)
+        self.policy.on_demand.is_some() && records == 2 && self.writes.iter().any(is_compared)
     }
 
     pub(super) fn writes_key(&self, key: &Key) -> bool {
@@ -176,7 +175,7 @@ impl Commit<'_> {
         let item = self.ledger.live(self.now, &Key::Task(task)).map(|stored| &stored.item);
         let is_at_work =
             |task: &Task| task.holders.iter().any(|holder| holder.hotkey == hotkey && !holder.finished);
-        self.on_demand.is_some() && matches!(item, Some(Item::Task(task)) if !is_at_work(task))
+        self.policy.on_demand.is_some() && matches!(item, Some(Item::Task(task)) if !is_at_work(task))
     }
 
     /// OD-6: whether the task would still take an object of this miner.
@@ -224,14 +223,14 @@ impl Commit<'_> {
         let is_lawful = |(position, hotkey): (usize, &Hotkey)| {
             let before = &new.holders[..position];
             let has_place = position
-                < usize::from(new.copies + self.on_demand.map_or(0, |rules| rules.replacements_max))
+                < usize::from(new.copies + self.policy.on_demand.map_or(0, |rules| rules.replacements_max))
                 || new.holders[position].strong && !before.iter().any(|holder| holder.strong);
             has_place && !hotkeys[..position].contains(hotkey)
         };
         // On demand a miner that has not finished may give its place back.
         let has_given_back = |holder: &&Holder| {
             let is_freed = self.writes_key(&Key::Session(holder.hotkey)) && !hotkeys.contains(&holder.hotkey);
-            self.on_demand.is_some() && !holder.finished && is_freed
+            self.policy.on_demand.is_some() && !holder.finished && is_freed
         };
         let staying: Vec<Hotkey> =
             old.holders.iter().filter(|holder| !has_given_back(holder)).map(|holder| holder.hotkey).collect();

@@ -27,7 +27,7 @@ impl Forfeits {
         commit: &Commit<'_>,
         failed: &BTreeSet<(TaskId, Hotkey)>,
     ) -> Result<bool, Broken> {
-        if commit.on_demand.is_none() {
+        if commit.policy.on_demand.is_none() {
             return Ok(false);
         }
         for write in commit.writes {

@@ -97,7 +97,7 @@ impl IncentiveLaws {
 
     /// TK-3: a first result starts a wait of `first_result_secs`, and at most `extra_wait_secs` more.
     pub(super) fn wait(&mut self, commit: &Commit<'_>, old: &Task, new: &Task) -> Checked {
-        let is_first = commit.on_demand.is_none() && old.first_result_due.is_none();
+        let is_first = commit.policy.on_demand.is_none() && old.first_result_due.is_none();
         let Some(due) = new.first_result_due.filter(|_| is_first) else { return Ok(()) };
         let usual = commit.now.plus_secs(commit.policy.tasks.first_result_secs);
         if due < usual || due > usual.plus_secs(self.rules.extra_wait_secs) {

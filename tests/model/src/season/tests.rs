@@ -3,7 +3,7 @@
 mod incentives;
 
 use sn17_core::ledger::{Change, DecisionId, View, Write};
-use sn17_core::policy::{DuelRules, IncentiveRules, MinerRules};
+use sn17_core::policy::{DuelRules, MinerRules};
 use sn17_core::settle::{self, Finding, Remarks, SettleRule};
 use sn17_core::state::{DuelState, Entry, Side, SubmissionState, TaskState};
 
@@ -14,8 +14,7 @@ use crate::ledger::Committed;
 fn usual(seed: u64, miners: u16, hours: u64) -> Setup {
     let mut policy = Policy::default();
     policy.judge.enabled = true;
-    let incentives = IncentiveRules::DEFAULT;
-    Setup { is_eventful: false, policy, incentives, ..Setup::eventful(seed, miners, 20, hours) }
+    Setup { is_eventful: false, policy, ..Setup::eventful(seed, miners, 20, hours) }
 }
 
 fn play(setup: Setup) -> Season {

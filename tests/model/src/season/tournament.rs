@@ -99,7 +99,7 @@ impl Season {
             policy: &self.setup.policy,
             leaderboard: &tournament.leaderboard,
             judged_nonce: tournament.judged_nonce,
-            listing: ListingRule::of(&self.setup.incentives, self.owners.miners(), &self.setup.policy),
+            listing: ListingRule::of(self.owners.miners(), &self.setup.policy),
             ledger: &self.ledger,
         };
         Some(ask(&mut *tournament.entrants[seat.entrant].strategy, &seen))

@@ -2,7 +2,6 @@
 
 use sn17_core::TaskId;
 use sn17_core::ledger::{DecisionId, LoadSpec, Step, View, Write};
-use sn17_core::regime::Regime;
 use sn17_core::state::{Key, Task};
 use sn17_domain::model::event::Event as FollowUp;
 use sn17_domain::model::record::{RecordName, RecordWrite, Versioned};
@@ -216,10 +215,7 @@ impl Season {
         items: &View,
         decision: &impl Fn(&mut Transaction<'_>) -> Decision<R>,
     ) -> Step<Decision<(Changes, R)>> {
-        let competition = Regime::new(None);
-        let mut tx = Transaction::new(snapshot, self.now, &self.setup.policy, &competition)
-            .with_incentives(&self.setup.incentives)
-            .with_items(items);
+        let mut tx = Transaction::new(snapshot, self.now, &self.setup.policy).with_items(items);
         match decision(&mut tx) {
             Ok(reply) => {
                 let mut changes = tx.into_changes();

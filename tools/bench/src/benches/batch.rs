@@ -9,7 +9,7 @@ use axum::http::{Method, Request};
 use cpu_time::ProcessTime;
 use serde_json::{Value, json};
 use sn17_app::{KeyLimits, LibraryChange};
-use sn17_core::policy::FullPolicy;
+use sn17_core::policy::Policy;
 use sn17_http::{HttpOptions, RateLimits, router};
 use sn17_store::conformance::{ManualClock, samples};
 use sn17_store::{Clock, Embedded, Options};
@@ -57,9 +57,7 @@ impl Network {
     async fn new() -> anyhow::Result<Self> {
         let folder = tempfile::tempdir()?;
         let store = Embedded::open(folder.path(), Clock::system(), Options::default())?;
-        let policy = FullPolicy::on_demand();
-        let app =
-            samples::process(&store, &ManualClock::default(), policy.base).with_on_demand(policy.on_demand);
+        let app = samples::process(&store, &ManualClock::default(), Policy::on_demand());
         app.change_library(LibraryChange { keeps: Some(true), room_bytes: None }).await?;
         app.add_member("generator", samples::hotkey(1)).await?;
         let key = app.add_key("bench", KeyLimits { hourly: Some(0), daily: Some(0) }).await?.text;

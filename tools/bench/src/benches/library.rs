@@ -11,7 +11,7 @@ use sn17_app::ports::BlobKey;
 use sn17_app::{App, Caller, KeyLimits, LabelChange, LibraryChange};
 use sn17_core::UnixMs;
 use sn17_core::ledger::Effect;
-use sn17_core::policy::FullPolicy;
+use sn17_core::policy::Policy;
 use sn17_core::state::{Extras, Holder, Kept, ModelSet, Prompt, Task, TaskRank, TaskResult, TaskState};
 use sn17_http::{HttpOptions, RateLimits, router};
 use sn17_store::conformance::{ManualClock, samples};
@@ -81,9 +81,7 @@ impl Library {
     async fn of(tasks: u64) -> anyhow::Result<Self> {
         let folder = tempfile::tempdir()?;
         let store = Embedded::open(folder.path(), Clock::system(), Options::default())?;
-        let policy = FullPolicy::on_demand();
-        let app =
-            samples::process(&store, &ManualClock::default(), policy.base).with_on_demand(policy.on_demand);
+        let app = samples::process(&store, &ManualClock::default(), Policy::on_demand());
         app.change_library(LibraryChange { keeps: Some(true), room_bytes: None }).await?;
         for number in 1..=MINERS {
             app.add_member(&format!("generator-{number}"), samples::hotkey(number)).await?;

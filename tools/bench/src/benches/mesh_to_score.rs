@@ -8,8 +8,7 @@ use std::{env, fs};
 use anyhow::{Context as _, anyhow, ensure};
 use cpu_time::ProcessTime;
 use sn17_app::{LoadedPrompt, ScoringJob};
-use sn17_core::policy::OnDemandRules;
-use sn17_core::regime::Regime;
+use sn17_core::policy::Policy;
 use sn17_core::scoring::{MetricRules, PromptKind};
 use sn17_core::settle::Finding;
 use sn17_core::state::ModelSet;
@@ -51,16 +50,14 @@ macro_rules! figures {
     };
 }
 
-pub(crate) const IMAGE: Benchmark = Benchmark {
-    figures: figures!("image"),
-    prepare: |_| prepare(PromptKind::Image, Some(OnDemandRules::default())),
+pub(crate) const IMAGE: Benchmark =
+    Benchmark { figures: figures!("image"), prepare: |_| prepare(PromptKind::Image, &Policy::on_demand()) };
+pub(crate) const TEXT: Benchmark =
+    Benchmark { figures: figures!("text"), prepare: |_| prepare(PromptKind::Text, &Policy::on_demand()) };
+pub(crate) const COMPETITION: Benchmark = Benchmark {
+    figures: figures!("competition"),
+    prepare: |_| prepare(PromptKind::Text, &Policy::default()),
 };
-pub(crate) const TEXT: Benchmark = Benchmark {
-    figures: figures!("text"),
-    prepare: |_| prepare(PromptKind::Text, Some(OnDemandRules::default())),
-};
-pub(crate) const COMPETITION: Benchmark =
-    Benchmark { figures: figures!("competition"), prepare: |_| prepare(PromptKind::Text, None) };
 
 const fn stage(name: &'static str) -> Figure {
     Figure { name, unit: "CPU s", budget: None }
@@ -74,16 +71,16 @@ struct Case {
     looks_for_tricks: bool,
 }
 
-fn prepare(kind: PromptKind, on_demand: Option<OnDemandRules>) -> anyhow::Result<Contest> {
+fn prepare(kind: PromptKind, policy: &Policy) -> anyhow::Result<Contest> {
     runtime::ensure_library().map_err(|error| Missing(format!("mesh_to_score: {error}")))?;
     let glb = file_named_by("SN17_BENCH_MESH").unwrap_or_else(small_glb)?;
     let (prompt, description) = prompt_for(kind, &glb)?;
     let note = format!(
         "the open set on a GLB of {} bytes for {description}, {}; baseline: the same again, so the ratio shows only noise",
         glb.len(),
-        if on_demand.is_some() { "on demand" } else { "in a competition" },
+        if policy.on_demand.is_some() { "on demand" } else { "in a competition" },
     );
-    let case = Case { glb, prompt, looks_for_tricks: Regime::new(on_demand).looks_for_tricks() };
+    let case = Case { glb, prompt, looks_for_tricks: policy.looks_for_tricks() };
     Ok(Contest { variant: side(case.clone())?, baseline: side(case)?, note, is_judged: true })
 }
 

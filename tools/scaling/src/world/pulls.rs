@@ -10,7 +10,6 @@ use sn17_aws::schema::row::Row;
 use sn17_aws::schema::units::{Commit, Consistency, Units, query};
 use sn17_core::index::{OpenPosition, open_entry};
 use sn17_core::ledger::{DecisionId, Expect, LOADS_MAX, OpenPage, Step, Stored, View, Write};
-use sn17_core::policy::IncentiveRules;
 use sn17_core::pull::{self, Pull, PullRule};
 use sn17_core::state::{Item, Key, Neuron, Prompt, Session};
 use sn17_core::{TaskId, UnixMs};
@@ -139,9 +138,7 @@ impl World {
             .map_or(1, |doublings| (SPREAD_MIN << doublings.min(8)).min(SPREAD_MAX));
         let skip = usize::try_from(self.random.below(spread)).unwrap_or_default();
         puller.reader.skip_leading(skip);
-        // The model has no duels, so it neither reads them nor reorders copies for them.
-        let incentives = IncentiveRules { duel_share: 0.0, ..IncentiveRules::DEFAULT };
-        let rule = PullRule { incentives: &incentives, ..PullRule::default() };
+        let rule = PullRule::default();
         let mut view = View::default();
         let mut spec = pull::load(pull.hotkey);
         let before = puller.queries;

@@ -7,7 +7,7 @@ use sn17_core::choices::Ratings;
 use sn17_core::judging::by_metrics;
 use sn17_core::ledger::{DecisionId, LoadSpec, Step, View};
 use sn17_core::on_demand::{self, Abilities, Crowd, Performance, Presence, clockless};
-use sn17_core::policy::{FullPolicy, OnDemandRules, Policy, TaskRules};
+use sn17_core::policy::{OnDemandRules, Policy, TaskRules};
 use sn17_core::scoring::Metrics;
 use sn17_core::settle::{self, Finding, Remarks, SettleRule};
 use sn17_core::state::{Key, KeyHash, ModelSet, Neuron, Origin, Prompt, Record, Task, Verdict};
@@ -23,7 +23,6 @@ const TASK_INTERVAL_SECS: u64 = 300;
 #[derive(Debug)]
 pub(super) struct Network {
     pub(super) policy: Policy,
-    pub(super) rules: OnDemandRules,
     ledger: MapLedger,
     performances: BTreeMap<Hotkey, Performance>,
     now: UnixMs,
@@ -32,13 +31,12 @@ pub(super) struct Network {
 
 impl Network {
     pub(super) fn new(miners: &[Hotkey]) -> Result<Self> {
-        let mut policy = FullPolicy::on_demand().base;
+        let mut policy = Policy::on_demand();
         policy.judge.enabled = true;
         // Nothing reads the histories, and each rating would copy two.
         policy.duels.history_max = 1;
         let mut network = Self {
             policy,
-            rules: OnDemandRules::default(),
             ledger: MapLedger::default(),
             performances: miners.iter().map(|hotkey| (*hotkey, Performance::default())).collect(),
             now: START,
@@ -49,6 +47,10 @@ impl Network {
             network.transact(LoadSpec::default(), |view| miner::register(view, &neuron, false, &policy))?;
         }
         Ok(network)
+    }
+
+    pub(super) const fn rules(&self) -> &OnDemandRules {
+        self.policy.presence_rules().expect("the policy is on demand")
     }
 
     pub(super) fn add_task(&mut self, copies: u8, randomness: u128) -> Result<TaskId> {
@@ -62,7 +64,7 @@ impl Network {
             webhook: None,
         };
         let rules = TaskRules { copies, ..self.policy.tasks };
-        let queue_secs = self.rules.queue_secs;
+        let queue_secs = self.rules().queue_secs;
         let add = |view: &View| clockless::waiting_for(task::add(view, &new, now, &rules), queue_secs);
         self.transact(LoadSpec::keys([Key::Task(new.id)]), add)?;
         Ok(new.id)
@@ -72,7 +74,7 @@ impl Network {
     pub(super) fn assign(&mut self, id: TaskId, people: &Ratings) -> Result<Vec<Hotkey>> {
         let policy = self.policy;
         let presences = self.presences()?;
-        let crowd = Crowd::new(presences.clone(), self.now, self.rules).with_peoples_ratings(people);
+        let crowd = Crowd::new(presences.clone(), self.now, *self.rules()).with_peoples_ratings(people);
         let line = [(id, self.task(id)?)];
         let mut takers = Vec::new();
         for miner in presences.iter().filter(|miner| crowd.choose(&line, miner).task.is_some()) {
@@ -154,7 +156,7 @@ impl Network {
         let mut presences = Vec::new();
         for (&hotkey, performance) in &self.performances {
             let presence = |view: &View| {
-                Presence::of(view, hotkey, Abilities::default(), performance, self.now, &self.rules)
+                Presence::of(view, hotkey, Abilities::default(), performance, self.now, self.rules())
             };
             presences.push(self.read([Key::Session(hotkey), Key::Record(hotkey)], presence)?);
         }

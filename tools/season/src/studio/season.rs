@@ -103,7 +103,7 @@ impl Studio {
             judge.push(Estimate { rating: rating.rating, deviation: rating.deviation });
             let is_worse = |other: &&Hotkey| {
                 self.people.chance(hotkey, other) > 0.5
-                    && self.people.tells_apart(hotkey, other, self.network.rules.certainty)
+                    && self.people.tells_apart(hotkey, other, self.network.rules().certainty)
             };
             told_apart
                 .extend(self.hotkeys.iter().filter(is_worse).map(|other| [index, self.index_of(*other)]));

@@ -41,7 +41,7 @@ pub(crate) async fn commit_submission(
     let reported = notes.spent.filter(|spent| spent.task == task).map(|spent| spent.calls);
     let may_have_paid = reported.is_some() || submit.payload.is_some();
     // A scorer can end the task as soon as the submission is committed, and the waiting client then reads the cost.
-    if may_have_paid && app.regime.presence_rules().is_some() {
+    if may_have_paid && app.policy.presence_rules().is_some() {
         charge_calls(app, PaidCalls { hotkey, task, reported }).await;
     }
     let slowdown = current_slowdown(app).await;
@@ -52,7 +52,7 @@ pub(crate) async fn commit_submission(
         error: notes.error.clone(),
         warnings: notes.warnings.clone(),
     };
-    let Committed { reply, events } = commit(app, now, move |tx| match tx.regime.presence_rules() {
+    let Committed { reply, events } = commit(app, now, move |tx| match tx.policy.presence_rules() {
         Some(rules) => on_demand::receive(tx, &received, &report, rules),
         None => submissions::receive(tx, &received),
     })

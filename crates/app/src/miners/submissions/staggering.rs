@@ -12,7 +12,8 @@ use crate::ports::PortResult;
 
 /// The seconds by which to shift the cooldown after this miner's submission. A failed read must not fail the submission.
 pub(super) async fn shift_secs(app: &App, hotkey: Hotkey, session: Option<&Session>) -> i64 {
-    let applies = app.staggers_miners && app.regime.applies_incentives() && app.incentives.staggered_returns;
+    let applies =
+        app.staggers_miners && app.policy.applies_incentives() && app.policy.incentives.staggered_returns;
     let late = session.filter(|_| applies).and_then(|session| LateReturn::of(session, &app.policy.miners));
     let Some(late) = late else { return 0 };
     match is_in_crowd(app, hotkey, late).await {

@@ -51,7 +51,7 @@ async fn an_edge_follows_a_redeployment_within_seconds() {
     world.clock.advance(1);
     let settings = edge.service(settings_of).await.unwrap();
     let network = settings.network.unwrap();
-    assert!(network.shards == 4 && network.on_demand.is_some() && network.policy.judge.enabled);
+    assert!(network.shards == 4 && network.policy.on_demand.is_some() && network.policy.judge.enabled);
     assert_ne!(network.refused_words, sn17_wire::prompt::RefusedWords::default());
 
     world.clock.advance(SETTINGS_CACHE_SECS);

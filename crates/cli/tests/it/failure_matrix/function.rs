@@ -59,7 +59,7 @@ impl Function {
             PromptBook::default(),
         );
         let shared = Arc::new(Shared {
-            app: Arc::new(app.with_on_demand(network.on_demand().copied()).with_switches()),
+            app: Arc::new(app.with_switches()),
             runtime,
             deployment: Mutex::new(deployment),
             queue: Mutex::default(),

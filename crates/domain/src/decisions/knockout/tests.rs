@@ -2,7 +2,6 @@ use sn17_core::UnixMs;
 use sn17_core::glicko::Outcome;
 use sn17_core::ledger::{Change, DecisionId, Stored};
 use sn17_core::policy::Policy;
-use sn17_core::regime::Regime;
 use sn17_core::state::{KeyHash, ModelSet, Origin, Prompt, TaskResult, TaskState};
 use sn17_core::task::NewTask;
 
@@ -61,8 +60,8 @@ impl Knockout {
         snapshot.items.insert(Key::Task(ID), Some(stored));
         let metadata = self.metadata.clone().map(|value| Versioned { rev: 1, value });
         snapshot.records.insert(keys::metadata(self.task.owner, ID).name(), metadata);
-        let (policy, regime) = (Policy::default(), Regime::default());
-        let mut tx = Transaction::new(&snapshot, NOW, &policy, &regime);
+        let policy = Policy::default();
+        let mut tx = Transaction::new(&snapshot, NOW, &policy);
         if record_verdict(&mut tx, ID, pair.map(|number| Hotkey([number; 32])), comparison).unwrap() {
             self.verdicts.push((pair, comparison));
         }

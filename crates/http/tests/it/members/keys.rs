@@ -4,7 +4,7 @@ use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
 use sn17_app::Invitation;
-use sn17_core::policy::FullPolicy;
+use sn17_core::policy::Policy;
 use sn17_core::spending::MicroUsd;
 use sn17_wire::members::{JoinLink, JoinRequest};
 use sn17_wire::ss58;
@@ -112,7 +112,7 @@ async fn a_replaced_key_stays_so_after_a_rename_a_metagraph_and_a_change_of_poli
         .apply_roster(vec![sn17_core::state::Neuron { hotkey: miner(2).hotkey(), ..super::neuron(0) }])
         .await
         .unwrap();
-    let world = world.restarted(&FullPolicy::default()).await;
+    let world = world.restarted(&Policy::default()).await;
     assert_eq!((pull(&world, 1).await.is_some(), pull(&world, 7).await.is_some()), (false, true));
     assert_eq!(working_keys(&world).await, [7]);
 }

@@ -64,7 +64,7 @@ pub fn plan_keeping(
 pub fn keep(tx: &mut Transaction<'_>, id: TaskId, copies: &KeptCopies) -> Decision<KeepOutcome> {
     let metadata_key = keys::metadata(copies.task.owner, id);
     let metadata =
-        if stored::may_have_metadata(&copies.task, tx.regime) { tx.get(&metadata_key)? } else { None };
+        if stored::may_have_metadata(&copies.task, tx.policy) { tx.get(&metadata_key)? } else { None };
     let meshes = if copies.source_meshes.is_empty() { None } else { tx.get(&keys::source_meshes(id))? };
     let task = tx.task_item(id)?;
     if task.is_some_and(|task| task.results.len() != copies.task.results.len()) {

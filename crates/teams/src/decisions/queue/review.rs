@@ -44,7 +44,7 @@ pub fn adopt_or_review(
     id: TaskId,
     seen: &Task,
 ) -> Decision<Reviewed> {
-    let Some(secs) = tx.regime.queue_secs(tx.policy).filter(|_| clockless::is_adoptable(seen, tx.now)) else {
+    let Some(secs) = tx.policy.queue_secs().filter(|_| clockless::is_adoptable(seen, tx.now)) else {
         return review(tx, miners, id, seen);
     };
     tx.apply(clockless::adopt(tx.load_keys([Key::Task(id)])?, id, secs, tx.now))?;

@@ -20,7 +20,7 @@ pub fn wind_up(tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
         return tx.apply(sharing::unshare(tx.load_keys([Key::Task(id)])?, id));
     }
     // A competition cannot restrict a task to its current miners.
-    if has_begun(task) && !tx.regime.has_entries() {
+    if has_begun(task) && !tx.policy.has_entries() {
         return Ok(());
     }
     tx.task(id)?.map_or(Ok(()), |mut task| wishes::stop(tx, &mut task, false))

@@ -33,7 +33,7 @@ pub(super) fn add_result(
     task: &mut TaskModel,
     miner: Hotkey,
 ) -> Decision<Result<(), NotOverruled>> {
-    let view = tx.load(results::load_rejected(task.id, item, tx.regime))?;
+    let view = tx.load(results::load_rejected(task.id, item, tx.policy))?;
     let all = results::rejected(view, task.id, item);
     let Some(rejected) = all.iter().find(|rejected| rejected.result.hotkey == miner) else {
         return Ok(Err(NotOverruled::NoResult));

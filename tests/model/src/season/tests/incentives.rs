@@ -1,5 +1,6 @@
 //! That seasons exercise the incentives, and that their laws notice what they forbid.
 
+use sn17_core::policy::IncentiveRules;
 use sn17_core::pull::{self, Pull, PullRule};
 
 use super::*;
@@ -33,14 +34,17 @@ fn rw_2_rw_3_tk_3_an_eventful_season_deducts_renumbers_and_waits() {
 #[test]
 fn rw_2_a_deduction_is_too_large() {
     assert_eq!(
-        law_broken_assuming(IncentiveRules { shortfall_cost: 0.0, ..IncentiveRules::DEFAULT }),
+        law_broken_assuming(IncentiveRules { shortfall_cost: 0.0, ..IncentiveRules::default() }),
         "RW-2"
     );
 }
 
 #[test]
 fn tk_3_a_task_waits_too_long() {
-    assert_eq!(law_broken_assuming(IncentiveRules { extra_wait_secs: 1, ..IncentiveRules::DEFAULT }), "TK-3");
+    assert_eq!(
+        law_broken_assuming(IncentiveRules { extra_wait_secs: 1, ..IncentiveRules::default() }),
+        "TK-3"
+    );
 }
 
 #[test]

@@ -1,21 +1,11 @@
 //! All that differs between a competition and a network on demand, by name.
 //!
+//! A competition's miners are strangers who may cheat, whereas an on-demand network's miners are the operator's own.
 //! A use case asks for the property that it depends on, and never for the kind of network.
 
-use crate::policy::{OnDemandRules, Policy};
+use super::{OnDemandRules, Policy};
 
-/// A competition, whose miners are strangers who may cheat, or a network on demand, whose miners are the operator's own.
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Regime {
-    on_demand: Option<OnDemandRules>,
-}
-
-impl Regime {
-    /// A competition if there are no rules for working on demand.
-    pub const fn new(on_demand: Option<OnDemandRules>) -> Self {
-        Self { on_demand }
-    }
-
+impl Policy {
     /// The rules by which tasks are assigned and ended, if that depends on which miners are present.
     pub const fn presence_rules(&self) -> Option<&OnDemandRules> {
         self.on_demand.as_ref()
@@ -23,8 +13,8 @@ impl Regime {
 
     /// How long a new task waits for a miner by default, if it has no deadline by the clock. Validators lend and return tasks by
     /// the clock, so a network that works with them keeps it.
-    pub fn queue_secs(&self, policy: &Policy) -> Option<u64> {
-        let rules = self.on_demand.filter(|_| !policy.tasks.organic_route.has_validators())?;
+    pub fn queue_secs(&self) -> Option<u64> {
+        let rules = self.on_demand.filter(|_| !self.tasks.organic_route.has_validators())?;
         Some(rules.queue_secs)
     }
 
