@@ -152,7 +152,7 @@ impl std::fmt::Debug for Ports {
 pub struct App {
     ports: Ports,
     host: Host,
-    policy: Policy,
+    policy: Arc<Policy>,
     owners: roster::OwnersCache,
     arrivals: Option<queue::arrivals::Arrivals>,
     rules_version: u64,
@@ -206,7 +206,7 @@ impl App {
         Self {
             ports,
             host,
-            policy,
+            policy: Arc::new(policy),
             owners: roster::OwnersCache::default(),
             arrivals: None,
             rules_version: sn17_wire::rules::version(&policy),
@@ -281,13 +281,13 @@ impl App {
         self
     }
 
-    const fn avoided_prompts(&self) -> prompts::synthetic::Avoid {
+    fn avoided_prompts(&self) -> prompts::synthetic::Avoid {
         use prompts::synthetic::Avoid;
         if self.policy.judge.enabled { Avoid::SignsOfDuels } else { Avoid::MinersRepeats }
     }
 
     /// The settings of the rules: limits, cooldowns, thresholds.
-    pub const fn policy(&self) -> &Policy {
+    pub fn policy(&self) -> &Policy {
         &self.policy
     }
 

@@ -25,7 +25,7 @@ impl App {
         self
     }
 
-    pub const fn on_demand(&self) -> Option<&OnDemandRules> {
+    pub fn on_demand(&self) -> Option<&OnDemandRules> {
         self.policy.presence_rules()
     }
 }

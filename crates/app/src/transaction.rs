@@ -42,7 +42,7 @@ pub(crate) async fn commit<R: Send + 'static>(
     let reply_slot = Arc::clone(&last_reply);
     let decide =
         Box::new(move |tx: &mut Transaction<'_>| decision(tx).map(|reply| *reply_slot.lock() = Some(reply)));
-    let decider = Decider { decide, now, policy: app.policy };
+    let decider = Decider { decide, now, policy: Arc::clone(&app.policy) };
     let events = run(app, Arc::new(decider)).await?;
     let reply = last_reply.lock().take().expect("a transaction succeeds only after its decision has replied");
     Ok(Committed { reply, events })

@@ -39,7 +39,7 @@ impl Work {
         }
     }
 
-    pub(crate) const fn visibility_secs(&self, app: &App) -> u32 {
+    pub(crate) fn visibility_secs(&self, app: &App) -> u32 {
         match self {
             Self::Scoring(_) => app.policy().submissions.visibility_secs,
             Self::Judging(_) => app.policy().judge.visibility_secs,

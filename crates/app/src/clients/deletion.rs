@@ -62,7 +62,7 @@ pub(super) fn log_change(caller: &Caller, id: TaskId, message: &str) {
 
 async fn cancel_any_task(app: &App, id: TaskId) -> PortResult<()> {
     let now = app.now();
-    let policy = app.policy;
+    let policy = *app.policy;
     let decide = move |view: &_| task::cancel(view, id, now, &policy);
     apply_rule(app, now, LoadSpec::keys([Key::Task(id)]), decide).await.map(drop)
 }

@@ -167,7 +167,7 @@ async fn make_duel(
 
 pub(crate) async fn look_after_duel(app: &App, nonce: DuelNonce) -> PortResult<()> {
     let now = app.now();
-    let policy = app.policy;
+    let policy = *app.policy;
     let decide = move |view: &_| duel::look_after(view, nonce, now, &policy);
     let load = LoadSpec::keys([Key::Duel(nonce)]);
     apply_rule(app, now, load, decide).await

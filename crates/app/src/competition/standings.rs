@@ -99,7 +99,7 @@ async fn has_record(app: &App, is_wanted: impl Fn(&Record) -> bool) -> PortResul
 
 async fn restore_standing(app: &App, miner: MinerStanding, mode: RestoreMode) -> PortResult<Restored> {
     let now = app.now();
-    let policy = app.policy;
+    let policy = *app.policy;
     let load = standings::load(miner.hotkey);
     match mode {
         RestoreMode::DryRun => {

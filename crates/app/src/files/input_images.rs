@@ -37,7 +37,7 @@ pub(crate) async fn fail_for_lost_image(app: &App, id: TaskId) -> PortResult<()>
         return Ok(());
     }
     let now = app.now();
-    let policy = app.policy;
+    let policy = *app.policy;
     change_task(app, id, move |view| task::fail(view, id, IMAGE_LOST, now, &policy)).await
 }
 

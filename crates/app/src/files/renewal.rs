@@ -22,7 +22,7 @@ pub(crate) async fn renew(app: &App, id: TaskId, task: &Task, as_of: UnixMs) -> 
     }
     if !task.holders.is_empty() {
         let now = app.now();
-        let policy = app.policy;
+        let policy = *app.policy;
         let decide = move |view: &_| clockless::renew_submissions(view, now, &policy);
         let splats = apply_rule(app, as_of, clockless::load_submissions(id, task), decide).await?;
         blobs.extend(splats.into_iter().map(BlobKey));
@@ -35,7 +35,7 @@ pub(crate) async fn renew(app: &App, id: TaskId, task: &Task, as_of: UnixMs) -> 
 /// Renews an ended task's late results that are not scored yet. A result can be archived only after it is scored.
 pub(crate) async fn renew_late_results(app: &App, id: TaskId, task: &Task) -> PortResult<()> {
     let now = app.now();
-    let policy = app.policy;
+    let policy = *app.policy;
     let Some(ended) = task.state.ended().filter(|ended| now >= ended.plus_secs(RENEWED_FROM_SECS)) else {
         return Ok(());
     };

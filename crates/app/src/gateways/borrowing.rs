@@ -69,7 +69,7 @@ fn is_prompt(text: &str, chars_max: usize) -> bool {
 impl App {
     /// Takes on a task of another gateway. It is durable when this returns.
     pub async fn borrow(&self, gateway: &str, lent: &LentTask) -> Result<BorrowedTask, BorrowError> {
-        let (now, policy) = (self.now(), self.policy);
+        let (now, policy) = (self.now(), self.policy());
         let task = TaskId::new(now, self.random());
         let prompt = match (&lent.prompt, &lent.image) {
             (Some(text), None) if is_prompt(text, policy.tasks.prompt_chars_max) => {

@@ -120,7 +120,7 @@ async fn try_to_apply(app: &App, mut new: Roster) -> PortResult<Attempt<Refreshe
 }
 
 async fn register(app: &App, neuron: Neuron, is_strong: bool, is_member: bool) -> PortResult<()> {
-    let policy = app.policy;
+    let policy = *app.policy;
     let load = LoadSpec::keys([Key::Session(neuron.hotkey), Key::Record(neuron.hotkey)]);
     let decide = move |view: &View| match view.session(&neuron.hotkey) {
         // The member was removed after the roster was saved.

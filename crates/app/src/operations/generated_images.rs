@@ -108,7 +108,7 @@ fn moderation_problem(what: &str, refusal: &PromptRefusal) -> String {
 /// Returns `false` if another process has taken the request that was due.
 async fn count_request(app: &App, per_day: u32, occasion: ImageOccasion) -> PortResult<bool> {
     let now = app.now();
-    let policy = app.policy;
+    let policy = *app.policy;
     let random = app.random();
     let key = RecordKey::new(ONLY);
     transact(app, move |tx| {

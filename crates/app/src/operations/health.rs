@@ -59,7 +59,7 @@ impl App {
     }
 }
 
-pub(super) const fn needs_own_miners(app: &App) -> bool {
+pub(super) fn needs_own_miners(app: &App) -> bool {
     !app.policy.tasks.organic_route.has_validators()
 }
 

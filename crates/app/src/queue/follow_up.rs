@@ -64,7 +64,7 @@ pub(super) async fn rate_forfeits(app: &App, hotkey: Hotkey) -> PortResult<()> {
 /// Ends a task that has a result, unless an active miner could still take the task.
 async fn end_unless_improvable(app: &App, id: TaskId, idle: &Task) -> PortResult<()> {
     let now = app.now();
-    let policy = app.policy;
+    let policy = *app.policy;
     if find_sessions(app, 1, &|hotkey, session| idle.could_go_to(hotkey, session, now, &policy))
         .await?
         .is_empty()

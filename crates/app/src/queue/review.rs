@@ -50,7 +50,7 @@ async fn load_and_review(app: &App, id: TaskId, is_new: bool, rules: &OnDemandRu
     };
     let miners = miners_for_review(app, statuses, &[(id, task)], now, rules).await?;
     if is_new && miners.crowd.is_hopeless(id, task) {
-        let policy = app.policy;
+        let policy = *app.policy;
         return apply_rule(app, now, load, move |view: &View| miners.crowd.refuse(view, id, &policy)).await;
     }
     if miners.crowd.places(id, task) > 0 {

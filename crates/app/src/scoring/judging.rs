@@ -168,7 +168,7 @@ impl App {
     }
 }
 
-const fn counting_judge<'a>(app: &'a App, judge: &'a dyn Judge) -> Counted<'a> {
+fn counting_judge<'a>(app: &'a App, judge: &'a dyn Judge) -> Counted<'a> {
     Counted { judge, tally: &app.judging, host: &app.host, rules: &app.policy.judge }
 }
 

@@ -24,7 +24,7 @@ type ErasedDecision = Box<dyn Fn(&mut Transaction<'_>) -> Decision<()> + Send + 
 pub(super) struct Decider {
     pub(super) decide: ErasedDecision,
     pub(super) now: UnixMs,
-    pub(super) policy: Policy,
+    pub(super) policy: Arc<Policy>,
 }
 
 /// How the last run inside the ledger ended.
