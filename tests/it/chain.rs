@@ -251,7 +251,7 @@ async fn the_recorded_metagraph_is_applied() {
         .map(|neuron| neuron["hotkey"].as_str().unwrap())
         .collect();
     let neuron = |(uid, address): (u16, &&str)| WireNeuron {
-        hotkey: sn17_wire::ss58::decode(address).unwrap().0,
+        hotkey: sn17_core::ss58::decode(address).unwrap().0,
         ..WireNeuron::at(uid)
     };
     let mut chain = Chain::of_now(&(0..).zip(&expected).map(neuron).collect::<Vec<_>>());

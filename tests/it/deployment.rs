@@ -13,9 +13,8 @@ use sn17_app::App;
 use sn17_app::ports::PortErrorKind;
 use sn17_core::index::OpenQueue;
 use sn17_core::ledger::{LoadSpec, OpenPage, View};
-use sn17_core::{Hotkey, TaskId};
+use sn17_core::{Hotkey, TaskId, ss58};
 use sn17_http::{HttpOptions, RateLimits};
-use sn17_wire::ss58;
 use tokio::net::TcpListener;
 use tokio::sync::{OnceCell, watch};
 

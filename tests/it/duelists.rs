@@ -7,13 +7,12 @@ use bytes::Bytes;
 use image::{ImageFormat, Rgb, RgbImage};
 use sn17_app::App;
 use sn17_app::ports::BlobKey;
-use sn17_core::Hotkey;
 use sn17_core::glicko::Outcome;
 use sn17_core::ledger::{Contest, Effect, Write};
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, Item, Key, ModelSet, Prompt, Record};
+use sn17_core::{Hotkey, ss58};
 use sn17_store::conformance::samples;
 use sn17_test_support::judge_server::{Fault, ModelServer, greener};
-use sn17_wire::ss58;
 use tokio::process::Command;
 
 use crate::binary;

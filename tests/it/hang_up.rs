@@ -5,8 +5,8 @@ use std::path::Path;
 use std::process::{Output, Stdio};
 use std::time::Duration;
 
+use sn17_core::ss58;
 use sn17_test_support::harness;
-use sn17_wire::ss58;
 use tokio::process::{Child, Command};
 use tokio::time::timeout;
 

@@ -1,9 +1,9 @@
 //! `sn17 miner` delivers a splat that is too large for a Lambda function's request, with all of its splats.
 
 use serde_json::json;
+use sn17_core::ss58;
 use sn17_splat::Splats;
 use sn17_splat::procedural::{Quality, object};
-use sn17_wire::ss58;
 
 use crate::binary::stdout;
 use crate::host::{Host, on_every_host};

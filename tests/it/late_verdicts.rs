@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use serde_json::json;
-use sn17_wire::ss58;
+use sn17_core::ss58;
 use tokio::process::Command;
 use tokio::time::timeout;
 

@@ -5,9 +5,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-use sn17_core::Hotkey;
+use sn17_core::{Hotkey, ss58};
 use sn17_wire::sr25519::Keypair;
-use sn17_wire::ss58;
 use sn17_wire::synapse::{self, Axon, DendriteRequest, Signing, Submission};
 
 use crate::server::{Answer, Server};

@@ -1,7 +1,7 @@
 //! The miner's loop over HTTP, against scripted verdicts.
 
 use serde_json::{Value, json};
-use sn17_wire::ss58;
+use sn17_core::ss58;
 use sn17_wire::synapse::DendriteRequest;
 
 use crate::host::{Host, on_every_host};

@@ -7,9 +7,9 @@ use axum::Router;
 use axum::extract::Multipart;
 use axum::routing::post;
 use serde_json::Value;
+use sn17_core::ss58;
 use sn17_splat::encode_ply;
 use sn17_splat::procedural::{Quality, object};
-use sn17_wire::ss58;
 use tokio::sync::Mutex;
 
 use crate::binary::{self, failure, stdout};

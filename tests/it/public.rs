@@ -7,9 +7,9 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use sn17_app::ports::BlobKey;
 use sn17_core::ledger::{LoadSpec, Write};
+use sn17_core::ss58;
 use sn17_core::state::{Duel, DuelNonce, Entry, Item, Key, ModelSet};
 use sn17_store::conformance::samples;
-use sn17_wire::ss58;
 
 use crate::deployment::Deployment;
 use crate::host::{Host, on_edges, on_embedded, on_lambda};

@@ -10,7 +10,7 @@ mod worker;
 use std::sync::Arc;
 
 use serde_json::Value;
-use sn17_wire::ss58;
+use sn17_core::ss58;
 use tokio::sync::watch;
 
 use scripted::Script;

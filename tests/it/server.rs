@@ -7,9 +7,8 @@ use std::time::{Duration, Instant, SystemTime};
 
 use reqwest::header::HeaderMap;
 use serde_json::{Value, json};
-use sn17_core::Hotkey;
 use sn17_core::policy::Policy;
-use sn17_wire::ss58;
+use sn17_core::{Hotkey, ss58};
 use sn17_wire::synapse::DendriteRequest;
 
 use crate::deployment::{Deployment, Turn};

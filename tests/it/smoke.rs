@@ -4,8 +4,8 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use serde_json::json;
+use sn17_core::ss58;
 use sn17_test_support::harness::Process;
-use sn17_wire::ss58;
 
 use crate::binary::{self, failure, stdout};
 use crate::server::Server;

@@ -10,7 +10,7 @@ use futures_util::future::join_all;
 use http_body::{Body, Frame};
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
-use sn17_wire::ss58;
+use sn17_core::ss58;
 use sn17_wire::synapse::DendriteRequest;
 use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpStream;

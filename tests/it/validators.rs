@@ -3,8 +3,7 @@
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-use sn17_core::UnixMs;
-use sn17_wire::ss58;
+use sn17_core::{UnixMs, ss58};
 use sn17_wire::validators::{GetTasks, Proof};
 
 use crate::host::{Host, on_every_host};

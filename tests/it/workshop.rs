@@ -7,9 +7,9 @@ use std::time::Duration;
 use axum::Router;
 use axum::routing::post;
 use serde_json::{Value, json};
+use sn17_core::ss58;
 use sn17_splat::procedural::Quality;
 use sn17_test_support::judge_server::ModelServer;
-use sn17_wire::ss58;
 use tokio::sync::mpsc;
 
 use crate::binary::{self, failure, stdout};

@@ -1,10 +1,10 @@
 //! Reads the records of assets and batches, and keeps each version up to date with its task.
 
 use sn17_core::TaskId;
+use sn17_core::library::id::{AssetId, BatchId};
+use sn17_core::record::{self, RecordKey};
 use sn17_core::state::KeyHash;
-use sn17_domain::model::id::{AssetId, BatchId};
-use sn17_domain::model::record::{self, RecordKey};
-use sn17_domain::model::task::metadata::assets_of;
+use sn17_core::task::metadata::assets_of;
 use sn17_teams::decisions::asset::versions;
 use sn17_teams::decisions::pending::{self, PendingWork, Work};
 use sn17_teams::model::asset::Asset;

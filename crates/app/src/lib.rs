@@ -93,9 +93,9 @@ pub use scoring::judging::{
 };
 pub use scoring::scorer::{Scored, Scorer, ScoringJob};
 pub use scoring::settling::{Conclusion, Examined};
-pub use sn17_domain::decisions::slowdown_controller::OverloadResponse;
-pub use sn17_domain::model::fleet::FleetRules;
-pub use sn17_domain::model::ranking;
+pub use sn17_core::judging::ranking;
+pub use sn17_core::load::fleet::FleetRules;
+pub use sn17_core::load::slowdown_controller::OverloadResponse;
 pub use sn17_teams::decisions::library::labels::LabelChange;
 pub use sn17_teams::decisions::library::quota::LibraryChange;
 pub use sn17_teams::decisions::members::MemberRejection;

@@ -1,6 +1,6 @@
 //! The error that every port returns.
 
-use sn17_domain::model::record::CorruptRecord;
+use sn17_core::record::CorruptRecord;
 
 /// An error from a port.
 #[derive(Clone, Debug, thiserror::Error)]

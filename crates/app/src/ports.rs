@@ -12,8 +12,8 @@ use sn17_core::{Hotkey, UnixMs};
 use crate::records::{RecordWrite, Records};
 
 pub use crate::port_error::{PortError, PortErrorKind, PortResult};
-pub use sn17_domain::model::disk::DiskSpace;
-pub use sn17_domain::model::work_class::WorkClass;
+pub use sn17_core::disk::DiskSpace;
+pub use sn17_core::load::work_class::WorkClass;
 
 /// A decision as ledgers run it. It may run more than once. The reply of a [`Step::Commit`] holds the writes of
 /// records that join the commit.

@@ -8,12 +8,12 @@ use std::collections::BTreeMap;
 use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
 use sn17_core::UnixMs;
-use sn17_domain::model::record::parse;
+use sn17_core::record::parse;
 
 use crate::port_error::{PortError, PortErrorKind, PortResult};
 use crate::retry::{self, ATTEMPTS_MAX, Attempt};
 
-pub use sn17_domain::model::record::{ONLY, Record, RecordWrite, Versioned};
+pub use sn17_core::record::{ONLY, Record, RecordWrite, Versioned};
 
 /// Maximum size of a record's JSON. An item of `DynamoDB` has at most 400 KB.
 pub const VALUE_BYTES_MAX: usize = 300 << 10;

@@ -7,14 +7,13 @@ use futures_util::future::try_join;
 use parking_lot::Mutex;
 use sn17_core::ledger::LoadSpec;
 use sn17_core::library::Maker;
+use sn17_core::miner::sessions::Registration;
 use sn17_core::pull::Owners;
 use sn17_core::state::{Key, Neuron, Roster, Session};
-use sn17_core::{Hotkey, UnixMs};
-use sn17_domain::model::stored::sessions::Registration;
+use sn17_core::{Hotkey, UnixMs, ss58};
 use sn17_teams::decisions::members::{MemberRejection, names_by_hotkey};
 use sn17_teams::model::miner::member::Member;
 use sn17_teams::model::miner::signers::Signers;
-use sn17_wire::ss58;
 
 use crate::ports::{PortError, PortResult};
 use crate::process::freshness::is_fresh;

@@ -2,7 +2,7 @@
 
 use parking_lot::Mutex;
 use sn17_core::UnixMs;
-use sn17_domain::model::slowdown::Slowdown;
+use sn17_core::load::slowdown::Slowdown;
 
 use crate::App;
 use crate::process::freshness::is_fresh;

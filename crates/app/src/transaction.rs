@@ -7,13 +7,13 @@ use std::sync::Arc;
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use parking_lot::Mutex;
+use sn17_core::health::Counts;
 use sn17_core::ledger::{LoadSpec, Step, View};
+use sn17_core::record::{Record, RecordKey};
 use sn17_core::state::{Key, Task};
+use sn17_core::transaction::event::Event;
+use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{TaskId, UnixMs};
-use sn17_domain::model::event::Event;
-use sn17_domain::model::health::Counts;
-use sn17_domain::model::record::{Record, RecordKey};
-use sn17_domain::transaction::{Decision, Transaction};
 
 use crate::App;
 use crate::ports::PortResult;

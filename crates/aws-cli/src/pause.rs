@@ -3,16 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use ::sn17_domain;
 use clap::Args;
 use serde_json::json;
 use sn17_app::Mode;
 use sn17_core::Hotkey;
 use sn17_core::state::{Key, Task};
+use sn17_core::task::model::Schedule;
 use sn17_deploy::generators::records;
 use sn17_deploy::stack::Stack;
 use sn17_deploy::target::Target;
-use sn17_domain::model::task::Schedule;
 
 use crate::cloud::Cloud;
 use crate::table::Table;

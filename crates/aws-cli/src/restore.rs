@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use ::{fs_err as fs, sn17_domain};
 use anyhow::Context;
 use clap::Args;
+use fs_err as fs;
 use serde::{Deserialize, Serialize};
 use sn17_app::records::Record;
 use sn17_app::{KeySecret, LastRestore, Mode, PolicyKind, PolicyTraces};
@@ -14,6 +14,7 @@ use sn17_aws::native;
 use sn17_aws::queue::{QueueUrls, SqsQueue};
 use sn17_aws::settings::key_secret_text;
 use sn17_core::state::{Item, Key};
+use sn17_core::task::model::Retention;
 use sn17_core::teams::{Membership, Team};
 use sn17_deploy::deploy::DeployArgs;
 use sn17_deploy::parameters::Values;
@@ -23,7 +24,6 @@ use sn17_deploy::sn17::{FIRST_OWNER, SMOKE_OWNER};
 use sn17_deploy::source::Source;
 use sn17_deploy::stack::Stack;
 use sn17_deploy::{models, plan, policy, table_format};
-use sn17_domain::model::task::Retention;
 use sn17_store::transfer::Entry;
 
 use crate::bucket::Bucket;

@@ -3,9 +3,8 @@
 use std::fmt;
 use std::time::Duration;
 
-use sn17_core::Hotkey;
+use sn17_core::{Hotkey, ss58};
 use sn17_wire::sr25519::Keypair;
-use sn17_wire::ss58;
 
 use crate::call_error::CallError;
 use crate::endpoint::Endpoint;

@@ -8,8 +8,8 @@ use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
 use secrecy::{ExposeSecret as _, SecretSlice, SecretString};
+use sn17_core::ss58;
 use sn17_wire::sr25519::Keypair;
-use sn17_wire::ss58;
 
 pub use keyfile::KeyfileError;
 

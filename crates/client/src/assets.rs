@@ -3,12 +3,12 @@
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use serde_json::json;
-use sn17_domain::model::cost;
 use sn17_program::runtime;
 use sn17_program::terminal::{print, print_json, printable};
 use sn17_teams::decisions::asset::changes::AssetChange;
 use sn17_teams::model::asset::Status;
 use sn17_teams::model::batch::responses::{AssetBody, VersionBody};
+use sn17_teams::model::cost;
 use sn17_wire::v1::{Cost, TaskReply};
 
 use crate::api::Api;

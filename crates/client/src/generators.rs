@@ -2,9 +2,9 @@
 
 use clap::Args;
 use serde_json::{Value, json};
-use sn17_domain::model::cost;
 use sn17_program::runtime;
 use sn17_program::terminal::{print, print_json, printable};
+use sn17_teams::model::cost;
 use sn17_wire::v1::{Cost, Generator, GeneratorList, GeneratorOption};
 
 use crate::api::Api;

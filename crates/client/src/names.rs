@@ -5,7 +5,7 @@ mod object;
 mod search;
 
 use anyhow::Context as _;
-use sn17_domain::model::id::AssetId;
+use sn17_core::library::id::AssetId;
 use sn17_program::terminal::printable;
 use sn17_teams::model::asset::MeshSettings;
 use sn17_teams::model::batch::responses::AssetBody;

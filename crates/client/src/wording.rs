@@ -1,10 +1,10 @@
 //! Tables, counts and costs for people.
 
-use sn17_domain::model::cost;
 use sn17_program::table::{Column, table_lines};
 use sn17_teams::model::batch::Counts;
 use sn17_teams::model::batch::estimate::Estimate;
 use sn17_teams::model::batch::responses::BatchSummary;
+use sn17_teams::model::cost;
 use sn17_wire::v1::TaskReply;
 
 /// Maximum length of a name or a prompt in a table.

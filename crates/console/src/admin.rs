@@ -21,11 +21,11 @@ use futures_util::StreamExt as _;
 use secrecy::SecretString;
 use serde::{Deserialize, Serialize};
 use sn17_app::{App, KeyLimits, ListedKey, NO_SUCH_TASK, Revoked, TaskOrPage, TeamList};
+use sn17_core::ss58;
 use sn17_program::runtime;
 use sn17_program::terminal::{print_json, printable};
 use sn17_serve::data::{DataFolder, Leftovers};
 use sn17_store::OpenError;
-use sn17_wire::ss58;
 
 use server::AdminClient;
 pub(crate) use status::library_text;

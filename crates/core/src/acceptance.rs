@@ -1,8 +1,5 @@
 //! Whether a measured result is accepted, and in words why not. The network and the programs of miners share this rule.
 
-use alloc::format;
-use alloc::string::String;
-
 use crate::language::by_quality;
 use crate::scoring::{MetricRules, Metrics, score};
 use crate::verdicts::beginning;

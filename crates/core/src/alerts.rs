@@ -1,10 +1,7 @@
 //! When a miner's owner should be told that something is wrong. `sn17 miner` and the feed of a miner's history decide
 //! this alike.
 
-use alloc::collections::VecDeque;
-use alloc::format;
-use alloc::string::String;
-use alloc::vec::Vec;
+use std::collections::VecDeque;
 
 /// Number of refusals, or of empty results, in a row that is worth an alert.
 pub const IN_A_ROW: u32 = 3;
@@ -129,7 +126,7 @@ impl Watch {
         let usual_secs = *earlier.get(earlier.len().saturating_sub(1) / 2)?;
         let secs = latest.into_iter().fold(0, u64::saturating_add) / LATEST as u64;
         let are_long = secs > usual_secs.saturating_mul(2) && secs - usual_secs >= GROWTH_SECS_MIN;
-        let were_long = core::mem::replace(&mut self.are_cooldowns_long, are_long);
+        let were_long = std::mem::replace(&mut self.are_cooldowns_long, are_long);
         (are_long && !were_long).then_some(Alert::Cooldowns { secs, usual_secs })
     }
 }

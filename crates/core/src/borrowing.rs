@@ -3,9 +3,6 @@
 //! Such a task is a client's task like any other, owned by [`KeyHash::GATEWAY`]. A list says which of them are still to be
 //! returned, so that none is forgotten when a process ends.
 
-use alloc::vec;
-use alloc::vec::Vec;
-
 use crate::ledger::{LoadSpec, Step, View, Write};
 use crate::policy::{Policy, TaskRules};
 use crate::state::{BorrowedTask, Item, Key, KeyHash, Origin, Prompt};

@@ -2,8 +2,6 @@
 //!
 //! They have the same tasks, so the list only says where else validators can ask. A lost entry is written again soon.
 
-use alloc::vec::Vec;
-
 use crate::UnixMs;
 use crate::gateways::Gateway;
 use crate::ledger::{LoadSpec, Step, View, Write};
@@ -43,10 +41,10 @@ pub fn enter(view: &View, own: &Gateway, now: UnixMs, rules: &GatewayRules) -> S
         return Step::Reply(());
     }
     let others = view.gateways(now, rules).into_iter().filter(|gateway| gateway.node_id != own.node_id);
-    let item = Item::Cluster(core::iter::once(own.clone()).chain(others).take(GATEWAYS_MAX).collect());
+    let item = Item::Cluster(std::iter::once(own.clone()).chain(others).take(GATEWAYS_MAX).collect());
     let write = match view.get(&Key::Cluster) {
         Some(stored) => Write::replace(Key::Cluster, stored, item),
         None => Write::create(Key::Cluster, item, None),
     };
-    Step::Commit { writes: alloc::vec![write.expiring(now.plus_secs(rules.listed_secs))], reply: () }
+    Step::Commit { writes: vec![write.expiring(now.plus_secs(rules.listed_secs))], reply: () }
 }

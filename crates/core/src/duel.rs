@@ -1,10 +1,8 @@
 //! The decisions on a duel, from the choice of its pair to the verdict.
 
-use alloc::format;
-use alloc::string::{String, ToString};
-use alloc::vec;
-use alloc::vec::Vec;
-use core::fmt::Write as _;
+pub mod duel_verdict;
+
+use std::fmt::Write as _;
 
 use serde::Serialize;
 
@@ -398,8 +396,6 @@ impl Played {
 
 #[cfg(test)]
 mod tests {
-    extern crate std;
-
     use proptest::prelude::*;
 
     use super::*;

@@ -1,8 +1,5 @@
 //! The gateways of a cluster, and which of them a validator asks for tasks.
 
-use alloc::string::String;
-use alloc::vec::Vec;
-
 use serde::{Deserialize, Serialize};
 
 use crate::UnixMs;
@@ -161,10 +158,6 @@ fn latency_points(latency_ms: f64, least_ms: f64, rules: &GatewayRules) -> f64 {
 
 #[cfg(test)]
 mod tests {
-    extern crate std;
-    use std::string::ToString;
-    use std::vec;
-
     use super::*;
 
     const NOW: UnixMs = UnixMs::from_secs(1_760_000_000);

@@ -208,7 +208,7 @@ fn internal_rating(player: Rating) -> f64 {
 
 /// g(phi) of the paper: how much a game against an opponent of this deviation counts, in 0..=1.
 fn opponent_weight(phi: f64) -> f64 {
-    1.0 / libm::sqrt(1.0 + 3.0 * phi * phi / (core::f64::consts::PI * core::f64::consts::PI))
+    1.0 / libm::sqrt(1.0 + 3.0 * phi * phi / (std::f64::consts::PI * std::f64::consts::PI))
 }
 
 /// Step 5 of the paper: the root of f by the Illinois variant of false position.
@@ -272,8 +272,6 @@ impl VolatilitySearch {
 
 #[cfg(test)]
 mod tests {
-    extern crate std;
-
     use proptest::prelude::*;
 
     use super::*;

@@ -7,8 +7,7 @@
 
 mod health;
 mod metrics;
-
-use alloc::string::String;
+pub mod ranking;
 
 use serde::{Deserialize, Serialize};
 

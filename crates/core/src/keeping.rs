@@ -2,10 +2,6 @@
 //!
 //! Stores delete blobs by their folder and age, so the host copies a task's blobs to the folder `kept` before [`keep`].
 
-use alloc::string::String;
-use alloc::vec::Vec;
-use alloc::{format, vec};
-
 use crate::ledger::{LoadSpec, Step, View, Write};
 use crate::policy::TaskRules;
 use crate::state::{Item, Kept, Key, KeyHash, Prompt, Task, TaskState};
@@ -39,7 +35,7 @@ pub fn until(now: UnixMs, rules: &TaskRules) -> UnixMs {
 /// The task with the names that its blobs have when it is kept.
 pub fn renamed(id: TaskId, task: &Task) -> Task {
     let mut task = task.clone();
-    let name = |part: &dyn core::fmt::Display| -> String { format!("{FOLDER}{id}/{part}") };
+    let name = |part: &dyn std::fmt::Display| -> String { format!("{FOLDER}{id}/{part}") };
     for (number, result) in (1_usize..).zip(&mut task.results) {
         result.blob = name(&number);
     }

@@ -4,8 +4,6 @@
 //! the web has most of. What it makes of another language says little about the object, and can be so low that the score is 0.
 //! A miner must not pay for that.
 
-use alloc::string::String;
-
 use crate::prompts::words::has;
 use crate::scoring::{MetricRules, Metrics};
 

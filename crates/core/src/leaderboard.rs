@@ -1,7 +1,5 @@
 //! The leaderboard: each miner's rating, accepted results, reward and weight.
 
-use alloc::vec::Vec;
-
 use crate::clock_jumps::rollback_ms;
 use crate::ledger::{LoadSpec, Step, View, Write};
 use crate::policy::Policy;
@@ -109,7 +107,7 @@ pub fn note(view: &View, leaderboard: Leaderboard) -> Step<()> {
         Some(stored) => Write::replace(Key::Leaderboard, stored, item),
         None => Write::create(Key::Leaderboard, item, None),
     };
-    Step::Commit { writes: alloc::vec![write], reply: () }
+    Step::Commit { writes: vec![write], reply: () }
 }
 
 #[cfg(test)]

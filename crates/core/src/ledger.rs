@@ -4,9 +4,8 @@
 //! change. The ledger may run it again on newer state, so it must be a pure function of the view and of the arguments
 //! it was created with.
 
-use alloc::collections::BTreeMap;
-use alloc::sync::Arc;
-use alloc::vec::Vec;
+use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 

@@ -3,10 +3,6 @@
 //! A validator counts as one more participant of the task: it gets a task at most once, its result is scored like a
 //! miner's, and the result competes with all others.
 
-use alloc::string::String;
-use alloc::vec;
-use alloc::vec::Vec;
-
 use crate::index::{OpenPosition, OpenQueue};
 use crate::ledger::{Effect, LoadSpec, OpenPage, Step, Stored, View, WRITES_MAX, Write};
 use crate::policy::Policy;

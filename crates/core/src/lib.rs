@@ -1,7 +1,8 @@
 //! The rules of the network as pure functions: no async, no I/O, no clock, no randomness.
 //!
-//! This crate has the basic rules and the stored types. `sn17-domain` combines the rules into transactions; storage, networking and
-//! waiting are in other crates. Floating-point functions whose results must be identical on native and WASM hosts come from `libm`.
+//! This crate has the stored types ([`state`]), the [`transaction`] in which rules run, and the competition: start with [`pull`],
+//! [`submit`], [`settle`] and [`duel`]. Storage, networking and waiting are in other crates. Floating-point functions whose results must
+//! be identical on native and WASM hosts come from `libm`.
 //!
 //! "The original" in comments is the software that runs Bittensor subnet 17 (404-GEN) as of October 2025: its
 //! validator, gateway, validation service, prompt generators and prompt collector.
@@ -18,22 +19,20 @@
 //! assert!(winner.deviation < rules.initial.deviation);
 //! ```
 
-#![no_std]
-#![warn(missing_docs)]
-
-extern crate alloc;
-
 pub mod acceptance;
 pub mod alerts;
 pub mod borrowing;
 pub mod choices;
 mod clock_jumps;
 pub mod cluster;
+pub mod competition;
 pub mod cooldown;
+pub mod disk;
 pub mod duel;
 pub mod fairness;
 pub mod gateways;
 pub mod glicko;
+pub mod health;
 mod ids;
 pub mod index;
 pub mod judging;
@@ -44,6 +43,7 @@ pub mod ledger;
 pub mod lending;
 pub mod library;
 pub mod likeness;
+pub mod load;
 pub mod matchmaking;
 pub mod members;
 pub mod miner;
@@ -53,6 +53,7 @@ pub mod policy;
 pub mod prompts;
 pub mod pull;
 pub mod random;
+pub mod record;
 pub mod repeats;
 pub mod request;
 pub mod reveals;
@@ -61,12 +62,15 @@ pub mod scoring;
 pub mod settle;
 pub mod sharing;
 pub mod spending;
+pub mod ss58;
 pub mod standings;
 pub mod state;
+mod string_conversions;
 pub mod submit;
 pub mod task;
 pub mod teams;
 mod text;
+pub mod transaction;
 pub mod typed;
 pub mod validators;
 pub mod verdicts;

@@ -6,7 +6,9 @@
 mod entry;
 pub mod filing;
 mod filter;
+pub mod id;
 pub mod labels;
+pub mod quota;
 mod room;
 
 pub use entry::{Asker, Entry, Maker, Progress, Shelving};

@@ -1,8 +1,6 @@
 //! Fingerprints that recognise copies of a splat.
 
-use alloc::string::String;
-use alloc::vec::Vec;
-use core::fmt;
+use std::fmt;
 
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -84,7 +82,7 @@ impl<'de> Deserialize<'de> for Sketch {
             let (digits, rest) = text.as_bytes().as_chunks::<4>();
             let entry = |digits: &[u8; 4]| {
                 let is_hex = digits.iter().all(u8::is_ascii_hexdigit);
-                let text = core::str::from_utf8(digits).ok().filter(|_| is_hex)?;
+                let text = std::str::from_utf8(digits).ok().filter(|_| is_hex)?;
                 u16::from_str_radix(text, 16).ok()
             };
             if rest.is_empty() { digits.iter().filter_map(entry).collect() } else { Vec::new() }

@@ -3,8 +3,6 @@
 mod balanced;
 mod pace;
 
-use alloc::vec;
-
 use crate::ledger::{LoadSpec, Step, Stored, View, Write};
 use crate::policy::Policy;
 use crate::state::{

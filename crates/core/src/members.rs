@@ -4,8 +4,6 @@
 //! it before the records, and [`admit`] and [`replace`] commit only if it still holds. A removal changes the record first, and
 //! then [`expel`] always writes the roster. Whoever has seen the old record fails at the fence, or is undone by that commit.
 
-use alloc::vec::Vec;
-
 use crate::ledger::{Step, View, Write};
 use crate::policy::Policy;
 use crate::state::{Item, Key, Neuron, Roster};
@@ -59,7 +57,7 @@ fn roster_of(view: &View) -> Roster {
 /// Adds a neuron at its own uid, or else at the lowest free one.
 fn insert(neurons: &mut Vec<Neuron>, mut neuron: Neuron) -> Neuron {
     let is_free = |uid: &u16| neurons.iter().all(|other| other.uid != *uid);
-    neuron.uid = core::iter::once(neuron.uid).chain(0..u16::MAX).find(is_free).unwrap_or(u16::MAX);
+    neuron.uid = std::iter::once(neuron.uid).chain(0..u16::MAX).find(is_free).unwrap_or(u16::MAX);
     neurons.insert(neurons.partition_point(|other| other.uid < neuron.uid), neuron.clone());
     neuron
 }

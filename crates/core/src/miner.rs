@@ -1,18 +1,18 @@
 //! Registering and deregistering miners, and the figures that a miner is shown.
 
-use alloc::string::ToString;
-use alloc::vec::Vec;
+pub mod activity;
+pub mod sessions;
+pub mod shortfalls;
+pub mod track_record;
 
 use serde::Serialize;
 
-use crate::duel;
 use crate::index::OpenPosition;
 use crate::ledger::{LoadSpec, Step, Stored, View, Write};
 use crate::policy::Policy;
 use crate::state::{Assignment, Item, Key, Neuron, Record, Roster, Session, TaskKind};
-use crate::task;
 use crate::window::{ResultWindow, RewardRules};
-use crate::{Hotkey, UnixMs};
+use crate::{Hotkey, UnixMs, duel, task};
 
 /// A miner's figures, which are part of every reply to a submission.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
@@ -239,5 +239,5 @@ pub fn note_roster(view: &View, roster: Roster) -> Step<()> {
         Some(stored) => Write::replace(Key::Roster, stored, item),
         None => Write::create(Key::Roster, item, None),
     };
-    Step::Commit { writes: alloc::vec![write], reply: () }
+    Step::Commit { writes: vec![write], reply: () }
 }

@@ -1,8 +1,5 @@
 //! Rules for an *original*: a generator's own mesh, which its miner sends after the splat. It earns nothing.
 
-use alloc::format;
-use alloc::string::String;
-
 /// Maximum size of an original.
 pub const BYTES_MAX: u64 = 256 << 20;
 /// How long a miner has for the upload, in seconds. In a competition, clients stop waiting this long after the task's end.

@@ -1,11 +1,9 @@
 //! The decision on a miner's request for a task (a pull).
 
 mod owners;
+mod pulled;
 mod rationing;
 mod waiting_duel;
-
-use alloc::vec;
-use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
@@ -14,14 +12,14 @@ use crate::index::{OpenPosition, OpenQueue};
 use crate::ledger::{LoadSpec, OpenPage, Step, Stored, View, Write};
 use crate::policy::{MinerRules, Policy};
 use crate::state::{Assignment, Item, Key, PendingDuel, Prompt, Session, Task, TaskKind};
-use crate::task;
-use crate::{Hotkey, TaskId, UnixMs};
+use crate::{Hotkey, TaskId, UnixMs, task};
 use rationing::is_abandoned;
 use waiting_duel::{
     displaces_extra_copy, duel_keys, has_doubtful_first_result, needs_first_copy, would_come_too_late,
 };
 
 pub use owners::Owners;
+pub use pulled::Pulled;
 
 /// Number of tasks of a queue that one page holds.
 pub const PAGE: usize = 8;

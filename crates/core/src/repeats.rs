@@ -8,8 +8,6 @@ mod meaning;
 mod profile;
 mod subject;
 
-use alloc::vec::Vec;
-
 use crate::state::{Prompt, SubmissionState};
 use crate::window::RewardRules;
 use crate::{TaskId, UnixMs};
@@ -104,7 +102,7 @@ impl Recent {
 
     /// The form in which it is stored.
     pub fn to_bytes(&self) -> Vec<u8> {
-        let mut bytes = alloc::vec![FORMAT];
+        let mut bytes = vec![FORMAT];
         for Entry { task, received_secs, subject, profile, meaning } in &self.0 {
             bytes.extend(task.0.to_le_bytes());
             bytes.extend(received_secs.to_le_bytes());

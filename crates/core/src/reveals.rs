@@ -3,10 +3,6 @@
 //! With commit and reveal, the chain counts a validator as active from its commit on, and drops a reveal that fails without telling
 //! anybody. A reveal that succeeds leaves two traces: the validator's row of weights changes, and the block has an event.
 
-use alloc::format;
-use alloc::string::String;
-use alloc::vec::Vec;
-
 use serde::{Deserialize, Serialize};
 
 use crate::UnixMs;

@@ -3,8 +3,6 @@
 //! The aim is to match the original's validation service, including its quirks. Where the original computes NaN, and so
 //! rejects the splat without giving a reason, a metric or the score is 0 here.
 
-use alloc::vec::Vec;
-
 use serde::{Deserialize, Serialize};
 
 /// The original overwrites outliers with this value and then drops every equal value, real ones included.
@@ -298,10 +296,6 @@ fn length(values: &[f64]) -> f64 {
 
 #[cfg(test)]
 mod tests {
-    extern crate std;
-
-    use alloc::vec;
-
     use proptest::prelude::*;
 
     use super::*;
@@ -462,10 +456,10 @@ mod tests {
     #[test]
     fn the_filter_keeps_short_lists_and_loses_the_sentinel() {
         let rules = OutlierRules::default();
-        assert_eq!(keep_inliers(&[], &rules), []);
+        assert_eq!(keep_inliers(&[], &rules), [0.0; 0]);
         assert_eq!(keep_inliers(&[9.0, 0.1, 0.2, 0.3, 0.4], &rules), [0.1, 0.2, 0.3, 0.4, 9.0]);
         assert_eq!(keep_inliers(&[0.2, -1.0, 0.1], &rules), [0.1, 0.2]);
-        assert_eq!(keep_inliers(&[-1.0; 16], &rules), []);
+        assert_eq!(keep_inliers(&[-1.0; 16], &rules), [0.0; 0]);
         assert_eq!(keep_inliers(&[f64::NAN; 16], &rules).len(), 16);
     }
 

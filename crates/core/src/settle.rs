@@ -1,15 +1,10 @@
 //! Settling a submission: applying the result of scoring to the miner, its task and its duel.
 
-use alloc::string::{String, ToString};
-use alloc::vec;
-use alloc::vec::Vec;
-
 use serde::{Deserialize, Serialize};
 
 use crate::acceptance::Assessment;
 use crate::clock_jumps::rollback_ms;
 use crate::cooldown::cooldown_until;
-use crate::duel;
 use crate::judging::Likeness;
 use crate::ledger::{Effect, LoadSpec, Step, Stored, View, Write};
 use crate::policy::Policy;
@@ -20,7 +15,7 @@ use crate::state::{
     Verdict,
 };
 use crate::task::{Wait, finish_holder};
-use crate::{Hotkey, TaskId, UnixMs};
+use crate::{Hotkey, TaskId, UnixMs, duel};
 
 /// The result of an attempt to score a submission.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -348,7 +343,7 @@ fn entry_of(state: &SubmissionState, submission: &Submission) -> Result<Entry, S
             synthetic: verdict.synthetic,
             models: verdict.models,
         }),
-        SubmissionState::Failed { reason } => Err(alloc::format!("a result could not be scored: {reason}")),
+        SubmissionState::Failed { reason } => Err(format!("a result could not be scored: {reason}")),
         SubmissionState::Rejected { .. } | SubmissionState::Empty | SubmissionState::Submitted { .. } => {
             Ok(Entry::Missing { reason: state.why_missing() })
         }

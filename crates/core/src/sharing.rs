@@ -1,7 +1,5 @@
 //! Results that their clients have made public.
 
-use alloc::vec;
-
 use crate::TaskId;
 use crate::ledger::{LoadSpec, Step, Stored, View, Write};
 use crate::state::{Item, Key, ShareName, Shared, Task, TaskState};

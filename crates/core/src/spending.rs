@@ -2,8 +2,6 @@
 //!
 //! A miner reports all its calls for a task so far, as often as it likes. Only those beyond its last report are counted.
 
-use alloc::vec::Vec;
-
 use serde::{Deserialize, Serialize};
 
 use crate::{Hotkey, TaskId};
@@ -142,4 +140,9 @@ impl MinerBill {
     fn last_calls(&self, task: TaskId) -> u32 {
         self.last.filter(|last| last.task == task).map_or(0, |last| last.calls)
     }
+}
+
+/// For `skip_serializing_if`.
+pub const fn is_zero(count: &u64) -> bool {
+    *count == 0
 }

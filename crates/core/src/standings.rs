@@ -2,8 +2,6 @@
 //!
 //! Tasks, duels and nonces are not moved: they stay in the store in which they began.
 
-use alloc::vec::Vec;
-
 use crate::clock_jumps::rollback_ms;
 use crate::glicko::{Bounds, Rating};
 use crate::ledger::{LoadSpec, Step, View, Write};

@@ -13,10 +13,6 @@ mod prompts;
 pub(crate) mod task_state;
 mod verdicts;
 
-use alloc::boxed::Box;
-use alloc::string::String;
-use alloc::vec::Vec;
-
 use serde::{Deserialize, Serialize};
 
 use crate::gateways::Gateway;
@@ -90,8 +86,8 @@ impl Key {
     }
 }
 
-impl core::fmt::Debug for KeyHash {
-    fn fmt(&self, formatter: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+impl std::fmt::Debug for KeyHash {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(formatter, "KeyHash({:02x}{:02x}{:02x}…)", self.0[0], self.0[1], self.0[2])
     }
 }

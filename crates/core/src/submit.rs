@@ -1,18 +1,15 @@
 //! The decision on a miner's submission: a splat, or an empty result.
 
-use alloc::boxed::Box;
-use alloc::string::{String, ToString};
-use alloc::vec::Vec;
+pub mod staged_splat;
+pub mod submissions;
 
 use serde::Serialize;
 
 use crate::cooldown::cooldown_until;
-use crate::duel;
 use crate::ledger::{Effect, LoadSpec, Step, Stored, View, Write};
 use crate::policy::Policy;
 use crate::state::{Assignment, Entry, Item, Key, Session, Submission, SubmissionState, TaskKind};
-use crate::task;
-use crate::{Hotkey, TaskId, UnixMs};
+use crate::{Hotkey, TaskId, UnixMs, duel, task};
 
 /// A submission as received, with the results of the host's checks.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,14 +1,25 @@
 //! The decisions on a client's task (an organic task), from its creation to its end.
 
+pub mod call_limit;
 mod comparison;
+pub mod creation;
+pub mod deletion;
+pub mod depths;
 mod early_end;
 mod extra_wait;
+pub mod failure_reason;
+pub(crate) mod first_result;
+pub mod inputs;
+pub mod judge_wait;
+pub mod knockout;
+pub mod metadata;
+pub mod model;
+pub mod results;
+pub mod source_mesh;
+pub mod stored;
 pub mod times;
 
-use alloc::format;
-use alloc::string::String;
-use alloc::vec::Vec;
-use core::cmp::Ordering;
+use std::cmp::Ordering;
 
 use crate::ledger::{Contest, Effect, LoadSpec, Step, Stored, View, Write};
 use crate::policy::{Policy, TaskRules};
@@ -60,7 +71,7 @@ fn create(view: &View, id: TaskId, task: Task) -> Step<()> {
     }
     let timer = Effect::Timer { task: id, at: task.closes() };
     let write = Write::create(key, Item::Task(task), None).causing(timer);
-    Step::Commit { writes: alloc::vec![write], reply: () }
+    Step::Commit { writes: vec![write], reply: () }
 }
 
 impl View {
@@ -267,7 +278,7 @@ pub(crate) fn finish_holder(
     let holder = task.holders.iter_mut().find(|holder| holder.hotkey == hotkey);
     let loan = task.loans.iter_mut().find(|loan| loan.validator == hotkey);
     let finished = holder.map(|holder| &mut holder.finished).or(loan.map(|loan| &mut loan.finished))?;
-    if core::mem::replace(finished, true) {
+    if std::mem::replace(finished, true) {
         return None;
     }
     if is_late {
@@ -354,7 +365,7 @@ pub fn finalise(view: &View, id: TaskId, now: UnixMs, policy: &Policy) -> Step<(
     } else {
         return Step::Reply(());
     };
-    Step::Commit { writes: alloc::vec![write], reply: () }
+    Step::Commit { writes: vec![write], reply: () }
 }
 
 /// Ends an open task because its client wants no result any more. Miners that work on it are scored and paid as ever.
@@ -365,7 +376,7 @@ pub fn cancel(view: &View, id: TaskId, now: UnixMs, policy: &Policy) -> Step<()>
     };
     let state = TaskState::Cancelled { ended: now };
     let write = ended(id, stored, Task { state, ..task.clone() }, now, policy);
-    Step::Commit { writes: alloc::vec![write], reply: () }
+    Step::Commit { writes: vec![write], reply: () }
 }
 
 /// Fails an open task that has no result.
@@ -376,7 +387,7 @@ pub fn fail(view: &View, id: TaskId, reason: &str, now: UnixMs, policy: &Policy)
     }
     let state = TaskState::Failure { ended: now, reason: reason.into() };
     let write = ended(id, stored, Task { state, ..task.clone() }, now, policy);
-    Step::Commit { writes: alloc::vec![write], reply: () }
+    Step::Commit { writes: vec![write], reply: () }
 }
 
 /// Deletes an ended task, and returns it: the caller deletes its blobs. None if there is none, or it is open.
@@ -387,7 +398,7 @@ pub fn delete(view: &View, id: TaskId, now: UnixMs) -> Step<Option<Task>> {
     if let Some(load) = keeping::load_beside(view, task) {
         return Step::Load(load);
     }
-    let mut writes = alloc::vec![Write::delete(Key::Task(id), stored)];
+    let mut writes = vec![Write::delete(Key::Task(id), stored)];
     writes.extend(task.share_key().and_then(|key| Some(Write::delete(key, view.get(&key)?))));
     if task.extras().kept.is_some() && !task.is_in_library() {
         writes.push(keeping::storage(view, task, None, now));
@@ -406,7 +417,7 @@ pub fn forget_submission(view: &View, id: TaskId, hotkey: Hotkey) -> Step<Option
     let blob = submission.blob.clone();
     let forgotten = Submission { prompt: Prompt::Text(String::new()), blob: None, ..submission.clone() };
     let write = Write::replace(key, stored, Item::Submission(forgotten));
-    Step::Commit { writes: alloc::vec![write], reply: blob }
+    Step::Commit { writes: vec![write], reply: blob }
 }
 
 pub(crate) fn ended(id: TaskId, stored: &Stored, task: Task, now: UnixMs, policy: &Policy) -> Write {

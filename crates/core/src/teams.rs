@@ -1,8 +1,5 @@
 //! Whose tasks an API key sees: its own, those of the keys that it replaces, or a team's.
 
-use alloc::string::String;
-use alloc::vec::Vec;
-
 use serde::{Deserialize, Serialize};
 
 use crate::ledger::{LoadSpec, Step, View, Write};

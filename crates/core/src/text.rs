@@ -1,7 +1,6 @@
 //! Serde representations of binary values: text in human-readable formats such as JSON, bytes in others.
 
-use alloc::string::String;
-use core::fmt;
+use std::fmt;
 
 use serde::de::{Error, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -20,7 +19,7 @@ fn parse_hex(text: &str) -> Option<[u8; 32]> {
     let digits: &[[u8; 2]; 32] = digits.try_into().ok().filter(|_| rest.is_empty())?;
     let mut bytes = [0; 32];
     for (byte, pair) in bytes.iter_mut().zip(digits) {
-        *byte = u8::from_str_radix(core::str::from_utf8(pair).ok()?, 16).ok()?;
+        *byte = u8::from_str_radix(std::str::from_utf8(pair).ok()?, 16).ok()?;
     }
     // `from_str_radix` accepts a leading `+`, which is not a digit.
     (!text.contains('+')).then_some(bytes)
@@ -47,7 +46,7 @@ impl<'de> Visitor<'de> for Bytes32 {
 
 /// For `#[serde(with = "crate::text::bytes32")]`: 32 bytes, written as 64 hexadecimal digits in human-readable formats.
 pub(crate) mod bytes32 {
-    use super::{Bytes32, Deserialize, Deserializer, Error, Hex, Serialize, Serializer, String, parse_hex};
+    use super::{Bytes32, Deserialize, Deserializer, Error, Hex, Serialize, Serializer, parse_hex};
 
     pub(crate) fn serialize<S: Serializer>(bytes: &[u8; 32], serializer: S) -> Result<S::Ok, S::Error> {
         if serializer.is_human_readable() {

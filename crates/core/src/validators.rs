@@ -1,7 +1,7 @@
 //! Which neurons of a subnet a miner pulls tasks from.
 
-use core::fmt;
-use core::net::{IpAddr, SocketAddr};
+use std::fmt;
+use std::net::{IpAddr, SocketAddr};
 
 use crate::Hotkey;
 

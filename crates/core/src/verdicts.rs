@@ -6,9 +6,6 @@
 mod reading;
 mod warnings;
 
-use alloc::string::String;
-use alloc::vec::Vec;
-
 use crate::cooldown::cooldown_until;
 use crate::ledger::{Change, Expect, LoadSpec, Step, View, Write};
 use crate::policy::Policy;
@@ -73,7 +70,7 @@ fn add_to(
     let mut puts = Vec::new();
     if number - page.first >= PAGE_VERDICTS {
         let next = VerdictPage { first: number, verdicts: Vec::new(), thumbnails: page.thumbnails };
-        let full = core::mem::replace(&mut page, next);
+        let full = std::mem::replace(&mut page, next);
         let until = view.get(&latest).and_then(|stored| stored.expires).unwrap_or(expires);
         puts.push((Key::Verdicts(hotkey, Some(full.first)), Item::Verdicts(full), until));
         // It is emptied and expires at once, since workers on AWS have no right to delete.

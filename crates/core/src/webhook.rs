@@ -1,6 +1,6 @@
 //! What a client's servers get when its task has ended: first the files, one by one, and then the webhook.
 
-use alloc::vec;
+pub mod notification;
 
 use crate::ledger::{Effect, Step, View, Write};
 use crate::state::{Delivery, Item, Key, Task, TaskState, Try};

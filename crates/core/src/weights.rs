@@ -1,8 +1,5 @@
 //! The computation of weights on the chain from miners' rewards.
 
-use alloc::vec;
-use alloc::vec::Vec;
-
 use crate::policy::{WeightRules, WeightScheme};
 
 /// The weight of each reward, in the same order; they sum to 1 unless all are 0.
@@ -41,8 +38,6 @@ fn curve(rank: usize, count: usize, rules: &WeightRules) -> f64 {
 
 #[cfg(test)]
 mod tests {
-    extern crate std;
-
     use proptest::prelude::*;
 
     use super::*;
@@ -91,7 +86,7 @@ mod tests {
             let scheme = WeightScheme::RankCurve;
             let steep = WeightRules { scheme, curve_base: 0.0001, curve_slope, ..WeightRules::default() };
             let [two_poor, average, best] = two_poor_average_and_best(miners, &steep);
-            assert_eq!(alloc::format!("{:.2} {:.2}", two_poor / average, best / average), documented);
+            assert_eq!(format!("{:.2} {:.2}", two_poor / average, best / average), documented);
         }
     }
 

@@ -1,7 +1,5 @@
 //! The window of recently accepted results, the reward computed from it, and the moving average of scores.
 
-use alloc::vec::Vec;
-
 use serde::{Deserialize, Serialize};
 
 use crate::UnixMs;
@@ -104,10 +102,6 @@ impl ResultWindow {
 
 #[cfg(test)]
 mod tests {
-    extern crate std;
-
-    use alloc::vec;
-
     use proptest::prelude::*;
 
     use super::*;

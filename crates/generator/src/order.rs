@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 use serde_json::json;
 use sn17_core::on_demand::paid_job::Demand;
 use sn17_core::policy::TaskRules;
-use sn17_domain::model::task::inputs::{OptionValues, View};
+use sn17_core::task::inputs::{OptionValues, View};
 use sn17_picture::{Frame, Picture};
 use sn17_teams::decisions::warnings::SEED_IGNORED;
 use sn17_teams::model::category::Category;

@@ -5,7 +5,7 @@ use std::sync::atomic::AtomicU64;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::{Registry, Unit};
-use sn17_domain::model::health::{Gauges, Summary};
+use sn17_core::health::{Gauges, Summary};
 
 /// A family, so that a value that is unknown can be left out instead of being 0.
 type Series = Family<Vec<(&'static str, String)>, Gauge<u64, AtomicU64>>;

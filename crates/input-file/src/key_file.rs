@@ -274,7 +274,7 @@ fn is_random(part: &str) -> bool {
 
 /// An SS58 address is random, but public.
 fn is_suspect_token(token: &str) -> bool {
-    is_key(token) && sn17_wire::ss58::decode(token).is_err()
+    is_key(token) && sn17_core::ss58::decode(token).is_err()
 }
 
 /// Finds a mnemonic between other words, as in a command.

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use sn17_domain::model::feedback::SubmissionOutcome;
+use sn17_core::ss58;
 use sn17_generator::words_for_clients;
 use sn17_program::terminal::printable;
+use sn17_wire::feedback::SubmissionOutcome;
 use sn17_wire::leaderboard::HistoryRow;
-use sn17_wire::ss58;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use crate::link::{Link, MinerFeedback};

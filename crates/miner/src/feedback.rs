@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use sn17_core::alerts::{Outcome, Watch};
-use sn17_domain::model::feedback::{Feedback, SubmissionOutcome, TASKS_MAX};
+use sn17_wire::feedback::{Feedback, SubmissionOutcome, TASKS_MAX};
 use sn17_wire::leaderboard::HistoryRow;
 use tokio::time::{Instant, sleep_until, timeout};
 

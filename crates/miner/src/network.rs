@@ -8,12 +8,11 @@ use anyhow::Context as _;
 use clap::Args;
 use sn17_chain::metagraph::FetchError;
 use sn17_chain::{ChainName, Metagraph, Settings, Snapshot, SpecVersions, Unavailable};
-use sn17_core::Hotkey;
 use sn17_core::alerts::Alert;
 use sn17_core::state::Block;
 use sn17_core::validators::{Candidate, Unsuited, address_for_pulls};
+use sn17_core::{Hotkey, ss58};
 use sn17_program::host::SystemClock;
-use sn17_wire::ss58;
 use sn17_wire::synapse::Axon;
 use tokio::sync::mpsc;
 

@@ -5,10 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::Value;
-use sn17_core::Hotkey;
 use sn17_core::alerts::Alert;
+use sn17_core::{Hotkey, ss58};
 use sn17_program::terminal::printable;
-use sn17_wire::ss58;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;

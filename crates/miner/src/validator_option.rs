@@ -2,8 +2,8 @@
 
 use anyhow::Context as _;
 use reqwest::Url;
+use sn17_core::ss58;
 use sn17_program::network_url::network_url;
-use sn17_wire::ss58;
 use sn17_wire::synapse::Axon;
 
 const HOTKEY_SOURCE: &str =

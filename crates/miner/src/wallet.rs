@@ -4,11 +4,11 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::Args;
+use sn17_core::ss58;
 use sn17_environment::from_home;
 use sn17_program::host;
 use sn17_program::whole_file::write_secret;
 use sn17_wire::sr25519::Keypair;
-use sn17_wire::ss58;
 
 /// The usual folder of wallets.
 const WALLETS: &str = "~/.bittensor/wallets";

@@ -3,11 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use sn17_core::TaskId;
 use sn17_core::alerts::{Alert, IN_A_ROW, Watch};
+use sn17_core::{TaskId, ss58};
 use sn17_generator::Generator;
 use sn17_teams::model::category::Category;
-use sn17_wire::ss58;
 use sn17_wire::synapse::{ProtocolTask, PullTaskReply};
 use tokio::sync::{Semaphore, watch};
 use tokio::time::Instant;
@@ -18,9 +17,9 @@ use super::on_demand::{Memory, Shift, task_ids};
 use super::outbox::{self, Original, Outbox};
 use super::requests::{RETRY_MAX, pull_in_turn, submit, tell};
 use super::rules::Rules;
-use super::troubles::{Outage, Trouble, Unregistered};
+use super::troubles::{self, Outage, Trouble, Unregistered};
 use super::wanted::{Gone, until_gone};
-use super::{doctor, original, troubles};
+use super::{doctor, original};
 use crate::ending::Ending;
 use crate::events::{Event, Observer};
 use crate::feedback::Follower;

@@ -6,14 +6,13 @@ use std::path::PathBuf;
 use clap::{Args, ValueEnum};
 use ipnet::IpNet;
 use sn17_app::{NetworkInfo, OverloadResponse, PolicyKind, PublicUrl};
-use sn17_core::Hotkey;
+use sn17_core::{Hotkey, ss58};
 use sn17_http::RateLimits;
 use sn17_input_file::policy_file::Request;
 use sn17_jobs::{DeviceArgs, PoolArgs};
 use sn17_listen::Proxies;
 use sn17_models::Choice;
 use sn17_prompt_writer::WriterArgs;
-use sn17_wire::ss58;
 
 use super::chain::ChainArgs;
 use super::cluster::ClusterArgs;

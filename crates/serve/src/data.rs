@@ -20,8 +20,8 @@ use clap::ValueEnum as _;
 use secrecy::SecretString;
 use serde::{Deserialize, Serialize};
 use sn17_app::{KeySecret, PolicyKind};
-use sn17_core::Hotkey;
 use sn17_core::state::ModelSet;
+use sn17_core::{Hotkey, ss58};
 use sn17_http::AdminKey;
 use sn17_input_file::policy_file::Request;
 use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
@@ -29,7 +29,7 @@ use sn17_models::{Choice, open};
 use sn17_program::host;
 use sn17_program::whole_file::{write_secret, write_whole};
 use sn17_store::Found;
-use sn17_wire::{sr25519, ss58};
+use sn17_wire::sr25519;
 
 pub use finding::Finding;
 pub use inventory::Inventory;

@@ -6,10 +6,9 @@ use anyhow::Context as _;
 use reqwest::{Client, RequestBuilder, StatusCode, Url};
 use secrecy::{ExposeSecret as _, SecretString};
 use sn17_app::{BorrowedResult, GatewayName};
-use sn17_core::TaskId;
 use sn17_core::gateways::Gateway;
+use sn17_core::{TaskId, ss58};
 use sn17_outbound::address;
-use sn17_wire::ss58;
 use sn17_wire::validators::{GetTasks, Proof, TasksReply};
 
 /// Timeout of a request, the same as the original validator's.

@@ -16,14 +16,13 @@ use axum::{Json, Router};
 use parking_lot::Mutex;
 use serde::Deserialize;
 use sn17_app::{App, Scored, Scorer, ScoringJob, is_really_scored};
-use sn17_core::Hotkey;
 use sn17_core::scoring::metrics_with_score;
 use sn17_core::settle::Finding;
 use sn17_core::state::{Item, ModelSet, Prompt};
+use sn17_core::{Hotkey, ss58};
 use sn17_models::Choice;
 use sn17_program::host::SystemClock;
 use sn17_store::{Embedded, OpenError, Options};
-use sn17_wire::ss58;
 
 use super::data::DataFolder;
 

@@ -1,4 +1,4 @@
-//! The teams' decisions. Each runs in a [`sn17_domain::transaction::Transaction`]. Start with [`queue`].
+//! The teams' decisions. Each runs in a [`sn17_core::transaction::Transaction`]. Start with [`queue`].
 
 pub mod asset;
 pub mod batch;

@@ -1,7 +1,7 @@
 //! What an on-demand network adds to the competition: the queue, assets, batches, the library, votes and billing. API keys and
 //! named miners are here too, because they belong to teams.
 //!
-//! Like `sn17-domain`, this crate is pure and internal. Its [`decisions`] use its [`model`], but not the reverse.
+//! Like `sn17-core`, this crate is pure. Its [`decisions`] use its [`model`], but not the reverse.
 
 pub mod decisions;
 pub mod model;

@@ -8,6 +8,7 @@ pub mod batch;
 pub mod bill;
 pub mod category;
 pub mod concurrency;
+pub mod cost;
 pub mod file_name;
 pub mod keys;
 pub mod list_prices;

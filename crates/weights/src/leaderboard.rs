@@ -8,11 +8,10 @@ use std::time::Duration;
 use anyhow::Context as _;
 use clap::ValueEnum;
 use sn17_chain::{Endpoint, EndpointError, Snapshot};
-use sn17_core::UnixMs;
 use sn17_core::policy::{WeightRules, WeightScheme};
+use sn17_core::{UnixMs, ss58};
 use sn17_input_file::key_file;
 use sn17_wire::leaderboard::LeaderboardReply;
-use sn17_wire::ss58;
 
 use crate::inputs::read_text;
 

@@ -14,10 +14,9 @@ use clap::{Args, Parser, Subcommand};
 use sn17_chain::extrinsic::Call;
 use sn17_chain::sending::{Mode, Sender};
 use sn17_chain::{Axon, Endpoint, Metagraph, Settings, SpecVersions};
-use sn17_core::UnixMs;
 use sn17_core::reveals::Watch;
+use sn17_core::{UnixMs, ss58};
 use sn17_weights::{SetArgs, print};
-use sn17_wire::ss58;
 
 /// The protocol number that every SDK writes in an axon.
 const AXON_PROTOCOL: u8 = 4;

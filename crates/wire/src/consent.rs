@@ -2,10 +2,9 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use sn17_core::Hotkey;
+use sn17_core::{Hotkey, ss58};
 
 use crate::sr25519::{Keypair, verify};
-use crate::ss58;
 
 /// The declaration that a miner signs, as the subnet publishes it: 199 characters without a full stop.
 pub const DECLARATION: &str = "I, as a miner on SN17, have obtained all licenses, rights and consents required to use, \

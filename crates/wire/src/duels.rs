@@ -1,12 +1,10 @@
 //! The published record of a duel. It lets anyone check how the pair was drawn, the verdict and the ratings.
 
 use serde::{Deserialize, Serialize};
-use sn17_core::Hotkey;
 use sn17_core::duel::published_prompt;
 use sn17_core::glicko::Outcome;
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, Prompt, RatingChange, Side};
-
-use crate::ss58;
+use sn17_core::{Hotkey, ss58};
 
 /// A duel that has ended with a verdict. Field names follow the original's record; `slots`, `uid`, `score`, `synthetic`
 /// and `models` are additions.

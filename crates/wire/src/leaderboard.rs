@@ -1,12 +1,11 @@
 //! Bodies of the public routes for the standings, a miner's last duels and the list of duels.
 
 use serde::{Deserialize, Serialize};
-use sn17_core::UnixMs;
 use sn17_core::leaderboard::{Leaderboard, Standings};
 use sn17_core::state::{History, RatingPoint};
+use sn17_core::{UnixMs, ss58};
 
 use crate::duels::DuelRecord;
-use crate::ss58;
 
 /// The answer of `GET /leaderboard`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

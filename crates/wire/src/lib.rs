@@ -7,7 +7,8 @@
 //! # Example
 //!
 //! ```
-//! use sn17_wire::{sr25519, ss58};
+//! use sn17_core::ss58;
+//! use sn17_wire::sr25519;
 //!
 //! // Real secrets and the randomness of a signature come from the operating system.
 //! let miner = sr25519::Keypair::from_mini_secret(&[7; 32]);
@@ -25,6 +26,7 @@ pub mod client;
 pub mod consent;
 pub mod dendrite;
 pub mod duels;
+pub mod feedback;
 pub mod history;
 pub mod leaderboard;
 pub mod members;
@@ -37,7 +39,6 @@ pub mod prompts;
 pub mod report;
 pub mod rules;
 pub mod sr25519;
-pub mod ss58;
 pub mod standings;
 pub mod status;
 pub mod submission;

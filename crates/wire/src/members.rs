@@ -7,13 +7,12 @@ use base64::Engine as _;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use blake2::{Blake2b512, Digest as _};
 use serde::{Deserialize, Serialize};
-use sn17_core::Hotkey;
 use sn17_core::typed::bare;
+use sn17_core::{Hotkey, ss58};
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 
 use crate::sr25519::{self, Keypair};
-use crate::ss58;
 
 /// Maximum number of characters of a miner's name.
 pub const NAME_CHARS_MAX: usize = 40;

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
+use sn17_core::ss58::{self, Ss58Error};
 use sn17_core::state::Neuron;
 
 use crate::names::{self, Name};
-use crate::ss58::{self, Ss58Error};
 
 /// Maximum number of slots in a network: the chain's limit under Yuma consensus. Null consensus allows more, which sn17 refuses.
 pub const NEURONS_MAX: usize = 256;

@@ -1,5 +1,7 @@
 //! Finds what a client meant by a wrong name.
 
+use sn17_core::task::inputs::View;
+
 /// A name, and what else people call the same thing, in lower case and without separators.
 pub type Name = (&'static str, &'static [&'static str]);
 
@@ -7,6 +9,8 @@ pub type Name = (&'static str, &'static [&'static str]);
 const MISSPELT_CHARS_MIN: usize = 4;
 /// Maximum number of characters of a wrong name that are looked at.
 const GIVEN_CHARS_MAX: usize = 64;
+const VIEW_NAMES: [Name; 4] =
+    [("front", &["main"]), ("left", &[]), ("back", &["rear", "behind"]), ("right", &[])];
 
 /// The one of `names` that is meant by `given`: the name in another spelling (`getStatus` for `get_status`), with one
 /// wrong letter, or by another word. None if `given` is like none of them.
@@ -17,6 +21,20 @@ pub fn meant(given: &str, names: &[Name]) -> Option<&'static str> {
     let is_like = |(right, _): &&Name| is_misspelt(&given, &letters(right));
     let found = names.iter().find(is_same).or_else(|| names.iter().find(is_like));
     found.map(|(right, _)| *right)
+}
+
+/// The view of this name.
+///
+/// # Errors
+/// A message for the client.
+pub fn parse_view(name: &str) -> Result<View, String> {
+    View::named(name).ok_or_else(|| {
+        let suggestion = meant(name, &VIEW_NAMES).map(|view| format!("did you mean `{view}`? "));
+        format!(
+            "there is no such view; {}the views are `front`, `left`, `back` and `right`",
+            suggestion.unwrap_or_default()
+        )
+    })
 }
 
 fn letters(name: &str) -> String {

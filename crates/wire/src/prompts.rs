@@ -6,11 +6,10 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Serialize};
-use sn17_core::{Hotkey, UnixMs};
+use sn17_core::{Hotkey, UnixMs, ss58};
 
 use crate::dendrite::NonceWindow;
 use crate::sr25519::{self, Keypair};
-use crate::ss58;
 
 /// The body of `POST /submit`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

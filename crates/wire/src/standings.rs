@@ -4,13 +4,13 @@ pub mod original;
 
 use serde::{Deserialize, Serialize};
 use sn17_core::glicko::Rating;
+use sn17_core::ss58::{self, Ss58Error};
 use sn17_core::standings::{MinerStanding, RestoreRefusal, Restored, Snapshot};
 use sn17_core::state::{DuelNonce, History, RatingPoint, Record};
 use sn17_core::window::ResultWindow;
 use sn17_core::{Hotkey, UnixMs};
 
 use crate::metagraph::NEURONS_MAX;
-use crate::ss58::{self, Ss58Error};
 
 /// Version of the document that is written, and the only version that is accepted.
 pub const VERSION: u32 = 1;

@@ -1,6 +1,10 @@
 //! The operators' summary of a network: the body of `GET /admin/status`.
 
 use serde::{Deserialize, Serialize};
+use sn17_core::state::SubmissionState;
+use sn17_core::{Hotkey, UnixMs, ss58};
+
+use crate::history::verdict_of;
 
 /// The figures of a network. A host leaves out those that it cannot know.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -84,4 +88,21 @@ pub struct SettledSubmission {
     /// Why it was rejected, or could not be scored.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
+}
+
+impl SettledSubmission {
+    /// `None` while the submission has no verdict.
+    pub fn new(at: UnixMs, task: String, miner: &Hotkey, state: &SubmissionState) -> Option<Self> {
+        let (verdict, reason) = verdict_of(state)?;
+        let scored = state.verdict();
+        Some(Self {
+            time: at.secs(),
+            task,
+            miner: ss58::encode(miner),
+            verdict: verdict.to_owned(),
+            score: scored.map(|scored| scored.score),
+            models: scored.map(|scored| scored.models.name().to_owned()),
+            reason: reason.cloned(),
+        })
+    }
 }

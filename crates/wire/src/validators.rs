@@ -9,10 +9,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sn17_core::gateways::Gateway;
 use sn17_core::policy::LendingRules;
-use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_core::{Hotkey, TaskId, UnixMs, ss58};
 
 use crate::sr25519::{self, Keypair};
-use crate::{ss58, text};
+use crate::text;
 
 /// The beginning of every signed text; the time in Unix seconds follows.
 const SIGNED_PREFIX: &str = "404_GATEWAY_";

@@ -10,12 +10,12 @@ use sn17_app::{App, Judge, JudgeError, Question};
 use sn17_core::judging::{Answer, Worst};
 use sn17_core::ledger::{Contest, Effect, QueueName, Write};
 use sn17_core::policy::Policy;
+use sn17_core::ss58;
 use sn17_core::state::{DuelNonce, DuelState, Entry, Item, Key, ModelSet, Record};
 use sn17_gpu_workers::Fleet;
 use sn17_jobs::{Message, Work};
 use sn17_store::conformance::{ManualClock, samples};
 use sn17_store::{Embedded, Options};
-use sn17_wire::ss58;
 use tokio::sync::{Semaphore, mpsc, watch};
 
 use crate::world::{FOREVER, in_time};

@@ -3,11 +3,11 @@
 use sn17_app::GatewayName;
 use sn17_chain::{ChainName, Endpoint, SpecVersions};
 use sn17_core::state::ShareName;
-use sn17_core::{TaskId, language};
+use sn17_core::{TaskId, language, ss58};
 use sn17_page::shared::{Object, SourceMesh};
 use sn17_wire::members::{JoinLink, read_name};
 use sn17_wire::prompt::{self, RefusedWords};
-use sn17_wire::{sr25519, ss58, text};
+use sn17_wire::{sr25519, text};
 
 use crate::in_folder;
 

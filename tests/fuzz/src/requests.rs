@@ -8,10 +8,11 @@ use axum::http::{HeaderName, HeaderValue, Request, Uri};
 use serde_json::json;
 use sn17_app::LoadedPrompt;
 use sn17_core::policy::{OrganicRoute, Policy};
+use sn17_core::ss58;
 use sn17_wire::members::{JoinLink, JoinRequest};
 use sn17_wire::prompts::GetPrompts;
+use sn17_wire::synapse;
 use sn17_wire::validators::Proof;
-use sn17_wire::{ss58, synapse};
 
 use crate::block_on;
 use crate::network::{ADMIN_KEY, Network, PICTURE};

@@ -1,4 +1,4 @@
-//! How the sweeper's wanted number of workers becomes the size of the fleet. The rule itself is `sn17_domain::model::fleet`.
+//! How the sweeper's wanted number of workers becomes the size of the fleet. The rule itself is `sn17_core::load::fleet`.
 
 use serde_json::{Value, json};
 

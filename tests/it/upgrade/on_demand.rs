@@ -11,11 +11,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use reqwest::Method;
 use serde_json::{Value, json};
 use sn17_app::{App, Host, KeySecret, Ports, PromptBook, sha256};
-use sn17_core::{Hotkey, UnixMs};
+use sn17_core::{Hotkey, UnixMs, ss58};
 use sn17_http::{AdminKey, HttpOptions};
 use sn17_store::{Clock, Embedded, FolderBlobs, FolderOptions, Options};
 use sn17_wire::sr25519::Keypair;
-use sn17_wire::ss58;
 use tokio::net::TcpListener;
 
 use super::{Release, restore_backup, stopped_over};

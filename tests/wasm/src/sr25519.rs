@@ -1,5 +1,5 @@
-use sn17_core::Hotkey;
-use sn17_wire::{sr25519 as signatures, ss58};
+use sn17_core::{Hotkey, ss58};
+use sn17_wire::sr25519 as signatures;
 
 use crate::Tally;
 

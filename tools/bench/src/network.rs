@@ -7,10 +7,9 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-use sn17_core::Hotkey;
+use sn17_core::{Hotkey, ss58};
 use sn17_test_support::harness::{Client, Process, announced_url, programs};
 use sn17_wire::sr25519::Keypair;
-use sn17_wire::ss58;
 
 use crate::load::Target;
 use crate::scratch::Scratch;

@@ -56,7 +56,7 @@ async fn an_idle_miner_reads_the_tasks_of_another_once() {
     app.add_task(&caller, request.clone()).await.expect("a task is accepted");
     assert!(matches!(app.pull(network.hotkey(3)).await, Ok(PullAnswer::Task(_))));
     network.time.pass(1000);
-    request.options.miners = vec![sn17_wire::ss58::encode(&network.hotkey(3))];
+    request.options.miners = vec![sn17_core::ss58::encode(&network.hotkey(3))];
     for _ in 0..TASKS {
         app.add_task(&caller, request.clone()).await.expect("a task is accepted");
     }

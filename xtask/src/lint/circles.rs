@@ -1,7 +1,7 @@
 //! No files of a crate import each other in a circle. A module may use its parents.
 //!
 //! It reads the `use` lines at the top of each file, as the formatter leaves them. In `sn17-app` it also reads calls, and no two folders
-//! may depend on each other. In `sn17-domain` and `sn17-teams` the model, the transaction and the decisions are layers, and no two
+//! may depend on each other. In `sn17-teams` the model and the decisions are layers, and no two
 //! folders of a layer may depend on each other.
 
 mod calls;
@@ -17,8 +17,8 @@ use crate::workspace::Workspace;
 /// A path within a crate, without `crate`.
 type Module = Vec<String>;
 
-/// The top-level modules of `sn17-domain` and `sn17-teams`. A layer may use only the layers before it.
-const DOMAIN_LAYERS: [&str; 3] = ["model", "transaction", "decisions"];
+/// The top-level modules of `sn17-teams`. A layer may use only the layers before it.
+const TEAMS_LAYERS: [&str; 2] = ["model", "decisions"];
 
 /// One line for each circle.
 pub(crate) fn check(workspace: &Workspace) -> anyhow::Result<Vec<String>> {
@@ -45,7 +45,7 @@ pub(crate) fn check(workspace: &Workspace) -> anyhow::Result<Vec<String>> {
                 }),
             );
         }
-        if ["sn17-domain", "sn17-teams"].contains(&package.name.as_str()) {
+        if package.name == "sn17-teams" {
             faults
                 .extend(layer_faults(&sources).into_iter().map(|fault| format!("{}: {fault}", package.name)));
         }
@@ -53,18 +53,18 @@ pub(crate) fn check(workspace: &Workspace) -> anyhow::Result<Vec<String>> {
     Ok(faults)
 }
 
-/// One line for each file that is outside [`DOMAIN_LAYERS`] or uses a later layer, and for each cycle among the layers' folders.
+/// One line for each file that is outside [`TEAMS_LAYERS`] or uses a later layer, and for each cycle among the layers' folders.
 fn layer_faults(sources: &BTreeMap<Module, String>) -> Vec<String> {
     let mut faults = Vec::new();
     for (module, source) in sources.iter().filter(|(module, _)| !module.is_empty()) {
         let name = module.join("::");
         let Some(own_layer) = layer_of(module) else {
-            faults.push(format!("{name} is in no layer: move it into one of {}", DOMAIN_LAYERS.join(", ")));
+            faults.push(format!("{name} is in no layer: move it into one of {}", TEAMS_LAYERS.join(", ")));
             continue;
         };
         for path in imports(source).into_iter().chain(calls::inline_paths(source)) {
             if let Some(layer) = layer_of(&resolved(module, &path)).filter(|layer| *layer > own_layer) {
-                faults.push(format!("{name} must not use {}, which is a later layer", DOMAIN_LAYERS[layer]));
+                faults.push(format!("{name} must not use {}, which is a later layer", TEAMS_LAYERS[layer]));
             }
         }
     }
@@ -77,7 +77,7 @@ fn layer_faults(sources: &BTreeMap<Module, String>) -> Vec<String> {
 
 fn layer_of(module: &Module) -> Option<usize> {
     let top_module = module.first()?;
-    DOMAIN_LAYERS.iter().position(|layer| layer == top_module)
+    TEAMS_LAYERS.iter().position(|layer| layer == top_module)
 }
 
 /// The cycles among a crate's top-level modules, counting calls of `App`'s methods and imports through the crate's root.
@@ -248,21 +248,21 @@ mod tests {
         }
     }
 
-    fn domain_faults(files: &[(&str, &str)]) -> Vec<String> {
+    fn teams_faults(files: &[(&str, &str)]) -> Vec<String> {
         let sources = files.iter().map(|(file, text)| (module_of(Path::new(file)), format!("\n{text}\n")));
         layer_faults(&sources.collect())
     }
 
     #[test]
     fn a_layer_uses_only_earlier_layers() {
-        let allowed = [("lib.rs", ""), ("decisions/a.rs", "use crate::{model::A, transaction::B};")];
-        assert_eq!(domain_faults(&allowed), [""; 0]);
-        for text in ["use crate::transaction::B;", "fn f() {\n    crate::transaction::run();\n}"] {
-            let faults = domain_faults(&[("model/a.rs", text)]);
-            assert_eq!(faults, ["model::a must not use transaction, which is a later layer"], "{text}");
+        let allowed = [("lib.rs", ""), ("decisions/a.rs", "use crate::model::A;")];
+        assert_eq!(teams_faults(&allowed), [""; 0]);
+        for text in ["use crate::decisions::B;", "fn f() {\n    crate::decisions::run();\n}"] {
+            let faults = teams_faults(&[("model/a.rs", text)]);
+            assert_eq!(faults, ["model::a must not use decisions, which is a later layer"], "{text}");
         }
-        let outside = domain_faults(&[("extra.rs", "")]);
-        assert_eq!(outside, ["extra is in no layer: move it into one of model, transaction, decisions"]);
+        let outside = teams_faults(&[("extra.rs", "")]);
+        assert_eq!(outside, ["extra is in no layer: move it into one of model, decisions"]);
     }
 
     #[test]
@@ -271,7 +271,7 @@ mod tests {
             ("model/a/one.rs", "use crate::model::b::two::Thing;"),
             ("model/b/one.rs", "use crate::model::a::two::Thing;"),
         ];
-        assert_eq!(domain_faults(&files), ["these folders import each other: model::a, model::b"]);
+        assert_eq!(teams_faults(&files), ["these folders import each other: model::a, model::b"]);
     }
 
     #[test]

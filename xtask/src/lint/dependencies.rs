@@ -1,4 +1,4 @@
-//! `check-deps`: entry points -> adapters -> app -> teams -> domain -> (wire, splat) -> core, and nothing points back up.
+//! `check-deps`: entry points -> adapters -> app -> teams -> (wire, splat) -> core, and nothing points back up.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -15,7 +15,6 @@ use crate::workspace::{Package, Workspace};
 enum Layer {
     Rules,
     Formats,
-    Domain,
     Teams,
     UseCases,
     /// Every other library of the product.
@@ -27,7 +26,7 @@ enum Layer {
 
 /// Runtimes, sockets and SDKs, which a crate that runs on every host cannot have.
 const RUNTIMES: &[&str] = &["tokio", "mio", "hyper", "axum", "reqwest", "aws-*"];
-/// The same for the rules and codecs, and whatever would bring in time, randomness or a format.
+/// The same for the rules and codecs, and whatever would bring in time or randomness.
 const IMPURE: &[&str] = &[
     "tokio",
     "mio",
@@ -36,7 +35,6 @@ const IMPURE: &[&str] = &[
     "reqwest",
     "aws-*",
     "http",
-    "serde_json",
     "rand",
     "getrandom",
     "uuid",
@@ -76,11 +74,12 @@ const TARGETS: [&str; 5] = [
 /// What a package must not pull in, not even indirectly; a trailing `*` stands for any ending.
 const BANS: &[(&str, &[&str])] = &[
     ("sn17-core", IMPURE),
-    ("sn17-domain", RUNTIMES),
     ("sn17-teams", RUNTIMES),
     ("sn17-splat", IMPURE),
     ("sn17-picture", IMPURE),
     ("sn17-page", IMPURE),
+    ("sn17-picture", &["serde_json"]),
+    ("sn17-page", &["serde_json"]),
     // Simulations run on every host that the rules run on.
     ("sn17-model", RUNTIMES),
     ("sn17-model", &["http", "rand", "getrandom", "uuid", "chrono"]),
@@ -158,7 +157,6 @@ fn layer_of(workspace: &Workspace, package: &Package) -> Layer {
     match package.name.as_str() {
         "sn17-core" => Layer::Rules,
         "sn17-splat" | "sn17-wire" => Layer::Formats,
-        "sn17-domain" => Layer::Domain,
         "sn17-teams" => Layer::Teams,
         "sn17-app" => Layer::UseCases,
         "sn17-aws-cli" | "sn17-cli" => Layer::EntryPoints,

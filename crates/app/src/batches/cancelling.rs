@@ -1,9 +1,9 @@
 //! Cancels and deletes batches. The request commits the decision and begins to visit the assets, and the sweep visits the rest.
 
 use futures_util::future::try_join_all;
+use sn17_core::library::id::{AssetId, BatchId};
 use sn17_core::state::KeyHash;
 use sn17_core::{TaskId, UnixMs};
-use sn17_domain::model::id::{AssetId, BatchId};
 use sn17_teams::decisions::batch::cancellation::{self, VERSIONS_PER_COMMIT};
 use sn17_teams::decisions::batch::submission::RowRejection;
 use sn17_teams::decisions::pending::{Ending, NewLabels, PendingWork, Work, batch_key};

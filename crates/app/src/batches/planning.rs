@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use sn17_core::library::labels::{NAME_CHARS_MAX, read_name};
-use sn17_domain::transaction::Transaction;
+use sn17_core::transaction::Transaction;
 use sn17_teams::decisions::batch::pairing::{Comparison, List};
 use sn17_teams::decisions::batch::plan::{self, RowPlan};
 use sn17_teams::model::asset::Asset;

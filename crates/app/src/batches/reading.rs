@@ -1,7 +1,7 @@
 //! Reads batches and assets, and changes an asset's settings.
 
 use futures_util::future::try_join_all;
-use sn17_domain::model::id::{AssetId, BatchId};
+use sn17_core::library::id::{AssetId, BatchId};
 use sn17_teams::decisions::asset::changes::{self, AssetChange, ChangeRejection};
 use sn17_teams::decisions::asset::store;
 use sn17_teams::decisions::batch::submission::RowRejection;

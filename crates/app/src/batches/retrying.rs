@@ -1,6 +1,6 @@
 //! Retries the failed and cancelled assets of a batch, a few in each request.
 
-use sn17_domain::model::id::BatchId;
+use sn17_core::library::id::BatchId;
 use sn17_teams::decisions::asset::versions::{BatchRetry, Predecessor};
 use sn17_teams::decisions::batch::submission::RowRejection;
 use sn17_teams::model::asset::{Asset, Version};

@@ -1,6 +1,6 @@
 //! Finds the tasks that a team already has for the rows of a plan (BT-1).
 
-use sn17_domain::transaction::Transaction;
+use sn17_core::transaction::Transaction;
 use sn17_teams::decisions::asset::wishes;
 use sn17_teams::decisions::batch::loans::{self, Offers};
 use sn17_teams::decisions::batch::plan::{Loan, RowPlan};

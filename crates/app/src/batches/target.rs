@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use futures_util::future::try_join_all;
-use sn17_domain::model::id::BatchId;
+use sn17_core::library::id::BatchId;
 use sn17_teams::decisions::asset::orders;
-use sn17_teams::decisions::batch::matching::Rank;
+use sn17_teams::decisions::batch::matching::{self, Rank};
 use sn17_teams::decisions::batch::pairing::{Comparison, List, is_same_list_name};
-use sn17_teams::decisions::batch::{matching, submission};
+use sn17_teams::decisions::batch::submission;
 use sn17_teams::model::asset::Asset;
 use sn17_teams::model::batch::row::ValidRow;
 use sn17_teams::model::batch::{Batch, OrderedRow};

@@ -2,13 +2,13 @@
 
 use sn17_core::ledger::LoadSpec;
 use sn17_core::library::filing;
+use sn17_core::library::id::AssetId;
 use sn17_core::state::{Key, Task};
-use sn17_core::{Hotkey, TaskId, task};
-use sn17_domain::decisions::deletion;
-use sn17_domain::model::id::AssetId;
-use sn17_domain::model::task::Retention;
-use sn17_domain::model::task::metadata::assets_of;
-use sn17_domain::transaction::{Decision, Transaction};
+use sn17_core::task::metadata::assets_of;
+use sn17_core::task::model::Retention;
+use sn17_core::task::{self, deletion};
+use sn17_core::transaction::{Decision, Transaction};
+use sn17_core::{Hotkey, TaskId};
 use sn17_teams::decisions::asset::versions;
 use sn17_teams::decisions::pending::{self, PendingWork, Work};
 use sn17_teams::decisions::queue::messages;

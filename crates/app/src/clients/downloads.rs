@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use sn17_core::ledger::LoadSpec;
+use sn17_core::record::keys;
 use sn17_core::state::{Key, ModelSet, Origin, Task, TaskState};
-use sn17_core::{Hotkey, TaskId, UnixMs, task};
-use sn17_domain::model::failure_reason;
-use sn17_domain::model::stored::keys;
-use sn17_domain::model::task::metadata::MeshMode;
+use sn17_core::task::metadata::MeshMode;
+use sn17_core::task::{self, failure_reason};
+use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_teams::model::access::Caller;
 
 use crate::App;

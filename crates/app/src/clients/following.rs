@@ -1,8 +1,8 @@
 //! Lets the tasks of a changed asset follow the asset: stops the unwanted tasks, and updates names, tags and links.
 
 use sn17_core::TaskId;
-use sn17_domain::model::id::AssetId;
-use sn17_domain::model::task::metadata::assets_of;
+use sn17_core::library::id::AssetId;
+use sn17_core::task::metadata::assets_of;
 use sn17_teams::decisions::asset::{links, store, wishes};
 use sn17_teams::decisions::pending::{self, NewLabels, Work};
 use sn17_teams::model::asset::Status;

@@ -2,7 +2,7 @@
 
 use sn17_core::TaskId;
 use sn17_core::library::LabelError;
-use sn17_domain::model::id::AssetId;
+use sn17_core::library::id::AssetId;
 use sn17_teams::decisions::asset::changes;
 use sn17_teams::decisions::library::labels::{self, LabelChange};
 

@@ -7,13 +7,12 @@ use sn17_core::choices::Opinion;
 use sn17_core::index::OpenPosition;
 use sn17_core::ledger::{LoadSpec, Stored};
 use sn17_core::library::{MinerFilter, Shelving, fold};
+use sn17_core::record::{self, keys};
 use sn17_core::state::{Item, Key, KeyHash};
-use sn17_core::{TaskId, UnixMs};
-use sn17_domain::model::record;
-use sn17_domain::model::stored::{keys, may_have_metadata};
-use sn17_domain::model::task::metadata::TaskMetadata;
+use sn17_core::task::metadata::TaskMetadata;
+use sn17_core::task::stored::may_have_metadata;
+use sn17_core::{TaskId, UnixMs, ss58};
 use sn17_teams::decisions::library::search::{TaskFilter, VoteFilter};
-use sn17_wire::ss58;
 
 use crate::clients::details::{details_of, name_miners};
 use crate::library::metadata::{as_stored, metadata_of_tasks};

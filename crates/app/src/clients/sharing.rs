@@ -2,8 +2,8 @@
 
 use sn17_core::ledger::LoadSpec;
 use sn17_core::state::{Key, ShareName, Task, TaskResult};
+use sn17_core::task::model::Retention;
 use sn17_core::{TaskId, UnixMs, sharing};
-use sn17_domain::model::task::Retention;
 
 use crate::App;
 use crate::library::metadata::metadata_of;

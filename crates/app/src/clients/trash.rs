@@ -1,8 +1,7 @@
 //! Moves tasks into and out of the trash, and deletes them from it. `sn17_teams::decisions::library::trash` has the decisions.
 
 use futures_util::{StreamExt as _, stream};
-use sn17_core::TaskId;
-use sn17_domain::model::record;
+use sn17_core::{TaskId, record};
 use sn17_teams::decisions::asset::wishes;
 use sn17_teams::decisions::library::trash::{self, TrashEntry, TrashRejection};
 

@@ -13,8 +13,7 @@ use sn17_core::TaskId;
 use sn17_core::fairness::may_take;
 use sn17_core::ledger::{Effect, LoadSpec};
 use sn17_core::state::{Key, KeyHash, Task, TaskState, Try, Webhook};
-use sn17_core::webhook::{self, NotResent, Sent};
-use sn17_domain::decisions::notification;
+use sn17_core::webhook::{self, NotResent, Sent, notification};
 use sn17_wire::v1::{TaskBody, TaskReply, Warning, WebhookBody};
 
 use crate::App;

@@ -5,8 +5,7 @@ use sn17_core::leaderboard::{self, Leaderboard};
 use sn17_core::ledger::{LoadSpec, QueueName, Stored, View};
 use sn17_core::matchmaking::{Draw, MatchmakingRule, Pace};
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, History, Item, Key, Neuron};
-use sn17_core::{Hotkey, TaskId, duel};
-use sn17_domain::decisions::competition;
+use sn17_core::{Hotkey, TaskId, competition, duel};
 use sn17_wire::duels::DuelRecord;
 
 use crate::App;

@@ -3,11 +3,10 @@
 
 use sn17_core::library::filing::{self, Plan};
 use sn17_core::state::{Prompt, Task};
-use sn17_core::{Hotkey, TaskId};
-use sn17_domain::model::task::Retention;
-use sn17_domain::model::task::inputs::View;
-use sn17_domain::model::task::metadata::TaskMetadata;
-use sn17_wire::ss58;
+use sn17_core::task::inputs::View;
+use sn17_core::task::metadata::TaskMetadata;
+use sn17_core::task::model::Retention;
+use sn17_core::{Hotkey, TaskId, ss58};
 
 use crate::App;
 use crate::files::blobs::{beside_kept, blob_if_any, copy_if_any};

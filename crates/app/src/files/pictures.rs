@@ -4,8 +4,7 @@ mod bundle;
 
 use bytes::Bytes;
 use sn17_core::state::TaskResult;
-use sn17_core::{Hotkey, TaskId};
-use sn17_wire::ss58;
+use sn17_core::{Hotkey, TaskId, ss58};
 
 use crate::App;
 use crate::files::blobs::{beside_kept, blob_if_any, put, whole};

@@ -1,8 +1,8 @@
-//! Reads the splats and the rejected results of a task. `sn17_domain::decisions::results` decides what a client may download.
+//! Reads the splats and the rejected results of a task. `sn17_core::task::results` decides what a client may download.
 
 use sn17_core::TaskId;
 use sn17_core::state::{Task, TaskResult};
-use sn17_domain::decisions::results::{self, RejectedResult};
+use sn17_core::task::results::{self, RejectedResult};
 use sn17_splat::Limits;
 
 use crate::App;

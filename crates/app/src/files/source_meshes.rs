@@ -2,14 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use sn17_core::record::keys;
 use sn17_core::state::{Key, Task, TaskResult};
-use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::decisions::results;
-use sn17_domain::model::stored::{self, keys};
-use sn17_domain::model::task::metadata::TaskMetadata;
-use sn17_domain::model::task::source_mesh::SourceMesh;
+use sn17_core::task::metadata::TaskMetadata;
+use sn17_core::task::source_mesh::SourceMesh;
+use sn17_core::task::{results, stored};
+use sn17_core::{Hotkey, TaskId, UnixMs, ss58};
 use sn17_teams::decisions::source_meshes::{self, SourceMeshOffer};
-use sn17_wire::ss58;
 
 use crate::files::blobs::{beside_kept, blob_if_any};
 use crate::files::results::withholds_files;

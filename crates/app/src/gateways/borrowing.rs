@@ -5,8 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use sn17_core::ledger::LoadSpec;
 use sn17_core::state::{BorrowedTask, Key, Prompt, TaskState};
-use sn17_core::{Hotkey, TaskId, UnixMs, borrowing};
-use sn17_domain::decisions::competition;
+use sn17_core::{Hotkey, TaskId, UnixMs, borrowing, competition};
 use sn17_wire::validators::LentTask;
 
 use crate::files::blobs::{fetch, put};

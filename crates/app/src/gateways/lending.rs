@@ -9,9 +9,8 @@ use sn17_core::index::{OpenPosition, OpenQueue};
 use sn17_core::ledger::{LoadSpec, OpenPage};
 use sn17_core::lending::{self, ReturnReply, Returned};
 use sn17_core::state::{Key, Prompt};
-use sn17_core::{Hotkey, TaskId};
-use sn17_domain::decisions::competition;
-use sn17_domain::model::task::inputs::TaskInputs;
+use sn17_core::task::inputs::TaskInputs;
+use sn17_core::{Hotkey, TaskId, competition};
 
 use crate::files::input_images::prompt_text_within;
 use crate::files::upload::SplatUpload;

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use sn17_core::index::OpenPosition;
 use sn17_core::state::{Item, KeyHash};
-use sn17_domain::model::task::Retention;
+use sn17_core::task::model::Retention;
 use sn17_teams::decisions::library::retention;
 
 use crate::App;

@@ -3,10 +3,10 @@
 use sn17_core::ledger::LoadSpec;
 use sn17_core::library::filing::{self, Filed, LooseObject, Plan};
 use sn17_core::state::{Key, Task};
+use sn17_core::task::metadata::assets_of;
+use sn17_core::task::model::Retention;
+use sn17_core::task::source_mesh::{MeshStage, SourceMesh};
 use sn17_core::{TaskId, UnixMs};
-use sn17_domain::model::task::Retention;
-use sn17_domain::model::task::metadata::assets_of;
-use sn17_domain::model::task::source_mesh::{MeshStage, SourceMesh};
 use sn17_teams::decisions::library::archive::{self, ArchivedCopies};
 use sn17_wire::v1::LibraryState;
 

@@ -3,8 +3,8 @@
 use sn17_core::keeping::{self, NotKept};
 use sn17_core::ledger::LoadSpec;
 use sn17_core::state::{Key, KeyHash, Prompt, Task};
+use sn17_core::task::model::Retention;
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::model::task::Retention;
 use sn17_teams::decisions::library::retention::{self, KeepOutcome, KeptCopies};
 use sn17_wire::v1::Storage;
 

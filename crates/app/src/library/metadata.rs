@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use futures_util::future::try_join_all;
 use sn17_core::TaskId;
+use sn17_core::record::{self, keys};
 use sn17_core::state::{KeyHash, Task};
-use sn17_domain::model::record;
-use sn17_domain::model::stored::{self, keys};
-use sn17_domain::model::task::metadata::TaskMetadata;
+use sn17_core::task::metadata::TaskMetadata;
+use sn17_core::task::stored;
 
 use crate::App;
 use crate::ports::PortResult;

@@ -1,12 +1,12 @@
 //! What a miner can learn about itself: its late verdicts, its duels and its session.
 
 use sn17_core::ledger::LoadSpec;
+use sn17_core::miner::activity::MinerActivity;
+use sn17_core::miner::track_record::TrackRecord;
+use sn17_core::record::keys;
 use sn17_core::state::Key;
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::model::activity::MinerActivity;
-use sn17_domain::model::feedback::{DUELS_MAX, Feedback, SubmissionOutcome};
-use sn17_domain::model::stored::keys;
-use sn17_domain::model::track_record::TrackRecord;
+use sn17_wire::feedback::{DUELS_MAX, Feedback, SubmissionOutcome};
 use sn17_wire::leaderboard::HistoryReply;
 
 use crate::App;

@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 use sn17_core::on_demand::parking::is_unfinished_holder;
+use sn17_core::task::inputs::View;
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::model::task::inputs::View;
 use sn17_teams::decisions::generated_image;
 
 use crate::App;

@@ -1,12 +1,11 @@
 //! Invites, admits, renames and removes miners, and replaces their keys.
 
 use serde::{Deserialize, Serialize};
-use sn17_core::{Hotkey, TaskId};
+use sn17_core::{Hotkey, TaskId, ss58};
 use sn17_teams::decisions::members::{self, Applicant, MemberRejection};
 use sn17_teams::model::miner::member::Member;
 use sn17_teams::model::stack_generator::GeneratorState;
 use sn17_wire::members::{JoinRequest, read_name};
-use sn17_wire::ss58;
 
 use crate::ports::PortResult;
 use crate::prompts::synthetic::sha256;

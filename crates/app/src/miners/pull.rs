@@ -1,11 +1,10 @@
 //! Miners' requests for tasks. Their results are handled in `submissions`.
 
-use sn17_core::pull::{Pull, PullReply};
+use sn17_core::competition::{self, PullMode};
+use sn17_core::pull::{Pull, PullReply, Pulled};
 use sn17_core::state::Prompt;
+use sn17_core::task::inputs::TaskInputs;
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::decisions::competition::{self, PullMode};
-use sn17_domain::model::pull::Pulled;
-use sn17_domain::model::task::inputs::TaskInputs;
 use sn17_teams::model::miner::pull::PullOptions;
 use sn17_wire::dendrite::VerifiedDendrite;
 

@@ -6,10 +6,10 @@ use futures_util::{Stream, StreamExt as _};
 use sn17_core::ledger::{Effect, LoadSpec, View};
 use sn17_core::originals::WITHIN_SECS;
 use sn17_core::state::{Key, Task, TaskState};
+use sn17_core::task::model::Retention;
+use sn17_core::task::results;
+use sn17_core::task::source_mesh::{MeshStage, SourceMesh};
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::decisions::results;
-use sn17_domain::model::task::Retention;
-use sn17_domain::model::task::source_mesh::{MeshStage, SourceMesh};
 use sn17_teams::decisions::source_meshes::{self, AnnouncedMesh, UploadStep};
 use sn17_wire::originals::Next;
 

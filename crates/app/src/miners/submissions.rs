@@ -11,9 +11,9 @@ use futures_util::Stream;
 use sn17_core::ledger::{LoadSpec, QueueName};
 use sn17_core::miner::Figures;
 use sn17_core::state::{Item, Key, Submission, SubmissionState, TaskKind};
+use sn17_core::submit::staged_splat::{self, StagedSplat};
 use sn17_core::submit::{self, SubmitReply};
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::model::staged_splat::{self, StagedSplat};
 use sn17_wire::dendrite::{HeaderError, VerifiedDendrite};
 use sn17_wire::submission::{ScanError, SubmissionFields};
 

@@ -4,10 +4,10 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use sn17_core::Hotkey;
 use sn17_core::ledger::{LoadSpec, View};
+use sn17_core::miner::track_record::TrackRecord;
+use sn17_core::record::keys;
 use sn17_core::state::Item;
 use sn17_core::verdicts::{self, Listing, ListingRule, Note, WATCHED, Warning};
-use sn17_domain::model::stored::keys;
-use sn17_domain::model::track_record::TrackRecord;
 use sn17_wire::history::MinerAlert;
 
 use crate::App;

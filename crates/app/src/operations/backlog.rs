@@ -2,10 +2,10 @@
 
 use sn17_core::UnixMs;
 use sn17_core::ledger::{LoadSpec, QueueName};
+use sn17_core::load::backlog::{Backlog, UnfinishedTask, is_overdue};
+use sn17_core::load::slowdown::Slowdown;
+use sn17_core::load::slowdown_controller::{self, OverloadResponse, Published};
 use sn17_core::state::{Item, Key, SubmissionState};
-use sn17_domain::decisions::slowdown_controller::{self, OverloadResponse, Published};
-use sn17_domain::model::backlog::{Backlog, UnfinishedTask, is_overdue};
-use sn17_domain::model::slowdown::Slowdown;
 
 use crate::App;
 use crate::operations::status::notes::noted_pace;

@@ -1,8 +1,8 @@
 //! Measures the work of a stack's scoring containers, and decides how many are wanted.
 
 use sn17_core::ledger::QueueName;
-use sn17_domain::model::fleet::{Fleet, FleetRules, Load};
-use sn17_domain::model::slowdown::Slowdown;
+use sn17_core::load::fleet::{Fleet, FleetRules, Load};
+use sn17_core::load::slowdown::Slowdown;
 
 use crate::App;
 use crate::operations::status::notes::noted_pace;

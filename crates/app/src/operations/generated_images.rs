@@ -1,8 +1,8 @@
 //! Generates the images of synthetic tasks with a text-to-image model that the host provides.
 
 use bytes::Bytes;
-use sn17_domain::model::generated_images::{GeneratedImages, LiveImage};
-use sn17_domain::model::record::RecordKey;
+use sn17_core::prompts::generated_images::{GeneratedImages, LiveImage};
+use sn17_core::record::RecordKey;
 
 use crate::App;
 use crate::files::blobs::put;

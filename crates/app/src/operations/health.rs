@@ -1,11 +1,11 @@
 //! Measures and reads the history from which an operator sees whether the network works (ADR 71).
 
-use sn17_core::ledger::QueueName;
-use sn17_core::on_demand::attendance::Availability;
-use sn17_domain::model::health::{
+use sn17_core::health::{
     DAY_SECS, Gauges, HOUR_SECS, Health, HealthRecord, Summary, is_alarming, period_start, span_start,
 };
-use sn17_domain::model::record::parse;
+use sn17_core::ledger::QueueName;
+use sn17_core::on_demand::attendance::Availability;
+use sn17_core::record::parse;
 use sn17_teams::model::audience::Audience;
 
 use crate::App;

@@ -1,6 +1,6 @@
 //! Finishes the work that requests have left: the rest of a large batch, or whatever a closed connection has interrupted.
 
-use sn17_domain::model::record;
+use sn17_core::record;
 use sn17_teams::decisions::pending::{PendingWork, Work};
 
 use crate::App;

@@ -9,15 +9,13 @@ use std::sync::atomic::Ordering;
 
 use serde::{Deserialize, Serialize};
 use sn17_core::Hotkey;
+use sn17_core::health::Health;
 use sn17_core::ledger::{LoadSpec, QueueName};
+use sn17_core::load::fleet::Fleet;
+use sn17_core::load::slowdown::Slowdown;
 use sn17_core::state::{Key, Neuron, PastVerdict};
 use sn17_core::verdicts::PAGE_VERDICTS;
-use sn17_domain::model::fleet::Fleet;
-use sn17_domain::model::health::Health;
-use sn17_domain::model::slowdown::Slowdown;
 use sn17_teams::model::audience::Audience;
-use sn17_wire::history::verdict_of;
-use sn17_wire::ss58;
 use sn17_wire::status::{SettledSubmission, Status};
 use sn17_wire::v1::{LibraryState, MinerState};
 
@@ -215,15 +213,6 @@ async fn stored_verdicts(app: &App, neurons: &[Neuron]) -> PortResult<Vec<Settle
 }
 
 fn settled(hotkey: &Hotkey, past: &PastVerdict) -> Option<SettledSubmission> {
-    let ((verdict, reason), scored) = (verdict_of(&past.state)?, past.state.verdict());
-    Some(SettledSubmission {
-        time: past.at.secs(),
-        // A history is public, and so does not name tasks.
-        task: String::new(),
-        miner: ss58::encode(hotkey),
-        verdict: verdict.to_owned(),
-        score: scored.map(|scored| scored.score),
-        models: scored.map(|scored| scored.models.name().to_owned()),
-        reason: reason.cloned(),
-    })
+    // A history is public, and so does not name tasks.
+    SettledSubmission::new(past.at, String::new(), hotkey, &past.state)
 }

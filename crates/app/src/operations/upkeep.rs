@@ -4,10 +4,10 @@ use std::ops::Add;
 
 use futures_util::{StreamExt as _, stream};
 use sn17_core::ledger::Effect;
+use sn17_core::load::slowdown_controller::is_significant;
 use sn17_core::state::Key;
+use sn17_core::submit::submissions;
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::decisions::slowdown_controller::is_significant;
-use sn17_domain::decisions::submissions;
 
 use crate::App;
 use crate::clients::trash::purge_due_tasks;

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use parking_lot::Mutex;
 use sn17_core::UnixMs;
-use sn17_domain::model::health::{Counts, DAY_SECS, HealthRecord, period_start, span_start};
+use sn17_core::health::{Counts, DAY_SECS, HealthRecord, period_start, span_start};
 
 use crate::App;
 use crate::ports::PortResult;

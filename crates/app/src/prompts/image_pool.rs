@@ -2,7 +2,7 @@
 
 use parking_lot::Mutex;
 use sn17_core::UnixMs;
-use sn17_domain::model::generated_images::GeneratedImages;
+use sn17_core::prompts::generated_images::GeneratedImages;
 
 use crate::App;
 use crate::process::freshness::is_fresh;

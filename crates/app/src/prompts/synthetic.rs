@@ -6,10 +6,10 @@ use std::collections::{BTreeMap, VecDeque};
 use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
+use sn17_core::prompts::generated_images::{LiveImage, image_at};
 use sn17_core::prompts::{Seen, grammar};
 use sn17_core::state::Prompt;
 use sn17_core::{Hotkey, UnixMs};
-use sn17_domain::model::generated_images::{LiveImage, image_at};
 
 use crate::PromptCheck;
 use crate::process::freshness::is_fresh;

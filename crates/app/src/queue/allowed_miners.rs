@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use futures_util::future::try_join_all;
 use sn17_core::TaskId;
 use sn17_core::on_demand::chosen::ChosenMiners;
+use sn17_core::record::keys;
 use sn17_core::state::KeyHash;
-use sn17_domain::model::stored::keys;
-use sn17_domain::model::task::metadata::TaskMetadata;
+use sn17_core::task::metadata::TaskMetadata;
 use sn17_teams::decisions::queue::allowed_miners;
 
 use crate::App;

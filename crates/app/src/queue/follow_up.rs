@@ -2,12 +2,12 @@
 //!
 //! The commit is durable whatever happens here, so errors are only logged. A timer, the sweep or a later pull repeats the work.
 
+use sn17_core::miner::shortfalls;
 use sn17_core::state::{Key, Task};
+use sn17_core::task::model::Retention;
+use sn17_core::transaction::event::Event;
+use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId, task};
-use sn17_domain::decisions::shortfalls;
-use sn17_domain::model::event::Event;
-use sn17_domain::model::task::Retention;
-use sn17_domain::transaction::{Decision, Transaction};
 use sn17_teams::decisions::asset::wishes;
 use sn17_teams::decisions::ratings;
 

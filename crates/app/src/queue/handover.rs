@@ -4,8 +4,8 @@ use sn17_core::index::OpenPosition;
 use sn17_core::on_demand::clockless;
 use sn17_core::pull::{PAGE, SEARCH_MAX};
 use sn17_core::state::Key;
+use sn17_core::task::model::Schedule;
 use sn17_core::{TaskId, UnixMs};
-use sn17_domain::model::task::Schedule;
 use sn17_teams::decisions::queue::handover;
 
 use crate::App;

@@ -2,8 +2,8 @@
 
 use parking_lot::Mutex;
 use sn17_core::UnixMs;
+use sn17_core::miner::activity::Activity;
 use sn17_core::state::{Session, Task};
-use sn17_domain::model::activity::Activity;
 use sn17_wire::v1::Waiting;
 
 use crate::App;

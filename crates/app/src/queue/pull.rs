@@ -4,12 +4,11 @@ use std::sync::Arc;
 
 use futures_util::future::select;
 use sn17_core::policy::OnDemandRules;
-use sn17_core::pull::PullReply;
+use sn17_core::pull::{PullReply, Pulled};
 use sn17_core::spending::Spent;
 use sn17_core::state::Key;
+use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId, UnixMs, on_demand};
-use sn17_domain::model::pull::Pulled;
-use sn17_domain::transaction::{Decision, Transaction};
 use sn17_teams::decisions::billing::PaidCalls;
 use sn17_teams::decisions::queue::assignment::{self, Selection};
 use sn17_teams::decisions::queue::readiness::{self, Readiness};

@@ -8,7 +8,7 @@ use sn17_core::on_demand::{Choice, Crowd};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::pull::{PAGE, SEARCH_MAX};
 use sn17_core::state::{KeyHash, Task};
-use sn17_domain::model::task::Priority;
+use sn17_core::task::model::Priority;
 use sn17_teams::model::miner::overtaking::Cursors;
 use sn17_teams::model::miner::status::MinerStatus;
 

@@ -9,9 +9,9 @@ use sn17_core::on_demand::uptime::{RENEWED_FROM_SECS, Round, Uptime};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::pull::SEARCH_MAX;
 use sn17_core::state::{Key, Task, TaskState};
+use sn17_core::task::model::Schedule;
+use sn17_core::task::stored;
 use sn17_core::{TaskId, UnixMs};
-use sn17_domain::model::stored;
-use sn17_domain::model::task::Schedule;
 use sn17_teams::decisions::queue::review::{self, POSTPONED_SECS_MAX, Reviewed};
 
 use crate::App;

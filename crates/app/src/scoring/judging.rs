@@ -6,16 +6,15 @@ mod rounds;
 mod trouble;
 
 use bytes::Bytes;
-use sn17_core::duel::{Ruled, Ruling};
+use sn17_core::duel::{Ruled, Ruling, duel_verdict};
 use sn17_core::glicko::Outcome;
+use sn17_core::judging::ranking::{self, Ranking, Rankings};
 use sn17_core::judging::{Answer, agreed, confirmed, unless_card};
 use sn17_core::ledger::{Contest, Effect, LoadSpec};
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, Key, Prompt, TaskState, Verdict};
-use sn17_core::task::Comparison;
+use sn17_core::task::{Comparison, judge_wait, knockout};
+use sn17_core::transaction::event::Judging;
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::decisions::{duel_verdict, judge_wait, knockout};
-use sn17_domain::model::event::Judging;
-use sn17_domain::model::ranking::{self, Ranking, Rankings};
 use sn17_teams::decisions::ratings;
 
 use crate::competition::duels::publish_duel;
@@ -408,7 +407,7 @@ async fn ask_both_ways(rounds: Rounds<'_>, prompt: &LoadedPrompt, pictures: [&By
 async fn load_exhibit(app: &App, task: TaskId, entrant: Entrant) -> PortResult<Exhibit> {
     let read = |picture| whole_picture(app, task, entrant.hotkey, picture);
     let grid = read(Picture::Grid).await?.ok_or_else(|| {
-        let miner = sn17_wire::ss58::encode(&entrant.hotkey);
+        let miner = sn17_core::ss58::encode(&entrant.hotkey);
         PortError::new(PortErrorKind::NotFound, format!("no images of {miner} for task {task}"))
     })?;
     let neutral = if app.policy.judge.neutral { read(Picture::Neutral).await? } else { None };

@@ -5,8 +5,8 @@
 
 use bytes::Bytes;
 use futures_util::future::try_join;
+use sn17_core::judging::ranking::{Measurement, Ranking};
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::model::ranking::{Measurement, Ranking};
 
 use crate::App;
 use crate::files::pictures::{Picture, Previews, whole_picture};

@@ -4,12 +4,11 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde::{Deserialize, Serialize};
 use sn17_core::acceptance::Assessment;
+use sn17_core::record::RecordKey;
 use sn17_core::repeats::{Entry, Recent};
 use sn17_core::settle::Finding;
 use sn17_core::state::{Prompt, Submission};
-use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::model::record::RecordKey;
-use sn17_wire::ss58;
+use sn17_core::{Hotkey, TaskId, UnixMs, ss58};
 
 use crate::files::blobs::former_blob;
 use crate::ports::PortResult;

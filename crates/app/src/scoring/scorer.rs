@@ -2,10 +2,10 @@
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use sn17_core::judging::ranking::{Measurement, Ranking};
 use sn17_core::scoring::MetricRules;
 use sn17_core::settle::{Finding, Remarks};
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::model::ranking::{Measurement, Ranking};
 
 use crate::LoadedPrompt;
 use crate::files::pictures::Previews;

@@ -3,9 +3,9 @@
 use sn17_core::ledger::{Effect, LoadSpec};
 use sn17_core::settle::{Finding, Remarks};
 use sn17_core::state::{Key, Prompt, SubmissionState, TaskKind};
+use sn17_core::submit::submissions::{self, Settlement};
+use sn17_core::task::judge_wait;
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::decisions::judge_wait;
-use sn17_domain::decisions::submissions::{self, Settlement};
 use sn17_teams::decisions::queue::submissions as on_demand;
 
 use crate::files::blobs::fetch;

@@ -4,8 +4,8 @@ use bytes::Bytes;
 use sn17_core::ledger::LoadSpec;
 use sn17_core::originals::BYTES_MAX;
 use sn17_core::state::Key;
+use sn17_core::task::source_mesh::MeshStage;
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::model::task::source_mesh::MeshStage;
 use sn17_teams::decisions::source_meshes;
 
 use crate::App;

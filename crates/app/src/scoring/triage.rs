@@ -1,7 +1,7 @@
 //! Lets the most urgent results pass while scoring is behind (LD-1).
 
 use sn17_core::TaskId;
-use sn17_domain::model::triage::{QueuedResult, Triage};
+use sn17_core::load::triage::{QueuedResult, Triage};
 
 use crate::App;
 use crate::ports::{Delivery, Disposition, PortResult};

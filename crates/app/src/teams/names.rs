@@ -1,8 +1,8 @@
 //! Validates team names and finds teams by name. A team is created when its name is first used.
 
+use sn17_core::record::keys;
 use sn17_core::state::KeyHash;
 use sn17_core::teams::Team;
-use sn17_domain::model::stored::keys;
 use sn17_teams::decisions::teams;
 use sn17_wire::members::{NAME_CHARS_MAX, read_name};
 

@@ -10,9 +10,9 @@ use parking_lot::Mutex;
 use sn17_core::UnixMs;
 use sn17_core::ledger::{DecisionId, LoadSpec, Step, Stored, View};
 use sn17_core::policy::Policy;
-use sn17_domain::model::event::Event;
-use sn17_domain::model::record::RecordWrite;
-use sn17_domain::transaction::{Changes, Decision, Interrupt, Snapshot, Transaction};
+use sn17_core::record::RecordWrite;
+use sn17_core::transaction::event::Event;
+use sn17_core::transaction::{Changes, Decision, Interrupt, Snapshot, Transaction};
 
 use crate::App;
 use crate::ports::{Ledger, PortError, PortErrorKind, PortResult};

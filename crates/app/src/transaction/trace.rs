@@ -3,9 +3,8 @@
 //! A decision reports a stage only if its commit reaches the stage, so a retry or a duplicate message logs nothing twice.
 
 use sn17_core::state::{DuelNonce, TaskKind};
-use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::model::event::{Event, Judging, Stage};
-use sn17_wire::ss58;
+use sn17_core::transaction::event::{Event, Judging, Stage};
+use sn17_core::{Hotkey, TaskId, ss58};
 use sn17_wire::status::SettledSubmission;
 
 use crate::App;
@@ -24,10 +23,7 @@ pub(super) fn log_stages(app: &App, events: &[Event]) {
     stages.sort_by_key(|(_, _, stage)| name_and_order(stage).1);
     let mut address = LastAddress::default();
     for (task, kind, stage) in stages {
-        log_stage(task, kind, stage, app.now(), &mut address);
-        if let Stage::Scored { settled, .. } = stage {
-            app.memory.note(SettledSubmission::clone(settled));
-        }
+        log_stage(app, task, kind, stage, &mut address);
     }
 }
 
@@ -55,7 +51,8 @@ impl LastAddress {
 }
 
 /// Three messages also have the field `task.id`, because operators' filters may be older than `trace_id`.
-fn log_stage(id: TaskId, kind: TaskKind, stage: &Stage, now: UnixMs, address: &mut LastAddress) {
+fn log_stage(app: &App, id: TaskId, kind: TaskKind, stage: &Stage, address: &mut LastAddress) {
+    let now = app.now();
     let (name, _) = name_and_order(stage);
     let (kind, duel) = match kind {
         TaskKind::Organic => ("client", None),
@@ -75,8 +72,9 @@ fn log_stage(id: TaskId, kind: TaskKind, stage: &Stage, now: UnixMs, address: &m
         Stage::Submitted { by, bytes, duration_ms } => {
             line!(duration_ms, miner.hotkey = address.of(by), bytes, "a result was submitted");
         }
-        Stage::Scored { began, queue_ms, settled } => {
-            let SettledSubmission { miner, verdict, score, models, reason, .. } = &**settled;
+        Stage::Scored { began, queue_ms, at, maker, state } => {
+            let Some(settled) = SettledSubmission::new(*at, id.to_string(), maker, state) else { return };
+            let SettledSubmission { miner, verdict, score, models, reason, .. } = &settled;
             line!(
                 now.ms_since(*began),
                 queue_ms,
@@ -88,6 +86,7 @@ fn log_stage(id: TaskId, kind: TaskKind, stage: &Stage, now: UnixMs, address: &m
                 reason,
                 "a verdict"
             );
+            app.memory.note(settled);
         }
         Stage::Judged(Judging { began, reason, outcome }) => {
             let told = outcome.map_or_else(|| "no verdict".to_owned(), |outcome| format!("{outcome:?}"));

@@ -2,13 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use sn17_core::Hotkey;
 use sn17_core::choices::{Estimate, Pair, Ratings, Tally};
 use sn17_core::leaderboard::Standings;
 use sn17_core::on_demand::Performance;
 use sn17_core::on_demand::precedence::{Contender, Precedence};
 use sn17_core::policy::OnDemandRules;
-use sn17_wire::ss58;
+use sn17_core::{Hotkey, ss58};
 use sn17_wire::v1::{HeadToHead, PeoplesChoices, PeoplesRating};
 
 use crate::App;

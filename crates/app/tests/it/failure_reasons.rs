@@ -5,10 +5,10 @@ use std::sync::Arc;
 use sn17_app::{App, BorrowedResult, Caller, TaskStatus};
 use sn17_core::TaskId;
 use sn17_core::ledger::Effect;
+use sn17_core::load::slowdown_controller::OverloadResponse;
 use sn17_core::policy::Policy;
 use sn17_core::settle::Finding;
 use sn17_core::state::{Item, Key, Loan};
-use sn17_domain::decisions::slowdown_controller::OverloadResponse;
 use sn17_store::conformance::{ManualClock, samples};
 use sn17_store::{Embedded, Options};
 

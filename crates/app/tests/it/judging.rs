@@ -25,11 +25,10 @@ use sn17_core::state::{
     Duel, DuelNonce, DuelState, Entry, Item, Key, ModelSet, Prompt, Record, Side, Submission, Task, TaskRank,
     TaskState,
 };
-use sn17_core::{Hotkey, TaskId};
+use sn17_core::{Hotkey, TaskId, ss58};
 use sn17_store::conformance::{ManualClock, samples, work};
 use sn17_store::{Embedded, Options};
 use sn17_wire::duels::DuelRecord;
-use sn17_wire::ss58;
 
 const NONCE: DuelNonce = DuelNonce(1_735_691_400);
 const TASK: TaskId = TaskId(17);

@@ -13,7 +13,7 @@ use sn17_app::{
 use sn17_core::TaskId;
 use sn17_core::policy::{OnDemandRules, Policy};
 use sn17_core::state::Origin;
-use sn17_domain::model::task::metadata::TaskMetadata;
+use sn17_core::task::metadata::TaskMetadata;
 use sn17_store::Options;
 use sn17_store::conformance::{ManualClock, samples};
 use sn17_store::stepped::{Disk, Writer};

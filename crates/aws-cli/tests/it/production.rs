@@ -3,13 +3,12 @@
 use serde_json::{Value, json};
 use sn17_app::Switches;
 use sn17_aws::schema::row::{Attribute, Row};
-use sn17_core::Hotkey;
 use sn17_core::ledger::{DecisionId, Stored, View};
 use sn17_core::policy::Policy;
 use sn17_core::state::{Item, Key, Leaderboard, Neuron, Record};
+use sn17_core::{Hotkey, ss58};
 use sn17_deploy::stack::Stack;
 use sn17_test_support::chain_node::{Chain, FakeNode, Reveal, WireNeuron, scale};
-use sn17_wire::ss58;
 
 use crate::operator::Operator;
 

@@ -3,8 +3,7 @@
 use sha2::{Digest, Sha256};
 use sn17_app::ports::{Nonce, QuotaWindow};
 use sn17_core::state::{DuelNonce, Key, KeyHash, RequestName, ShareName};
-use sn17_core::{Hotkey, TaskId};
-use sn17_wire::ss58;
+use sn17_core::{Hotkey, TaskId, ss58};
 
 /// Maximum length in bytes of a client's session name that is written out in a key. Longer names are hashed. DynamoDB
 /// allows partition keys of 2,048 bytes.

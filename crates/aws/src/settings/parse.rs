@@ -1,11 +1,10 @@
 //! Parsers for the texts of the variables. No error message repeats a text that may be a secret.
 
-use sn17_core::Hotkey;
 use sn17_core::policy::Policy;
 use sn17_core::typed::bare;
+use sn17_core::{Hotkey, ss58};
 use sn17_wire::policy::{from_json, migrate};
 use sn17_wire::prompt::RefusedWords;
-use sn17_wire::ss58;
 
 use super::JudgeChoice;
 

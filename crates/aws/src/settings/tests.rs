@@ -2,7 +2,7 @@ use std::cell::RefCell;
 
 use secrecy::ExposeSecret as _;
 use sn17_app::sha256;
-use sn17_wire::ss58;
+use sn17_core::ss58;
 
 use super::*;
 

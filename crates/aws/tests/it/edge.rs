@@ -25,11 +25,10 @@ use sn17_core::ledger::{Effect, QueueName};
 use sn17_core::scoring::Metrics;
 use sn17_core::settle::Finding;
 use sn17_core::state::{ModelSet, Neuron, Origin, SubmissionState};
-use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_core::{Hotkey, TaskId, UnixMs, ss58};
 use sn17_store::conformance::ManualClock;
 use sn17_wire::dendrite::{DendriteHeaders, NonceWindow, VerifiedDendrite};
 use sn17_wire::sr25519::Keypair;
-use sn17_wire::ss58;
 use sn17_wire::synapse::{self, Axon, DendriteRequest, Signing, Submission};
 
 use crate::blobs::serve;

@@ -50,7 +50,7 @@ fn edge(delay: Duration, body: fn() -> SdkBody) -> Edge {
     let variable = |name: &str| match name {
         "SN17_TABLE" | "SN17_BUCKET" | "AWS_ACCESS_KEY_ID" | "AWS_SECRET_ACCESS_KEY" => Some("test".into()),
         "SN17_API_KEY_SECRET" => Some(name.repeat(4)),
-        "SN17_VALIDATOR_HOTKEY" => Some(sn17_wire::ss58::encode(&Hotkey([1; 32]))),
+        "SN17_VALIDATOR_HOTKEY" => Some(sn17_core::ss58::encode(&Hotkey([1; 32]))),
         "AWS_ENDPOINT_URL" => Some("http://127.0.0.1:1".into()),
         "AWS_REGION" => Some("us-east-1".into()),
         _ => None,

@@ -6,9 +6,9 @@ use crypto_secretbox::aead::Aead as _;
 use crypto_secretbox::{KeyInit as _, XSalsa20Poly1305};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
-use sn17_core::Hotkey;
+use sn17_core::{Hotkey, ss58};
 use sn17_wire::sr25519::Keypair;
-use sn17_wire::{ss58, text};
+use sn17_wire::text;
 
 /// First bytes of a file that bittensor-wallet has encrypted. After them come the nonce and a `secretbox`.
 const NACL: &[u8] = b"$NACL";

@@ -3,9 +3,8 @@
 use proptest::prelude::*;
 use sn17_chain::DecodeError;
 use sn17_chain::neurons::decode;
-use sn17_core::Hotkey;
+use sn17_core::{Hotkey, ss58};
 use sn17_test_support::chain_node::{WireNeuron, scale};
-use sn17_wire::ss58;
 
 use crate::fixtures;
 

@@ -14,13 +14,13 @@ use sn17_client::login::{self, LocalGenerator, LocalNetwork, OwnLogin};
 use sn17_client::make::local::{self, Connection, MinerStart};
 use sn17_client::make::{GivenUp, MakeArgs};
 use sn17_console::price::Price;
+use sn17_core::ss58;
 use sn17_generator::{Generator, plain_spelling};
 use sn17_program::runtime;
 use sn17_program::settings_folder::settings_folder;
 use sn17_program::trust::Trust;
 use sn17_serve::data::DataFolder;
 use sn17_serve::{Config, PolicyOptions, Scoring, Server};
-use sn17_wire::ss58;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 

@@ -16,8 +16,9 @@ use std::process::Stdio;
 
 use serde_json::{Value, json};
 use sn17_app::sha256;
+use sn17_core::ss58;
 use sn17_test_support::harness::{Network, Process, User, until};
-use sn17_wire::{sr25519, ss58};
+use sn17_wire::sr25519;
 
 use crate::user::{new_user, write_mesh};
 

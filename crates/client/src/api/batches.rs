@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use reqwest::{Method, Url};
 use serde_json::json;
-use sn17_domain::model::id::{AssetId, BatchId};
+use sn17_core::library::id::{AssetId, BatchId};
 use sn17_program::host;
 use sn17_program::terminal::printable;
 use sn17_teams::decisions::asset::changes::AssetChange;

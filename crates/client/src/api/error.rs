@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use sn17_domain::model::disk::DISK_FULL;
+use sn17_core::disk::DISK_FULL;
 use sn17_wire::client::ClientError;
 
 /// The API's fields whose problems are complete sentences, and whose names a user has not typed.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use anyhow::Context as _;
 use reqwest::Method;
 use serde_json::{Value, json};
-use sn17_domain::model::id::AssetId;
+use sn17_core::library::id::AssetId;
 use sn17_picture::Frame;
 use sn17_program::host;
 use sn17_teams::model::file_name::folded;

@@ -173,7 +173,7 @@ impl ListedTask<'_> {
         }
         // Only a task's first row has the cost, so that the column's sum is the bill.
         rows[0]["paid_calls"] = json!(record.cost.map(|cost| cost.calls));
-        rows[0]["usd"] = json!(record.cost.and_then(sn17_domain::model::cost::complete_usd));
+        rows[0]["usd"] = json!(record.cost.and_then(sn17_teams::model::cost::complete_usd));
         rows
     }
 }

@@ -12,7 +12,7 @@ mod submitting;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use sn17_domain::model::id::BatchId;
+use sn17_core::library::id::BatchId;
 use sn17_teams::model::batch::responses::{AssetBody, BatchSummary};
 
 use super::batch_state::{AssetLink, Batch};

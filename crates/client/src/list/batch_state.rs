@@ -1,6 +1,6 @@
 //! What a run and its rows know about their batch.
 
-use sn17_domain::model::id::AssetId;
+use sn17_core::library::id::AssetId;
 use sn17_teams::model::batch::api::{Limit, PlanRequest, RowSubmission};
 use sn17_teams::model::batch::patch::Change;
 use sn17_teams::model::batch::receipt::Receipt;

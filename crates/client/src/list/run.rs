@@ -5,8 +5,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use serde_json::Value;
+use sn17_core::library::id::BatchId;
 use sn17_core::library::labels::read_tags;
-use sn17_domain::model::id::BatchId;
 use sn17_program::terminal::printable;
 use sn17_teams::model::batch::api::{ListRow, PlanRequest};
 use sn17_teams::model::batch::estimate::Estimate;

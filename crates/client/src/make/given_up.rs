@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use sn17_domain::model::cost;
 use sn17_program::terminal::printable;
+use sn17_teams::model::cost;
 use sn17_wire::v1::TaskReply;
 
 use crate::api::is_open;

@@ -8,9 +8,9 @@ use base64::prelude::BASE64_STANDARD;
 use rmcp::RoleServer;
 use rmcp::model::{ContentBlock, ProgressNotificationParam};
 use rmcp::service::RequestContext;
-use sn17_domain::model::cost;
 use sn17_picture::{Frame, Picture};
 use sn17_program::terminal::printable;
+use sn17_teams::model::cost;
 use sn17_wire::v1::{TaskReply, TaskResult};
 
 use crate::api::{Api, Ordered, blocked, describe, is_open, progress};

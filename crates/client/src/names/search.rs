@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use sn17_core::library::fold;
-use sn17_domain::model::id::AssetId;
+use sn17_core::library::id::AssetId;
 use sn17_teams::model::asset::Status;
 use sn17_teams::model::batch::responses::AssetBody;
 use sn17_teams::model::file_name::folded;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde_json::json;
-use sn17_domain::model::cost;
+use sn17_teams::model::cost;
 use sn17_wire::v1::TaskReply;
 
 use crate::choices::remarks;

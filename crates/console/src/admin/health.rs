@@ -1,6 +1,6 @@
 //! The lines of `sn17 status` that say whether the network works.
 
-use sn17_domain::model::health::{Health, Summary};
+use sn17_core::health::{Health, Summary};
 use sn17_program::terminal::printable;
 
 use super::status::span;

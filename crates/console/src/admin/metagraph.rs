@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
+use sn17_core::ss58;
 use sn17_serve::data::DataFolder;
 use sn17_serve::metagraph;
 use sn17_wire::metagraph::Metagraph;
-use sn17_wire::ss58;
 
 use super::{Admin, Target};
 

@@ -21,6 +21,7 @@ use secrecy::{ExposeSecret as _, SecretString};
 use serde::Deserialize;
 use sn17_app::KeyLimits;
 use sn17_chain::wallet::address;
+use sn17_core::ss58;
 use sn17_generator::Generator;
 use sn17_miner::link::{Link, MinerFeedback};
 use sn17_miner::precheck;
@@ -32,7 +33,6 @@ use sn17_splat::Limits;
 use sn17_splat::procedural::Quality;
 use sn17_wire::metagraph::{Metagraph, NeuronEntry};
 use sn17_wire::sr25519::Keypair;
-use sn17_wire::ss58;
 use sn17_wire::synapse::{Axon, ProtocolTask, SUCCESS};
 
 use super::server::{AdminClient, Roster};

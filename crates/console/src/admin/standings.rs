@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use clap::Args;
 use sn17_app::{RestoreMode, STANDINGS_PAGE_MAX};
-use sn17_core::Hotkey;
 use sn17_core::standings::{MinerStanding, Snapshot};
 use sn17_core::state::Neuron;
+use sn17_core::{Hotkey, ss58};
 use sn17_input_file::TextFile;
 use sn17_program::apart::keep_apart;
 use sn17_program::host::SystemClock;
@@ -17,7 +17,6 @@ use sn17_program::terminal::print_json;
 use sn17_program::whole_file::write_whole;
 use sn17_serve::data::DataFolder;
 use sn17_wire::metagraph::{Metagraph, NEURONS_MAX};
-use sn17_wire::ss58;
 use sn17_wire::standings::original::{self, OriginalError, SkippedSlot};
 use sn17_wire::standings::{self, RestoreOutcome, RestoreReply, RestoreRow, Standings, StandingsError};
 

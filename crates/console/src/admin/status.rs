@@ -7,7 +7,7 @@ use bytesize::ByteSize;
 use clap::Args;
 use sn17_app::ports::DiskSpace;
 use sn17_app::{ChainWeights, FullStatus, ModelUsage, StatusScope};
-use sn17_domain::model::health::Health;
+use sn17_core::health::Health;
 use sn17_program::host::SystemClock;
 use sn17_program::runtime;
 use sn17_program::table::{Column, table_lines};

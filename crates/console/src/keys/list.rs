@@ -2,9 +2,9 @@
 
 use clap::Args;
 use sn17_app::{ListedKey, TeamList};
-use sn17_domain::model::cost::lower_bound_prefix;
 use sn17_program::table::{Column, table_lines};
 use sn17_program::terminal::{print_json, printable};
+use sn17_teams::model::cost::lower_bound_prefix;
 use sn17_wire::v1::Cost;
 
 use super::advice::Advice;

@@ -127,7 +127,7 @@ fn plan_text(planned: &RemovedPerson, counts: RemovalCounts) -> String {
     }
     lines.push(format!("  {} and {}", counted(counts.objects, "object"), counted(counts.votes, "vote")));
     if let Some(cost) = planned.cost {
-        let qualifier = sn17_domain::model::cost::qualifier(cost);
+        let qualifier = sn17_teams::model::cost::qualifier(cost);
         let estimate = cost.usd.map(|usd| format!(" ({qualifier} ${usd:.2})")).unwrap_or_default();
         lines.push(format!(
             "  {}{estimate}, which `sn17 keys list` still shows",

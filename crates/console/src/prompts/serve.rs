@@ -4,12 +4,11 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use clap::Args;
-use sn17_core::Hotkey;
 use sn17_core::policy::Policy;
+use sn17_core::{Hotkey, ss58};
 use sn17_http::Routes;
 use sn17_input_file::policy_file;
 use sn17_serve::{ChainArgs, Config, JudgeChoice, JudgingArgs, ListenerArgs, Server, Verdicts};
-use sn17_wire::ss58;
 
 #[derive(Args, Debug)]
 pub(super) struct CollectorArgs {

@@ -1,8 +1,5 @@
 //! The choices that people have made among the results of one task.
 
-use alloc::string::String;
-use alloc::vec::Vec;
-
 use serde::{Deserialize, Serialize};
 
 use crate::state::{KeyHash, Task, TaskState};

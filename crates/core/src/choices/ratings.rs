@@ -3,9 +3,7 @@
 //! The prior of each miner is that of a new one in Glicko, so one that has never lost has a finite rating too. Newton's method finds
 //! the most likely strengths, and the curvature there gives their covariance (Laplace's approximation).
 
-use alloc::vec;
-use alloc::vec::Vec;
-use core::f64::consts::LN_10;
+use std::f64::consts::LN_10;
 
 use super::closeness::Estimate;
 use super::tally::{GAME, Tally};
@@ -142,12 +140,12 @@ fn diagonal(size: usize, value: f64) -> Matrix {
 fn inverse(mut matrix: Matrix) -> Matrix {
     for column in 0..matrix.len() {
         let mut pivot_row = matrix[column].clone();
-        let pivot = core::mem::replace(&mut pivot_row[column], 1.0);
+        let pivot = std::mem::replace(&mut pivot_row[column], 1.0);
         for value in &mut pivot_row {
             *value /= pivot;
         }
         for row in &mut matrix {
-            let factor = core::mem::take(&mut row[column]);
+            let factor = std::mem::take(&mut row[column]);
             add_multiple(row, &pivot_row, -factor);
         }
         matrix[column] = pivot_row;

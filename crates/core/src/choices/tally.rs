@@ -1,7 +1,6 @@
 //! The sum of all choices, by pairs of miners. It holds nothing of a task or a client.
 
-use alloc::collections::BTreeSet;
-use alloc::vec::Vec;
+use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 

@@ -1,8 +1,5 @@
 //! Compares two results by figures that were found for each of them alone.
 
-use alloc::format;
-use alloc::string::{String, ToString as _};
-
 use super::{Answer, Worst};
 use crate::policy::JudgeRules;
 use crate::state::Verdict;

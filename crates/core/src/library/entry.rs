@@ -1,8 +1,5 @@
 //! The record beside each task of a network on demand. In a competition, a task gets one with its first choice.
 
-use alloc::string::String;
-use alloc::vec::Vec;
-
 use serde::{Deserialize, Serialize};
 
 use super::labels::Labels;

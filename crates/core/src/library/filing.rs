@@ -1,9 +1,5 @@
 //! The decisions that bring a task into the library. The host copies the files that a [`Plan`] names before it [files](file) them.
 
-use alloc::format;
-use alloc::string::String;
-use alloc::vec::Vec;
-
 use serde::{Deserialize, Serialize};
 
 use crate::ledger::{Change, Effect, LoadSpec, Step, View, WRITES_MAX, Write};

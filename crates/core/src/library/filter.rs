@@ -1,8 +1,5 @@
 //! Which tasks a search finds.
 
-use alloc::string::String;
-use alloc::vec::Vec;
-
 use unicode_normalization::UnicodeNormalization as _;
 
 use super::entry::{Entry, Progress};

@@ -1,8 +1,5 @@
 //! The name and the tags that people give a task.
 
-use alloc::string::String;
-use alloc::vec::Vec;
-
 use serde::{Deserialize, Serialize};
 use unicode_normalization::UnicodeNormalization as _;
 
@@ -81,8 +78,6 @@ fn one_line(text: &str, chars_max: usize) -> Result<String, usize> {
 
 #[cfg(test)]
 mod tests {
-    use alloc::string::ToString as _;
-
     use super::*;
 
     #[test]

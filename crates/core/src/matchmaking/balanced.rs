@@ -7,9 +7,6 @@
 //! The prompt is drawn first, like a synthetic task's. The matchmaker then searches for a nonce whose hash gives one of the
 //! possible pairs (DU-2). The prompt therefore says nothing about the pair to somebody who lacks the nonce (DU-3).
 
-use alloc::format;
-use alloc::vec::Vec;
-
 use super::{MatchmakingRule, Pace};
 use crate::duel::{pair_of_hash, published_prompt};
 use crate::ledger::{LoadSpec, View};
@@ -198,7 +195,7 @@ fn find_nonce(
     pairs: &[(u16, u16)],
 ) -> Option<(DuelNonce, (u16, u16))> {
     let highest_left = pairs.iter().map(|(left, _)| *left).max()?;
-    let mut may_be_left = alloc::vec![false; usize::from(highest_left) + 1];
+    let mut may_be_left = vec![false; usize::from(highest_left) + 1];
     for (left, _) in pairs {
         may_be_left[usize::from(*left)] = true;
     }

@@ -1,7 +1,5 @@
 //! The numbers of matchmaking that follow from the miners who are there.
 
-use alloc::vec::Vec;
-
 use crate::UnixMs;
 use crate::policy::{DuelRules, Policy};
 use crate::state::Session;

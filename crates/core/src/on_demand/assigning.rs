@@ -1,8 +1,5 @@
 //! Which task a free miner gets.
 
-use alloc::vec;
-use alloc::vec::Vec;
-
 use super::backlog::Backlog;
 use super::clockless;
 use super::crowd::Crowd;

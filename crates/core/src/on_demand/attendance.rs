@@ -1,7 +1,5 @@
 //! All that a network on demand remembers of a miner's pulls, also while the miner is away.
 
-use alloc::string::String;
-
 use serde::{Deserialize, Serialize};
 
 use super::performance::Performance;

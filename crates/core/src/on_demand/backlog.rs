@@ -1,7 +1,5 @@
 //! Counts the waiting tasks that a miner no longer reads. They are still ahead of any task that it leaves to a better miner.
 
-use alloc::vec::Vec;
-
 use serde::{Deserialize, Serialize};
 
 use super::presence::Presence;

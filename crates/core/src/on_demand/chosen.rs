@@ -1,8 +1,6 @@
 //! The miners that clients have named for their tasks.
 
-use alloc::collections::BTreeMap;
-use alloc::string::String;
-use alloc::vec::Vec;
+use std::collections::BTreeMap;
 
 use crate::library::Maker;
 use crate::{Hotkey, TaskId};

@@ -1,10 +1,6 @@
 //! The decisions that keep a task [without a clock](crate::task::times) in the queue: its creation, its time after a stop, and a
 //! change of policy.
 
-use alloc::string::String;
-use alloc::vec;
-use alloc::vec::Vec;
-
 use super::uptime::Downtime;
 use crate::ledger::{Change, LoadSpec, Step, Stored, View, Write};
 use crate::policy::Policy;

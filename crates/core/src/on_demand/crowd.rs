@@ -1,8 +1,6 @@
 //! The miners of a network, and the places that a task has for them.
 
-use alloc::collections::{BTreeMap, BTreeSet};
-use alloc::string::String;
-use alloc::vec::Vec;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::chosen::ChosenMiners;
 use super::precedence::{Contender, Precedence};

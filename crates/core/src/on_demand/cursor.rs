@@ -1,7 +1,6 @@
 //! Where a miner's search for a task begins, so that its idle pulls do not read the whole queue.
 
-use alloc::collections::BTreeMap;
-use alloc::vec::Vec;
+use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 

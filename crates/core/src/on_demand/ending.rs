@@ -1,9 +1,5 @@
 //! Ends a task once no miner can add to it, or its wait is over (OD-3).
 
-use alloc::string::{String, ToString as _};
-use alloc::vec::Vec;
-use alloc::{format, vec};
-
 use super::chosen::names_of;
 use super::clockless;
 use super::crowd::{Crowd, Progress};

@@ -4,8 +4,6 @@
 //! [`Performance`](super::Performance). It also writes the task, so of two answers exactly one is the later. Each pair is then rated by
 //! a commit of its own, which removes the note.
 
-use alloc::vec::Vec;
-
 use serde::{Deserialize, Serialize};
 
 use super::generator_errors::GeneratorErrors;

@@ -1,8 +1,5 @@
 //! Why the generators of a task's miners have made nothing.
 
-use alloc::string::String;
-use alloc::vec::Vec;
-
 use serde::{Deserialize, Serialize};
 
 use crate::{Hotkey, UnixMs};

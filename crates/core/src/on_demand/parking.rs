@@ -3,9 +3,6 @@
 //! The miner's session is free meanwhile, but the miner stays an unfinished holder of the task. Its
 //! status record lists the task, which tells a parked job from a submitted one.
 
-use alloc::vec;
-use alloc::vec::Vec;
-
 use super::assigning::{adding_holder, assigning, is_wanted, removing_holder};
 use crate::ledger::{LoadSpec, Step, View, Write};
 use crate::policy::Policy;

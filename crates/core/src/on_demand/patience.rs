@@ -3,8 +3,6 @@
 //! Otherwise the fastest generator would make most of a batch, however bad it is. Nothing is reserved: the free miner plays through
 //! what the better ones will take, and takes the first task that would wait too long for them.
 
-use alloc::vec::Vec;
-
 use super::backlog::Backlog;
 use super::crowd::Crowd;
 use super::presence::{Activity, Presence};

@@ -1,7 +1,5 @@
 //! How a miner's latest tasks went: its figures on the leaderboard, and its backoff.
 
-use alloc::vec::Vec;
-
 use serde::{Deserialize, Serialize};
 
 use super::forfeit::{Forfeit, Reliability};

@@ -3,8 +3,7 @@
 //! People's verdicts on some pairs and the judge's on the others can form a cycle, in which each miner would leave a task to the
 //! next. So both are merged into one order, and a task is only ever left to a miner that comes earlier in it.
 
-use alloc::collections::{BTreeMap, BTreeSet};
-use alloc::vec::Vec;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::Hotkey;
 use crate::choices::{Estimate, Ratings};

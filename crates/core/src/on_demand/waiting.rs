@@ -1,7 +1,5 @@
 //! What an open task waits for, as its client is told.
 
-use alloc::vec::Vec;
-
 use super::attendance::{Attendance, Availability, kind_of};
 use super::crowd::Crowd;
 use super::presence::Activity;

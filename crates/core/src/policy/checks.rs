@@ -1,6 +1,6 @@
 //! Checks of single settings, and the words for what is wrong with one.
 
-use core::fmt;
+use std::fmt;
 
 /// A setting with its value: `setting!(policy, tasks.copies)`.
 ///

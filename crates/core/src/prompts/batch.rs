@@ -1,8 +1,6 @@
 //! A batch of generated prompts, filtered and without duplicates.
 
-use alloc::collections::BTreeSet;
-use alloc::string::String;
-use alloc::vec::Vec;
+use std::collections::BTreeSet;
 
 use super::clean::{Refused, clean, clean_sentence};
 use super::rules::PromptRules;

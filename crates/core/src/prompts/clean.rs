@@ -1,8 +1,5 @@
 //! The filters that turn a language model's lines into prompts.
 
-use alloc::string::String;
-use alloc::vec::Vec;
-
 use serde::{Deserialize, Serialize};
 
 use super::rules::PromptRules;

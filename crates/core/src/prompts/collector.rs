@@ -1,8 +1,6 @@
 //! The prompt collector, which merges the prompts that generators submit and serves them in large batches.
 
-use alloc::collections::VecDeque;
-use alloc::string::String;
-use alloc::vec::Vec;
+use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
 

@@ -9,6 +9,7 @@
 mod batch;
 mod clean;
 pub mod collector;
+pub mod generated_images;
 pub mod grammar;
 mod rules;
 mod seen;

@@ -1,7 +1,6 @@
 //! Detection of repeated prompts.
 
-use alloc::collections::{BTreeSet, VecDeque};
-use alloc::string::String;
+use std::collections::{BTreeSet, VecDeque};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 

@@ -3,9 +3,6 @@
 //! It holds only the names of blobs. The prompts are in the blobs, which are written once and never changed, so a
 //! reader of the shelf sees one consistent state of the collector even while others change it.
 
-use alloc::string::ToString;
-use alloc::vec;
-
 use super::collector::CollectorRules;
 use crate::UnixMs;
 use crate::ledger::{LoadSpec, Step, Stored, View, Write};
@@ -80,7 +77,7 @@ pub fn refresh(view: &View, basis: &PromptShelf, batch: &PromptBatch) -> Step<Re
         return Step::Reply(Refreshed::Before);
     }
     shelf.submitted.retain(|blob| !basis.submitted.contains(blob));
-    let retired = core::mem::replace(&mut shelf.previous, shelf.current.replace(batch.clone()));
+    let retired = std::mem::replace(&mut shelf.previous, shelf.current.replace(batch.clone()));
     Step::Commit { writes: vec![written(view, shelf)], reply: Refreshed::Now { retired } }
 }
 
@@ -94,10 +91,6 @@ fn written(view: &View, shelf: PromptShelf) -> Write {
 
 #[cfg(test)]
 mod tests {
-    extern crate std;
-
-    use std::format;
-
     use super::*;
     use crate::ledger::{Change, DecisionId};
 

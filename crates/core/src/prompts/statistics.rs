@@ -1,7 +1,6 @@
 //! Statistics about the quality of a batch's lines.
 
-use alloc::collections::BTreeMap;
-use alloc::string::String;
+use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 

@@ -1,8 +1,6 @@
 //! What language models write that passes the original's filters and still is no new prompt.
 
-use alloc::collections::BTreeSet;
-use alloc::string::String;
-use alloc::vec::Vec;
+use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
@@ -62,7 +60,7 @@ impl Similar {
     /// Adds a prompt unless it is near an earlier one. Returns whether it was added.
     pub fn insert(&mut self, prompt: &str, rules: &PromptRules) -> bool {
         let stems: Vec<String> = stems(prompt).into_iter().collect();
-        let mut sets = alloc::vec![stems.join(" ")];
+        let mut sets = vec![stems.join(" ")];
         if stems.len() > rules.near_words_min {
             // Two prompts that differ in one word are equal once that is left out.
             sets.extend((0..stems.len()).map(|out| [&stems[..out], &stems[out + 1..]].concat().join(" ")));

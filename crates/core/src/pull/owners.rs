@@ -1,6 +1,6 @@
 //! Spreads a task's copies over coldkeys (AS-2), so that one owner cannot fill a task with its own results.
 
-use alloc::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::Hotkey;
 use crate::state::{Neuron, Task};

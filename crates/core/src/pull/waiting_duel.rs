@@ -1,8 +1,5 @@
 //! How a pull chooses between a duel that waits for the miner and clients' tasks (DU-3, DU-4).
 
-use alloc::vec;
-use alloc::vec::Vec;
-
 use super::PullRule;
 use crate::ledger::View;
 use crate::policy::Policy;

@@ -29,7 +29,7 @@ impl Meaning {
             u8::from(projected.sum::<f32>() > 0.0)
         };
         let signs = [(); SIGN_BYTES].map(|()| (0..8).fold(0, |byte, _| byte << 1 | sign()));
-        let share = libm::acos(cosine_min.clamp(-1.0, 1.0)) / core::f64::consts::PI;
+        let share = libm::acos(cosine_min.clamp(-1.0, 1.0)) / std::f64::consts::PI;
         #[expect(
             clippy::cast_possible_truncation,
             clippy::cast_sign_loss,

@@ -1,7 +1,5 @@
 //! The shape and the colours of an object in a few bytes, by which it is recognised.
 
-use alloc::vec::Vec;
-
 use serde::{Deserialize, Serialize};
 
 /// One kind of measure in a profile.

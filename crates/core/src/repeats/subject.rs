@@ -1,8 +1,5 @@
 //! What a prompt asks for, as far as it tells whether one object may answer two prompts.
 
-use alloc::string::String;
-use alloc::vec::Vec;
-
 use crate::prompts::words::{ARTICLES, COMMANDS, TRAILING, has};
 use crate::state::Prompt;
 
@@ -57,7 +54,7 @@ impl Subject {
     }
 
     pub(super) fn from_bytes(bytes: &[u8; Self::BYTES]) -> Self {
-        Self(core::array::from_fn(|word| u32::from_le_bytes(bytes.as_chunks().0[word])))
+        Self(std::array::from_fn(|word| u32::from_le_bytes(bytes.as_chunks().0[word])))
     }
 }
 

@@ -1,8 +1,6 @@
 //! Duels between two miners, their effect on ratings, and the history of a miner's duels.
 
-use alloc::string::String;
-use alloc::vec::Vec;
-use core::fmt;
+use std::fmt;
 
 use serde::{Deserialize, Serialize};
 

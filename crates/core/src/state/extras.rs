@@ -1,8 +1,6 @@
 //! What only some tasks have: a seed, deliveries, a public address, a longer life.
 
-use alloc::string::String;
-use alloc::vec::Vec;
-use core::fmt;
+use std::fmt;
 
 use serde::{Deserialize, Serialize};
 

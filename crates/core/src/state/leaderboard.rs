@@ -1,7 +1,5 @@
 //! The standings as they are stored.
 
-use alloc::vec::Vec;
-
 use serde::{Deserialize, Serialize};
 
 use crate::{Hotkey, UnixMs};

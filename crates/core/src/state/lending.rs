@@ -1,7 +1,5 @@
 //! Tasks that are worked on elsewhere than by their own gateway's miners.
 
-use alloc::string::String;
-
 use serde::{Deserialize, Serialize};
 
 use crate::{Hotkey, TaskId, UnixMs};

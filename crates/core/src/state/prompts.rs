@@ -1,8 +1,5 @@
 //! The state of the prompt collector as it is stored.
 
-use alloc::string::String;
-use alloc::vec::Vec;
-
 use serde::{Deserialize, Serialize};
 
 use crate::UnixMs;

@@ -1,7 +1,5 @@
 //! The state of a client's task, and how it is stored.
 
-use alloc::string::String;
-
 use serde::{Deserialize, Serialize};
 
 /// The reason that is given for a task that its client has cancelled.

@@ -1,8 +1,5 @@
 //! What is kept of a miner's verdicts for some weeks.
 
-use alloc::string::String;
-use alloc::vec::Vec;
-
 use serde::{Deserialize, Serialize};
 
 use super::{SubmissionState, TaskKind};

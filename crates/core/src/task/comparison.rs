@@ -1,7 +1,5 @@
 //! Applies the judge's verdicts to a task's results, two results at a time.
 
-use alloc::vec::Vec;
-
 use super::ended;
 use crate::glicko::Outcome;
 use crate::ledger::{Contest, Effect, LoadSpec, Step, View, Write};
@@ -76,15 +74,12 @@ pub fn compared(
     task.judging = task.contest().is_some();
     if task.is_all_work_done(now, policy) {
         task.state = task.end(now);
-        return Step::Commit { writes: alloc::vec![ended(id, stored, task, now, policy)], reply: () };
+        return Step::Commit { writes: vec![ended(id, stored, task, now, policy)], reply: () };
     }
     let timer = task.drop_extra_wait(id, now, policy);
     let judge = task.judging.then_some(Effect::Judge(Contest::Task(id)));
     let write = Write::replace(key, stored, Item::Task(task));
-    Step::Commit {
-        writes: alloc::vec![timer.into_iter().chain(judge).fold(write, Write::causing)],
-        reply: (),
-    }
+    Step::Commit { writes: vec![timer.into_iter().chain(judge).fold(write, Write::causing)], reply: () }
 }
 
 /// Marks the results that drew with `loser` as lost.

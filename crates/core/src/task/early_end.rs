@@ -2,8 +2,6 @@
 //!
 //! The host looks for such a miner outside of the decision, so that a task never conflicts with the sessions of all miners.
 
-use alloc::vec;
-
 use super::ended;
 use crate::cooldown::cooldown_until;
 use crate::ledger::{Step, View};

@@ -1,7 +1,5 @@
 //! Lists a miner's verdicts as everybody may see them.
 
-use alloc::vec::Vec;
-
 use super::PAGE_VERDICTS;
 use crate::ledger::{LoadSpec, View};
 use crate::policy::Policy;
@@ -59,7 +57,7 @@ impl ListingRule {
         policy: &Policy,
     ) -> Result<Listing, LoadSpec> {
         let rules = &policy.history;
-        require(view, alloc::vec![Key::Verdicts(hotkey, None)])?;
+        require(view, vec![Key::Verdicts(hotkey, None)])?;
         let Some(latest) = view.verdicts(hotkey, None) else { return Ok(Listing::default()) };
         let end = before.min(latest.end());
         let start = end.saturating_sub(limit);

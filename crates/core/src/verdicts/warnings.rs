@@ -1,9 +1,5 @@
 //! The alerts that follow from a miner's last verdicts.
 
-use alloc::format;
-use alloc::string::String;
-use alloc::vec::Vec;
-
 use super::{Listing, Shown};
 use crate::UnixMs;
 use crate::alerts::{Alert, Outcome, Watch};

@@ -18,9 +18,9 @@ use bytes::Bytes;
 use futures_channel::oneshot;
 use futures_util::{StreamExt as _, stream};
 use sha2::{Digest as _, Sha256};
+use sn17_core::ss58;
 use sn17_wire::dendrite::VerifiedDendrite;
 use sn17_wire::dendrite::btauth::Claim;
-use sn17_wire::ss58;
 
 use super::forwarding::{forward_submission, is_forwardable_submission};
 use super::methods::Handle;

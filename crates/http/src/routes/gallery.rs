@@ -10,8 +10,8 @@ use axum::response::Response;
 use serde::Serialize;
 use sn17_app::ports::BlobRead;
 use sn17_app::{Picture, Winner, peek};
+use sn17_core::ss58;
 use sn17_splat::{Unpacker, is_unpacked_by_browsers};
-use sn17_wire::ss58;
 use sn17_wire::v1::timestamp;
 
 use super::Route;

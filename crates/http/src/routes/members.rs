@@ -9,8 +9,8 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use sn17_app::{Invitation, MemberError, MemberRejection};
 use sn17_core::spending::MicroUsd;
+use sn17_core::ss58;
 use sn17_wire::members::JoinRequest;
-use sn17_wire::ss58;
 
 use super::Route;
 use super::methods::{delete, get, post};

@@ -10,9 +10,9 @@ use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::Response;
 use serde::Serialize;
 use sn17_app::{DUELS_PAGE_MAX, DuelSide};
+use sn17_core::ss58;
 use sn17_core::state::DuelNonce;
 use sn17_wire::leaderboard::{DuelsReply, HistoryReply};
-use sn17_wire::ss58;
 
 use super::Route;
 use super::methods::get;

@@ -9,11 +9,11 @@ use axum::http::{HeaderValue, StatusCode};
 use axum::response::{Html, IntoResponse as _, Response};
 use futures_util::TryStreamExt as _;
 use sn17_app::{Picture, PublicUrl, SharedResult};
+use sn17_core::ss58;
 use sn17_core::state::{Prompt, ShareName};
 use sn17_page::file_name;
 use sn17_page::shared::{self, Object, SourceMesh};
 use sn17_splat::Export;
-use sn17_wire::ss58;
 use sn17_wire::v1::timestamp;
 
 use super::methods::get;

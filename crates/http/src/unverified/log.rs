@@ -4,8 +4,7 @@ use std::collections::HashMap;
 use std::net::IpAddr;
 
 use parking_lot::Mutex;
-use sn17_core::UnixMs;
-use sn17_wire::ss58;
+use sn17_core::{UnixMs, ss58};
 
 use super::Sender;
 

@@ -3,7 +3,7 @@
 use axum::http::Method;
 use serde_json::{Value, json};
 use sn17_app::KeyLimits;
-use sn17_domain::model::stored::queued_due_time;
+use sn17_core::task::stored::queued_due_time;
 use sn17_teams::model::miner::status::MinerStatus;
 
 use crate::choice::{address, pull_saying, rated_pair};

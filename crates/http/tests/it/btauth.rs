@@ -10,9 +10,9 @@ use futures_channel::oneshot;
 use futures_util::{FutureExt as _, StreamExt as _, stream};
 use sha2::{Digest as _, Sha256};
 use sn17_core::policy::Policy;
+use sn17_core::ss58;
 use sn17_http::{HttpOptions, RateLimit, RateLimits};
 use sn17_test_support::fixtures;
-use sn17_wire::ss58;
 
 use crate::world::{Answer, Parked, World, measured, miner, options, validator, world, world_with};
 

@@ -2,9 +2,9 @@
 
 use serde_json::{Value, json};
 use sn17_app::KeyLimits;
+use sn17_core::ss58;
 use sn17_teams::model::miner::status::MinerStatus;
 use sn17_wire::report::REPORT_HEADER;
-use sn17_wire::ss58;
 
 use crate::on_demand::{PROMPT, ask, deliver, present, pull, task};
 use crate::world::{World, miner};

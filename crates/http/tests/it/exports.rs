@@ -12,10 +12,10 @@ use sn17_app::{
     App, ExportResult, Exporter, Scored, Scorer, ScoringJob, Upload, WebhookMessage, WebhookOutcome, Webhooks,
 };
 use sn17_core::ledger::QueueName;
+use sn17_core::ss58;
 use sn17_splat::{Limits, MeshFormat};
 use sn17_teams::model::mesh_export::ExportOptions;
 use sn17_wire::originals::{BYTES_HEADER, TICKET_HEADER};
-use sn17_wire::ss58;
 use sn17_wire::v1::Warning;
 
 use crate::results::spz;

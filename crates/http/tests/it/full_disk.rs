@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::body::Body;
 use axum::http::Request;
-use sn17_domain::model::disk::DISK_FULL;
+use sn17_core::disk::DISK_FULL;
 use sn17_store::{FolderBlobs, FolderOptions};
 
 use crate::world::{ADMIN_KEY, options, world_over};

@@ -6,14 +6,13 @@ use bytes::Bytes;
 use serde_json::json;
 use sn17_app::ports::BlobKey;
 use sn17_app::{GALLERY_PLACES, GALLERY_SPLAT_BYTES_MAX, PromptBook, PromptCheck};
-use sn17_core::TaskId;
 use sn17_core::glicko::Outcome;
 use sn17_core::ledger::Write;
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, Item, Key, ModelSet, Prompt, Submission};
+use sn17_core::{TaskId, ss58};
 use sn17_splat::{Export, Limits};
 use sn17_store::conformance::samples;
 use sn17_wire::prompt::RefusedWords;
-use sn17_wire::ss58;
 use sn17_wire::v1::timestamp;
 
 use crate::results::{spz, succeeded};

@@ -5,9 +5,9 @@ use axum::http::Request;
 use serde_json::{Value, json};
 use sn17_core::policy::Policy;
 use sn17_core::settle::Finding;
+use sn17_core::ss58;
 use sn17_core::verdicts::THUMBNAIL_BYTES_MAX;
 use sn17_wire::rules::RulesReply;
-use sn17_wire::ss58;
 
 use crate::world::{Answer, World, measured, miner, options, world, world_with};
 

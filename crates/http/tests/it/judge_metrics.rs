@@ -7,9 +7,9 @@ use sn17_app::{Disposition, Judge, JudgeError, Question};
 use sn17_core::judging::{Answer, Worst};
 use sn17_core::ledger::{Contest, Effect};
 use sn17_core::policy::Policy;
+use sn17_core::ss58;
 use sn17_core::state::{DuelNonce, DuelState, Entry, Item, Key, ModelSet, Record};
 use sn17_store::conformance::{samples, work};
-use sn17_wire::ss58;
 
 use crate::world::{World, options, world_with};
 

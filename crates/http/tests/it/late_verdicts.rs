@@ -1,10 +1,9 @@
 //! What a miner learns through `PullVerdicts`, and what its page says of its session. In virtual time.
 
 use serde_json::{Value, json};
-use sn17_core::TaskId;
 use sn17_core::policy::Policy;
 use sn17_core::settle::Finding;
-use sn17_wire::ss58;
+use sn17_core::{TaskId, ss58};
 use sn17_wire::synapse::DendriteRequest;
 
 use crate::world::{Answer, World, miner, options, world, world_with};

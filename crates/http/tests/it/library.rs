@@ -6,13 +6,12 @@ use serde_json::{Value, json};
 use sn17_app::ExpiryClock;
 use sn17_app::ports::{BlobKey, Queue as _};
 use sn17_app::records::{ONLY, Records as _};
-use sn17_core::UnixMs;
 use sn17_core::ledger::{LoadSpec, QueueName};
 use sn17_core::library::{Library, filing};
 use sn17_core::policy::Policy;
 use sn17_core::state::Key;
+use sn17_core::{UnixMs, ss58};
 use sn17_wire::originals::{BYTES_HEADER, TICKET_HEADER};
-use sn17_wire::ss58;
 
 use crate::on_demand::{PROMPT, ask, deliver, present, pull, task};
 use crate::waiting::AnyMesh;

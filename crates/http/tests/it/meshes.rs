@@ -8,8 +8,8 @@ use serde_json::json;
 use sn17_app::ports::BlobKey;
 use sn17_app::{App, Upload, WebhookMessage, WebhookOutcome, Webhooks};
 use sn17_core::policy::Policy;
+use sn17_core::ss58;
 use sn17_splat::Scale;
-use sn17_wire::ss58;
 
 use crate::results::spz;
 use crate::world::{Answer, FORM, World, form, measured, miner, options, world_of_app, world_with};

@@ -7,8 +7,8 @@ use serde_json::json;
 use sn17_app::records::Counter;
 use sn17_core::policy::Policy;
 use sn17_core::settle::Finding;
+use sn17_core::ss58;
 use sn17_http::HttpOptions;
-use sn17_wire::ss58;
 
 use crate::world::{Answer, endless, measured, miner, options, post, world, world_of, world_with};
 

@@ -90,8 +90,8 @@ async fn keys_are_made_listed_and_revoked() {
 async fn the_roster_is_shown_and_replaced() {
     let options = HttpOptions { roster_from: RosterSource::Operator, ..options() };
     let world = world_with(Policy::default(), options).await;
-    let address = |number| sn17_wire::ss58::encode(&miner(number).hotkey());
-    let validator = sn17_wire::ss58::encode(&world.app.validator());
+    let address = |number| sn17_core::ss58::encode(&miner(number).hotkey());
+    let validator = sn17_core::ss58::encode(&world.app.validator());
     let neuron = |uid: u8, incentive: f64| json!({ "uid": uid, "hotkey": address(uid), "stake": 0.0, "incentive": incentive });
     let shown = admin(&world, "GET", "/admin/metagraph", ADMIN_KEY, "").await;
     let before = [neuron(1, 0.1), neuron(2, 0.2), neuron(3, 0.3)];
@@ -205,7 +205,7 @@ async fn sb_1_a_dead_letter_is_settled_as_ours_and_its_redrive_pays_nobody() {
     assert_eq!(cooldown_until, world.app.now().secs() + 300, "SB-4: the plain cooldown");
 
     let letters = admin(&world, "GET", "/admin/dead-letters", ADMIN_KEY, "").await;
-    let hotkey = sn17_wire::ss58::encode(&miner(1).hotkey());
+    let hotkey = sn17_core::ss58::encode(&miner(1).hotkey());
     assert_eq!(letters.json(), json!([{ "task": task, "hotkey": hotkey }]));
     let redriven = admin(&world, "POST", "/admin/dead-letters/redrive", ADMIN_KEY, "").await;
     assert_eq!(redriven.json(), json!({ "redriven": 1 }));

@@ -8,8 +8,8 @@ use sn17_app::ports::{BlobKey, Disposition};
 use sn17_app::{Examined, Scored, Scorer, ScoringJob};
 use sn17_core::ledger::QueueName;
 use sn17_core::settle::Finding;
+use sn17_core::ss58;
 use sn17_wire::originals::{BYTES_HEADER, TICKET_HEADER};
-use sn17_wire::ss58;
 
 use crate::results::spz;
 use crate::world::{Answer, World, measured, miner, world};

@@ -2,7 +2,7 @@
 
 use axum::http::Method;
 use serde_json::{Value, json};
-use sn17_wire::ss58;
+use sn17_core::ss58;
 
 use crate::library::DAY_SECS;
 use crate::on_demand::{ask, deliver, pull, task};

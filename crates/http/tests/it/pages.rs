@@ -8,8 +8,8 @@ use flate2::read::GzDecoder;
 use serde_json::{Value, json};
 use sn17_app::NetworkInfo;
 use sn17_core::policy::Policy;
+use sn17_core::ss58;
 use sn17_http::HttpOptions;
-use sn17_wire::ss58;
 
 use crate::results::succeeded_in;
 use crate::world::{Answer, World, miner, options, world, world_with};

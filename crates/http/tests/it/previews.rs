@@ -8,8 +8,8 @@ use serde_json::json;
 use sn17_app::ports::{BlobKey, Queue as _};
 use sn17_app::{Previews, Scored, Scorer, ScoringJob, Upload, WebhookMessage, WebhookOutcome, Webhooks};
 use sn17_core::ledger::QueueName;
+use sn17_core::ss58;
 use sn17_store::conformance::work;
-use sn17_wire::ss58;
 
 use crate::results::spz;
 use crate::world::{World, measured, miner, world_with_webhooks};

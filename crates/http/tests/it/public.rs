@@ -7,13 +7,12 @@ use axum::http::Request;
 use bytes::Bytes;
 use serde_json::{Value, json};
 use sn17_app::ports::{BlobKey, Delivery, Receipt};
-use sn17_core::Hotkey;
 use sn17_core::ledger::{Contest, Effect};
 use sn17_core::policy::Policy;
 use sn17_core::state::{Duel, DuelNonce, Entry, History, Item, Key, ModelSet, RatingPoint};
+use sn17_core::{Hotkey, ss58};
 use sn17_http::{HttpOptions, RateLimit, RateLimits};
 use sn17_store::conformance::samples;
-use sn17_wire::ss58;
 
 use crate::results::Addressed;
 use crate::world::{Answer, World, measured, miner, options, world, world_over, world_with};

@@ -6,8 +6,8 @@ use sn17_app::ranking::{Doubt, Ranking};
 use sn17_app::{Scored, Scorer, ScoringJob};
 use sn17_core::ledger::QueueName;
 use sn17_core::policy::Policy;
+use sn17_core::ss58;
 use sn17_store::conformance::work;
-use sn17_wire::ss58;
 
 use crate::on_demand::{ask, judge_all, present, pull, submit, task};
 use crate::world::{World, measured, miner};

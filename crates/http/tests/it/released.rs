@@ -6,9 +6,9 @@ use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
 use sn17_app::{App, KeySecret, Ports, PromptBook, sha256};
+use sn17_core::ss58;
 use sn17_store::{Embedded, FolderBlobs, FolderOptions, Options};
 use sn17_wire::sr25519::Keypair;
-use sn17_wire::ss58;
 use tempfile::TempDir;
 
 use crate::world::{World, clock_at, host, options};

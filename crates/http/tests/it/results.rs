@@ -119,7 +119,7 @@ async fn in_1_a_key_that_reads_nothing_leaves_downloads_to_others() {
 #[tokio::test]
 async fn the_best_result_comes_first_and_as_often_as_asked_for() {
     let (world, id) = succeeded().await;
-    let best = sn17_wire::ss58::encode(&miner(2).hotkey());
+    let best = sn17_core::ss58::encode(&miner(2).hotkey());
     let status = world.get(&format!("/get_status?id={id}")).await;
     let expected = format!(
         "{{\"status\":\"Success\",\"miner_hotkey\":\"{best}\",\"miner_uid\":2,\"miner_rating\":1500.0,\"models\":\"synthetic\",\"synthetic\":true}}"
@@ -196,7 +196,7 @@ async fn a_task_is_its_owners() {
 async fn pictures_are_those_of_the_best_result_and_are_missing_where_none_were_kept() {
     let (world, id) = succeeded().await;
     let none = format!("No results found for task ID {id}");
-    let best = sn17_wire::ss58::encode(&miner(2).hotkey());
+    let best = sn17_core::ss58::encode(&miner(2).hotkey());
     for (picture, file, media_type) in [
         ("", "front.png", "image/png"),
         ("&picture=front", "front.png", "image/png"),

@@ -8,7 +8,7 @@ use sn17_app::ports::{BlobKey, BlobRead, Blobs, PortResult, UploadId};
 use sn17_app::sha256;
 use sn17_core::ledger::LoadSpec;
 use sn17_core::state::{Key, Submission};
-use sn17_domain::model::staged_splat::{NO_UPLOAD, STAGED_SPLAT_HEADER, UPLOAD_HEADER};
+use sn17_core::submit::staged_splat::{NO_UPLOAD, STAGED_SPLAT_HEADER, UPLOAD_HEADER};
 use sn17_store::MemoryBlobs;
 
 use crate::world::{Answer, World, measured, miner, options, world, world_over};

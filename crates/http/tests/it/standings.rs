@@ -3,11 +3,10 @@
 use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
-use sn17_core::Hotkey;
 use sn17_core::policy::Policy;
 use sn17_core::state::Neuron;
+use sn17_core::{Hotkey, ss58};
 use sn17_http::HttpOptions;
-use sn17_wire::ss58;
 
 use crate::world::{ADMIN_KEY, Answer, World, measured, miner, options, world, world_with};
 

@@ -6,8 +6,8 @@ use serde_json::{Value, json};
 use sn17_app::StatusScope;
 use sn17_core::policy::Policy;
 use sn17_core::settle::Finding;
+use sn17_core::ss58;
 use sn17_http::{HttpOptions, Observer};
-use sn17_wire::ss58;
 use sn17_wire::status::SettledSubmission;
 
 use crate::world::{ADMIN_KEY, World, measured, miner, options, world, world_with};

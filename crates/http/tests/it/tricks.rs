@@ -4,14 +4,13 @@ use axum::body::Body;
 use axum::http::Request;
 use sn17_app::ports::{BlobKey, Queue as _};
 use sn17_app::{Examined, Scored, Scorer, ScoringJob};
-use sn17_core::TaskId;
 use sn17_core::ledger::QueueName;
 use sn17_core::policy::Policy;
 use sn17_core::repeats::{Entry, Meaning, Profile, REASON, Recent};
 use sn17_core::settle::Remarks;
 use sn17_core::state::Prompt;
+use sn17_core::{TaskId, ss58};
 use sn17_store::conformance::work;
-use sn17_wire::ss58;
 
 use crate::world::{Answer, World, measured, miner, options, world, world_with};
 

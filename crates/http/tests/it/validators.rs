@@ -10,10 +10,10 @@ use serde_json::{Value, json};
 use sn17_app::GatewayName;
 use sn17_core::policy::{OrganicRoute, Policy};
 use sn17_core::settle::Finding;
+use sn17_core::ss58;
 use sn17_core::state::Neuron;
 use sn17_http::HttpOptions;
 use sn17_wire::sr25519::Keypair;
-use sn17_wire::ss58;
 use sn17_wire::validators::{GetTasks, Proof};
 use tokio::sync::oneshot;
 

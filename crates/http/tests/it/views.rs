@@ -10,10 +10,10 @@ use base64::prelude::BASE64_STANDARD;
 use serde_json::{Value, json};
 use sn17_app::ports::BlobKey;
 use sn17_app::{LoadedPrompt, PromptCheck, PromptRefusal};
-use sn17_domain::model::task::inputs::{INPUTS_HEADER, PULL_VIEW_PATH, TASK_ID_HEADER, VIEW_HEADER};
+use sn17_core::ss58;
+use sn17_core::task::inputs::{INPUTS_HEADER, PULL_VIEW_PATH, TASK_ID_HEADER, VIEW_HEADER};
 use sn17_teams::decisions::generated_image::SUBMIT_IMAGE_PATH;
 use sn17_teams::model::miner::capabilities::CAPABILITIES_HEADER;
-use sn17_wire::ss58;
 use sn17_wire::synapse::DendriteRequest;
 
 use crate::client::png;

@@ -8,9 +8,9 @@ use serde_json::{Value, json};
 use sn17_app::ports::Queue as _;
 use sn17_app::{Scored, Scorer, ScoringJob, Upload, WebhookMessage, WebhookOutcome, Webhooks};
 use sn17_core::ledger::QueueName;
+use sn17_core::ss58;
 use sn17_wire::originals::{BYTES_HEADER, TICKET_HEADER};
 use sn17_wire::report::REPORT_HEADER;
-use sn17_wire::ss58;
 
 use crate::library::DAY_SECS;
 use crate::on_demand::{PROMPT, deliver, present, pull, task};

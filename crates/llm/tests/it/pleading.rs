@@ -7,6 +7,7 @@ use sn17_app::{Disposition, Ground};
 use sn17_core::glicko::Outcome;
 use sn17_core::ledger::{Contest, Effect};
 use sn17_core::policy::Policy;
+use sn17_core::ss58;
 use sn17_core::state::{DuelNonce, DuelState, Entry, Item, Key, ModelSet, Prompt, Record};
 use sn17_llm::OpenAiJudge;
 use sn17_render::{
@@ -17,7 +18,6 @@ use sn17_splat::procedural::{Quality, object};
 use sn17_store::conformance::{ManualClock, samples, work};
 use sn17_store::{Embedded, Options};
 use sn17_test_support::judge_server::{Asked, Picture, greener};
-use sn17_wire::ss58;
 
 use crate::text::{Text, paint};
 use crate::{chat, endpoint, serve};

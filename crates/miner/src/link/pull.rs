@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering;
 
 use reqwest::header::HeaderValue;
 use sn17_core::TaskId;
-use sn17_domain::model::task::inputs::{INPUTS_HEADER, TaskInputs};
+use sn17_core::task::inputs::{INPUTS_HEADER, TaskInputs};
 use sn17_generator::Generator;
 use sn17_teams::model::concurrency::WITHDRAWN_JOBS_HEADER;
 use sn17_teams::model::miner::capabilities::CAPABILITIES_HEADER;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use reqwest::header::{HeaderMap, IF_NONE_MATCH};
 use reqwest::{Client, RequestBuilder, StatusCode, Url};
 use serde_json::Value;
-use sn17_domain::model::staged_splat::STAGED_BYTES_MAX_HEADER;
+use sn17_core::submit::staged_splat::STAGED_BYTES_MAX_HEADER;
 
 use super::connection::{Link, RESPONSE_TIMEOUT};
 use super::error::{LinkError, excerpt};

@@ -130,7 +130,7 @@ async fn a_splat_is_thinned_to_fit_a_request_if_the_server_cannot_stage_it() {
 #[tokio::test]
 async fn a_refusal_tells_the_identity_that_the_key_signs_for() {
     let identity = sn17_core::Hotkey([9; 32]);
-    let headers = format!("{JSON}x-sn17-identity: {}\r\n", sn17_wire::ss58::encode(&identity));
+    let headers = format!("{JSON}x-sn17-identity: {}\r\n", sn17_core::ss58::encode(&identity));
     let (_server, link) = link(move |_| answer(403, &headers, br#"{"message": "no task"}"#)).await;
     assert_eq!(link.identity(), link.keypair.hotkey());
     link.submit("", "", &[]).await.unwrap_err();

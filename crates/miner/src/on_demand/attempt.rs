@@ -9,7 +9,7 @@ use sn17_core::TaskId;
 use sn17_core::alerts::Alert;
 use sn17_core::on_demand::paid_job::Demand;
 use sn17_core::spending::Spent;
-use sn17_domain::model::task::inputs::TaskInputs;
+use sn17_core::task::inputs::TaskInputs;
 use sn17_generator::{
     Diagnosis, Made, Order, StillRunning, request_hash, without_public_addresses, words_for_clients,
 };

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use sn17_core::TaskId;
-use sn17_domain::model::task::inputs::TaskInputs;
+use sn17_core::task::inputs::TaskInputs;
 use sn17_generator::{Inputs, Order, invalid_task, not_started};
 use sn17_teams::model::category::Category;
 

@@ -11,10 +11,9 @@ use sn17_core::library::filing::FOLDER as FILED;
 use sn17_core::state::{
     Duel, DuelNonce, DuelState, Entry, Item, Key, Prompt, SubmissionState, Task, TaskKind,
 };
-use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::model::task::Retention;
+use sn17_core::task::model::Retention;
+use sn17_core::{Hotkey, TaskId, UnixMs, ss58};
 use sn17_program::host::SystemClock;
-use sn17_wire::ss58;
 
 use super::{BLOBS, Finding};
 

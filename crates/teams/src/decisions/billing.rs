@@ -1,20 +1,19 @@
 //! Charges paid calls to a miner, a task and the API key that requested the task.
 
+use sn17_core::library::id::AssetId;
 use sn17_core::on_demand::attendance::kind_of;
 use sn17_core::scoring::PromptKind;
 use sn17_core::spending::{Charge, MicroUsd, MinerBill, Spending, Spent, TASK_CALLS_MAX};
 use sn17_core::state::Key;
+use sn17_core::task::metadata::assets_of;
+use sn17_core::task::model::TaskModel;
+use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::model::cost;
-use sn17_domain::model::id::AssetId;
-use sn17_domain::model::task::TaskModel;
-use sn17_domain::model::task::metadata::assets_of;
-use sn17_domain::transaction::{Decision, Transaction};
 
 use crate::decisions::asset::versions;
 use crate::model::bill::Bill;
-use crate::model::keys;
 use crate::model::list_prices::ListPrices;
+use crate::model::{cost, keys};
 
 /// A miner's paid calls for one task.
 #[derive(Clone, Copy, Debug)]
@@ -44,7 +43,7 @@ pub fn charge(tx: &mut Transaction<'_>, calls: PaidCalls) -> Decision<Vec<AssetI
     let mut assets = Vec::new();
     match tx.task(id)? {
         Some(mut task) => {
-            let before = task.metadata.cost();
+            let before = cost::of_task(&task.metadata);
             if let Some(new) = priced(kind_of(&task.prompt)).count(&mut bill, &mut task.metadata.charges) {
                 task.metadata.unpriced_calls = cost::sum([before, new.cost()]).unpriced_calls;
                 charge_requester(tx, &task, new)?;

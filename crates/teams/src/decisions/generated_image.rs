@@ -2,8 +2,8 @@
 
 use sn17_core::on_demand::parking::is_unfinished_holder;
 use sn17_core::state::{Prompt, Task};
+use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::transaction::{Decision, Transaction};
 
 /// The route to which a miner sends the image, before it submits the object.
 pub const SUBMIT_IMAGE_PATH: &str = "/SubmitImage";

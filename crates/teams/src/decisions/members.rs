@@ -3,13 +3,12 @@
 use std::collections::BTreeMap;
 
 use sn17_core::ledger::View;
+use sn17_core::miner::{self, sessions};
 use sn17_core::state::Key;
-use sn17_core::{Hotkey, TaskId, members, miner};
-use sn17_domain::model::event::Event;
-use sn17_domain::model::stored::sessions;
-use sn17_domain::transaction::{Decision, Transaction};
+use sn17_core::transaction::event::Event;
+use sn17_core::transaction::{Decision, Transaction};
+use sn17_core::{Hotkey, TaskId, members, ss58};
 use sn17_wire::metagraph::NEURONS_MAX;
-use sn17_wire::ss58;
 
 use crate::model::keys;
 use crate::model::miner::member::{JoinedMember, Member, NewLink};

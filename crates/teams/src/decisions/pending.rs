@@ -4,12 +4,12 @@
 //! the sweep finishes the work. All work is safe to repeat.
 
 use serde::{Deserialize, Serialize};
+use sn17_core::library::id::{AssetId, BatchId};
+use sn17_core::record::{Record, RecordKey};
 use sn17_core::state::KeyHash;
+use sn17_core::task::model::TaskModel;
+use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{TaskId, UnixMs};
-use sn17_domain::model::id::{AssetId, BatchId};
-use sn17_domain::model::record::{Record, RecordKey};
-use sn17_domain::model::task::TaskModel;
-use sn17_domain::transaction::{Decision, Transaction};
 
 /// How long the sweep leaves new work to the request that has caused it.
 pub const REQUEST_SECS: u64 = 15;

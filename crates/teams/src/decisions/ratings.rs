@@ -10,12 +10,11 @@ use sn17_core::on_demand::forfeit::Forfeit;
 use sn17_core::on_demand::parking::{is_unfinished_holder, takes_late_object};
 use sn17_core::on_demand::{Performance, rated};
 use sn17_core::state::{Item, Key, TaskState};
-use sn17_core::task::Comparison;
+use sn17_core::task::results::as_judged;
+use sn17_core::task::{Comparison, knockout};
+use sn17_core::transaction::event::{Event, Judging};
+use sn17_core::transaction::{Decision, Transaction, empty_commit};
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::decisions::knockout;
-use sn17_domain::decisions::results::as_judged;
-use sn17_domain::model::event::{Event, Judging};
-use sn17_domain::transaction::{Decision, Transaction, empty_commit};
 
 use crate::model::keys;
 use crate::model::miner::status::MinerStatus;

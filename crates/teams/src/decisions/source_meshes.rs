@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use sn17_core::ledger::View;
 use sn17_core::originals::{BYTES_MAX, WITHIN_SECS};
 use sn17_core::policy::Policy;
+use sn17_core::record::keys;
 use sn17_core::state::{KeyHash, SubmissionState, Task, TaskState};
+use sn17_core::task::metadata::{MeshGap, TaskMetadata};
+use sn17_core::task::results;
+use sn17_core::task::source_mesh::{Expiry, MeshStage, SourceMesh};
+use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::decisions::results;
-use sn17_domain::model::stored::keys;
-use sn17_domain::model::task::metadata::{MeshGap, TaskMetadata};
-use sn17_domain::model::task::source_mesh::{Expiry, MeshStage, SourceMesh};
-use sn17_domain::transaction::{Decision, Transaction};
 
 use crate::decisions::warnings::is_mesh_late;
 

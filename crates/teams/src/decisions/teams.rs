@@ -6,10 +6,10 @@ pub mod revocations;
 
 use sn17_core::TaskId;
 use sn17_core::library::Asker;
+use sn17_core::library::id::BatchId;
 use sn17_core::state::{ApiKey, Item, Key, KeyHash};
 use sn17_core::teams::{KeyChange, Membership, Revocation, Team, hand_over};
-use sn17_domain::model::id::BatchId;
-use sn17_domain::transaction::{Decision, Transaction};
+use sn17_core::transaction::{Decision, Transaction};
 
 use crate::model::access::{KeyLimits, LoginLink, SMOKE_OWNER};
 use crate::model::batch::BatchListing;

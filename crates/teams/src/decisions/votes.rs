@@ -6,11 +6,12 @@ mod overruling;
 
 use sn17_core::TaskId;
 use sn17_core::choices::{self, CHOOSERS_MAX, Choice, Choices, NotChosen, Opinion};
+use sn17_core::record::keys;
 use sn17_core::state::{Task, TaskState};
-use sn17_domain::decisions::results::as_judged;
-use sn17_domain::model::stored::{self, keys};
-use sn17_domain::model::task::TaskModel;
-use sn17_domain::transaction::{Decision, Transaction};
+use sn17_core::task::model::TaskModel;
+use sn17_core::task::results::as_judged;
+use sn17_core::task::stored;
+use sn17_core::transaction::{Decision, Transaction};
 
 use crate::decisions::pending;
 use crate::model::access::Caller;

@@ -6,9 +6,9 @@ use sn17_core::on_demand::parking::takes_late_object;
 use sn17_core::policy::Policy;
 use sn17_core::spending::has_paid;
 use sn17_core::state::{Task, TaskState};
+use sn17_core::task::metadata::{MeshGap, MinerWarning, TaskMetadata};
+use sn17_core::task::model::{Priority, TaskModel};
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::model::task::metadata::{MeshGap, MinerWarning, TaskMetadata};
-use sn17_domain::model::task::{Priority, TaskModel};
 
 /// With an empty submission: the service has deleted the paid job.
 pub const JOB_GONE: &str = "job_gone";

@@ -1,12 +1,11 @@
 //! The kinds, ids and lifetimes of the teams' records, in addition to the shared records. Kinds and ids are part of the storage format.
 
+use sn17_core::library::id::{AssetId, BatchId, Fingerprint, hex_hash};
+pub use sn17_core::record::keys::*;
+use sn17_core::record::{ONLY, Record, RecordKey};
 use sn17_core::spending::{MinerBill, Spending};
 use sn17_core::state::KeyHash;
-use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::model::id::{AssetId, BatchId, Fingerprint, hex_hash};
-use sn17_domain::model::record::{ONLY, Record, RecordKey};
-pub use sn17_domain::model::stored::keys::*;
-use sn17_wire::ss58;
+use sn17_core::{Hotkey, TaskId, UnixMs, ss58};
 
 use crate::model::access::LoginLink;
 use crate::model::asset::Asset;

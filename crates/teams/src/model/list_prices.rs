@@ -3,8 +3,9 @@
 use serde::{Deserialize, Serialize};
 use sn17_core::scoring::PromptKind;
 use sn17_core::spending::{MicroUsd, TASK_CALLS_MAX};
-use sn17_domain::model::cost;
 use sn17_wire::v1::Cost;
+
+use crate::model::cost;
 
 const STEPS_MAX: usize = 8;
 

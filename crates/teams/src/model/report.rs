@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use sn17_core::TaskId;
 use sn17_core::scoring::PromptKind;
 use sn17_core::spending::{CallsPerTask, Spent};
-use sn17_domain::model::task::inputs::ascii_json;
+use sn17_core::task::inputs::ascii_json;
 use sn17_wire::report::CAUSE_CHARS_MAX;
 use sn17_wire::v1::Warning;
 

@@ -6,8 +6,8 @@ mod definition;
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use sn17_core::record::Record;
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::model::record::Record;
 
 pub use definition::{Definition, PRESETS_FOLDER};
 

@@ -8,10 +8,9 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use parity_scale_codec::{Decode as _, Encode as _};
 use serde_json::{Value, json};
 use sn17_chain::storage;
-use sn17_core::Hotkey;
+use sn17_core::{Hotkey, ss58};
 use sn17_test_support::chain_node::{Chain, FakeNode, Reveal, WireNeuron, scale};
 use sn17_wire::sr25519::Keypair;
-use sn17_wire::ss58;
 
 /// A validator at uid 0 with two miners, on a subnet that takes plain weights, or asks for commits.
 fn chain(keypair: &Keypair, commit_reveal: bool) -> Chain {

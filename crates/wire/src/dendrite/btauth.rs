@@ -3,13 +3,13 @@
 //! The signature covers the method, the path and the body, so verification has two steps. [`Claim::read`] checks
 //! everything that needs no body, and [`Claim::verify`] checks the signature.
 
-use sn17_core::{Hotkey, UnixMs};
+use sn17_core::{Hotkey, UnixMs, ss58};
 
 use super::{
     DendriteHeaders, Echo, HeaderError, NonceWindow, VerifiedDendrite, names, parse_nonce, parse_signature,
     read_timeout,
 };
-use crate::{sr25519, ss58};
+use crate::sr25519;
 
 const VERSION: &str = "x-bittensor-version";
 const CRYPTO: &str = "x-bittensor-crypto";

@@ -1,6 +1,6 @@
 //! Errors in the authentication headers of a request.
 
-use crate::ss58;
+use sn17_core::ss58;
 
 /// Why the authentication headers of a request are refused.
 ///

@@ -14,9 +14,9 @@ pub use proof::{header_in_query, proof_to_query};
 
 use core::fmt;
 
-use sn17_core::{Hotkey, UnixMs};
+use sn17_core::{Hotkey, UnixMs, ss58};
 
-use crate::{sr25519, ss58};
+use crate::sr25519;
 
 /// The body hash of a synapse without hashed fields, as all synapses of the subnet are: SHA3-256 of the empty input.
 pub const EMPTY_BODY_HASH: &str = "a7ffc6f8bf1ed76651c14756a061d662f580ff4de43b49fa82d80a4b80f8434a";

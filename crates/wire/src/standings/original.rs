@@ -4,15 +4,14 @@
 //! All other content of these files is ignored: assigned tasks, locks, and fields of other versions.
 
 use serde::{Deserialize, Deserializer};
-use sn17_core::UnixMs;
 use sn17_core::glicko::Rating;
 use sn17_core::standings::MinerStanding;
 use sn17_core::state::{History, Neuron, Record};
 use sn17_core::window::ResultWindow;
+use sn17_core::{UnixMs, ss58};
 
 use super::ACCEPTED_MAX;
 use crate::metagraph::NEURONS_MAX;
-use crate::ss58;
 
 /// Maximum size of `state.txt` in bytes: every slot may hold a task with a picture of 1 MiB in base64.
 pub const STATE_BYTES_MAX: u64 = 512 << 20;

@@ -11,10 +11,11 @@ mod base64_stream;
 mod fields;
 mod lexer;
 
+use sn17_core::ss58;
+
 pub use lexer::SubmissionScanner;
 
 use crate::dendrite::{HeaderError, VerifiedDendrite};
-use crate::ss58;
 
 /// Size limits of one body.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -11,11 +11,10 @@ pub use answer::{AnswerError, parse_pull_task, parse_submit_results};
 pub use request::{Axon, DendriteRequest, Signing, Submission, pull_task, submit_results};
 
 use serde::{Deserialize, Serialize, Serializer};
-use sn17_core::Hotkey;
 pub use sn17_core::scoring::PromptKind;
+use sn17_core::{Hotkey, ss58};
 
 use crate::dendrite::{HeaderError, VerifiedDendrite};
-use crate::ss58;
 use crate::submission::check_body_hotkey;
 
 /// The status text of an answer without a more specific message.

@@ -2,9 +2,8 @@
 
 use serde::{Deserialize, Deserializer, Serialize, de};
 use sn17_core::choices::{Choice, Opinion};
+use sn17_core::ss58;
 use sn17_core::state::{KeyHash, Task};
-
-use crate::ss58;
 
 /// What somebody thinks of a task's results.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

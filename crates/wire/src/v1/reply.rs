@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::ops::Deref;
 
 use serde::{Deserialize, Serialize};
-use sn17_core::Hotkey;
 use sn17_core::state::{Task, Verdict};
+use sn17_core::{Hotkey, ss58};
 
 use super::choices::ChoiceBody;
 use super::generators::Cost;
@@ -13,7 +13,6 @@ use super::meshes::Original;
 use super::task::{Pictures, Splats, TaskBody};
 use super::waiting::Waiting;
 use super::warning::Warning;
-use crate::ss58;
 
 /// A task as the API returns it. This type defines both the JSON and the `OpenAPI` schema, so add new fields here.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

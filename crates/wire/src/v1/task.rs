@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize, Serializer};
 use sn17_core::state::{Prompt, Task, TaskRank, TaskState, Verdict};
-use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_core::{Hotkey, TaskId, UnixMs, ss58};
 
 use super::{DeliveryBody, Meshes, Problem, SharedResult, TryBody, WebhookState, timestamp};
-use crate::ss58;
 
 /// The pictures of a result, by the names of their files.
 pub const RESULT_PICTURES: [&str; 3] = ["front.png", "grid.png", "turntable.webp"];

@@ -5,9 +5,8 @@ use sn17_core::duel::pair;
 use sn17_core::glicko::{self, Outcome};
 use sn17_core::policy::Policy;
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, ModelSet, Prompt, RatingChange, Record, Side};
-use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_core::{Hotkey, TaskId, UnixMs, ss58};
 use sn17_wire::duels::DuelRecord;
-use sn17_wire::ss58;
 
 /// The well-known addresses of Substrate's development keys, as ss58 and as bytes.
 const ALICE: (&str, &str) = (

@@ -1,9 +1,8 @@
 //! Finds and reads the recordings.
 
 use serde_json::Value;
-use sn17_core::Hotkey;
+use sn17_core::{Hotkey, ss58};
 use sn17_wire::sr25519::Keypair;
-use sn17_wire::ss58;
 
 pub(crate) use sn17_test_support::fixtures::bittensor as load;
 

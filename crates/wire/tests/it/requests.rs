@@ -1,10 +1,10 @@
 //! Requests of five bittensor versions, and what attackers made of them.
 
 use serde_json::Value;
-use sn17_core::UnixMs;
+use sn17_core::{UnixMs, ss58};
 use sn17_wire::consent::{submit_message, verify_submission};
 use sn17_wire::dendrite::{DendriteHeaders, HeaderError, NonceWindow, VerifiedDendrite};
-use sn17_wire::{sr25519, ss58};
+use sn17_wire::sr25519;
 
 use crate::fixtures::{Headers, bytes, keypair, load, miner, validator};
 

@@ -65,12 +65,12 @@ fn an_answer_has_all_that_any_client_version_needs() {
         "dendrite": {
             "status_code": null, "status_message": null, "process_time": null, "ip": "203.0.113.7", "port": null,
             "version": 9_009_000, "nonce": NONCE, "uuid": "a-uuid",
-            "hotkey": sn17_wire::ss58::encode(&caller.hotkey()), "signature": null,
+            "hotkey": sn17_core::ss58::encode(&caller.hotkey()), "signature": null,
         },
         "axon": {
             "status_code": 200, "status_message": "Success", "process_time": null, "ip": "192.0.2.1", "port": 4443,
             "version": null, "nonce": null, "uuid": null,
-            "hotkey": sn17_wire::ss58::encode(&caller.validator()), "signature": null,
+            "hotkey": sn17_core::ss58::encode(&caller.validator()), "signature": null,
         },
         "computed_body_hash": "",
         "task": {"type": "text", "id": "11111111-1111-4111-8111-111111111111", "prompt": "naïve 🤖"},
@@ -125,11 +125,11 @@ fn our_bodies_have_the_keys_of_the_originals_in_their_order() {
 fn au_1_a_body_names_nobody_else_than_its_headers() {
     let caller = caller();
     let named = |hotkey: &str| format!(r#"{{"dendrite":{{"hotkey":"{hotkey}","x":1}},"y":2}}"#);
-    let own = sn17_wire::ss58::encode(&caller.hotkey());
+    let own = sn17_core::ss58::encode(&caller.hotkey());
     for body in ["{}", r#"{"dendrite":{}}"#, r#"{"dendrite":{"hotkey":null}}"#, &named(&own)] {
         assert_eq!(synapse::check_body(body.as_bytes(), &caller), Ok(()), "{body}");
     }
-    for hotkey in [sn17_wire::ss58::encode(&caller.validator()).as_str(), "", "x"] {
+    for hotkey in [sn17_core::ss58::encode(&caller.validator()).as_str(), "", "x"] {
         let refused = synapse::check_body(named(hotkey).as_bytes(), &caller).unwrap_err();
         assert_eq!((refused.status(), &refused), (401, &BodyError::Hotkey(HeaderError::ForeignBodyHotkey)));
     }

@@ -9,15 +9,14 @@ use parking_lot::Mutex;
 use sn17_app::ports::{Delivery, Receipt};
 use sn17_app::{AddTask, App, AssignedTask, KeyLimits, LoadedPrompt, PullAnswer, SubmitNotes, Weighed};
 use sn17_core::ledger::{Contest, Effect, LoadSpec, View, Write};
+use sn17_core::miner::track_record::{TrackRecord, UsualWork};
 use sn17_core::policy::{IncentiveRules, Policy};
 use sn17_core::scoring::Metrics;
 use sn17_core::settle::Finding;
 use sn17_core::state::{DuelNonce, Item, Key, ModelSet, Neuron, Origin, Session, Task, TaskKind};
-use sn17_core::{Hotkey, TaskId, UnixMs, task};
-use sn17_domain::model::track_record::{TrackRecord, UsualWork};
+use sn17_core::{Hotkey, TaskId, UnixMs, ss58, task};
 use sn17_store::conformance::samples;
 use sn17_wire::sr25519::Keypair;
-use sn17_wire::ss58;
 
 use crate::miners::{signed_submission, verified};
 use crate::recorder;

@@ -8,9 +8,9 @@ use anyhow::{Context as _, Result, bail, ensure};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
+use sn17_core::ss58;
 use sn17_test_support::harness::User;
 use sn17_wire::sr25519::Keypair;
-use sn17_wire::ss58;
 use sn17_wire::synapse::{self, Axon, DendriteRequest, Signing, Submission};
 
 use crate::http::{self, Response};

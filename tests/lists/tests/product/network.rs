@@ -1,8 +1,8 @@
 //! The simulated network that histories share. Each history has its own team.
 
 use serde_json::json;
+use sn17_core::ss58;
 use sn17_test_support::harness::{self, Client, User, programs};
-use sn17_wire::ss58;
 use sn17_wire::synapse::Axon;
 
 use crate::generator::Generator;

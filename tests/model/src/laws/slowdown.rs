@@ -1,9 +1,9 @@
 //! CD-3: what may and must happen while scoring is behind.
 
 use sn17_core::Hotkey;
+use sn17_core::load::slowdown::Slowdown;
 use sn17_core::pull::Withheld;
 use sn17_core::state::{Duel, Item, Key, Session, Submission, SubmissionState, TaskKind};
-use sn17_domain::model::slowdown::Slowdown;
 
 use super::commit::Commit;
 use super::{Checked, broken};

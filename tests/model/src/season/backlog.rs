@@ -1,9 +1,9 @@
 //! The scoring backlog of an eventful season, and the slowdown that the product's controller derives from the backlog (CD-3).
 
-use sn17_domain::decisions::slowdown_controller::{self, OverloadResponse};
-use sn17_domain::model::backlog::Backlog;
-use sn17_domain::model::record::{self, ONLY, RecordKey};
-use sn17_domain::model::slowdown::Slowdown;
+use sn17_core::load::backlog::Backlog;
+use sn17_core::load::slowdown::Slowdown;
+use sn17_core::load::slowdown_controller::{self, OverloadResponse};
+use sn17_core::record::{self, ONLY, RecordKey};
 
 use super::{Event, Fault, MINUTE_MS, START, Season};
 

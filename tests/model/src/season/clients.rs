@@ -4,9 +4,9 @@ use sn17_core::TaskId;
 use sn17_core::ledger::{LoadSpec, View};
 use sn17_core::state::{Key, KeyHash, Origin, Prompt};
 use sn17_core::task::NewTask;
-use sn17_domain::decisions::creation::{self, AcceptedRequest};
-use sn17_domain::model::task::Priority;
-use sn17_domain::model::task::metadata::TaskMetadata;
+use sn17_core::task::creation::{self, AcceptedRequest};
+use sn17_core::task::metadata::TaskMetadata;
+use sn17_core::task::model::Priority;
 
 use super::{Event, Fault, HOUR_MS, MINUTE_MS, SWEEP_MS, Season};
 use crate::cast::client_prompt;

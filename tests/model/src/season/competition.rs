@@ -1,12 +1,12 @@
 //! Duels as hosts make them, and the standings.
 
+use sn17_core::competition::make_duel;
 use sn17_core::leaderboard::{self, Leaderboard};
 use sn17_core::ledger::{Change, DecisionId, Expect, LoadSpec, View, Write};
 use sn17_core::matchmaking::{Draw, MatchmakingRule, Pace};
 use sn17_core::state::{DuelState, Item, Key};
+use sn17_core::transaction::Transaction;
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::decisions::competition::make_duel;
-use sn17_domain::transaction::Transaction;
 
 use super::{Event, Fault, Season};
 

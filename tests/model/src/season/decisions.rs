@@ -11,9 +11,9 @@ use sn17_core::duel::Ruled;
 use sn17_core::ledger::{Change, LoadSpec, Write};
 use sn17_core::miner::Figures;
 use sn17_core::pull::PullReply;
+use sn17_core::record::RecordWrite;
 use sn17_core::state::{Duel, DuelNonce, DuelState, Item, SubmissionState, Task, TaskKind, TaskState};
 use sn17_core::submit::SubmitReply;
-use sn17_domain::model::record::RecordWrite;
 
 /// An hour of a season; two hosts that have come to the same one have decided everything alike up to its end.
 #[derive(Clone, Debug, PartialEq, Eq)]

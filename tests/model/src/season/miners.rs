@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use sn17_core::competition::{self, PullMode};
 use sn17_core::ledger::{LoadSpec, View};
 use sn17_core::miner::{self, Figures};
 use sn17_core::pull::{Owners, Pull, PullReply};
 use sn17_core::state::{Key, Neuron, Roster};
+use sn17_core::submit::submissions::{self, ReceivedSubmission};
 use sn17_core::submit::{Payload, Submit, SubmitReply};
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::decisions::competition::{self, PullMode};
-use sn17_domain::decisions::submissions::{self, ReceivedSubmission};
 
 use super::{Event, Fault, HOUR_MS, MINUTE_MS, Miner, NOTE, ROSTER_MS, START, Season};
 use crate::laws::Laws;

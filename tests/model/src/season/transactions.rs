@@ -2,10 +2,10 @@
 
 use sn17_core::TaskId;
 use sn17_core::ledger::{DecisionId, LoadSpec, Step, View, Write};
+use sn17_core::record::{RecordName, RecordWrite, Versioned};
 use sn17_core::state::{Key, Task};
-use sn17_domain::model::event::Event as FollowUp;
-use sn17_domain::model::record::{RecordName, RecordWrite, Versioned};
-use sn17_domain::transaction::{Changes, Decision, Interrupt, Snapshot, Transaction};
+use sn17_core::transaction::event::Event as FollowUp;
+use sn17_core::transaction::{Changes, Decision, Interrupt, Snapshot, Transaction};
 
 use super::decisions::Answer;
 use super::{Event, Fault, Season};

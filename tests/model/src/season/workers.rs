@@ -1,15 +1,15 @@
 //! Workers that score and judge, timers and the sweep: each of them may die between its finding and the commit.
 
-use sn17_core::duel::{self, Ruling};
+use sn17_core::duel::{self, Ruling, duel_verdict};
 use sn17_core::ledger::{Contest, LoadSpec, View};
+use sn17_core::miner::shortfalls;
 use sn17_core::scoring::{Metrics, PromptKind, RawViews};
 use sn17_core::settle::{Finding, Remarks};
 use sn17_core::state::{DuelState, Entry, Item, Key, ModelSet, SubmissionState, Task};
-use sn17_core::task::{self, Comparison};
+use sn17_core::submit::submissions::{self, Settlement};
+use sn17_core::task::{self, Comparison, knockout};
+use sn17_core::transaction::event::Judging;
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::decisions::submissions::{self, Settlement};
-use sn17_domain::decisions::{duel_verdict, knockout, shortfalls};
-use sn17_domain::model::event::Judging;
 
 use super::{Event, Fault, MINUTE_MS, NOTE, SWEEP_MAX, SWEEP_MS, Season};
 use crate::miners::draw_score;

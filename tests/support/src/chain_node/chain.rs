@@ -7,7 +7,7 @@ use blake2::digest::consts::U32;
 use blake2::{Blake2b, Digest as _};
 use serde_json::{Value, json};
 use sn17_chain::storage;
-use sn17_wire::ss58;
+use sn17_core::ss58;
 
 use super::scale::{self, WireNeuron};
 

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The crates that every host runs.
-const EVERYWHERE: [&str; 7] = ["core", "splat", "wire", "domain", "teams", "app", "http"];
+const EVERYWHERE: [&str; 6] = ["core", "splat", "wire", "teams", "app", "http"];
 /// Ways to a clock or to randomness that is not the host's.
 const BANNED: [&str; 5] = ["SystemTime::now", "Instant::now", "getrandom", "fastrand", "RandomState"];
 

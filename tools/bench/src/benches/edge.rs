@@ -9,9 +9,9 @@ use std::sync::Arc;
 use anyhow::Context as _;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use sn17_core::Hotkey;
+use sn17_core::{Hotkey, ss58};
 use sn17_wire::sr25519::Keypair;
-use sn17_wire::{ss58, synapse};
+use sn17_wire::synapse;
 use tokio::runtime::Runtime;
 
 use crate::connection::{Connection, Transport, request};

@@ -1,13 +1,12 @@
 //! The whole bill of a month. Its assumptions are named in `page.txt`.
 
+use sn17_core::health::PERIOD_SECS;
 use sn17_core::policy::{OnDemandRules, Policy};
-use sn17_domain::model::health::PERIOD_SECS;
 
-use super::million::{COPIES, STATUSES, million_tasks};
+use super::million::{self, COPIES, STATUSES, million_tasks};
 use super::stack::{Machine, Stack};
-use super::{Operation, VERDICT_MS, find, million, per_million, seconds};
-use crate::prices;
-use crate::prices::{HOURS, READ_UNIT, S3_GET, S3_PUT, SQS_REQUEST, WRITE_UNIT};
+use super::{Operation, VERDICT_MS, find, per_million, seconds};
+use crate::prices::{self, HOURS, READ_UNIT, S3_GET, S3_PUT, SQS_REQUEST, WRITE_UNIT};
 
 pub(super) const SECS: f64 = HOURS * 3600.0;
 pub(super) const DAYS: f64 = HOURS / 24.0;

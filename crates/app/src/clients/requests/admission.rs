@@ -1,9 +1,9 @@
 //! Refuses the tasks that a competition would not finish in time, because scoring is behind (LD-2).
 
 use sn17_core::UnixMs;
+use sn17_core::load::intake::Allowance;
+use sn17_core::load::slowdown::Slowdown;
 use sn17_core::state::KeyHash;
-use sn17_domain::model::intake::Allowance;
-use sn17_domain::model::slowdown::Slowdown;
 
 use super::AddTaskError;
 use crate::ports::QuotaWindow;

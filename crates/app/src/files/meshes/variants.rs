@@ -1,10 +1,9 @@
 //! The blob keys of converted meshes, and the limit on mesh variants. A variant has a custom triangle count, size or origin.
 
-use sn17_core::{Hotkey, TaskId};
+use sn17_core::{Hotkey, TaskId, ss58};
 use sn17_splat::{MeshFormat, MeshOptions, Origin, Scale};
 use sn17_teams::model::keys;
 use sn17_teams::model::mesh_variants::MeshVariants;
-use sn17_wire::ss58;
 
 use crate::App;
 use crate::files::names::FileKind;

@@ -2,10 +2,11 @@
 
 use sn17_core::UnixMs;
 use sn17_core::spending::Spent;
+use sn17_core::submit::submissions::{self, ReceivedSubmission};
 use sn17_core::submit::{Submit, SubmitReply};
-use sn17_domain::decisions::submissions::{self, ReceivedSubmission};
 use sn17_teams::decisions::billing::PaidCalls;
-use sn17_teams::decisions::queue::submissions::{self as on_demand, SubmissionReport};
+use sn17_teams::decisions::queue::submissions as on_demand;
+use sn17_teams::decisions::queue::submissions::SubmissionReport;
 use sn17_wire::v1::Warning;
 
 use crate::App;

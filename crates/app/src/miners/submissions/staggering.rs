@@ -4,8 +4,8 @@
 
 use sn17_core::Hotkey;
 use sn17_core::ledger::LoadSpec;
+use sn17_core::load::staggering::{LateReturn, sample};
 use sn17_core::state::{Key, Session};
-use sn17_domain::model::staggering::{LateReturn, sample};
 
 use crate::App;
 use crate::ports::PortResult;

@@ -4,9 +4,8 @@
 //! otherwise replace the content after its hash was taken or after it was scored.
 
 use futures_util::TryStreamExt as _;
-use sn17_core::Hotkey;
-use sn17_domain::model::staged_splat::StagedSplat;
-use sn17_wire::ss58;
+use sn17_core::submit::staged_splat::StagedSplat;
+use sn17_core::{Hotkey, ss58};
 
 use crate::App;
 use crate::files::blobs::blob_if_any;

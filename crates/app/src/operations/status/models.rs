@@ -1,7 +1,7 @@
 //! What the status says about the models that generate the prompts of synthetic tasks.
 
 use serde::{Deserialize, Serialize};
-use sn17_domain::model::generated_images::GeneratedImages;
+use sn17_core::prompts::generated_images::GeneratedImages;
 
 use crate::App;
 use crate::operations::generated_texts::PromptModelsNote;

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use futures_util::future::join;
 use sn17_core::TaskId;
 use sn17_core::judging::Answer;
-use sn17_domain::decisions::judge_wait;
+use sn17_core::task::judge_wait;
 
 use super::port::{Judge, JudgeError, JudgeKind, Question};
 use crate::transaction::transact;

@@ -5,9 +5,10 @@ use std::sync::Arc;
 use clap::Parser;
 use serde_json::json;
 use sn17_app::App;
+use sn17_core::ss58;
 use sn17_serve::{ServeArgs, Server};
 use sn17_test_support::harness::{Client, Process, User};
-use sn17_wire::{sr25519, ss58};
+use sn17_wire::sr25519;
 use tokio::runtime::Handle;
 
 const OPTIONS: &str = "--simulate --policy on-demand --rate-limits none";

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::Context as _;
-use sn17_domain::model::id::BatchId;
+use sn17_core::library::id::BatchId;
 use sn17_teams::model::batch::api::{ListRow, RowSubmission, SubmitRequest};
 
 use crate::list::item::State;

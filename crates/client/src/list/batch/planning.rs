@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 
 use anyhow::Context as _;
-use sn17_domain::model::id::{AssetId, BatchId};
+use sn17_core::library::id::{AssetId, BatchId};
 use sn17_teams::model::asset::Status;
 use sn17_teams::model::batch::api::{FOLDER_BATCHES_MAX, ListRow, PlanRequest, RowDefaults};
 use sn17_teams::model::batch::responses::{AssetBody, PlanResponse, PlannedRow, RowAction};

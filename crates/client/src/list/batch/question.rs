@@ -3,7 +3,7 @@
 use std::io::stdin;
 
 use anyhow::Context as _;
-use sn17_domain::model::id::BatchId;
+use sn17_core::library::id::BatchId;
 use sn17_program::terminal::printable;
 
 use super::announcement::{describe_batch, open_rows_line, row_line};

@@ -310,7 +310,7 @@ fn note_asset(Item { link, job, wish, .. }: &mut Item) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use sn17_domain::model::id::AssetId;
+    use sn17_core::library::id::AssetId;
     use sn17_teams::model::batch::api::ListRow;
 
     use super::*;

@@ -9,9 +9,6 @@ mod people;
 mod places;
 mod things;
 
-use alloc::format;
-use alloc::string::String;
-
 /// Words that fit together. The entries of each list are separated by commas.
 struct Group {
     /// Colours, materials and conditions.

@@ -6,8 +6,8 @@ use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
+use sn17_core::ss58;
 use sn17_wire::metagraph::{Metagraph, MetagraphError, NEURONS_MAX};
-use sn17_wire::ss58;
 
 use crate::refusal::Refusal;
 use crate::reply::json;

@@ -14,7 +14,7 @@ use axum::extract::{Path, Request, State};
 use axum::response::Response;
 use serde::{Deserialize, Serialize};
 use sn17_app::{KeyLimits, OWNER_CHARS_MAX};
-use sn17_wire::ss58;
+use sn17_core::ss58;
 
 use super::Route;
 use super::methods::{delete, get, post};

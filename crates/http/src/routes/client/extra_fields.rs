@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
-use sn17_domain::model::task::inputs::{OptionValues, View, read_options};
+use sn17_core::task::inputs::{OptionValues, View, read_options};
+use sn17_wire::names::parse_view;
 use sn17_wire::v1::{CreateTask, FieldError, ImageSource, TaskOptions, WrongField};
 
 use crate::refusal::{Refusal, Words};
@@ -33,7 +34,7 @@ impl ExtraFields {
             Value::Null => {}
             Value::Object(views) => {
                 for (name, image) in views {
-                    let view = View::parse(&name).map_err(|detail| wrong_view(&name, detail))?;
+                    let view = parse_view(&name).map_err(|detail| wrong_view(&name, detail))?;
                     fields.views.extend(read_image(view, image)?.map(|image| (view, image)));
                 }
             }

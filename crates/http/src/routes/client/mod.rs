@@ -15,12 +15,11 @@ use axum::http::{HeaderName, HeaderValue};
 use axum::response::Response;
 use serde::Serialize;
 use sn17_app::{Caller, TaskStatus};
-use sn17_core::TaskId;
 use sn17_core::policy::Policy;
+use sn17_core::{TaskId, ss58};
 use sn17_wire::client::{
     AddTaskReply, ClientError, LegacyStatus, StatusBody, meant_path, misnamed_parameter, read_task_id,
 };
-use sn17_wire::ss58;
 
 use super::Route;
 use super::methods::{get, post};

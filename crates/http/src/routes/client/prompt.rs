@@ -13,7 +13,7 @@ use sn17_app::{AddTask, LoadedPrompt};
 use sn17_core::policy::TaskRules;
 use sn17_core::scoring::PromptKind;
 use sn17_core::state::Extras;
-use sn17_domain::model::task::inputs::View;
+use sn17_core::task::inputs::View;
 use sn17_wire::client::{
     AddTaskJson, ClientError, FormField, check_model, choose_prompt, chosen_seed_of, read_chosen_seed,
     read_origin, read_prompt,
@@ -26,9 +26,9 @@ use sn17_wire::v1::{
 use super::extra_fields::{ExtraFields, about_view};
 use super::{CLIENT_ORIGIN, image};
 
-use crate::body::{BodyError, BodyRoom};
+use crate::body::{self, BodyError, BodyRoom};
 use crate::refusal::{Refusal, Words};
-use crate::{Holder, Reserved, Server, body};
+use crate::{Holder, Reserved, Server};
 
 /// Largest JSON body, the original gateway's limit for this route: 2 MiB.
 const JSON_BYTES_MAX: u64 = 2 << 20;

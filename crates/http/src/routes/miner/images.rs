@@ -7,8 +7,8 @@ use axum::extract::{Request, State};
 use axum::http::header::{CONTENT_LENGTH, CONTENT_TYPE};
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
+use sn17_core::task::inputs::{TASK_ID_HEADER, VIEW_HEADER, View};
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::model::task::inputs::{TASK_ID_HEADER, VIEW_HEADER, View};
 use sn17_wire::dendrite::VerifiedDendrite;
 
 use super::PICTURE_RETRY_SECS;

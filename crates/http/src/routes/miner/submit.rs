@@ -9,14 +9,13 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use sn17_app::{SubmitAnswer, SubmitError, SubmitNotes, SubmitOutcome, TakenSubmission};
-use sn17_core::Hotkey;
 use sn17_core::state::{SubmissionState, Verdict};
-use sn17_domain::model::feedback::VERDICT_PENDING;
-use sn17_domain::model::staged_splat::{NO_UPLOAD, STAGED_SPLAT_HEADER, StagedSplat, UPLOAD_HEADER};
+use sn17_core::submit::staged_splat::{NO_UPLOAD, STAGED_SPLAT_HEADER, StagedSplat, UPLOAD_HEADER};
+use sn17_core::{Hotkey, ss58};
 use sn17_teams::model::miner::IDENTITY_HEADER;
 use sn17_wire::dendrite::{HeaderError, VerifiedDendrite};
+use sn17_wire::feedback::VERDICT_PENDING;
 use sn17_wire::originals::{BYTES_HEADER, TICKET_HEADER};
-use sn17_wire::ss58;
 use sn17_wire::synapse::{Feedback, SUCCESS, SubmitResultsReply};
 
 use super::{report_of, respond};

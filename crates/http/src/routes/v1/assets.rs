@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::response::Response;
 use sn17_app::Caller;
-use sn17_domain::model::id::AssetId;
+use sn17_core::library::id::AssetId;
 use sn17_teams::decisions::asset::changes::{AssetChange, ChangeRejection};
 #[cfg(feature = "openapi")]
 use sn17_teams::model::batch::responses::AssetBody;

@@ -9,7 +9,7 @@ use axum::http::request::Parts;
 use axum::response::Response;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use sn17_app::{AppliedRow, Caller};
-use sn17_domain::model::id::BatchId;
+use sn17_core::library::id::BatchId;
 use sn17_teams::model::batch::api::{
     CancelRequest, LIST_ROWS_MAX, PlanRequest, RetryRequest, RowSubmission, SUBMITTED_ROWS_MAX, SubmitRequest,
 };

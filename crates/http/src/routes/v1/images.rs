@@ -5,8 +5,8 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::response::Response;
 use sn17_app::Caller;
-use sn17_domain::model::task::inputs::View;
-use sn17_wire::ss58;
+use sn17_core::ss58;
+use sn17_wire::names::parse_view;
 
 use super::results::send_image;
 use super::{read_id, unknown_task};
@@ -36,7 +36,7 @@ pub(super) async fn view(
 ) -> Result<Response, Refusal> {
     let (parts, _) = request.into_parts();
     let task = server.app.task_of(&caller, read_id(&id)?).await?.ok_or_else(unknown_task)?;
-    let view = View::parse(&name).map_err(|message| Refusal::not_found("no_image", message))?;
+    let view = parse_view(&name).map_err(|message| Refusal::not_found("no_image", message))?;
     let tag = entity_tag(format!("{id} {view} {}", task.created.0).as_bytes());
     if let Some(response) = unchanged(&parts, &tag) {
         return Ok(response);

@@ -11,10 +11,9 @@ use futures_util::{StreamExt as _, stream};
 use serde::Serialize;
 use sn17_app::App;
 use sn17_app::ports::{BlobRead, PortResult};
-use sn17_core::Hotkey;
-use sn17_domain::model::activity::MinerActivity;
+use sn17_core::miner::activity::MinerActivity;
+use sn17_core::{Hotkey, ss58};
 use sn17_wire::history::{MinerAlert, MinerReply, MinerVerdict, csv, feed};
-use sn17_wire::ss58;
 
 use super::number;
 use crate::listing_query::{self, BEFORE, LIMIT};

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::http::{HeaderName, HeaderValue};
 use axum::response::Response;
-use sn17_domain::model::staged_splat::{STAGED_BYTES_MAX_HEADER, splat_bytes_max};
+use sn17_core::submit::staged_splat::{STAGED_BYTES_MAX_HEADER, splat_bytes_max};
 use sn17_wire::report::ABSENT_AFTER_HEADER;
 use sn17_wire::rules::RulesReply;
 

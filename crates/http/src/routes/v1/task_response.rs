@@ -1,12 +1,13 @@
 //! Builds the response for a task. [`TaskReply`] defines its JSON and its `OpenAPI` schema.
 
 use sn17_app::TaskDetails;
-use sn17_domain::decisions::results::as_judged;
-use sn17_domain::model::task::Retention;
-use sn17_domain::model::task::inputs::View;
-use sn17_domain::model::task::metadata::TaskMetadata;
+use sn17_core::ss58;
+use sn17_core::task::inputs::View;
+use sn17_core::task::metadata::TaskMetadata;
+use sn17_core::task::model::Retention;
+use sn17_core::task::results::as_judged;
 use sn17_teams::decisions::library::trash::purge_time;
-use sn17_wire::ss58;
+use sn17_teams::model::cost;
 use sn17_wire::v1::{ChoiceBody, Original, TaskBody, TaskReply};
 
 pub(super) fn body_of(details: &TaskDetails) -> TaskReply {
@@ -36,7 +37,7 @@ fn add_metadata(reply: &mut TaskReply, metadata: &TaskMetadata) {
     reply.name.clone_from(&metadata.labels.name);
     reply.tags.clone_from(&metadata.labels.tags);
     reply.asked_by = metadata.requester.as_ref().map(|requester| requester.owner.clone());
-    reply.cost = Some(metadata.cost()).filter(|cost| cost.calls > 0);
+    reply.cost = Some(cost::of_task(metadata)).filter(|cost| cost.calls > 0);
     reply.miners = metadata.requested_miners().iter().map(|miner| miner.name.clone()).collect();
     if let Some(trashed) = &metadata.trashed {
         reply.trashed_at = Some(sn17_wire::v1::timestamp(trashed.at));

@@ -6,8 +6,8 @@ use serde_json::{Value, json};
 use sn17_app::Invitation;
 use sn17_core::policy::Policy;
 use sn17_core::spending::MicroUsd;
+use sn17_core::ss58;
 use sn17_wire::members::{JoinLink, JoinRequest};
-use sn17_wire::ss58;
 
 use crate::on_demand::{PROMPT, ask, deliver, present, pull, task};
 use crate::parking::take_and_park;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use sn17_domain::model::id::AssetId;
-use sn17_domain::transaction::{Decision, Transaction};
+use sn17_core::library::id::AssetId;
+use sn17_core::transaction::{Decision, Transaction};
 
 use crate::decisions::asset::{links, orders, store};
 use crate::model::access::Caller;

@@ -1,11 +1,11 @@
 //! Keeps a task's name, tags and links in step with the assets that have the task as a version.
 
 use sn17_core::TaskId;
+use sn17_core::library::id::AssetId;
 use sn17_core::library::labels::{TAGS_MAX, is_same_tag};
 use sn17_core::state::{Key, TaskState};
-use sn17_domain::model::id::AssetId;
-use sn17_domain::model::task::metadata::VersionLink;
-use sn17_domain::transaction::{Decision, Transaction};
+use sn17_core::task::metadata::VersionLink;
+use sn17_core::transaction::{Decision, Transaction};
 
 use crate::decisions::asset::store;
 use crate::decisions::pending::{self, NewLabels, Work};

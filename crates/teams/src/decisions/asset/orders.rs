@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use sn17_core::TaskId;
+use sn17_core::library::id::{AssetId, Fingerprint};
+use sn17_core::record::RecordKey;
 use sn17_core::state::{Key, KeyHash, TaskState};
-use sn17_domain::model::id::{AssetId, Fingerprint};
-use sn17_domain::model::record::RecordKey;
-use sn17_domain::model::stored;
-use sn17_domain::model::task::TaskModel;
-use sn17_domain::transaction::{Decision, Transaction};
+use sn17_core::task::model::TaskModel;
+use sn17_core::task::stored;
+use sn17_core::transaction::{Decision, Transaction};
 
 use crate::decisions::asset::store;
 use crate::decisions::warnings;

@@ -1,6 +1,6 @@
 //! A repeat goes to the generators that its asset names, even if the repeated task was open to others.
 
-use sn17_domain::transaction::{Decision, Transaction};
+use sn17_core::transaction::{Decision, Transaction};
 
 use crate::decisions::asset::versions::{Predecessor, asset_of};
 use crate::model::access::Caller;

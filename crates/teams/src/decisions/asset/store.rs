@@ -1,7 +1,7 @@
 //! Loads and saves an asset together with its batch, so that the batch's counts always match its assets (BT-2).
 
-use sn17_domain::model::id::{AssetId, BatchId};
-use sn17_domain::transaction::{Decision, Transaction};
+use sn17_core::library::id::{AssetId, BatchId};
+use sn17_core::transaction::{Decision, Transaction};
 
 use crate::model::access::Caller;
 use crate::model::asset::Asset;

@@ -2,15 +2,14 @@
 
 use sn17_core::TaskId;
 use sn17_core::choices::Opinion;
+use sn17_core::library::id::{AssetId, Fingerprint, short_hash};
 use sn17_core::state::{Key, Prompt, TaskState};
-use sn17_domain::decisions::creation::{self, AcceptedRequest};
-use sn17_domain::model::cost;
-use sn17_domain::model::id::{AssetId, Fingerprint, short_hash};
-use sn17_domain::model::stored;
-use sn17_domain::model::task::TaskModel;
-use sn17_domain::model::task::call_limit::CallLimit;
-use sn17_domain::model::task::metadata::{TaskMetadata, VersionLink, assets_of};
-use sn17_domain::transaction::{Decision, Transaction};
+use sn17_core::task::call_limit::CallLimit;
+use sn17_core::task::creation::{self, AcceptedRequest};
+use sn17_core::task::metadata::{TaskMetadata, VersionLink, assets_of};
+use sn17_core::task::model::TaskModel;
+use sn17_core::task::stored;
+use sn17_core::transaction::{Decision, Transaction};
 use sn17_wire::v1::Cost;
 
 use crate::decisions::asset::{links, orders, store, wishes};
@@ -18,8 +17,7 @@ use crate::decisions::warnings;
 use crate::model::access::Caller;
 use crate::model::asset::request::{GeneratorSettings, makers_of};
 use crate::model::asset::{Asset, Order, Status, Version};
-use crate::model::file_name;
-use crate::model::keys;
+use crate::model::{cost, file_name, keys};
 
 /// Maximum length of the prompt and the failure reason that a version repeats, in characters.
 const SUMMARY_CHARS_MAX: usize = 300;
@@ -382,7 +380,7 @@ pub(crate) fn copy_progress(tx: &Transaction<'_>, asset: &mut Asset, task: &Task
     let item = stored::encode(task.clone());
     let best = item.best().map(|best| best.hotkey);
     let result = (1..).zip(&item.results).find(|(_, result)| Some(result.hotkey) == best);
-    let spent = task.metadata.cost();
+    let spent = cost::of_task(&task.metadata);
     let mut accepted = None;
     for version in asset.versions.iter_mut().filter(|version| version.task == task.id) {
         if version.status == Status::Failed && task.metadata.overruled_failure.is_some() {
@@ -392,7 +390,7 @@ pub(crate) fn copy_progress(tx: &Transaction<'_>, asset: &mut Asset, task: &Task
         version.status = status_of(task);
         version.prompt = text_of(&task.prompt).map(summary);
         version.result = result.map(|(number, _)| number);
-        version.hotkey = best.as_ref().map(sn17_wire::ss58::encode);
+        version.hotkey = best.as_ref().map(sn17_core::ss58::encode);
         version.makers = makers_of(task);
         version.failure = task.state.failure().filter(|_| result.is_none()).map(summary);
         version.is_awaited = result.is_none() && warnings::has_pending_result(&item, &task.metadata, tx.now);

@@ -2,12 +2,11 @@
 
 use sn17_core::library::Maker;
 use sn17_core::state::{Key, Task, TaskState};
-use sn17_core::{TaskId, task};
-use sn17_domain::model::event::Event;
-use sn17_domain::model::stored;
-use sn17_domain::model::task::TaskModel;
-use sn17_domain::transaction::{Decision, Transaction};
-use sn17_wire::ss58;
+use sn17_core::task::model::TaskModel;
+use sn17_core::task::{self, stored};
+use sn17_core::transaction::event::Event;
+use sn17_core::transaction::{Decision, Transaction};
+use sn17_core::{TaskId, ss58};
 
 use crate::decisions::asset::store;
 use crate::model::asset::{Asset, Version};

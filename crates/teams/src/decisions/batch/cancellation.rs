@@ -1,9 +1,9 @@
 //! Cancels and deletes batches. One commit withdraws all wishes, and pending work then visits the assets.
 
 use sn17_core::TaskId;
+use sn17_core::library::id::{AssetId, BatchId};
 use sn17_core::state::{Key, KeyHash};
-use sn17_domain::model::id::{AssetId, BatchId};
-use sn17_domain::transaction::{Decision, Transaction};
+use sn17_core::transaction::{Decision, Transaction};
 
 use crate::decisions::asset::{orders, store, versions, wishes};
 use crate::decisions::pending::{self, Ending, PendingWork, Work};

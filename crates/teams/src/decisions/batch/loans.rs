@@ -4,9 +4,9 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use sn17_core::TaskId;
+use sn17_core::library::id::AssetId;
 use sn17_core::state::KeyHash;
-use sn17_domain::model::id::AssetId;
-use sn17_domain::transaction::{Decision, Transaction};
+use sn17_core::transaction::{Decision, Transaction};
 
 use crate::decisions::asset::orders::{self, ORDERS_MAX, Ordered, Search};
 use crate::decisions::batch::plan::{Loan, RowPlan};

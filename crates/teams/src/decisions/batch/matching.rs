@@ -8,8 +8,8 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use sn17_core::UnixMs;
+use sn17_core::library::id::{BatchId, short_hash};
 use sn17_core::state::KeyHash;
-use sn17_domain::model::id::{BatchId, short_hash};
 
 use crate::decisions::batch::pairing::{Comparison, List, is_other_sheet, plain_list_name};
 use crate::model::asset::field::Field;

@@ -3,9 +3,9 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use sn17_core::library::id::AssetId;
 use sn17_core::policy::TaskRules;
 use sn17_core::state::KeyHash;
-use sn17_domain::model::id::AssetId;
 
 use crate::model::asset::Asset;
 use crate::model::asset::field::{Digest, Field, digest};

@@ -6,7 +6,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use sn17_core::TaskId;
-use sn17_domain::model::id::{AssetId, BatchId, short_hash};
+use sn17_core::library::id::{AssetId, BatchId, short_hash};
 
 use crate::decisions::asset::links::add_tags;
 use crate::decisions::asset::{versions, wishes};

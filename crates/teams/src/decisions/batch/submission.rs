@@ -1,11 +1,11 @@
 //! Creates batches, and applies submitted rows to their assets. The row's task, the asset and the batch change in one commit.
 
+use sn17_core::library::id::{AssetId, BatchId, Fingerprint};
 use sn17_core::state::{Key, Prompt};
-use sn17_domain::decisions::creation::AcceptedRequest;
-use sn17_domain::model::id::{AssetId, BatchId, Fingerprint};
-use sn17_domain::model::task::TaskModel;
-use sn17_domain::model::task::call_limit::CallLimit;
-use sn17_domain::transaction::{Decision, Transaction};
+use sn17_core::task::call_limit::CallLimit;
+use sn17_core::task::creation::AcceptedRequest;
+use sn17_core::task::model::TaskModel;
+use sn17_core::transaction::{Decision, Transaction};
 
 use crate::decisions::asset::links::{self, add_tags};
 use crate::decisions::asset::{orders, store, versions, wishes};

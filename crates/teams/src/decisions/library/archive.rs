@@ -1,14 +1,12 @@
 //! Records that the files of an ended task are copied into the library. `sn17-core` calls this "filing".
 
 use sn17_core::library::filing::{self, Filed, Plan};
-use sn17_core::library::{Maker, Progress, Shelving};
+use sn17_core::library::{Maker, Progress, Shelving, quota};
+use sn17_core::record::keys;
 use sn17_core::state::Task;
-use sn17_core::{Hotkey, UnixMs};
-use sn17_domain::decisions::quota;
-use sn17_domain::model::stored::keys;
-use sn17_domain::model::task::source_mesh::{Expiry, MeshStage, SourceMesh};
-use sn17_domain::transaction::{Decision, Transaction};
-use sn17_wire::ss58;
+use sn17_core::task::source_mesh::{Expiry, MeshStage, SourceMesh};
+use sn17_core::transaction::{Decision, Transaction};
+use sn17_core::{Hotkey, UnixMs, ss58};
 
 use crate::decisions::members::names_by_hotkey;
 

@@ -2,9 +2,9 @@
 
 use sn17_core::TaskId;
 use sn17_core::library::LabelError;
+use sn17_core::library::id::AssetId;
 use sn17_core::library::labels::read_tags;
-use sn17_domain::model::id::AssetId;
-use sn17_domain::transaction::{Decision, Transaction};
+use sn17_core::transaction::{Decision, Transaction};
 
 use crate::decisions::asset::changes;
 use crate::decisions::asset::links::has_tag;

@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 use sn17_core::library::Library;
-use sn17_domain::model::stored::keys;
-use sn17_domain::transaction::{Decision, Transaction};
+use sn17_core::record::keys;
+use sn17_core::transaction::{Decision, Transaction};
 
 /// The body of `PUT /admin/library`. An omitted field leaves its setting unchanged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -6,13 +6,14 @@ use sn17_core::keeping::{self, NotKept};
 use sn17_core::ledger::View;
 use sn17_core::library::{Shelving, filing};
 use sn17_core::policy::TaskRules;
+use sn17_core::record::keys;
 use sn17_core::state::{Key, Task};
+use sn17_core::task::metadata::TaskMetadata;
+use sn17_core::task::model::Retention;
+use sn17_core::task::source_mesh::MeshStage;
+use sn17_core::task::stored;
+use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::model::stored::{self, keys};
-use sn17_domain::model::task::Retention;
-use sn17_domain::model::task::metadata::TaskMetadata;
-use sn17_domain::model::task::source_mesh::MeshStage;
-use sn17_domain::transaction::{Decision, Transaction};
 
 use crate::decisions::source_meshes::SourceMeshOffer;
 

@@ -3,7 +3,7 @@
 use sn17_core::choices::{Opinion, can_be_chosen};
 use sn17_core::library::Filter;
 use sn17_core::state::{KeyHash, Task};
-use sn17_domain::model::task::metadata::TaskMetadata;
+use sn17_core::task::metadata::TaskMetadata;
 
 /// A task is found if it meets every condition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -4,11 +4,11 @@
 //! [claims](claim) the entry, and a restore deletes the entry, so only one of the two takes effect (LB-4).
 
 use serde::{Deserialize, Serialize};
+use sn17_core::record::{Record, RecordKey};
+use sn17_core::task::metadata::Trashed;
+use sn17_core::task::model::TaskModel;
+use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{TaskId, UnixMs};
-use sn17_domain::model::record::{Record, RecordKey};
-use sn17_domain::model::task::TaskModel;
-use sn17_domain::model::task::metadata::Trashed;
-use sn17_domain::transaction::{Decision, Transaction};
 
 use crate::decisions::pending::{self, Work};
 use crate::model::access::Caller;

@@ -2,13 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use sn17_core::Hotkey;
 use sn17_core::library::Maker;
 use sn17_core::on_demand::chosen::names_of;
 use sn17_core::scoring::PromptKind;
-use sn17_domain::model::task::metadata::TaskMetadata;
+use sn17_core::task::metadata::TaskMetadata;
+use sn17_core::{Hotkey, ss58};
 use sn17_wire::members::read_name;
-use sn17_wire::ss58;
 
 use crate::model::audience::Audience;
 use crate::model::miner::capabilities::suggest_name;

@@ -4,9 +4,9 @@ use sn17_core::on_demand::parking::{self, Resumption};
 use sn17_core::on_demand::{Crowd, is_wanted};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::state::{Key, KeyHash, TaskKind};
+use sn17_core::transaction::event::Event;
+use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::model::event::Event;
-use sn17_domain::transaction::{Decision, Transaction};
 
 use crate::decisions::queue::check_in::status_of;
 use crate::model::keys;

@@ -4,8 +4,8 @@ use sn17_core::on_demand::Presence;
 use sn17_core::policy::OnDemandRules;
 use sn17_core::scoring::PromptKind;
 use sn17_core::state::Key;
+use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, UnixMs};
-use sn17_domain::transaction::{Decision, Transaction};
 
 use crate::model::concurrency::OPEN_JOBS_MAX;
 use crate::model::keys;

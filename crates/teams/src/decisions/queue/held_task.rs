@@ -4,13 +4,12 @@ use sn17_core::index::OpenPosition;
 use sn17_core::on_demand::attendance::kind_of;
 use sn17_core::on_demand::{self, parking};
 use sn17_core::policy::OnDemandRules;
-use sn17_core::pull::PullReply;
+use sn17_core::pull::{PullReply, Pulled};
 use sn17_core::state::{Key, TaskState};
+use sn17_core::task::inputs::TaskInputs;
+use sn17_core::transaction::event::Event;
+use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::model::event::Event;
-use sn17_domain::model::pull::Pulled;
-use sn17_domain::model::task::inputs::TaskInputs;
-use sn17_domain::transaction::{Decision, Transaction};
 
 use crate::decisions::asset::wishes;
 use crate::decisions::queue::check_in::status_of;

@@ -2,8 +2,8 @@
 
 use sn17_core::TaskId;
 use sn17_core::state::Task;
-use sn17_domain::model::task::Schedule;
-use sn17_domain::transaction::{Decision, Transaction};
+use sn17_core::task::model::Schedule;
+use sn17_core::transaction::{Decision, Transaction};
 
 use crate::model::keys;
 use crate::model::miner::status::MinerStatus;

@@ -9,8 +9,8 @@ use sn17_core::on_demand::chosen::ChosenMiners;
 use sn17_core::on_demand::parking::is_unfinished_holder;
 use sn17_core::policy::Policy;
 use sn17_core::state::{Task, TaskState};
+use sn17_core::task::model::{Priority, Schedule};
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::model::task::{Priority, Schedule};
 
 use crate::model::audience::Audience;
 use crate::model::miner::status::MinerStatus;

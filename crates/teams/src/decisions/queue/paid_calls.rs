@@ -3,9 +3,9 @@
 use sn17_core::Hotkey;
 use sn17_core::spending::{self, Charge};
 use sn17_core::state::Prompt;
-use sn17_domain::model::task::TaskModel;
-use sn17_domain::model::task::call_limit::{CallLimit, RetryAllowance};
-use sn17_domain::transaction::{Decision, Transaction};
+use sn17_core::task::call_limit::{CallLimit, RetryAllowance};
+use sn17_core::task::model::TaskModel;
+use sn17_core::transaction::{Decision, Transaction};
 
 use crate::model::keys;
 use crate::model::report::Report;

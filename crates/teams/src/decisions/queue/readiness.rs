@@ -2,10 +2,10 @@
 
 use sn17_core::on_demand::parking::Resumption;
 use sn17_core::policy::OnDemandRules;
+use sn17_core::pull::Pulled;
 use sn17_core::state::Key;
+use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{TaskId, on_demand};
-use sn17_domain::model::pull::Pulled;
-use sn17_domain::transaction::{Decision, Transaction};
 
 use crate::decisions::queue::{assignment, held_task};
 use crate::model::miner::MinerModel;

@@ -2,10 +2,10 @@
 
 use sn17_core::TaskId;
 use sn17_core::on_demand::{Crowd, clockless};
+use sn17_core::record::keys;
 use sn17_core::state::{Key, Task};
-use sn17_domain::model::stored::keys;
-use sn17_domain::model::task::Schedule;
-use sn17_domain::transaction::{Decision, Transaction};
+use sn17_core::task::model::Schedule;
+use sn17_core::transaction::{Decision, Transaction};
 
 use crate::decisions::queue::missing_results::{Miners, is_half_finished};
 use crate::decisions::warnings;

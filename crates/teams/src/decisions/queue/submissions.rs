@@ -6,12 +6,12 @@ use sn17_core::on_demand::attendance::kind_of;
 use sn17_core::on_demand::parking::is_unfinished_holder;
 use sn17_core::policy::OnDemandRules;
 use sn17_core::state::{Assignment, Item, Key};
+use sn17_core::submit::submissions::{self, ReceivedSubmission, Settlement};
 use sn17_core::submit::{Submit, SubmitReply};
+use sn17_core::task::metadata::MinerWarning;
+use sn17_core::transaction::event::Event;
+use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::decisions::submissions::{self, ReceivedSubmission, Settlement};
-use sn17_domain::model::event::Event;
-use sn17_domain::model::task::metadata::MinerWarning;
-use sn17_domain::transaction::{Decision, Transaction};
 use sn17_wire::v1::Warning;
 
 use crate::decisions::source_meshes::{self, AnnouncedMesh};

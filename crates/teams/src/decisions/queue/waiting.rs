@@ -7,9 +7,8 @@ use sn17_core::on_demand::parking::is_unfinished_holder;
 use sn17_core::on_demand::waiting::Wait;
 use sn17_core::on_demand::{Crowd, GeneratorErrors};
 use sn17_core::state::Task;
-use sn17_core::{Hotkey, TaskId};
-use sn17_domain::model::task::Schedule;
-use sn17_wire::ss58;
+use sn17_core::task::model::Schedule;
+use sn17_core::{Hotkey, TaskId, ss58};
 use sn17_wire::v1::{MinerState, Waiting};
 
 use crate::model::audience::Audience;

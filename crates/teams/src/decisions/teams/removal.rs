@@ -1,9 +1,9 @@
 //! Stops the tasks of a person who is being removed, and takes back their public links.
 
 use sn17_core::state::{Key, KeyHash, Task, TaskState};
+use sn17_core::task::metadata::TaskMetadata;
+use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{TaskId, sharing};
-use sn17_domain::model::task::metadata::TaskMetadata;
-use sn17_domain::transaction::{Decision, Transaction};
 
 use crate::decisions::asset::wishes::{self, has_begun};
 

@@ -2,7 +2,7 @@
 
 use sn17_core::Hotkey;
 use sn17_core::teams::KeyChange;
-use sn17_domain::transaction::{Decision, Transaction};
+use sn17_core::transaction::{Decision, Transaction};
 
 use super::{FoundKey, change_keys, find_key, find_or_create_team};
 use crate::model::keys;

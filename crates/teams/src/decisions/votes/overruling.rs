@@ -1,17 +1,17 @@
 //! Lets a vote overrule the scorer's rejection of a result.
 //!
 //! The rejected result is added to the task's results, so that every download finds it. Its submission stays rejected, and the
-//! ratings read the task [without the result](sn17_domain::decisions::results::as_judged).
+//! ratings read the task [without the result](sn17_core::task::results::as_judged).
 
 use sn17_core::Hotkey;
 use sn17_core::choices::Choices;
 use sn17_core::ledger::Write;
 use sn17_core::library::Progress;
 use sn17_core::state::{Key, Task, TaskState};
-use sn17_domain::decisions::results::{self, is_overruled};
-use sn17_domain::model::task::TaskModel;
-use sn17_domain::model::task::metadata::MinerWarning;
-use sn17_domain::transaction::{Decision, Transaction};
+use sn17_core::task::metadata::MinerWarning;
+use sn17_core::task::model::TaskModel;
+use sn17_core::task::results::{self, is_overruled};
+use sn17_core::transaction::{Decision, Transaction};
 
 /// The code of the warning that an overruled result has.
 const REJECTION_OVERRULED: &str = "rejection_overruled";

@@ -5,8 +5,8 @@ use std::fmt;
 use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
-use sn17_domain::impl_string_conversions;
-use sn17_domain::model::id::short_hash;
+use sn17_core::impl_string_conversions;
+use sn17_core::library::id::short_hash;
 
 /// A field of an asset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

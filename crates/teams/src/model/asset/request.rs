@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use sn17_core::library::id::{Fingerprint, hex_hash};
+use sn17_core::ss58;
 use sn17_core::state::TaskState;
-use sn17_domain::model::id::{Fingerprint, hex_hash};
-use sn17_domain::model::stored;
-use sn17_domain::model::task::TaskModel;
+use sn17_core::task::model::TaskModel;
+use sn17_core::task::stored;
 use sn17_wire::client::chosen_seed_of;
-use sn17_wire::ss58;
 
 use crate::model::file_name::folded;
 

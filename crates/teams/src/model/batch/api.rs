@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use sn17_domain::model::id::{AssetId, BatchId};
-use sn17_domain::model::task::call_limit::CallLimit;
+use sn17_core::library::id::{AssetId, BatchId};
+use sn17_core::task::call_limit::CallLimit;
 
 use crate::model::asset::MeshSettings;
 use crate::model::asset::field::{Digests, Field};

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use sn17_domain::model::cost;
 use sn17_wire::v1::{Cost, Generator, GeneratorList};
 
 use crate::model::asset::Order;
+use crate::model::cost;
 use crate::model::miner::capabilities::{suggest_name, supporting_options};
 
 const DAY_SECS: f64 = 24.0 * 3600.0;

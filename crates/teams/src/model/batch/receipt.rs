@@ -4,7 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
-use sn17_domain::impl_string_conversions;
+use sn17_core::impl_string_conversions;
 
 use crate::model::asset::field::{Digests, NotFromPlan};
 

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use sn17_core::UnixMs;
-use sn17_domain::model::id::{AssetId, BatchId};
+use sn17_core::library::id::{AssetId, BatchId};
 use sn17_wire::v1::{Cost, Problem, timestamp};
 
 use crate::model::asset::{Asset, MeshSettings, Status, Version};

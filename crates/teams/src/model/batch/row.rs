@@ -4,10 +4,10 @@ use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 use sn17_core::TaskId;
 use sn17_core::library::Labels;
+use sn17_core::library::id::Fingerprint;
 use sn17_core::library::labels::{NAME_CHARS_MAX, read_name, read_tags};
 use sn17_core::policy::TaskRules;
-use sn17_domain::model::id::Fingerprint;
-use sn17_domain::model::task::inputs::read_options;
+use sn17_core::task::inputs::read_options;
 use sn17_wire::client::{chosen_seed_of, read_prompt};
 use sn17_wire::v1::{CreateTask, ImageSource};
 

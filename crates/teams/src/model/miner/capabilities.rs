@@ -4,8 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use sn17_domain::model::task::inputs::ascii_json;
-use sn17_domain::model::task::inputs::{OptionValues, TaskInputs, View};
+use sn17_core::task::inputs::{OptionValues, TaskInputs, View, ascii_json};
 use sn17_wire::names::{Name, meant};
 use sn17_wire::v1::{Generator, GeneratorOption, WrongField};
 
@@ -103,7 +102,7 @@ pub fn supporting_options<'a>(
     are_named: bool,
     options: &OptionValues,
 ) -> Result<Vec<&'a Generator>, String> {
-    let options = sn17_domain::model::task::inputs::read_options(&options.clone().into_iter().collect())
+    let options = sn17_core::task::inputs::read_options(&options.clone().into_iter().collect())
         .map_err(|fault| format!("the options: {fault}"))?;
     supporting(candidates, are_named, &TaskInputs { options, ..TaskInputs::default() })
         .map_err(|wrong| wrong.detail)

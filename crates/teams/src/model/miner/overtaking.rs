@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 use sn17_core::index::OpenPosition;
 use sn17_core::on_demand::Presence;
 use sn17_core::on_demand::cursor::{self, Cursor, Line};
+use sn17_core::task::model::Priority;
 use sn17_core::{TaskId, UnixMs};
-use sn17_domain::model::task::Priority;
 
 /// A passed task can become suitable, for example when a pause ends, so the scan starts over after this time.
 const SCAN_SECS: u64 = 600;

@@ -5,8 +5,8 @@ use sn17_core::on_demand::attendance::{Attendance, Availability};
 use sn17_core::on_demand::{Crowd, Performance, Presence};
 use sn17_core::policy::{OnDemandRules, Policy};
 use sn17_core::spending::CallsPerTask;
+use sn17_core::task::inputs::TaskInputs;
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::model::task::inputs::TaskInputs;
 
 use crate::model::audience::Audience;
 use crate::model::category::Category;

@@ -1,0 +1,137 @@
+//! Creates a client's task (TK-1).
+
+use crate::ledger::{Effect, Write};
+use crate::library::Shelving;
+use crate::policy::{Policy, TaskRules};
+use crate::record::keys;
+use crate::state::{Delivery, Extras, Item, Key, Prompt, RequestName, Task, Webhook};
+use crate::task::metadata::{MeshMode, TaskMetadata};
+use crate::task::model::{LibraryAdmission, Priority, Retention, Schedule};
+use crate::task::{NewTask, stored};
+use crate::transaction::event::{Event, Stage};
+use crate::transaction::{Decision, Transaction, empty_commit};
+use crate::{TaskId, request};
+
+/// The time that outages may add to a task's wait before its idempotency key expires: 60 days.
+const OUTAGES_SECS: u64 = 60 * 24 * 3600;
+
+/// A request that has passed the checks of quotas and moderation.
+#[derive(Clone, Debug)]
+pub struct AcceptedRequest {
+    pub task: NewTask,
+    /// The hash of the request's idempotency key.
+    pub idempotency_key: Option<RequestName>,
+    /// The requested number of results.
+    pub results: Option<u8>,
+    /// The requested queue timeout.
+    pub queue_secs: Option<u64>,
+    pub priority: Priority,
+    /// Whether the task was admitted while scoring was behind. Slowed miners may then come late (LD-2).
+    pub is_assignable_to_deadline: bool,
+    /// The number of registered miners, if the task's times [depend on it](Policy::tasks_among).
+    pub miners: Option<usize>,
+    pub is_for_library: bool,
+    pub seed: Option<u32>,
+    pub deliveries: Vec<Delivery>,
+    pub has_mesh_mode: bool,
+    pub metadata: TaskMetadata,
+}
+
+/// Returns the id of the new task, or of the task that an earlier request with the same idempotency key created.
+pub fn create(tx: &mut Transaction<'_>, request: &AcceptedRequest) -> Decision<TaskId> {
+    let id = request.task.id;
+    let queue_secs = request.queue_secs.or(tx.policy.queue_secs());
+    let usual = request.miners.map_or(tx.policy.tasks, |miners| tx.policy.tasks_among(miners));
+    let rules = TaskRules {
+        copies: copies_for(request.results, tx.policy),
+        // The idempotency key and the records must last as long as the task may be open.
+        deadline_secs: queue_secs.map_or(usual.deadline_secs, |secs| secs + OUTAGES_SECS),
+        assignable_secs: if request.is_assignable_to_deadline {
+            usual.deadline_secs
+        } else {
+            usual.assignable_secs
+        },
+        ..usual
+    };
+    if let Some(existing) = find_or_claim(tx, request, &rules)? {
+        return Ok(existing);
+    }
+
+    let item = Task::new(&request.task, request.priority != Priority::Normal, tx.now, &rules);
+    let timer = Effect::Timer { task: id, at: item.closes() };
+    let mut task = stored::decode(id, item, request.metadata.clone());
+    task.priority = request.priority;
+    task.seed = request.seed;
+    task.notifications.deliveries.clone_from(&request.deliveries);
+    if let Some(secs) = queue_secs {
+        task.schedule = Schedule::Queued { timeout: tx.now.plus_secs(secs), last_progress: None };
+    }
+    let latest_end = tx.now.plus_secs(rules.deadline_secs);
+    if request.is_for_library {
+        task.retention = Retention::Library { admission: LibraryAdmission::AtCreation, bytes: 0 };
+    } else {
+        task.metadata.archival = Shelving::Expiring(latest_end.plus_secs(rules.lifetime_secs));
+    }
+
+    if request.has_mesh_mode {
+        let until = latest_end.plus_secs(2 * tx.policy.submissions.lifetime_secs);
+        tx.create(&keys::mesh_mode(id), &MeshMode { until });
+    }
+    if tx.policy.has_entries() {
+        task.metadata.requested_results = request.results.filter(|results| *results > 1);
+        task.metadata.index(&task.prompt);
+        tx.create(&keys::metadata(task.owner, id), &task.metadata);
+    }
+    let write = Write::create(Key::Task(id), Item::Task(stored::encode(task)), None);
+    tx.write(if queue_secs.is_some() { write } else { write.causing(timer) });
+    tx.emit(Event::stage(id, Stage::Created { began: tx.now }));
+    Ok(id)
+}
+
+/// Whether a request that repeats an idempotency key matches the first task, apart from the allowed miners.
+pub fn is_same_request(
+    first: &Task,
+    repeated: &NewTask,
+    results: Option<u8>,
+    extras: &Extras,
+    policy: &Policy,
+) -> bool {
+    is_same_prompt(&first.prompt, &repeated.prompt)
+        && first.copies == copies_for(results, policy)
+        && webhook_url(first.webhook.as_ref()) == webhook_url(repeated.webhook.as_ref())
+        && first.extras().is_same_request(extras)
+}
+
+/// Returns the task that this request has already created. Otherwise, claims the idempotency key for the new task.
+fn find_or_claim(
+    tx: &mut Transaction<'_>,
+    accepted: &AcceptedRequest,
+    rules: &TaskRules,
+) -> Decision<Option<TaskId>> {
+    let Some(name) = accepted.idempotency_key else {
+        return Ok(tx.task_item(accepted.task.id)?.map(|_| accepted.task.id));
+    };
+    let view = tx.load(request::load(name))?;
+    let existing = tx.apply(request::find(view, name))?;
+    if existing.is_none() {
+        tx.apply(request::add_once(view, name, &accepted.task, tx.now, rules, |_, _, _, _| empty_commit()))?;
+    }
+    Ok(existing)
+}
+
+fn copies_for(requested: Option<u8>, policy: &Policy) -> u8 {
+    requested.map_or(policy.tasks.copies, |results| results.clamp(1, policy.tasks.copies))
+}
+
+/// Compares images by content, because each request stores its image in a separate blob.
+pub fn is_same_prompt(one: &Prompt, other: &Prompt) -> bool {
+    match (one, other) {
+        (Prompt::Image { sha256: one, .. }, Prompt::Image { sha256: other, .. }) => one == other,
+        (_, _) => one == other,
+    }
+}
+
+/// Webhooks are compared by URL, because their secrets differ after the API key is replaced.
+fn webhook_url(webhook: Option<&Webhook>) -> Option<&str> {
+    Some(&webhook?.url)
+}
