@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use sn17_app::App;
+use sn17_app::{App, run_decision};
 use sn17_core::TaskId;
-use sn17_core::ledger::{DecisionId, View};
 use sn17_core::matchmaking::{self, Draw, MatchmakingRule, Pace};
 use sn17_core::state::{Key, Prompt};
+use sn17_core::transaction::Transaction;
 
 use crate::host::{Host, on_every_host};
 use crate::miner::{Miner, WAIT_SECS};
@@ -78,13 +78,19 @@ async fn make_duel(app: &App, miners: &[Miner; 2]) {
             let (now, random) = (app.now(), app.random());
             let prompt = Some(Prompt::Text("a robot for a duel".to_owned()));
             let draw = Draw { task: TaskId::without_time(app.random()), prompt, random, backlog: 0 };
-            let decide = move |view: &View| {
+            let first = load.clone();
+            let decide = move |tx: &mut Transaction<'_>| {
+                let view = tx.load(first.clone())?;
                 let sessions = hotkeys.map(|hotkey| view.session(&hotkey).unwrap().1.clone());
-                let pace = Pace::among(&sessions, now, &policy);
-                MatchmakingRule::default().decide(view, &draw, &pace, now, &policy).map(|_| Vec::new())
+                matchmaking::make_duel(
+                    tx,
+                    &draw,
+                    &Pace::among(&sessions, now, &policy),
+                    MatchmakingRule::default(),
+                )
             };
-            let ledger = &app.ports().ledger;
-            ledger.transact(DecisionId(app.random()), now, load.clone(), Box::new(decide)).await.unwrap();
+            let ledger = &*app.ports().ledger;
+            run_decision(ledger, &|| app.random(), now, policy, decide).await.unwrap();
             let view = ledger.read(now, load.clone()).await.unwrap();
             if view.session(&hotkeys[0]).unwrap().1.next_duel(now).is_some() {
                 return;

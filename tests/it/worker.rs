@@ -4,12 +4,10 @@ use std::sync::Arc;
 
 use futures_util::future::join_all;
 use serde::Deserialize;
-use sn17_app::App;
-use sn17_app::ports::Decide;
-use sn17_core::ledger::{DecisionId, LoadSpec};
+use sn17_app::{App, run_decision};
 use sn17_core::policy::Policy;
 use sn17_core::state::Key;
-use sn17_core::task;
+use sn17_core::task::ending;
 use sn17_jobs::{Remote, Work, work_off_remotely};
 use tokio::sync::watch;
 
@@ -124,8 +122,8 @@ pub(crate) async fn cancel_open_tasks(app: &App) {
     // Every open task is due by its deadline. Unlike the queues' hints, this index does not lag.
     for due in ledger.due(now.plus_secs(policy.tasks.deadline_secs), OPEN_TASKS_MAX).await.unwrap() {
         let Key::Task(id) = due.key else { continue };
-        let cancel: Decide = Box::new(move |view| task::cancel(view, id, now, &policy).map(|()| Vec::new()));
-        // A task is cancelled once, so its id can identify the decision.
-        ledger.transact(DecisionId(id.0), now, LoadSpec::keys([due.key]), cancel).await.unwrap();
+        run_decision(&**ledger, &|| app.random(), now, policy, move |tx| ending::cancel(tx, id))
+            .await
+            .unwrap();
     }
 }

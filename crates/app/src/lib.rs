@@ -113,6 +113,7 @@ pub use teams::moving::{KeyMove, MovedKey, MovedTasks, TaskMove};
 pub use teams::names::read_team_name;
 pub use teams::removing::{Person, PersonRemoval, RemovedKey, RemovedPerson};
 pub use teams::revoking::{Replacement, Revoked, Unreachable};
+pub use transaction::run_decision;
 
 /// The host's clock and random source. They are functions because not every target has its own.
 #[derive(Clone)]

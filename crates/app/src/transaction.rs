@@ -8,18 +8,18 @@ use std::sync::Arc;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use parking_lot::Mutex;
 use sn17_core::health::Counts;
-use sn17_core::ledger::{LoadSpec, Step, View};
+use sn17_core::policy::Policy;
 use sn17_core::record::{Record, RecordKey};
-use sn17_core::state::{Key, Task};
+use sn17_core::state::Task;
 use sn17_core::transaction::event::Event;
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{TaskId, UnixMs};
 
 use crate::App;
-use crate::ports::PortResult;
+use crate::ports::{Ledger, PortResult};
 use crate::process::tally::count_endings;
 use crate::retry::{self, ATTEMPTS_MAX};
-use attempt::Decider;
+use attempt::{Decider, ErasedDecision, Random};
 
 /// The number of decisions that [`look_up`] runs concurrently.
 const PARALLEL_LOOKUPS: usize = 64;
@@ -37,15 +37,36 @@ pub(crate) async fn commit<R: Send + 'static>(
     now: UnixMs,
     decision: impl Fn(&mut Transaction<'_>) -> Decision<R> + Send + Sync + 'static,
 ) -> PortResult<Committed<R>> {
-    // The reply travels beside the decision, so that the code below is compiled once instead of once for each decision.
+    let (decide, reply) = without_reply(decision);
+    let decider = Decider { decide, now, policy: Arc::clone(&app.policy) };
+    let events = run(app, Arc::new(decider)).await?;
+    Ok(Committed { reply: reply(), events })
+}
+
+/// Runs a decision on a ledger that has no [`App`], as tests and tools do. The decision's events are dropped.
+pub async fn run_decision<R: Send + 'static>(
+    ledger: &dyn Ledger,
+    random: Random<'_>,
+    now: UnixMs,
+    policy: Policy,
+    decision: impl Fn(&mut Transaction<'_>) -> Decision<R> + Send + Sync + 'static,
+) -> PortResult<R> {
+    let (decide, reply) = without_reply(decision);
+    until_committed(ledger, random, Arc::new(Decider { decide, now, policy: Arc::new(policy) })).await?;
+    Ok(reply())
+}
+
+/// The reply travels beside the decision, so that the code that runs decisions is compiled once instead of once for each decision.
+fn without_reply<R: Send + 'static>(
+    decision: impl Fn(&mut Transaction<'_>) -> Decision<R> + Send + Sync + 'static,
+) -> (ErasedDecision, impl FnOnce() -> R + Send) {
     let last_reply = Arc::new(Mutex::new(None));
     let reply_slot = Arc::clone(&last_reply);
     let decide =
         Box::new(move |tx: &mut Transaction<'_>| decision(tx).map(|reply| *reply_slot.lock() = Some(reply)));
-    let decider = Decider { decide, now, policy: Arc::clone(&app.policy) };
-    let events = run(app, Arc::new(decider)).await?;
-    let reply = last_reply.lock().take().expect("a transaction succeeds only after its decision has replied");
-    Ok(Committed { reply, events })
+    (decide, move || {
+        last_reply.lock().take().expect("a transaction succeeds only after its decision has replied")
+    })
 }
 
 /// Runs a decision whose events need no reaction, and returns its reply.
@@ -71,25 +92,6 @@ pub(crate) async fn transact_at<R: Send + 'static>(
     Ok(reply)
 }
 
-/// Like [`transact`], for a decision that consists of one rule of `sn17-core`.
-pub(crate) async fn apply_rule<R: Send + 'static>(
-    app: &App,
-    now: UnixMs,
-    load: LoadSpec,
-    rule: impl Fn(&View) -> Step<R> + Send + Sync + 'static,
-) -> PortResult<R> {
-    transact_at(app, now, move |tx| tx.apply(rule(tx.load(load.clone())?))).await
-}
-
-/// Like [`apply_rule`], for a rule that starts from one task.
-pub(crate) async fn change_task<R: Send + 'static>(
-    app: &App,
-    id: TaskId,
-    rule: impl Fn(&View) -> Step<R> + Send + Sync + 'static,
-) -> PortResult<R> {
-    apply_rule(app, app.now(), LoadSpec::keys([Key::Task(id)]), rule).await
-}
-
 /// Runs read-only decisions concurrently. Each reply keeps the place that came with its decision.
 pub(crate) async fn look_up<R: Send + 'static>(
     app: &App,
@@ -111,12 +113,20 @@ pub(crate) async fn latest_task(app: &App, id: TaskId) -> PortResult<Option<Task
 }
 
 async fn run(app: &App, decider: Arc<Decider>) -> PortResult<Vec<Event>> {
-    let pause = |conflicts| app.ports.ledger.pause_before_retry(conflicts);
-    let events =
-        retry::until_done("a task or a record", ATTEMPTS_MAX, pause, || attempt::run(app, &decider)).await?;
+    let events = until_committed(&*app.ports.ledger, &|| app.random(), decider).await?;
     trace::log_stages(app, &events);
     count_endings(app, Counts::of_events(&events)).await;
     Ok(events)
+}
+
+async fn until_committed(
+    ledger: &dyn Ledger,
+    random: Random<'_>,
+    decider: Arc<Decider>,
+) -> PortResult<Vec<Event>> {
+    let pause = |conflicts| ledger.pause_before_retry(conflicts);
+    retry::until_done("a task or a record", ATTEMPTS_MAX, pause, || attempt::run(ledger, random, &decider))
+        .await
 }
 
 impl App {

@@ -3,16 +3,13 @@
 //! Such a task is a client's task like any other, owned by [`KeyHash::GATEWAY`]. A list says which of them are still to be
 //! returned, so that none is forgotten when a process ends.
 
-use crate::ledger::{LoadSpec, Step, View, Write};
-use crate::policy::{Policy, TaskRules};
-use crate::state::{BorrowedTask, Item, Key, KeyHash, Origin, Prompt};
-use crate::task::{self, NewTask};
-use crate::{TaskId, UnixMs};
-
-/// What to load first.
-pub fn load(task: TaskId) -> LoadSpec {
-    LoadSpec::keys([Key::Borrowed, Key::Task(task)])
-}
+use crate::TaskId;
+use crate::ledger::{Effect, View};
+use crate::policy::TaskRules;
+use crate::state::{BorrowedTask, Item, Key, KeyHash, Origin, Prompt, Task};
+use crate::task::NewTask;
+use crate::transaction::event::{Event, Stage};
+use crate::transaction::{Decision, Transaction};
 
 impl View {
     /// The borrowed tasks that are still to be returned, the oldest first.
@@ -22,51 +19,39 @@ impl View {
             Some(_) | None => &[],
         }
     }
-
-    fn with_borrowed(&self, tasks: Vec<BorrowedTask>) -> Write {
-        match self.get(&Key::Borrowed) {
-            Some(stored) => Write::replace(Key::Borrowed, stored, Item::Borrowed(tasks)),
-            None => Write::create(Key::Borrowed, Item::Borrowed(tasks), None),
-        }
-    }
 }
 
-/// Adds a task of another gateway. It ends early enough for its result to arrive there in time.
+/// Adds a task of another gateway. The task ends early enough for its result to arrive there in time.
 ///
-/// The reply is false if the gateway has given the task before, and it is still to be returned.
-pub fn add(view: &View, new: &BorrowedTask, prompt: &Prompt, now: UnixMs, policy: &Policy) -> Step<bool> {
-    let mut borrowed = view.borrowed().to_vec();
+/// Returns false if the gateway has lent the task before, and the task is still to be returned.
+pub fn borrow(tx: &mut Transaction<'_>, new: &BorrowedTask, prompt: &Prompt) -> Decision<bool> {
+    let (id, now, policy) = (new.task, tx.now, tx.policy);
+    let view = tx.load_keys([Key::Borrowed, Key::Task(id)])?;
     let is_same = |known: &&BorrowedTask| (&known.gateway, known.id) == (&new.gateway, new.id);
-    if let Some(known) = borrowed.iter().find(is_same) {
-        return Step::Reply(known.task == new.task);
+    if let Some(known) = view.borrowed().iter().find(is_same) {
+        return Ok(known.task == id);
     }
-    let request = NewTask {
-        id: new.task,
-        prompt: prompt.clone(),
-        owner: KeyHash::GATEWAY,
-        origin: Origin::Api,
-        webhook: None,
-    };
+    if view.task(id).is_some() {
+        return Ok(true);
+    }
+    let request =
+        NewTask { id, prompt: prompt.clone(), owner: KeyHash::GATEWAY, origin: Origin::Api, webhook: None };
     let deadline_secs = policy.gateways.deadline_secs;
     let assignable_secs = policy.tasks.assignable_secs.min(deadline_secs);
-    let rules = TaskRules { deadline_secs, assignable_secs, ..policy.tasks };
-    match task::add(view, &request, now, &rules) {
-        Step::Commit { mut writes, reply: () } => {
-            borrowed.push(new.clone());
-            writes.push(view.with_borrowed(borrowed));
-            Step::Commit { writes, reply: true }
-        }
-        Step::Load(load) => Step::Load(load),
-        Step::Reply(()) => Step::Reply(true),
-    }
+    let task = Task::new(&request, false, now, &TaskRules { deadline_secs, assignable_secs, ..policy.tasks });
+    let timer = Effect::Timer { task: id, at: task.closes() };
+    tx.create_item(Key::Task(id), Item::Task(task)).causing([timer]);
+    tx.put_item(Key::Borrowed, Item::Borrowed(view.borrowed().iter().chain([new]).cloned().collect()));
+    tx.emit(Event::stage(id, Stage::Created { began: now }));
+    Ok(true)
 }
 
 /// Removes a task from the list: it was returned, or its result is worth nothing any more.
-pub fn forget(view: &View, task: TaskId) -> Step<()> {
-    let kept: Vec<BorrowedTask> =
-        view.borrowed().iter().filter(|known| known.task != task).cloned().collect();
-    if kept.len() == view.borrowed().len() {
-        return Step::Reply(());
+pub fn forget(tx: &mut Transaction<'_>, task: TaskId) -> Decision<()> {
+    let borrowed = tx.load_keys([Key::Borrowed])?.borrowed();
+    let kept: Vec<BorrowedTask> = borrowed.iter().filter(|known| known.task != task).cloned().collect();
+    if kept.len() < borrowed.len() {
+        tx.put_item(Key::Borrowed, Item::Borrowed(kept));
     }
-    Step::Commit { writes: vec![view.with_borrowed(kept)], reply: () }
+    Ok(())
 }

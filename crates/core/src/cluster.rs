@@ -4,14 +4,15 @@
 
 use crate::UnixMs;
 use crate::gateways::Gateway;
-use crate::ledger::{LoadSpec, Step, View, Write};
+use crate::ledger::{LoadSpec, View};
 use crate::policy::GatewayRules;
 use crate::state::{Item, Key};
+use crate::transaction::{Decision, Transaction};
 
 /// Maximum number of gateways in the list. The one that was used longest ago is left out first.
 pub const GATEWAYS_MAX: usize = 32;
 
-/// What to load first.
+/// The list of gateways.
 pub fn load() -> LoadSpec {
     LoadSpec::keys([Key::Cluster])
 }
@@ -36,15 +37,12 @@ fn is_due(view: &View, node_id: u64, now: UnixMs, rules: &GatewayRules) -> bool 
 }
 
 /// Enters a gateway in the list, or renews its entry.
-pub fn enter(view: &View, own: &Gateway, now: UnixMs, rules: &GatewayRules) -> Step<()> {
-    if !is_due(view, own.node_id, now, rules) {
-        return Step::Reply(());
+pub fn enter(tx: &mut Transaction<'_>, own: &Gateway) -> Decision<()> {
+    let (view, now, rules) = (tx.load(load())?, tx.now, &tx.policy.gateways);
+    if is_due(view, own.node_id, now, rules) {
+        let others = view.gateways(now, rules).into_iter().filter(|gateway| gateway.node_id != own.node_id);
+        let gateways = std::iter::once(own.clone()).chain(others).take(GATEWAYS_MAX).collect();
+        tx.put_item(Key::Cluster, Item::Cluster(gateways)).expiring(now.plus_secs(rules.listed_secs));
     }
-    let others = view.gateways(now, rules).into_iter().filter(|gateway| gateway.node_id != own.node_id);
-    let item = Item::Cluster(std::iter::once(own.clone()).chain(others).take(GATEWAYS_MAX).collect());
-    let write = match view.get(&Key::Cluster) {
-        Some(stored) => Write::replace(Key::Cluster, stored, item),
-        None => Write::create(Key::Cluster, item, None),
-    };
-    Step::Commit { writes: vec![write.expiring(now.plus_secs(rules.listed_secs))], reply: () }
+    Ok(())
 }

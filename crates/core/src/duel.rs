@@ -1,18 +1,24 @@
-//! The decisions on a duel, from the choice of its pair to the verdict.
+//! A duel, from its miners' results to the verdict. [`crate::matchmaking`] creates duels.
 
-pub mod duel_verdict;
+pub(crate) mod rating;
 
 use std::fmt::Write as _;
+use std::time::Duration;
 
 use serde::Serialize;
 
 use crate::glicko::{self, Outcome, Rating};
-use crate::ledger::{Contest, Effect, LoadSpec, Step, Stored, View, Write};
-use crate::policy::{FairPlayRules, Policy};
+use crate::ledger::{Contest, Effect, Stored, View};
+use crate::miner::shortfalls;
+use crate::miner::track_record::{Deduction, TrackRecord, UsualWork};
+use crate::record::keys;
 use crate::state::{
-    Duel, DuelNonce, DuelState, Entry, History, Item, Key, Prompt, RatingChange, RatingPoint, Record, Side,
+    Duel, DuelNonce, DuelState, Entry, History, Item, Key, Prompt, RatingChange, Record, Side, TaskKind,
 };
+use crate::transaction::event::{Event, Judging, Stage};
+use crate::transaction::{Decision, Transaction};
 use crate::{Hotkey, UnixMs};
+use rating::Played;
 
 /// The pair of a duel, as uids (DU-2): BLAKE3 of `{nonce}:{prompt}`, its first four bytes modulo `slots` for the left
 /// side and the next four for the right, both big-endian, as the original computes it.
@@ -141,257 +147,183 @@ impl Duel {
 
 /// Records the result of one side, and when its miner got the task. Once both sides have a result, the duel is sent to the judge.
 ///
-/// Returns none if nothing changes: the duel has ended or no longer exists, or the side already has a result.
+/// Changes nothing if the duel has ended, or the side already has a result.
 pub(crate) fn enter(
-    view: &View,
+    tx: &mut Transaction<'_>,
     nonce: DuelNonce,
-    (hotkey, pulled): (&Hotkey, Option<UnixMs>),
+    hotkey: Hotkey,
+    pulled: UnixMs,
     entry: Entry,
-    now: UnixMs,
-    policy: &Policy,
-) -> Option<Write> {
-    let (stored, duel) = view.duel(nonce)?;
-    if duel.state != DuelState::Open {
-        return None;
-    }
-    let mut duel = duel.clone();
-    let side = duel.side_mut(hotkey).filter(|side| side.entry == Entry::Awaited)?;
+) -> Decision<()> {
+    let Some(mut duel) = tx.duel(nonce)?.filter(|duel| duel.state == DuelState::Open).cloned() else {
+        return Ok(());
+    };
+    let Some(side) = duel.side_mut(&hotkey).filter(|side| side.entry == Entry::Awaited) else {
+        return Ok(());
+    };
     side.entry = entry;
-    side.pulled = side.pulled.or(pulled);
+    side.pulled.get_or_insert(pulled);
     if duel.sides().into_iter().any(|side| side.entry == Entry::Awaited) {
-        return Some(Write::replace(Key::Duel(nonce), stored, Item::Duel(duel)));
+        tx.put_item(Key::Duel(nonce), Item::Duel(duel));
+    } else {
+        send_to_judge(tx, nonce, duel, 0);
     }
-    duel.state = DuelState::Awaiting { resends: 0, resend_at: now.plus_secs(policy.judge.resend_secs) };
-    let judge = Effect::Judge(Contest::Duel(nonce));
-    Some(Write::replace(Key::Duel(nonce), stored, Item::Duel(duel)).causing(judge))
+    Ok(())
 }
 
-/// Ends a duel without a verdict, so that an error on our side costs no rating. Returns none if it has ended already.
-pub fn void(view: &View, nonce: DuelNonce, reason: String, now: UnixMs, policy: &Policy) -> Option<Write> {
-    let (stored, duel) = view.duel(nonce)?;
-    match duel.state {
-        DuelState::Open | DuelState::Awaiting { .. } => {
-            Some(voided(nonce, stored, duel, reason, now, policy))
-        }
-        DuelState::Judged { .. } | DuelState::Void { .. } => None,
+/// Ends a duel without a verdict, so that the network's own error costs no rating. Changes nothing if the duel has ended.
+pub(crate) fn void(tx: &mut Transaction<'_>, nonce: DuelNonce, reason: String) -> Decision<()> {
+    if let Some(duel @ Duel { state: DuelState::Open | DuelState::Awaiting { .. }, .. }) = tx.duel(nonce)? {
+        end(tx, nonce, duel, DuelState::Void { ended: tx.now, reason });
     }
+    Ok(())
 }
 
 /// Handles an overdue duel. One that lacks a side's result is ended. One without a verdict is sent to the judge again,
 /// up to `resends_max` times, and then ended.
-pub fn look_after(view: &View, nonce: DuelNonce, now: UnixMs, policy: &Policy) -> Step<()> {
-    let key = Key::Duel(nonce);
-    if !view.has_loaded(&key) {
-        return Step::Load(LoadSpec::keys([key]));
-    }
-    let Some((stored, duel)) = view.duel(nonce) else {
-        return Step::Reply(());
-    };
-    let write = match duel.state {
-        DuelState::Open if now >= duel.closes => {
-            voided(nonce, stored, duel, "a side was missing".to_string(), now, policy)
-        }
-        DuelState::Awaiting { resends, resend_at } if now >= resend_at => {
-            if resends >= policy.judge.resends_max {
-                voided(nonce, stored, duel, "it could not be judged".to_string(), now, policy)
+pub fn look_after(tx: &mut Transaction<'_>, nonce: DuelNonce) -> Decision<()> {
+    let Some(duel) = tx.duel(nonce)? else { return Ok(()) };
+    match duel.state {
+        DuelState::Open if tx.now >= duel.closes => void(tx, nonce, "a side was missing".to_owned())?,
+        DuelState::Awaiting { resends, resend_at } if tx.now >= resend_at => {
+            if resends < tx.policy.judge.resends_max {
+                send_to_judge(tx, nonce, duel.clone(), resends + 1);
             } else {
-                let resend_at = now.plus_secs(policy.judge.resend_secs);
-                let state = DuelState::Awaiting { resends: resends + 1, resend_at };
-                let item = Item::Duel(Duel { state, ..duel.clone() });
-                Write::replace(key, stored, item).causing(Effect::Judge(Contest::Duel(nonce)))
+                void(tx, nonce, "it could not be judged".to_owned())?;
             }
         }
-        DuelState::Open | DuelState::Awaiting { .. } | DuelState::Judged { .. } | DuelState::Void { .. } => {
-            return Step::Reply(());
-        }
+        DuelState::Open | DuelState::Awaiting { .. } | DuelState::Judged { .. } | DuelState::Void { .. } => {}
+    }
+    Ok(())
+}
+
+/// Applies a ruling once (DU-1). Both ratings change, or neither if the duel could not be judged or a miner has left the subnet.
+/// The same commit renews the deductions for the miners' poor results for clients (RW-2).
+pub fn rule(
+    tx: &mut Transaction<'_>,
+    nonce: DuelNonce,
+    ruling: &Ruling,
+    judging: Judging,
+) -> Decision<Ruled> {
+    let Some(duel @ Duel { state: DuelState::Awaiting { .. }, .. }) = tx.duel(nonce)? else {
+        return Ok(Ruled::Before);
     };
-    Step::Commit { writes: vec![write], reply: () }
+    let hotkeys = duel.sides().map(|side| side.hotkey);
+    tx.prefetch(hotkeys.map(|hotkey| keys::track_record(hotkey).name()))?;
+    let items = |hotkey| [Key::Record(hotkey), Key::History(hotkey), Key::Submission(duel.task, hotkey)];
+    let view = tx.load_keys(hotkeys.into_iter().flat_map(items))?;
+    match (ruling, hotkeys.map(|hotkey| view.record(&hotkey))) {
+        (Ruling::Failed { reason }, _) => void(tx, nonce, reason.clone())?,
+        (Ruling::Decided { outcome, explanation }, [Some((_, left)), Some((_, right))]) => {
+            let left = Duellist::new(tx, &duel.left, left)?;
+            let right = Duellist::new(tx, &duel.right, right)?;
+            let (new_left, new_right) =
+                glicko::duel(left.record.rating, right.record.rating, *outcome, &tx.policy.glicko);
+            let left_change = left.change(tx, view, new_left, &duel.right);
+            let right_change = right.change(tx, view, new_right, &duel.left);
+            let state = DuelState::Judged {
+                ended: tx.now,
+                outcome: *outcome,
+                explanation: explanation.clone(),
+                left: left_change,
+                right: right_change,
+            };
+            end(tx, nonce, duel, state);
+            let score = outcome.left_score();
+            left.rate(tx, (nonce, duel), &duel.right, score, [left_change, right_change])?;
+            right.rate(tx, (nonce, duel), &duel.left, 1.0 - score, [right_change, left_change])?;
+        }
+        (Ruling::Decided { .. }, _) => void(tx, nonce, "a miner has left the subnet".to_owned())?,
+    }
+    tx.emit(Event::Stage { task: duel.task, kind: TaskKind::Duel(nonce), stage: Stage::Judged(judging) });
+    Ok(Ruled::Now)
 }
 
-/// What the miners' track records add to a ruling, for the left and the right miner.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct RulingRule {
-    /// Raises the rating deviation before Glicko-2 runs, because the miner has changed (DU-5).
-    pub deviation_min: [f64; 2],
-    /// The points that are deducted from the stored rating (RW-2). Glicko-2 runs on the rating without the deduction.
-    pub deducted: [f64; 2],
-    /// The share of the new rating to deduct.
-    pub charged_share: [f64; 2],
+/// A miner of a duel that is being ruled on.
+struct Duellist<'a> {
+    side: &'a Side,
+    /// With the rating that Glicko-2 starts from.
+    record: Record,
+    track: TrackRecord,
+    /// The share of the new rating to deduct (RW-2).
+    charged_share: f64,
 }
 
-impl RulingRule {
-    /// Applies a ruling once (DU-1). It updates both ratings, or neither if the duel could not be judged or a miner has
-    /// left the subnet.
-    pub fn decide(
+impl<'a> Duellist<'a> {
+    fn new(tx: &Transaction<'_>, side: &'a Side, stored: &Record) -> Decision<Self> {
+        let incentives = &tx.policy.incentives;
+        let track = shortfalls::track_record(tx, side.hotkey)?;
+        let mut record = stored.clone();
+        // Glicko-2 runs on the rating without the deduction.
+        record.rating.rating += track.deducted_from(stored);
+        let mut charged_share = 0.0;
+        // A duel can outlast its network's change to an on-demand network.
+        if tx.policy.applies_incentives() {
+            charged_share = track.charged_share(stored, tx.now, tx.policy);
+            // DU-5: the rating of a miner that has changed is uncertain again.
+            if track.form.has_changed(incentives) {
+                record.rating.deviation = record.rating.deviation.max(incentives.changed_rating_deviation);
+            }
+        }
+        Ok(Self { side, record, track, charged_share })
+    }
+
+    fn change(&self, tx: &Transaction<'_>, view: &View, new: Rating, opponent: &Side) -> RatingChange {
+        let before = self.record.rating;
+        let history = view.history(&self.side.hotkey).map(|(_, history)| history);
+        RatingChange { before, after: rating::limited(new, before, opponent, history, tx.now, tx.policy) }
+    }
+
+    /// Writes the miner's record, history and track record. `score` is 1 if the miner has won.
+    fn rate(
         self,
-        view: &View,
-        nonce: DuelNonce,
-        ruling: &Ruling,
-        now: UnixMs,
-        policy: &Policy,
-    ) -> Step<Ruled> {
-        let key = Key::Duel(nonce);
-        if !view.has_loaded(&key) {
-            return Step::Load(LoadSpec::keys([key]));
-        }
-        let Some((stored, duel)) = view.duel(nonce) else {
-            return Step::Reply(Ruled::Before);
-        };
-        if !matches!(duel.state, DuelState::Awaiting { .. }) {
-            return Step::Reply(Ruled::Before);
-        }
-        let end = |reason: &str| {
-            let write = voided(nonce, stored, duel, reason.to_string(), now, policy);
-            Step::Commit { writes: vec![write], reply: Ruled::Now }
-        };
-        let (outcome, explanation) = match ruling {
-            Ruling::Failed { reason } => return end(reason),
-            Ruling::Decided { outcome, explanation } => (*outcome, explanation.clone()),
-        };
-        let hotkeys = duel.sides().map(|side| side.hotkey);
-        if !view.has_loaded(&Key::Record(hotkeys[0])) {
-            let keys = hotkeys.into_iter().flat_map(|hotkey| [Key::Record(hotkey), Key::History(hotkey)]);
-            return Step::Load(LoadSpec::keys(keys));
-        }
-        let [Some((left_row, left)), Some((right_row, right))] = hotkeys.map(|hotkey| view.record(&hotkey))
-        else {
-            return end("a miner has left the subnet");
-        };
-        let (left, right) = (&self.before_duel(left, 0), &self.before_duel(right, 1));
-        let (new_left, new_right) = glicko::duel(left.rating, right.rating, outcome, &policy.glicko);
-        let new_left = held(new_left, left.rating, &duel.right, view.history(&hotkeys[0]), now, policy);
-        let new_right = held(new_right, right.rating, &duel.left, view.history(&hotkeys[1]), now, policy);
-        let state = DuelState::Judged {
-            ended: now,
-            outcome,
-            explanation,
-            left: RatingChange { before: left.rating, after: new_left },
-            right: RatingChange { before: right.rating, after: new_right },
-        };
-        let write = Write::replace(key, stored, Item::Duel(Duel { state, ..duel.clone() }))
-            .expiring(now.plus_secs(policy.duels.lifetime_secs));
-        let score = outcome.left_score();
-        let played = |opponent: &Side, score, rating, charged_share| Played {
+        tx: &mut Transaction<'_>,
+        (nonce, duel): (DuelNonce, &Duel),
+        opponent: &Side,
+        score: f64,
+        [own, opponents]: [RatingChange; 2],
+    ) -> Decision<()> {
+        let Self { side, record, mut track, charged_share } = self;
+        let played = Played {
             nonce,
-            now,
             opponent: opponent.hotkey,
             owner: opponent.coldkey,
             score,
-            rating,
+            rating: own.after,
             charged_share,
         };
-        let left_played = played(&duel.right, score, new_left, self.charged_share[0]);
-        let right_played = played(&duel.left, 1.0 - score, new_right, self.charged_share[1]);
-        let mut writes = vec![write];
-        writes.extend(left_played.writes(hotkeys[0], left_row, left, view, policy));
-        writes.extend(right_played.writes(hotkeys[1], right_row, right, view, policy));
-        Step::Commit { writes, reply: Ruled::Now }
-    }
-
-    /// The record of the left (0) or right (1) miner, as Glicko-2 gets it.
-    fn before_duel(self, record: &Record, side: usize) -> Record {
-        let Rating { rating, deviation, volatility } = record.rating;
-        let rating = Rating {
-            rating: rating + self.deducted[side],
-            deviation: deviation.max(self.deviation_min[side]),
-            volatility,
-        };
-        Record { rating, ..record.clone() }
+        let record = played.stage(tx, side.hotkey, &record)?;
+        track.owner = side.coldkey;
+        track.form.note(score, own.before.rating - opponents.before.rating);
+        track.deduction = Deduction { points: own.after.rating - record.rating.rating, duels: record.duels };
+        if let Entry::Delivered { score, .. } = side.entry
+            && let Some(submission) = tx.submission(duel.task, side.hotkey)?
+        {
+            let took = Duration::from_millis(submission.submitted_at.ms_since(submission.assigned_at));
+            track.note_duel_result(UsualWork { score, secs: took.as_secs_f64() }, &tx.policy.incentives);
+        }
+        tx.put(&keys::track_record(side.hotkey), &track)
     }
 }
 
-fn voided(
-    nonce: DuelNonce,
-    stored: &Stored,
-    duel: &Duel,
-    reason: String,
-    now: UnixMs,
-    policy: &Policy,
-) -> Write {
-    let state = DuelState::Void { ended: now, reason };
-    Write::replace(Key::Duel(nonce), stored, Item::Duel(Duel { state, ..duel.clone() }))
-        .expiring(now.plus_secs(policy.duels.lifetime_secs))
+fn send_to_judge(tx: &mut Transaction<'_>, nonce: DuelNonce, duel: Duel, resends: u8) {
+    let state = DuelState::Awaiting { resends, resend_at: tx.now.plus_secs(tx.policy.judge.resend_secs) };
+    tx.put_item(Key::Duel(nonce), Item::Duel(Duel { state, ..duel }))
+        .causing([Effect::Judge(Contest::Duel(nonce))]);
 }
 
-/// The new rating, with its change limited to what duels against this opponent, and against all miners of its owner,
-/// may add up to.
-fn held(
-    new: Rating,
-    old: Rating,
-    opponent: &Side,
-    history: Option<(&Stored, &History)>,
-    now: UnixMs,
-    policy: &Policy,
-) -> Rating {
-    let rules: &FairPlayRules = &policy.fair_play;
-    let points = history.map_or(&[][..], |(_, history)| &history.points);
-    let moved = |is_meant: &dyn Fn(&RatingPoint) -> bool| -> f64 {
-        let since = UnixMs(now.0.saturating_sub(rules.movement_secs.saturating_mul(1000)));
-        points.iter().filter(|point| point.at > since && is_meant(point)).map(|point| point.moved).sum()
+/// Ends a duel now, as judged or as void.
+fn end(tx: &mut Transaction<'_>, nonce: DuelNonce, duel: &Duel, state: DuelState) {
+    let sides = duel.sides();
+    let stage = Stage::Ended {
+        reason: if let DuelState::Void { reason, .. } = &state { Some(reason.clone()) } else { None },
+        miners: sides.iter().filter(|side| side.pulled.is_some()).count(),
+        results: sides.iter().filter(|side| matches!(side.entry, Entry::Delivered { .. })).count(),
+        duration_ms: tx.now.ms_since(duel.created),
     };
-    let by_pair = moved(&|point| point.opponent == opponent.hotkey);
-    let by_owner = opponent.coldkey.map_or(by_pair, |owner| moved(&|point| point.owner == Some(owner)));
-    let mut change = new.rating - old.rating;
-    for (before, points_max) in [(by_pair, rules.pair_points_max), (by_owner, rules.owner_points_max)] {
-        // An earlier change beyond a limit that has since been lowered is not reversed.
-        let (low, high) = ((-points_max - before).min(0.0), (points_max - before).max(0.0));
-        change = change.max(low).min(high);
-    }
-    Rating { rating: old.rating + change, ..new }.clamped(&policy.glicko)
-}
-
-/// A judged duel from the view of one side.
-pub(crate) struct Played {
-    pub(crate) nonce: DuelNonce,
-    pub(crate) now: UnixMs,
-    pub(crate) opponent: Hotkey,
-    /// The opponent's owner.
-    pub(crate) owner: Option<Hotkey>,
-    pub(crate) score: f64,
-    pub(crate) rating: Rating,
-    /// The share of the rating that the record does not get (RW-2). The history shows the whole rating.
-    pub(crate) charged_share: f64,
-}
-
-impl Played {
-    /// The writes of the side's new record and of its history with this duel added.
-    pub(crate) fn writes(
-        &self,
-        hotkey: Hotkey,
-        row: &Stored,
-        record: &Record,
-        view: &View,
-        policy: &Policy,
-    ) -> [Write; 2] {
-        let mut points = view.history(&hotkey).map_or_else(Vec::new, |(_, history)| history.points.clone());
-        points.push(RatingPoint {
-            nonce: self.nonce,
-            at: self.now,
-            opponent: self.opponent,
-            owner: self.owner,
-            score: self.score,
-            rating: self.rating.rating,
-            deviation: self.rating.deviation,
-            moved: self.rating.rating - record.rating.rating,
-        });
-        let surplus = points.len().saturating_sub(policy.duels.history_max);
-        points.drain(..surplus);
-        let history = Item::History(History { points });
-        let key = Key::History(hotkey);
-        let history = match view.get(&key) {
-            Some(stored) => Write::replace(key, stored, history),
-            None => Write::create(key, history, None),
-        };
-        let paid = policy.glicko.rating_bounds.clamp(self.rating.rating * (1.0 - self.charged_share));
-        let record = Record {
-            rating: Rating { rating: paid, ..self.rating },
-            duels: record.duels.saturating_add(1),
-            wins: record.wins.saturating_add(u32::from(self.score > 0.75)),
-            draws: record.draws.saturating_add(u32::from(self.score > 0.25 && self.score < 0.75)),
-            ..record.clone()
-        };
-        [Write::replace(Key::Record(hotkey), row, Item::Record(record)), history]
-    }
+    tx.emit(Event::Stage { task: duel.task, kind: TaskKind::Duel(nonce), stage });
+    let expires = tx.now.plus_secs(tx.policy.duels.lifetime_secs);
+    tx.put_item(Key::Duel(nonce), Item::Duel(Duel { state, ..duel.clone() })).expiring(expires);
 }
 
 #[cfg(test)]

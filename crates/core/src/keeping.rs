@@ -1,10 +1,11 @@
 //! Tasks that are kept beyond the usual time, within their API key's storage.
 //!
-//! Stores delete blobs by their folder and age, so the host copies a task's blobs to the folder `kept` before [`keep`].
+//! Stores delete blobs by their folder and age, so the host copies a task's blobs to the folder `kept` before the task is kept.
 
-use crate::ledger::{LoadSpec, Step, View, Write};
+use crate::ledger::View;
 use crate::policy::TaskRules;
 use crate::state::{Item, Kept, Key, KeyHash, Prompt, Task, TaskState};
+use crate::transaction::{Decision, Transaction};
 use crate::{TaskId, UnixMs};
 
 /// What the names of kept blobs begin with.
@@ -58,61 +59,35 @@ pub fn check(view: &View, task: &Task, needed: u64, now: UnixMs, rules: &TaskRul
     if needed > free { Err(NotKept::Full { needed, free }) } else { Ok(()) }
 }
 
-/// Keeps a task whose blobs of so many bytes have been copied. One that is kept already is kept anew, and counts once.
-pub fn keep(
-    view: &View,
-    id: TaskId,
-    bytes: u64,
-    now: UnixMs,
-    rules: &TaskRules,
-) -> Step<Result<(), NotKept>> {
-    let Some((stored, before)) = view.task(id) else { return Step::Reply(Err(NotKept::NoResult)) };
-    if before.is_in_library() {
-        return Step::Reply(Ok(()));
-    }
-    let kept = Kept { until: until(now, rules), bytes };
-    let mut task = renamed(id, before);
-    task.extras_mut().kept = Some(kept);
-    if let Some(load) = load_beside(view, &task) {
-        return Step::Load(load);
-    }
-    if let Err(refusal) = check(view, before, bytes, now, rules) {
-        return Step::Reply(Err(refusal));
-    }
-    let share = task.share_key().and_then(|key| Some(Write::replace(key, view.get(&key)?, Item::Share(id))));
-    let longer = share.into_iter().chain([Write::replace(Key::Task(id), stored, Item::Task(task))]);
-    let mut writes = vec![storage(view, before, Some(kept), now)];
-    writes.extend(longer.map(|write| write.expiring(kept.until)));
-    Step::Commit { writes, reply: Ok(()) }
-}
-
-/// What is still to be loaded of the items that change with a shared or kept task.
-pub(crate) fn load_beside(view: &View, task: &Task) -> Option<LoadSpec> {
+/// Loads the items that change with a shared or kept task.
+pub fn load_beside<'a>(tx: &Transaction<'a>, task: &Task) -> Decision<&'a View> {
     let keys = [task.share_key(), task.extras().kept.map(|_| Key::Storage(task.owner))];
-    let load = LoadSpec::keys(keys.into_iter().flatten().filter(|key| !view.has_loaded(key)));
-    (!load.keys.is_empty()).then_some(load)
+    tx.load_keys(keys.into_iter().flatten())
 }
 
-/// The key's storage with `instead` in place of what the task has taken of it.
-pub(crate) fn storage(view: &View, task: &Task, instead: Option<Kept>, now: UnixMs) -> Write {
-    let mut days: Vec<Kept> = view.kept(task.owner, now).collect();
-    if let Some(old) = task.extras().kept
+/// Changes an owner's storage: `old` is what a task has taken of the storage, and `new` what the task takes from now on.
+pub fn recount(
+    tx: &mut Transaction<'_>,
+    owner: KeyHash,
+    old: Option<Kept>,
+    new: Option<Kept>,
+) -> Decision<()> {
+    let (key, now) = (Key::Storage(owner), tx.now);
+    let mut days: Vec<Kept> = tx.load_keys([key])?.kept(owner, now).collect();
+    if let Some(old) = old
         && let Some(day) = days.iter_mut().find(|day| day.until == old.until)
     {
         day.bytes = day.bytes.saturating_sub(old.bytes);
     }
-    if let Some(new) = instead {
+    if let Some(new) = new {
         match days.iter_mut().find(|day| day.until == new.until) {
             Some(day) => day.bytes += new.bytes,
             None => days.push(new),
         }
     }
     let expires = days.iter().map(|day| day.until).max().unwrap_or(now);
-    let (key, item) = (Key::Storage(task.owner), Item::Storage(days));
-    match view.get(&key) {
-        Some(stored) => Write::replace(key, stored, item).expiring(expires),
-        None => Write::create(key, item, Some(expires)),
-    }
+    tx.put_item(key, Item::Storage(days)).expiring(expires);
+    Ok(())
 }
 
 impl View {

@@ -1,9 +1,10 @@
 //! The leaderboard: each miner's rating, accepted results, reward and weight.
 
 use crate::clock_jumps::rollback_ms;
-use crate::ledger::{LoadSpec, Step, View, Write};
+use crate::ledger::View;
 use crate::policy::Policy;
 use crate::state::{Item, Key, Neuron};
+use crate::transaction::{Decision, Transaction};
 use crate::weights::weights;
 use crate::{Hotkey, UnixMs};
 
@@ -92,22 +93,14 @@ impl View {
 
 /// Stores the standings, unless the stored ones are as recent or newer. Standings from the future are replaced, because no
 /// weights are set from them (CD-5).
-pub fn note(view: &View, leaderboard: Leaderboard) -> Step<()> {
-    if !view.has_loaded(&Key::Leaderboard) {
-        return Step::Load(LoadSpec::keys([Key::Leaderboard]));
-    }
+pub fn note(tx: &mut Transaction<'_>, leaderboard: &Leaderboard) -> Decision<()> {
     let is_newer = |noted: &Leaderboard| {
         noted.taken >= leaderboard.taken && rollback_ms(noted.taken, leaderboard.taken).is_none()
     };
-    if view.leaderboard().is_some_and(is_newer) {
-        return Step::Reply(());
+    if !tx.load_keys([Key::Leaderboard])?.leaderboard().is_some_and(is_newer) {
+        tx.put_item(Key::Leaderboard, Item::Leaderboard(leaderboard.clone()));
     }
-    let item = Item::Leaderboard(leaderboard);
-    let write = match view.get(&Key::Leaderboard) {
-        Some(stored) => Write::replace(Key::Leaderboard, stored, item),
-        None => Write::create(Key::Leaderboard, item, None),
-    };
-    Step::Commit { writes: vec![write], reply: () }
+    Ok(())
 }
 
 #[cfg(test)]

@@ -1,8 +1,7 @@
-//! The contract between a decision and the ledger that runs it: what the decision may read and what it may change.
+//! The contract between a host and its ledger: what a decision may read and what it may change.
 //!
-//! A decision is a function of a [`View`]. It returns a [`Step`]: load more items, commit writes, or reply without a
-//! change. The ledger may run it again on newer state, so it must be a pure function of the view and of the arguments
-//! it was created with.
+//! Rules use a [`Transaction`](crate::transaction::Transaction). The host shows a rule what the ledger has loaded, as a [`View`], and
+//! tells the ledger the next [`Step`]: load more items, commit writes, or reply without a change.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -127,7 +126,7 @@ impl View {
     }
 }
 
-/// What a decision returns.
+/// What a host tells its ledger after a run of a decision.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Step<R> {
     /// Load this too, then run the decision again.

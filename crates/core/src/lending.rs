@@ -3,15 +3,18 @@
 //! A validator counts as one more participant of the task: it gets a task at most once, its result is scored like a
 //! miner's, and the result competes with all others.
 
-use crate::index::{OpenPosition, OpenQueue};
-use crate::ledger::{Effect, LoadSpec, OpenPage, Step, Stored, View, WRITES_MAX, Write};
+use crate::index::OpenPosition;
+use crate::ledger::{Effect, LoadSpec, OpenPage, View, WRITES_MAX};
 use crate::policy::Policy;
-use crate::pull::may_pass;
+use crate::pull::search::may_pass;
 use crate::state::{
     Item, Key, Loan, Prompt, Submission, SubmissionState, Task, TaskKind, TaskResult, TaskState,
 };
 use crate::submit::Payload;
-use crate::{Hotkey, TaskId, UnixMs, task};
+use crate::task::parts::{self, Part};
+use crate::transaction::event::Event;
+use crate::transaction::{Decision, Transaction};
+use crate::{Hotkey, TaskId, UnixMs};
 
 /// Maximum number of tasks that one decision lends.
 pub const LEND_MAX: usize = WRITES_MAX;
@@ -88,13 +91,6 @@ impl Task {
     pub(crate) fn is_fully_lent(&self, policy: &Policy) -> bool {
         self.loans.len() >= usize::from(policy.lending.copies)
     }
-
-    /// The write that lends the task, which was loaded as `stored`.
-    fn lend(&self, id: TaskId, stored: &Stored, validator: Hotkey, now: UnixMs) -> Write {
-        let mut task = self.clone();
-        task.loans.push(Loan { validator, lent_at: now, miner: None, finished: false });
-        Write::replace(Key::Task(id), stored, Item::Task(task))
-    }
 }
 
 /// What a validator can still get in one answer.
@@ -134,20 +130,16 @@ impl Lent {
     }
 }
 
-/// What to load first to lend tasks of a page.
+/// Lends the tasks with texts on one page of a queue, the oldest first.
 ///
-/// The page does not depend on how many tasks are wanted: the validator may have had all of the oldest ones.
-pub fn load_page(queue: OpenQueue, after: Option<OpenPosition>, limit: usize) -> LoadSpec {
-    let page = OpenPage { queue, after, limit };
-    LoadSpec { keys: Vec::new(), open_tasks: vec![page] }
-}
-
-/// Lends the tasks with texts on the loaded page, the oldest first.
-pub fn lend_page(view: &View, request: &Request, now: UnixMs, policy: &Policy) -> Step<Lent> {
-    let Some((page, positions)) = view.pages().first() else { return Step::Reply(Lent::default()) };
+/// The page does not depend on how many tasks are wanted: the validator may have had all of the oldest tasks.
+pub fn lend_page(tx: &mut Transaction<'_>, page: OpenPage, request: &Request) -> Decision<Lent> {
+    let (now, policy) = (tx.now, tx.policy);
+    let view = tx.load(LoadSpec { keys: Vec::new(), open_tasks: vec![page] })?;
+    let Some((_, positions)) = view.pages().first() else { return Ok(Lent::default()) };
     let last = positions.last().copied().filter(|_| positions.len() >= page.limit);
     let mut lent = Lent { last, ..Lent::default() };
-    let (mut writes, mut bytes) = (Vec::new(), 0);
+    let mut bytes = 0;
     let mut is_leading = true;
     let mut looked_at = None;
     for position in positions {
@@ -159,15 +151,15 @@ pub fn lend_page(view: &View, request: &Request, now: UnixMs, policy: &Policy) -
         let found = view.task(position.task);
         let mut is_past = found.is_none_or(|(_, task)| task.is_past(&request.validator, now, policy));
         match found.filter(|(_, task)| task.is_lendable(&request.validator, now, policy)) {
-            Some((stored, task)) if let Prompt::Text(text) = &task.prompt => {
+            Some((_, task)) if let Prompt::Text(text) = &task.prompt => {
                 bytes += text.len();
-                let is_only = request.is_first && writes.is_empty();
+                let is_only = request.is_first && lent.texts.is_empty();
                 if bytes > request.bytes_max && !is_only {
                     lent.is_full = true;
                     break;
                 }
                 lent.texts.push((position.task, text.clone()));
-                writes.push(task.lend(position.task, stored, request.validator, now));
+                add_loan(tx, view, position.task, task, request.validator);
                 is_past = true;
             }
             Some((_, task)) => lent.pictures.push((position.task, task.prompt.clone())),
@@ -178,54 +170,46 @@ pub fn lend_page(view: &View, request: &Request, now: UnixMs, policy: &Policy) -
             lent.behind = Some(*position);
         }
     }
-    if writes.is_empty() { Step::Reply(lent) } else { Step::Commit { writes, reply: lent } }
+    Ok(lent)
 }
 
-/// What to load first to lend these tasks.
-pub fn load(tasks: &[TaskId]) -> LoadSpec {
-    LoadSpec::keys(tasks.iter().map(|task| Key::Task(*task)))
-}
-
-/// Lends the tasks that are still available, of at most [`LEND_MAX`], and replies which ones.
-pub fn lend(
-    view: &View,
-    tasks: &[TaskId],
-    validator: Hotkey,
-    now: UnixMs,
-    policy: &Policy,
-) -> Step<Vec<TaskId>> {
-    let (mut lent, mut writes) = (Vec::new(), Vec::new());
-    for id in tasks.iter().take(LEND_MAX) {
-        let Some((stored, task)) = view.task(*id) else { continue };
-        if !task.is_lendable(&validator, now, policy) {
-            continue;
+/// Lends the tasks that are still available, of at most [`LEND_MAX`], and returns those tasks.
+pub fn lend(tx: &mut Transaction<'_>, tasks: &[TaskId], validator: Hotkey) -> Decision<Vec<TaskId>> {
+    let view = tx.load_keys(tasks.iter().copied().map(Key::Task))?;
+    let mut lent = Vec::new();
+    for &id in tasks.iter().take(LEND_MAX) {
+        if let Some((_, task)) =
+            view.task(id).filter(|(_, task)| task.is_lendable(&validator, tx.now, tx.policy))
+        {
+            add_loan(tx, view, id, task, validator);
+            lent.push(id);
         }
-        writes.push(task.lend(*id, stored, validator, now));
-        lent.push(*id);
     }
-    if writes.is_empty() { Step::Reply(lent) } else { Step::Commit { writes, reply: lent } }
+    Ok(lent)
 }
 
-/// What to load first when a validator returns a task.
-pub fn load_return(task: TaskId, validator: Hotkey) -> LoadSpec {
-    LoadSpec::keys([Key::Task(task), Key::Submission(task, validator)])
+fn add_loan(tx: &mut Transaction<'_>, view: &View, id: TaskId, task: &Task, validator: Hotkey) {
+    let mut task = task.clone();
+    task.loans.push(Loan { validator, lent_at: tx.now, miner: None, finished: false });
+    tx.put_task_item(id, task);
+    tx.emit(Event::assigned(view, id, TaskKind::Organic, validator, tx.now));
 }
 
 /// Accepts a validator's result for scoring (SB-1: once per validator and task).
-pub fn take_back(view: &View, returned: &Returned, now: UnixMs, policy: &Policy) -> Step<ReturnReply> {
-    let Returned { task: id, validator, miner, payload } = returned;
-    if let Some((_, earlier)) = view.submission(*id, validator) {
-        let is_same = earlier.sha256 == payload.sha256;
-        return Step::Reply(if is_same { ReturnReply::Again } else { ReturnReply::Repeated });
+pub fn take_back(tx: &mut Transaction<'_>, returned: &Returned) -> Decision<ReturnReply> {
+    let Returned { task: id, validator, miner, ref payload } = *returned;
+    let (now, policy) = (tx.now, tx.policy);
+    let view = tx.load_keys([Key::Task(id), Key::Submission(id, validator)])?;
+    if let Some((_, earlier)) = view.submission(id, &validator) {
+        return Ok(if earlier.sha256 == payload.sha256 { ReturnReply::Again } else { ReturnReply::Repeated });
     }
-    let (stored, task) = match unfinished(view, *id, validator, now) {
-        Ok(found) => found,
-        Err(reply) => return Step::Reply(reply),
+    let mut task = match unfinished(view, id, &validator, now) {
+        Ok(task) => task.clone(),
+        Err(reply) => return Ok(reply),
     };
-    let mut task = task.clone();
     let mut lent_at = now;
-    if let Some(loan) = task.loans.iter_mut().find(|loan| loan.validator == *validator) {
-        loan.miner = Some(*miner);
+    if let Some(loan) = task.loans.iter_mut().find(|loan| loan.validator == validator) {
+        loan.miner = Some(miner);
         lent_at = loan.lent_at;
     }
     let submission = Submission {
@@ -246,31 +230,25 @@ pub fn take_back(view: &View, returned: &Returned, now: UnixMs, policy: &Policy)
             resend_at: now.plus_secs(policy.submissions.resend_secs),
         },
     };
-    let expires = now.plus_secs(policy.submissions.lifetime_secs);
-    let create = Write::create(Key::Submission(*id, *validator), Item::Submission(submission), Some(expires));
-    let writes = vec![
-        Write::replace(Key::Task(*id), stored, Item::Task(task)),
-        create.causing(Effect::Score { task: *id, hotkey: *validator }),
-    ];
-    Step::Commit { writes, reply: ReturnReply::Accepted }
+    tx.put_task_item(id, task);
+    tx.emit(Event::submitted(id, validator, &submission));
+    tx.create_item(Key::Submission(id, validator), Item::Submission(submission))
+        .expiring(now.plus_secs(policy.submissions.lifetime_secs))
+        .causing([Effect::Score { task: id, hotkey: validator }]);
+    Ok(ReturnReply::Accepted)
 }
 
 /// Notes that a validator has no result for a task.
-pub fn give_up(
-    view: &View,
-    id: TaskId,
-    validator: Hotkey,
-    now: UnixMs,
-    policy: &Policy,
-) -> Step<ReturnReply> {
+pub fn give_up(tx: &mut Transaction<'_>, id: TaskId, validator: Hotkey) -> Decision<ReturnReply> {
+    let view = tx.load_keys([Key::Task(id), Key::Submission(id, validator)])?;
     if view.submission(id, &validator).is_some() {
-        return Step::Reply(ReturnReply::Repeated);
+        return Ok(ReturnReply::Repeated);
     }
-    if let Err(reply) = unfinished(view, id, &validator, now) {
-        return Step::Reply(reply);
+    if let Err(reply) = unfinished(view, id, &validator, tx.now) {
+        return Ok(reply);
     }
-    let writes = task::finish_without_result(view, id, validator, now, policy).into_iter().collect();
-    Step::Commit { writes, reply: ReturnReply::Accepted }
+    parts::finish(tx, id, Part::abandoned(validator))?;
+    Ok(ReturnReply::Accepted)
 }
 
 /// The open task that this validator has and has not returned, or why there is none.
@@ -279,11 +257,11 @@ fn unfinished<'a>(
     id: TaskId,
     validator: &Hotkey,
     now: UnixMs,
-) -> Result<(&'a Stored, &'a Task), ReturnReply> {
-    let (stored, task) = view.task(id).ok_or(ReturnReply::Unknown)?;
+) -> Result<&'a Task, ReturnReply> {
+    let (_, task) = view.task(id).ok_or(ReturnReply::Unknown)?;
     let loan = task.loan(validator).ok_or(ReturnReply::Unknown)?;
     if task.state_at(now) != TaskState::Open {
         return Err(ReturnReply::Ended);
     }
-    if loan.finished { Err(ReturnReply::Repeated) } else { Ok((stored, task)) }
+    if loan.finished { Err(ReturnReply::Repeated) } else { Ok(task) }
 }

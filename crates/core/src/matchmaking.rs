@@ -3,11 +3,14 @@
 mod balanced;
 mod pace;
 
-use crate::ledger::{LoadSpec, Step, Stored, View, Write};
+use crate::ledger::{LoadSpec, Stored, View};
 use crate::policy::Policy;
 use crate::state::{
     Duel, DuelNonce, DuelState, Entry, Item, Key, Matchmaker, Neuron, PendingDuel, Prompt, Session, Side,
+    TaskKind,
 };
+use crate::transaction::event::{Event, Stage};
+use crate::transaction::{Decision, Transaction};
 use crate::{TaskId, UnixMs, scale};
 
 use balanced::{Match, Search};
@@ -31,7 +34,7 @@ pub struct Draw {
     pub backlog: u64,
 }
 
-/// What to load first for a duel.
+/// The items that tell whether a duel is due, and who could meet.
 pub fn load() -> LoadSpec {
     LoadSpec::keys([Key::Matchmaker, Key::Roster])
 }
@@ -58,73 +61,6 @@ pub struct MatchmakingRule {
 }
 
 impl MatchmakingRule {
-    /// Creates a duel if one is due and two active miners may meet. Replies with its nonce, from which and the prompt the pair
-    /// follows (DU-2).
-    ///
-    /// Call this again as long as it replies with a nonce: a host that does so once a minute creates all duels that are
-    /// allowed per minute.
-    pub fn decide(
-        self,
-        view: &View,
-        draw: &Draw,
-        pace: &Pace,
-        now: UnixMs,
-        policy: &Policy,
-    ) -> Step<Option<DuelNonce>> {
-        if !policy.judge.enabled {
-            return Step::Reply(None);
-        }
-        let Some((row, matchmaker)) = view.matchmaker() else {
-            let first = Matchmaker { since: now, last_nonce: DuelNonce(0), next_at: now };
-            let write = Write::create(Key::Matchmaker, Item::Matchmaker(first), None);
-            return Step::Commit { writes: vec![write], reply: None };
-        };
-        let interval_ms = pace.interval_ms.max(self.interval_ms_min);
-        let matchmaker = matchmaker.after_rollback(interval_ms, now);
-        let is_early = now < matchmaker.since.plus_secs(pace.start_delay_secs) || now < matchmaker.next_at;
-        if is_early || draw.backlog >= policy.judge.backlog_max {
-            return Step::Reply(None);
-        }
-        let Some((_, roster)) = view.roster() else {
-            return Step::Reply(None);
-        };
-        let secs = now.secs().max(matchmaker.last_nonce.secs().saturating_add(1));
-        let search = Search { rule: self, view, roster, pace, now, policy };
-        let found = draw.prompt.as_ref().map_or(Ok(None), |prompt| search.run(prompt, draw.random, secs));
-        let Match { nonce, prompt, slots, left, right, decoys } = match found {
-            Ok(Some(found)) => found,
-            Ok(None) => return Step::Reply(None),
-            Err(load) => return Step::Load(load),
-        };
-        let not_before = now.plus_ms(interval_ms).0.saturating_sub(BURST_MS);
-        let next_at = UnixMs(matchmaker.next_at.plus_ms(interval_ms).0.max(not_before));
-        let matchmaker = Matchmaker { last_nonce: nonce, next_at, ..matchmaker };
-        let (pull_secs, open_secs) = self.time_limits(policy);
-        let duel = Duel {
-            task: draw.task,
-            prompt: prompt.clone(),
-            slots,
-            created: now,
-            pull_until: now.plus_secs(pull_secs),
-            closes: now.plus_secs(open_secs),
-            left: side(left),
-            right: side(right),
-            state: DuelState::Open,
-        };
-        let pending = PendingDuel { nonce, pull_until: duel.pull_until };
-        let invite = |neuron: &Neuron| {
-            let (row, session) = view.session(&neuron.hotkey)?;
-            let invited = session.clone().invited(pending, now);
-            Some(Write::replace(Key::Session(neuron.hotkey), row, Item::Session(invited)))
-        };
-        let mut writes = vec![
-            Write::replace(Key::Matchmaker, row, Item::Matchmaker(matchmaker)),
-            Write::create(Key::Duel(nonce), Item::Duel(duel), None),
-        ];
-        writes.extend([left, right].into_iter().chain(decoys).filter_map(invite));
-        Step::Commit { writes, reply: Some(nonce) }
-    }
-
     /// Whether the miner has recently pulled a new task.
     pub fn is_active(self, session: &Session, now: UnixMs, policy: &Policy) -> bool {
         let secs = policy.duels.inactive_secs;
@@ -152,6 +88,72 @@ impl MatchmakingRule {
         let open_secs = scale(rules.open_secs, factor).min(policy.duel_secs_max());
         (scale(rules.pull_secs, factor).min(open_secs), open_secs)
     }
+}
+
+/// Creates a duel if one is due and two active miners may meet. Returns its nonce, from which and the prompt the pair
+/// follows (DU-2).
+///
+/// Call this again as long as it returns a nonce: a host that does so once a minute creates all duels that are
+/// allowed per minute.
+pub fn make_duel(
+    tx: &mut Transaction<'_>,
+    draw: &Draw,
+    pace: &Pace,
+    rule: MatchmakingRule,
+) -> Decision<Option<DuelNonce>> {
+    let (view, now, policy) = (tx.load(load())?, tx.now, tx.policy);
+    if !policy.judge.enabled {
+        return Ok(None);
+    }
+    let Some((_, matchmaker)) = view.matchmaker() else {
+        let first = Matchmaker { since: now, last_nonce: DuelNonce(0), next_at: now };
+        tx.create_item(Key::Matchmaker, Item::Matchmaker(first));
+        return Ok(None);
+    };
+    let interval_ms = pace.interval_ms.max(rule.interval_ms_min);
+    let matchmaker = matchmaker.after_rollback(interval_ms, now);
+    let is_early = now < matchmaker.since.plus_secs(pace.start_delay_secs) || now < matchmaker.next_at;
+    if is_early || draw.backlog >= policy.judge.backlog_max {
+        return Ok(None);
+    }
+    let Some((_, roster)) = view.roster() else {
+        return Ok(None);
+    };
+    let secs = now.secs().max(matchmaker.last_nonce.secs().saturating_add(1));
+    let search = Search { rule, view, roster, pace, now, policy };
+    let Some(prompt) = &draw.prompt else { return Ok(None) };
+    let Some(Match { nonce, slots, left, right, decoys }) = search.run(prompt, draw.random, secs)? else {
+        return Ok(None);
+    };
+    let not_before = now.plus_ms(interval_ms).0.saturating_sub(BURST_MS);
+    let next_at = UnixMs(matchmaker.next_at.plus_ms(interval_ms).0.max(not_before));
+    let matchmaker = Matchmaker { last_nonce: nonce, next_at, ..matchmaker };
+    let (pull_secs, open_secs) = rule.time_limits(policy);
+    let duel = Duel {
+        task: draw.task,
+        prompt: prompt.clone(),
+        slots,
+        created: now,
+        pull_until: now.plus_secs(pull_secs),
+        closes: now.plus_secs(open_secs),
+        left: side(left),
+        right: side(right),
+        state: DuelState::Open,
+    };
+    let pending = PendingDuel { nonce, pull_until: duel.pull_until };
+    tx.put_item(Key::Matchmaker, Item::Matchmaker(matchmaker));
+    tx.create_item(Key::Duel(nonce), Item::Duel(duel));
+    for Neuron { hotkey, .. } in [left, right].into_iter().chain(decoys) {
+        if let Some((_, session)) = view.session(hotkey) {
+            tx.put_session(*hotkey, session.clone().invited(pending, now));
+        }
+    }
+    tx.emit(Event::Stage {
+        task: draw.task,
+        kind: TaskKind::Duel(nonce),
+        stage: Stage::Created { began: now },
+    });
+    Ok(Some(nonce))
 }
 
 fn side(neuron: &Neuron) -> Side {

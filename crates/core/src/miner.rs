@@ -8,11 +8,13 @@ pub mod track_record;
 use serde::Serialize;
 
 use crate::index::OpenPosition;
-use crate::ledger::{LoadSpec, Step, Stored, View, Write};
+use crate::ledger::{Stored, View};
 use crate::policy::Policy;
 use crate::state::{Assignment, Item, Key, Neuron, Record, Roster, Session, TaskKind};
+use crate::task::parts::{self, Part};
+use crate::transaction::{Decision, Transaction};
 use crate::window::{ResultWindow, RewardRules};
-use crate::{Hotkey, UnixMs, duel, task};
+use crate::{Hotkey, UnixMs, duel};
 
 /// A miner's figures, which are part of every reply to a submission.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
@@ -155,89 +157,49 @@ pub fn departed(old: &Roster, new: &Roster) -> Vec<Hotkey> {
 }
 
 /// Updates the session of a registered neuron, or creates one with a new record.
-pub fn register(view: &View, neuron: &Neuron, strong: bool, policy: &Policy) -> Step<()> {
-    let session_key = Key::Session(neuron.hotkey);
-    let record_key = Key::Record(neuron.hotkey);
-    if !view.has_loaded(&session_key) {
-        return Step::Load(LoadSpec::keys([session_key, record_key]));
-    }
-    let mut writes = Vec::new();
-    match view.session(&neuron.hotkey) {
-        Some((stored, session)) => {
-            #[expect(clippy::float_cmp, reason = "any change of the copied figure is to be copied")]
-            let is_current =
-                session.uid == neuron.uid && session.strong == strong && session.stake == neuron.stake;
-            if !is_current {
-                // When `strong` changes, so do the tasks that the miner may take, and some may lie before its cursor.
-                let cursor = session.cursor.filter(|_| session.strong == strong);
-                let updated =
-                    Session { uid: neuron.uid, strong, stake: neuron.stake, cursor, ..session.clone() };
-                writes.push(Write::replace(session_key, stored, Item::Session(updated)));
+pub fn register(tx: &mut Transaction<'_>, neuron: &Neuron, strong: bool) -> Decision<()> {
+    let Neuron { uid, hotkey, stake, .. } = *neuron;
+    let view = tx.load_keys([Key::Session(hotkey), Key::Record(hotkey)])?;
+    match view.session(&hotkey) {
+        Some((_, session)) => {
+            // When `strong` changes, so do the tasks that the miner may take, and some may lie before its cursor.
+            let cursor = session.cursor.filter(|_| session.strong == strong);
+            let updated = Session { uid, strong, stake, cursor, ..session.clone() };
+            if updated != *session {
+                tx.put_session(hotkey, updated);
             }
         }
-        None => {
-            let session = Session::fresh(neuron, strong);
-            writes.push(Write::create(session_key, Item::Session(session), None));
-        }
+        None => tx.put_session(hotkey, Session::fresh(neuron, strong)),
     }
-    if view.record(&neuron.hotkey).is_none() {
-        writes.push(Write::create(record_key, Item::Record(Record::fresh(policy)), None));
+    if view.record(&hotkey).is_none() {
+        tx.create_item(Key::Record(hotkey), Item::Record(Record::fresh(tx.policy)));
     }
-    if writes.is_empty() { Step::Reply(()) } else { Step::Commit { writes, reply: () } }
+    Ok(())
 }
 
 /// Deletes the session, record and history of a miner that has left the subnet, and finishes its part of a client's
 /// task. A duel that it was working on ends without a verdict.
-pub fn deregister(view: &View, hotkey: Hotkey, now: UnixMs, policy: &Policy) -> Step<()> {
-    let session_key = Key::Session(hotkey);
-    let record_key = Key::Record(hotkey);
-    let history_key = Key::History(hotkey);
-    if !view.has_loaded(&history_key) {
-        return Step::Load(LoadSpec::keys([session_key, record_key, history_key]));
-    }
-    let mut writes = Vec::new();
-    if let Some((stored, session)) = view.session(&hotkey) {
-        if let Some(Assignment { task, kind, .. }) = &session.assignment {
-            let held = match kind {
-                TaskKind::Organic => Some(Key::Task(*task)),
-                TaskKind::Duel(nonce) => Some(Key::Duel(*nonce)),
-                TaskKind::Synthetic => None,
-            };
-            if let Some(key) = held.filter(|key| !view.has_loaded(key)) {
-                return Step::Load(LoadSpec::keys([key]));
-            }
-            match kind {
-                TaskKind::Organic => {
-                    writes.extend(task::finish_without_result(view, *task, hotkey, now, policy));
-                }
-                TaskKind::Duel(nonce) => {
-                    let reason = "a miner has left the subnet".to_string();
-                    writes.extend(duel::void(view, *nonce, reason, now, policy));
-                }
-                TaskKind::Synthetic => {}
-            }
+pub fn deregister(tx: &mut Transaction<'_>, hotkey: Hotkey) -> Decision<()> {
+    let keys = [Key::Session(hotkey), Key::Record(hotkey), Key::History(hotkey)];
+    let session = tx.load_keys(keys)?.session(&hotkey);
+    if let Some(held) = session.and_then(|(_, session)| session.assignment.as_ref()) {
+        match held.kind {
+            TaskKind::Organic => drop(parts::finish(tx, held.task, Part::abandoned(hotkey))?),
+            TaskKind::Duel(nonce) => duel::void(tx, nonce, "a miner has left the subnet".to_owned())?,
+            TaskKind::Synthetic => {}
         }
-        writes.push(Write::delete(session_key, stored));
     }
-    for key in [record_key, history_key] {
-        writes.extend(view.get(&key).map(|stored| Write::delete(key, stored)));
+    for key in keys {
+        tx.delete_item(key);
     }
-    if writes.is_empty() { Step::Reply(()) } else { Step::Commit { writes, reply: () } }
+    Ok(())
 }
 
 /// Stores the roster that has been applied, unless one of a later block is already stored.
-pub fn note_roster(view: &View, roster: Roster) -> Step<()> {
-    if !view.has_loaded(&Key::Roster) {
-        return Step::Load(LoadSpec::keys([Key::Roster]));
+pub fn note_roster(tx: &mut Transaction<'_>, roster: &Roster) -> Decision<()> {
+    let noted = tx.load_keys([Key::Roster])?.roster();
+    if noted.is_none_or(|(_, noted)| roster != noted && !roster.is_older_than(noted)) {
+        tx.put_item(Key::Roster, Item::Roster(roster.clone()));
     }
-    if view.roster().is_some_and(|(_, noted)| roster.is_older_than(noted)) {
-        return Step::Reply(());
-    }
-    let item = Item::Roster(roster);
-    let write = match view.get(&Key::Roster) {
-        Some(stored) if stored.item == item => return Step::Reply(()),
-        Some(stored) => Write::replace(Key::Roster, stored, item),
-        None => Write::create(Key::Roster, item, None),
-    };
-    Step::Commit { writes: vec![write], reply: () }
+    Ok(())
 }

@@ -23,11 +23,9 @@ mod rating;
 pub mod uptime;
 pub mod waiting;
 
-pub use assigning::{
-    Choice, candidates, give_back, has_impossible_cooldown, is_wanted, lift_cooldown, release,
-};
+pub use assigning::{Choice, add_holder, has_impossible_cooldown, hold, remove_holder};
 pub use crowd::Crowd;
 pub use generator_errors::{GeneratorErrors, Strikes};
 pub use performance::Performance;
 pub use presence::{Abilities, Presence};
-pub use rating::rated;
+pub use rating::rate;

@@ -1,4 +1,4 @@
-//! Records: small JSON values that hold the state for which the frozen items have no place.
+//! Records: small JSON values that the ledger stores beside the items, and does not index.
 
 pub mod keys;
 
@@ -81,6 +81,16 @@ impl RecordWrite {
         let json =
             value.map(|value| serde_json::to_string(value).expect("the maps in a record have text keys"));
         Self { kind: T::KIND, id: id.to_owned(), expect, json, expires: value.and_then(T::expires) }
+    }
+
+    pub fn name(&self) -> RecordName {
+        (self.kind, self.id.clone())
+    }
+
+    /// The record as this write leaves it at `now`.
+    pub fn stored(&self, now: UnixMs) -> Option<Versioned<String>> {
+        let value = self.json.clone().filter(|_| self.expires.is_none_or(|expires| now < expires))?;
+        Some(Versioned { rev: self.next_rev(), value })
     }
 
     pub fn next_rev(&self) -> u64 {

@@ -1,7 +1,7 @@
 //! One object that a miner hands in for unrelated prompts counts once in its window (RW-1).
 //!
 //! A host keeps each miner's [`Recent`] results beside the items. They only say which results are alike. Whether one of
-//! them counts stands in the miner's record, which [`SettleRule`](crate::settle::SettleRule) looks at. So an entry
+//! them counts stands in the miner's record, which [`settle`](crate::settle::settle) looks at. So an entry
 //! whose verdict was never committed harms nobody.
 
 mod meaning;

@@ -6,15 +6,22 @@ use crate::acceptance::Assessment;
 use crate::clock_jumps::rollback_ms;
 use crate::cooldown::cooldown_until;
 use crate::judging::Likeness;
-use crate::ledger::{Effect, LoadSpec, Step, Stored, View, Write};
+use crate::judging::ranking::Ranking;
+use crate::ledger::Effect;
+use crate::load::slowdown::Slowdown;
+use crate::miner::shortfalls;
 use crate::policy::Policy;
 use crate::repeats::{self, Meaning, Profile};
 use crate::scoring::Metrics;
 use crate::state::{
-    Entry, Item, Key, ModelSet, Record, Session, Submission, SubmissionState, TaskKind, TaskRank, TaskResult,
-    Verdict,
+    Entry, Item, Key, ModelSet, Record, Session, Submission, SubmissionState, Task, TaskKind, TaskRank,
+    TaskResult, Verdict,
 };
-use crate::task::{Wait, finish_holder};
+use crate::task::first_result;
+use crate::task::parts::{self, Part, Wait};
+use crate::transaction::event::Event;
+use crate::transaction::{Decision, Transaction};
+use crate::verdicts::{self, Note};
 use crate::{Hotkey, TaskId, UnixMs, duel};
 
 /// The result of an attempt to score a submission.
@@ -80,223 +87,233 @@ impl Remarks {
     }
 }
 
-/// What to load first to settle a submission.
-pub fn load(task: TaskId, hotkey: Hotkey) -> LoadSpec {
-    LoadSpec::keys([Key::Submission(task, hotkey), Key::Session(hotkey), Key::Record(hotkey)])
+/// The outcome of scoring a submission.
+#[derive(Clone, Debug)]
+pub struct Settlement {
+    pub task: TaskId,
+    pub hotkey: Hotkey,
+    /// When a worker started to score.
+    pub began: UnixMs,
+    /// Set while scoring is behind.
+    pub slowdown: Option<Slowdown>,
+    pub finding: Finding,
+    pub remarks: Remarks,
+    pub ranking: Option<Ranking>,
+    pub note: Note,
 }
 
-/// What the verdict on a submission depends on, besides the finding.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct SettleRule {
-    /// Adds a penalty to the running cooldown. Otherwise the longer of the two applies, and a delay would hide the penalty (CD-3).
-    pub stacks_penalty: bool,
-    /// Accepts any score. The submission is stored with the threshold 0.
-    pub waives_threshold: bool,
-    /// How long a client's task waits for further results.
-    pub wait: Wait,
-}
-
-impl SettleRule {
-    /// Settles a submission once (SB-1): a second verdict finds it settled and changes nothing. The reply is true if this
-    /// call settled it.
-    ///
-    /// * An accepted result is added to the miner's window of accepted results and to its average score.
-    /// * A refused result adds the penalty to the cooldown, computed from the time of receipt. A task that the miner has
-    ///   got since is not affected (SB-3).
-    /// * A trick is refused, and the reason names it. A repeat of a result that counts in the miner's window is refused too, but
-    ///   without a penalty (RW-1).
-    /// * A failure to score has no consequence for the miner beyond the plain cooldown (SB-4).
-    pub fn decide(
-        self,
-        view: &View,
-        (task, hotkey): (TaskId, Hotkey),
-        finding: &Finding,
-        remarks: &Remarks,
-        now: UnixMs,
-        policy: &Policy,
-    ) -> Step<bool> {
-        let Some((row, submission)) = view.submission(task, &hotkey) else {
-            return Step::Reply(false);
-        };
-        if !matches!(submission.state, SubmissionState::Submitted { .. }) {
-            return Step::Reply(false);
+impl Settlement {
+    /// Of a finding alone, while scoring keeps up.
+    pub fn new(task: TaskId, hotkey: Hotkey, began: UnixMs, finding: Finding) -> Self {
+        Self {
+            task,
+            hotkey,
+            began,
+            slowdown: None,
+            finding,
+            remarks: Remarks::default(),
+            ranking: None,
+            note: Note::default(),
         }
-        let waits_for_it = match submission.kind {
-            TaskKind::Organic => Some(Key::Task(task)),
-            TaskKind::Duel(nonce) => Some(Key::Duel(nonce)),
-            TaskKind::Synthetic => None,
-        };
-        if let Some(key) = waits_for_it.filter(|key| !view.has_loaded(key)) {
-            return Step::Load(LoadSpec::keys([key]));
-        }
-        // A validator's result has the rating of the miner who made it, and neither pays nor punishes anybody here.
-        let loan = view.task(task).and_then(|(_, task)| task.loan(&hotkey));
-        let maker = loan.and_then(|loan| loan.miner).unwrap_or(hotkey);
-        if !view.has_loaded(&Key::Record(maker)) {
-            return Step::Load(LoadSpec::keys([Key::Session(maker), Key::Record(maker)]));
-        }
-        let mut writes = Vec::new();
-        // A miner that has left the subnet since has neither session nor record: only its result still counts.
-        let record = view.record(&maker);
-        let session = view.session(&maker);
-        let counted =
-            record.filter(|_| loan.is_none()).map_or(&[][..], |(_, record)| record.accepted.accepted_secs());
-        let threshold = if self.waives_threshold { 0.0 } else { submission.threshold };
-        let mut state = state_after(finding, remarks, threshold, policy);
-        let mut is_repeat = false;
-        if let SubmissionState::Accepted(verdict) = state
-            && remarks.repeated_secs.iter().any(|secs| counted.contains(secs))
-        {
-            is_repeat = true;
-            state = SubmissionState::Rejected { reason: repeats::REASON.to_string(), verdict: Some(verdict) };
-        }
-        match &state {
-            _ if loan.is_some() || is_repeat => {}
-            SubmissionState::Accepted(verdict) => {
-                writes.extend(
-                    record.map(|(row, record)| credit(row, record, hotkey, submission, verdict, now, policy)),
-                );
-            }
-            SubmissionState::Rejected { .. } => {
-                writes.extend(
-                    session
-                        .map(|(row, session)| self.penalise(row, session, hotkey, submission, now, policy)),
-                );
-            }
-            SubmissionState::Submitted { .. } | SubmissionState::Empty | SubmissionState::Failed { .. } => {}
-        }
-        match submission.kind {
-            TaskKind::Organic => {
-                let result = result_of(
-                    &state,
-                    submission,
-                    hotkey,
-                    record.map(|(_, r)| r),
-                    session.map(|(_, s)| s),
-                    policy,
-                );
-                writes.extend(finish_holder(view, task, hotkey, result, self.wait, now, policy));
-            }
-            TaskKind::Duel(nonce) => {
-                let side = (&hotkey, Some(submission.assigned_at));
-                writes.extend(match entry_of(&state, submission) {
-                    Ok(entry) => duel::enter(view, nonce, side, entry, now, policy),
-                    Err(reason) => duel::void(view, nonce, reason, now, policy),
-                });
-            }
-            TaskKind::Synthetic => {}
-        }
-        let likeness = match finding {
-            Finding::Measured { likeness, .. } => *likeness,
-            Finding::Invalid { .. } | Finding::Failed { .. } => None,
-        };
-        let settled = Submission { state, likeness, threshold, ..submission.clone() };
-        writes.push(Write::replace(Key::Submission(task, hotkey), row, Item::Submission(settled)));
-        Step::Commit { writes, reply: true }
-    }
-
-    /// The session is written even if its cooldown is longer already: by that write the miner's history knows of the penalty.
-    fn penalise(
-        self,
-        row: &Stored,
-        session: &Session,
-        hotkey: Hotkey,
-        submission: &Submission,
-        now: UnixMs,
-        policy: &Policy,
-    ) -> Write {
-        let session = session.after_rollback(now).unwrap_or_else(|| session.clone());
-        let rollback_secs = rollback_ms(submission.submitted_at, now).unwrap_or(0) / 1000;
-        let penalty_secs = policy.miners.penalty_secs;
-        let (assigned_at, received_at) = (submission.assigned_at, submission.submitted_at);
-        let penalised = cooldown_until(assigned_at, received_at, &policy.miners, penalty_secs)
-            .saturating_sub(rollback_secs);
-        let running =
-            session.cooldown_until.saturating_add(if self.stacks_penalty { penalty_secs } else { 0 });
-        let updated = Session { cooldown_until: running.max(penalised), ..session };
-        Write::replace(Key::Session(hotkey), row, Item::Session(updated))
     }
 }
 
-/// When an overdue submission is sent to scoring again.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct ResendRule {
-    /// Many results are waiting, so an overdue submission's message is probably still queued.
-    pub is_behind: bool,
-    /// Resends a submission at the policy's interval however old it is, instead of only `resends_max` times.
-    pub is_unlimited: bool,
+/// What a verdict has changed.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Settled {
+    pub submission: Submission,
+    /// The client's task, if the verdict has finished the miner's part.
+    pub task: Option<Task>,
+    /// Whether the verdict has queued a comparison for a task that ends by the clock.
+    pub has_queued_comparison: bool,
 }
 
-impl ResendRule {
-    /// Sends an overdue submission to scoring again: `resends_max` times at the policy's interval, and then whenever its age
-    /// has doubled. Only failed attempts use up a submission (LD-3). The reply is whether the submission was sent again.
-    pub fn decide(
-        self,
-        view: &View,
-        task: TaskId,
-        hotkey: Hotkey,
-        now: UnixMs,
-        policy: &Policy,
-    ) -> Step<bool> {
-        if !view.has_loaded(&Key::Submission(task, hotkey)) {
-            return Step::Load(load(task, hotkey));
+/// Settles a submission once (SB-1). Returns `None` if the submission was settled before.
+///
+/// * An accepted result is added to the miner's window of accepted results and to its average score.
+/// * A rejected result adds the penalty to the cooldown, computed from the time of receipt. A task that the miner has
+///   got since is not affected (SB-3).
+/// * A trick is rejected, and the reason names the trick. A repeat of a result that counts in the miner's window is rejected too, but
+///   without a penalty (RW-1).
+/// * A failure to score has no consequence for the miner beyond the plain cooldown (SB-4).
+pub fn settle(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<Option<Settled>> {
+    let Settlement { task: id, hotkey, .. } = *settlement;
+    let (now, policy) = (tx.now, tx.policy);
+    let key = Key::Submission(id, hotkey);
+    let view = tx.load_keys([key, Key::Session(hotkey), Key::Record(hotkey), Key::Verdicts(hotkey, None)])?;
+    let Some((_, waiting @ Submission { state: SubmissionState::Submitted { .. }, .. })) =
+        view.submission(id, &hotkey)
+    else {
+        return Ok(None);
+    };
+    tx.load_keys(waiting.kind.item(id))?;
+    let task = view.task(id).map(|(_, task)| task);
+    // A validator's result has the rating of the miner who made it, and neither pays nor punishes anybody here.
+    let loan = task.and_then(|task| task.loan(&hotkey));
+    let maker = loan.and_then(|loan| loan.miner).unwrap_or(hotkey);
+    tx.load_keys([Key::Session(maker), Key::Record(maker)])?;
+    // A miner that has left the subnet since has neither session nor record: only its result still counts.
+    let record = view.record(&maker).map(|(_, record)| record);
+    let session = view.session(&maker).map(|(_, session)| session);
+
+    let mut submission = with_verdict(waiting, settlement, policy);
+    let is_repeat = loan.is_none() && reject_repeat(&mut submission, &settlement.remarks, record);
+    let is_slowed = settlement.slowdown.as_ref().is_some_and(Slowdown::delays_miners);
+    let mut penalty_secs = 0;
+    match (&submission.state, record, session) {
+        _ if loan.is_some() || is_repeat => {}
+        (SubmissionState::Accepted(verdict), Some(record), _) => {
+            credit(tx, hotkey, record, &submission, verdict);
         }
-        let Some((row, submission)) = view.submission(task, &hotkey) else {
-            return Step::Reply(false);
-        };
-        let SubmissionState::Submitted { resends, resend_at } = submission.state else {
-            return Step::Reply(false);
-        };
-        if now < resend_at {
-            return Step::Reply(false);
+        (SubmissionState::Rejected { .. }, _, Some(session)) => {
+            penalty_secs = policy.miners.penalty_secs;
+            penalise(tx, hotkey, session, &submission, is_slowed);
         }
-        let rules = &policy.submissions;
-        let is_routine = self.is_unlimited || (!self.is_behind && resends < rules.resends_max);
-        // The message is probably still queued, and frequent copies would inflate the backlog.
-        let doublings = resends.saturating_sub(rules.resends_max);
-        let first_late_secs = rules.resend_secs.saturating_mul(u64::from(rules.resends_max) + 1);
-        let late_secs = first_late_secs.saturating_mul(2_u64.saturating_pow(doublings.into()));
-        let is_sent = is_routine || now >= submission.submitted_at.plus_secs(late_secs);
-        let resends = match (is_routine, is_sent) {
-            (true, _) => resends.saturating_add(1),
-            (false, true) => resends.max(rules.resends_max).saturating_add(1),
-            (false, false) => resends,
-        };
-        // The short interval keeps the submission in the part of the due calendar from which the backlog's age is measured.
-        let state = SubmissionState::Submitted { resends, resend_at: now.plus_secs(rules.resend_secs) };
-        let item = Item::Submission(Submission { state, ..submission.clone() });
-        let mut write = Write::replace(Key::Submission(task, hotkey), row, item);
-        write.effects.extend(is_sent.then_some(Effect::Score { task, hotkey }));
-        Step::Commit { writes: vec![write], reply: is_sent }
+        _ => {}
     }
+
+    let result = result_of(&submission, hotkey, record, session, policy);
+    let mut wait = Wait::default();
+    if let Some((task, result)) = task.filter(|task| task.awaits(hotkey, now)).zip(result.as_ref()) {
+        let is_rationed = settlement.slowdown.as_ref().is_some_and(Slowdown::is_rationed);
+        wait = first_result::wait(tx, task, result, &submission, is_rationed)?;
+        // Before the part is finished, which may end the task and pick its best result.
+        store_ranking(tx, settlement)?;
+    }
+    // By now the session may have the cooldown of a later task, so the history gets the cooldown of this submission.
+    let cooldown =
+        cooldown_until(submission.assigned_at, submission.submitted_at, &policy.miners, penalty_secs);
+    let history = match loan {
+        Some(_) => None,
+        None => Some(verdicts::add(tx, hotkey, &submission, cooldown, &settlement.note)?),
+    };
+    let mut changed = None;
+    match submission.kind {
+        TaskKind::Organic => {
+            changed = parts::finish(tx, id, Part { hotkey, submission: Some(&submission), result, wait })?;
+        }
+        TaskKind::Duel(nonce) => match entry_of(&submission) {
+            Ok(entry) => duel::enter(tx, nonce, hotkey, submission.assigned_at, entry)?,
+            Err(reason) => duel::void(tx, nonce, reason)?,
+        },
+        TaskKind::Synthetic => {}
+    }
+    tx.put_item(key, Item::Submission(submission.clone()));
+    if let Some(history) = history {
+        history.stage(tx);
+    }
+    if let (SubmissionState::Accepted(verdict), Some(task), None) = (&submission.state, task, &changed) {
+        shortfalls::review_late_result(tx, id, task, (hotkey, verdict.score.min(1.0)), is_slowed)?;
+    }
+    tx.emit(Event::scored(id, maker, &submission, settlement.began, now));
+    let has_queued_comparison = task
+        .zip(changed.as_ref())
+        .is_some_and(|(before, after)| after.judging && !before.judging && after.queue_times().is_none());
+    Ok(Some(Settled { submission, task: changed, has_queued_comparison }))
 }
 
-fn state_after(finding: &Finding, remarks: &Remarks, threshold: f64, policy: &Policy) -> SubmissionState {
-    match finding {
-        Finding::Measured { metrics, synthetic, models, .. } => {
+/// Sends an overdue submission to scoring again: `resends_max` times at the policy's interval, and then whenever its age has
+/// doubled. Only failed attempts use up a submission (LD-3). Returns false if the resend is postponed, or no longer needed.
+///
+/// `is_behind` is set while so many results are waiting that the submission's message is probably still queued.
+pub fn resend(tx: &mut Transaction<'_>, task: TaskId, hotkey: Hotkey, is_behind: bool) -> Decision<bool> {
+    let (now, rules) = (tx.now, &tx.policy.submissions);
+    let Some(submission) = tx.submission(task, hotkey)? else { return Ok(false) };
+    let SubmissionState::Submitted { resends, resend_at } = submission.state else { return Ok(false) };
+    if now < resend_at {
+        return Ok(false);
+    }
+    let is_routine = !tx.policy.limits_wait_for_scores() || (!is_behind && resends < rules.resends_max);
+    // The message is probably still queued, and frequent copies would inflate the backlog.
+    let doublings = resends.saturating_sub(rules.resends_max);
+    let first_late_secs = rules.resend_secs.saturating_mul(u64::from(rules.resends_max) + 1);
+    let late_secs = first_late_secs.saturating_mul(2_u64.saturating_pow(doublings.into()));
+    let is_sent = is_routine || now >= submission.submitted_at.plus_secs(late_secs);
+    let resends = match (is_routine, is_sent) {
+        (true, _) => resends.saturating_add(1),
+        (false, true) => resends.max(rules.resends_max).saturating_add(1),
+        (false, false) => resends,
+    };
+    // The short interval keeps the submission in the part of the due calendar from which the backlog's age is measured.
+    let state = SubmissionState::Submitted { resends, resend_at: now.plus_secs(rules.resend_secs) };
+    let item = Item::Submission(Submission { state, ..submission.clone() });
+    tx.put_item(Key::Submission(task, hotkey), item)
+        .causing(is_sent.then_some(Effect::Score { task, hotkey }));
+    Ok(is_sent)
+}
+
+fn with_verdict(submission: &Submission, settlement: &Settlement, policy: &Policy) -> Submission {
+    let Settlement { finding, remarks, .. } = settlement;
+    let is_any_score_accepted = remarks.is_placeholder && !policy.rejects_by_placeholder_scores();
+    let threshold = if is_any_score_accepted { 0.0 } else { submission.threshold };
+    let (state, likeness) = match finding {
+        Finding::Measured { metrics, synthetic, models, likeness } => {
             let assessment = Assessment::new(metrics, remarks.refusal.as_deref(), &policy.metrics, threshold);
             let score = assessment.score;
             let verdict = Verdict { score, metrics: *metrics, synthetic: *synthetic, models: *models };
             match assessment.reason() {
-                None => SubmissionState::Accepted(verdict),
-                Some(reason) => SubmissionState::Rejected { reason, verdict: Some(verdict) },
+                None => (SubmissionState::Accepted(verdict), *likeness),
+                Some(reason) => (SubmissionState::Rejected { reason, verdict: Some(verdict) }, *likeness),
             }
         }
-        Finding::Invalid { reason } => SubmissionState::Rejected { reason: reason.clone(), verdict: None },
-        Finding::Failed { reason } => SubmissionState::Failed { reason: reason.clone() },
+        Finding::Invalid { reason } => {
+            (SubmissionState::Rejected { reason: reason.clone(), verdict: None }, None)
+        }
+        Finding::Failed { reason } => (SubmissionState::Failed { reason: reason.clone() }, None),
+    };
+    Submission { state, likeness, threshold, ..submission.clone() }
+}
+
+/// RW-1: rejects an accepted result if it repeats a result that counts in the miner's window. Returns whether it does.
+fn reject_repeat(submission: &mut Submission, remarks: &Remarks, record: Option<&Record>) -> bool {
+    let SubmissionState::Accepted(verdict) = submission.state else { return false };
+    let counted = record.map_or(&[][..], |record| record.accepted.accepted_secs());
+    let is_repeat = remarks.repeated_secs.iter().any(|secs| counted.contains(secs));
+    if is_repeat {
+        submission.state =
+            SubmissionState::Rejected { reason: repeats::REASON.to_owned(), verdict: Some(verdict) };
     }
+    is_repeat
+}
+
+/// While miners are slowed, the penalty is added to the running cooldown, because a delay would hide the penalty (CD-3). Otherwise
+/// the longer of the two applies.
+fn penalise(
+    tx: &mut Transaction<'_>,
+    hotkey: Hotkey,
+    session: &Session,
+    submission: &Submission,
+    is_slowed: bool,
+) {
+    let (now, policy) = (tx.now, tx.policy);
+    let session = session.after_rollback(now).unwrap_or_else(|| session.clone());
+    let rollback_secs = rollback_ms(submission.submitted_at, now).unwrap_or(0) / 1000;
+    let penalty_secs = policy.miners.penalty_secs;
+    let (assigned_at, received_at) = (submission.assigned_at, submission.submitted_at);
+    let penalised =
+        cooldown_until(assigned_at, received_at, &policy.miners, penalty_secs).saturating_sub(rollback_secs);
+    let running = session.cooldown_until.saturating_add(if is_slowed { penalty_secs } else { 0 });
+    tx.put_session(hotkey, Session { cooldown_until: running.max(penalised), ..session });
+}
+
+fn store_ranking(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<()> {
+    let Some(ranking) = settlement.ranking.as_ref().filter(|_| tx.policy.judges_by_stored_metrics()) else {
+        return Ok(());
+    };
+    let Some(mut task) = tx.task(settlement.task)? else { return Ok(()) };
+    task.metadata.rankings.insert(settlement.hotkey, ranking.clone());
+    tx.put_metadata(&task)
 }
 
 /// The window entry has the time of receipt, so that slow scoring costs the miner nothing.
 fn credit(
-    row: &Stored,
-    record: &Record,
+    tx: &mut Transaction<'_>,
     hotkey: Hotkey,
+    record: &Record,
     submission: &Submission,
     verdict: &Verdict,
-    now: UnixMs,
-    policy: &Policy,
-) -> Write {
+) {
+    let (now, policy) = (tx.now, tx.policy);
     let mut updated = record.clone();
     let last_synthetic = record.last_synthetic_secs();
     let is_from_future = rollback_ms(UnixMs::from_secs(last_synthetic), now).is_some();
@@ -305,18 +322,17 @@ fn credit(
     updated.last_synthetic = Some(last_synthetic.max(received));
     updated.accepted.accept(submission.submitted_at, record.pruning_time(now), &policy.rewards);
     updated.average_score = policy.rewards.average_after(record.average_score, verdict.score.min(1.0));
-    Write::replace(Key::Record(hotkey), row, Item::Record(updated))
+    tx.put_item(Key::Record(hotkey), Item::Record(updated));
 }
 
 fn result_of(
-    state: &SubmissionState,
     submission: &Submission,
     hotkey: Hotkey,
     record: Option<&Record>,
     session: Option<&Session>,
     policy: &Policy,
 ) -> Option<TaskResult> {
-    let SubmissionState::Accepted(verdict) = state else {
+    let SubmissionState::Accepted(verdict) = &submission.state else {
         return None;
     };
     Some(TaskResult {
@@ -335,8 +351,8 @@ fn result_of(
 }
 
 /// A settled submission as a duel entry. The error is the reason to end the duel without a verdict: scoring failed.
-fn entry_of(state: &SubmissionState, submission: &Submission) -> Result<Entry, String> {
-    match state {
+fn entry_of(submission: &Submission) -> Result<Entry, String> {
+    match &submission.state {
         SubmissionState::Accepted(verdict) => Ok(Entry::Delivered {
             score: verdict.score.min(1.0),
             sha256: submission.sha256,
@@ -345,7 +361,7 @@ fn entry_of(state: &SubmissionState, submission: &Submission) -> Result<Entry, S
         }),
         SubmissionState::Failed { reason } => Err(format!("a result could not be scored: {reason}")),
         SubmissionState::Rejected { .. } | SubmissionState::Empty | SubmissionState::Submitted { .. } => {
-            Ok(Entry::Missing { reason: state.why_missing() })
+            Ok(Entry::Missing { reason: submission.state.why_missing() })
         }
     }
 }

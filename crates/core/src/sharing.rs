@@ -1,40 +1,40 @@
 //! Results that their clients have made public.
 
 use crate::TaskId;
-use crate::ledger::{LoadSpec, Step, Stored, View, Write};
+use crate::ledger::{Stored, View};
 use crate::state::{Item, Key, ShareName, Shared, Task, TaskState};
+use crate::transaction::{Decision, Transaction};
 
-/// Makes the result of this index public, or else the best one. A task that is shared already keeps its address. Replies
+/// Makes the result of this index public, or else the best one. A task that is shared already keeps its address. Returns
 /// whether the task has ended and has such a result.
-pub fn share(view: &View, id: TaskId, result: Option<u8>, name: ShareName) -> Step<bool> {
-    let Some((stored, task)) = view.task(id).filter(|(_, task)| task.state != TaskState::Open) else {
-        return Step::Reply(false);
+pub fn share(tx: &mut Transaction<'_>, id: TaskId, result: Option<u8>, name: ShareName) -> Decision<bool> {
+    let Some((stored, task)) =
+        tx.load_keys([Key::Task(id)])?.task(id).filter(|(_, task)| task.state != TaskState::Open)
+    else {
+        return Ok(false);
     };
     let mut results = (0..=u8::MAX).zip(&task.results);
     let chosen =
         results.find(|(index, one)| result.map_or(task.best() == Some(one), |wanted| wanted == *index));
-    let Some((result, _)) = chosen else { return Step::Reply(false) };
+    let Some((result, _)) = chosen else { return Ok(false) };
     let (earlier, mut task) = (task.extras().shared, task.clone());
     task.extras_mut().shared = Some(Shared { name: earlier.map_or(name, |earlier| earlier.name), result });
-    let mut writes = vec![Write::replace(Key::Task(id), stored, Item::Task(task))];
+    tx.put_task_item(id, task);
     if earlier.is_none() {
-        writes.push(Write::create(Key::Share(name), Item::Share(id), stored.expires));
+        tx.create_item(Key::Share(name), Item::Share(id)).with_expiry(stored.expires);
     }
-    Step::Commit { writes, reply: true }
+    Ok(true)
 }
 
 /// Takes a result back. Its address is never used again.
-pub fn unshare(view: &View, id: TaskId) -> Step<()> {
-    let Some((stored, task)) = view.task(id) else { return Step::Reply(()) };
-    let Some(key) = task.share_key() else { return Step::Reply(()) };
-    if !view.has_loaded(&key) {
-        return Step::Load(LoadSpec::keys([key]));
-    }
-    let mut task = task.clone();
+pub fn unshare(tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
+    let Some(mut task) = tx.task_item(id)?.cloned() else { return Ok(()) };
+    let Some(key) = task.share_key() else { return Ok(()) };
+    tx.load_keys([key])?;
     task.extras_mut().shared = None;
-    let mut writes = vec![Write::replace(Key::Task(id), stored, Item::Task(task))];
-    writes.extend(view.get(&key).map(|share| Write::delete(key, share)));
-    Step::Commit { writes, reply: () }
+    tx.put_task_item(id, task);
+    tx.delete_item(key);
+    Ok(())
 }
 
 impl View {

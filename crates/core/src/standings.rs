@@ -4,9 +4,10 @@
 
 use crate::clock_jumps::rollback_ms;
 use crate::glicko::{Bounds, Rating};
-use crate::ledger::{LoadSpec, Step, View, Write};
+use crate::ledger::{LoadSpec, View};
 use crate::policy::Policy;
 use crate::state::{History, Item, Key, Neuron, Record, Session};
+use crate::transaction::{Decision, Transaction};
 use crate::window::{ResultWindow, RewardRules};
 use crate::{Hotkey, UnixMs};
 
@@ -167,60 +168,52 @@ pub fn load(hotkey: Hotkey) -> LoadSpec {
 /// Restores one miner's standing in one commit (DU-1, RW-1). Record and history are replaced as a whole, and the
 /// session gets the values that [`MinerStanding`] has of it. Results and duels beyond the policy's limits are left out.
 /// Times in the future are moved to the present. Otherwise, repeating the call changes nothing.
-pub fn restore(view: &View, standing: &MinerStanding, now: UnixMs, policy: &Policy) -> Step<Restored> {
-    if !view.has_loaded(&Key::History(standing.hotkey)) {
-        return Step::Load(load(standing.hotkey));
+pub fn restore(tx: &mut Transaction<'_>, standing: &MinerStanding) -> Decision<Restored> {
+    let changes = changes(tx.load(load(standing.hotkey))?, standing, tx.now, tx.policy);
+    let restored = outcome(&changes);
+    for (key, item) in changes.unwrap_or_default() {
+        if let Some(item) = item {
+            tx.put_item(key, item);
+        } else {
+            tx.delete_item(key);
+        }
     }
-    match changes(view, standing, now, policy) {
-        Err(refusal) => Step::Reply(Restored::Refused(refusal)),
-        Ok(writes) if writes.is_empty() => Step::Reply(Restored::Unchanged),
-        Ok(writes) => Step::Commit { writes, reply: Restored::Changed },
-    }
+    Ok(restored)
 }
 
 /// What [`restore`] would reply, without changing anything. `view` must hold what [`load`] asks for.
 pub fn preview(view: &View, standing: &MinerStanding, now: UnixMs, policy: &Policy) -> Restored {
-    match changes(view, standing, now, policy) {
-        Err(refusal) => Restored::Refused(refusal),
-        Ok(writes) if writes.is_empty() => Restored::Unchanged,
+    outcome(&changes(view, standing, now, policy))
+}
+
+/// The items that differ from a standing, with their new values. `None` deletes an item.
+type Differences = Result<Vec<(Key, Option<Item>)>, RestoreRefusal>;
+
+const fn outcome(changes: &Differences) -> Restored {
+    match changes {
+        Err(refusal) => Restored::Refused(*refusal),
+        Ok(items) if items.is_empty() => Restored::Unchanged,
         Ok(_) => Restored::Changed,
     }
 }
 
-fn changes(
-    view: &View,
-    standing: &MinerStanding,
-    now: UnixMs,
-    policy: &Policy,
-) -> Result<Vec<Write>, RestoreRefusal> {
+fn changes(view: &View, standing: &MinerStanding, now: UnixMs, policy: &Policy) -> Differences {
     let hotkey = standing.hotkey;
-    let (session_row, session) = view.session(&hotkey).ok_or(RestoreRefusal::NotRegistered)?;
+    let (_, session) = view.session(&hotkey).ok_or(RestoreRefusal::NotRegistered)?;
     let standing = &standing.no_later_than(now.plus_secs(policy.submissions.clock_skew_secs));
     standing.check(now, policy)?;
 
-    let mut writes = Vec::new();
-    let restored = standing.of_session(session);
-    if restored != *session {
-        writes.push(Write::replace(Key::Session(hotkey), session_row, Item::Session(restored)));
-    }
     let accepted = standing.record.accepted.bounded(&policy.rewards);
-    let record = Record { accepted, ..standing.record.clone() };
-    match view.record(&hotkey) {
-        Some((_, there)) if *there == record => {}
-        Some((row, _)) => writes.push(Write::replace(Key::Record(hotkey), row, Item::Record(record))),
-        None => writes.push(Write::create(Key::Record(hotkey), Item::Record(record), None)),
-    }
     let surplus = standing.history.points.len().saturating_sub(policy.duels.history_max);
     let history = History { points: standing.history.points.iter().skip(surplus).copied().collect() };
-    let (key, is_empty) = (Key::History(hotkey), history.points.is_empty());
-    match view.history(&hotkey) {
-        Some((_, there)) if *there == history => {}
-        Some((row, _)) if is_empty => writes.push(Write::delete(key, row)),
-        Some((row, _)) => writes.push(Write::replace(key, row, Item::History(history))),
-        None if is_empty => {}
-        None => writes.push(Write::create(key, Item::History(history), None)),
-    }
-    Ok(writes)
+    let is_stored = view.history(&hotkey).is_some_and(|(_, stored)| *stored == history);
+    let mut items = vec![
+        (Key::Session(hotkey), Some(Item::Session(standing.of_session(session)))),
+        (Key::Record(hotkey), Some(Item::Record(Record { accepted, ..standing.record.clone() }))),
+        (Key::History(hotkey), (is_stored || !history.points.is_empty()).then_some(Item::History(history))),
+    ];
+    items.retain(|(key, item)| view.get(key).map(|stored| &stored.item) != item.as_ref());
+    Ok(items)
 }
 
 /// Whether a rating can result from duels that start at the initial rating. The initial values may lie outside the

@@ -422,6 +422,17 @@ pub enum TaskKind {
     Duel(DuelNonce),
 }
 
+impl TaskKind {
+    /// The item that waits for the results of the task `id`.
+    pub const fn item(self, id: TaskId) -> Option<Key> {
+        match self {
+            Self::Organic => Some(Key::Task(id)),
+            Self::Duel(nonce) => Some(Key::Duel(nonce)),
+            Self::Synthetic => None,
+        }
+    }
+}
+
 /// The task that a miner holds (AS-1: at most one).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Assignment {

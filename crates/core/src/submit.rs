@@ -1,15 +1,18 @@
-//! The decision on a miner's submission: a splat, or an empty result.
+//! Receives a miner's submission: a splat, or an empty result. [`crate::settle`] applies the verdict on a splat.
 
 pub mod staged_splat;
-pub mod submissions;
 
 use serde::Serialize;
 
 use crate::cooldown::cooldown_until;
-use crate::ledger::{Effect, LoadSpec, Step, Stored, View, Write};
+use crate::ledger::{Effect, LoadSpec, Stored, View};
 use crate::policy::Policy;
-use crate::state::{Assignment, Entry, Item, Key, Session, Submission, SubmissionState, TaskKind};
-use crate::{Hotkey, TaskId, UnixMs, duel, task};
+use crate::state::{Assignment, Entry, Item, Key, Session, Submission, SubmissionState, Task, TaskKind};
+use crate::task::parts::{self, Part};
+use crate::transaction::event::Event;
+use crate::transaction::{Decision, Transaction};
+use crate::verdicts::{self, Note};
+use crate::{Hotkey, TaskId, UnixMs, duel};
 
 /// A submission as received, with the results of the host's checks.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -76,7 +79,7 @@ pub enum SubmitReply {
     },
 }
 
-/// What to load first for a submission.
+/// The items that tell whether a miner may submit for a task.
 pub fn load(hotkey: Hotkey, task: TaskId) -> LoadSpec {
     LoadSpec::keys([Key::Session(hotkey), Key::Submission(task, hotkey)])
 }
@@ -92,141 +95,150 @@ impl View {
     }
 }
 
-/// How the network's load changes the cooldown after a submission.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct SubmitRule {
+/// A submission whose signature and payload the host has checked.
+#[derive(Clone, Debug)]
+pub struct ReceivedSubmission {
+    pub submit: Submit,
     /// Added to the cooldown, because scoring is behind (CD-3).
     pub delay_secs: u64,
-    /// Moves the end of the cooldown either way, because the miner has returned in a crowd (CD-4).
+    /// Moves the end of the cooldown, because the miner has returned in a crowd (CD-4).
     pub shift_secs: i64,
+    pub note: Note,
 }
 
-impl SubmitRule {
-    /// Decides a submission (SB-1 to SB-5). One commit ends the assignment and sets the plain cooldown. A valid payload
-    /// then waits for its verdict; anything else is final at once.
-    pub fn decide(self, view: &View, submit: &Submit, now: UnixMs, policy: &Policy) -> Step<SubmitReply> {
-        let Some((session_row, stored_session)) = view.session(&submit.hotkey) else {
-            return Step::Reply(SubmitReply::Unregistered);
+impl ReceivedSubmission {
+    /// With the plain cooldown, and without a note.
+    pub fn new(submit: Submit) -> Self {
+        Self { submit, delay_secs: 0, shift_secs: 0, note: Note::default() }
+    }
+}
+
+/// What has come of a submission.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Receipt {
+    pub reply: SubmitReply,
+    /// The assignment that the submission has ended.
+    pub ended: Option<Assignment>,
+    /// The client's task, if the submission has finished the miner's part without a result.
+    pub task: Option<Task>,
+}
+
+impl From<SubmitReply> for Receipt {
+    /// Of a submission that changes nothing.
+    fn from(reply: SubmitReply) -> Self {
+        Self { reply, ended: None, task: None }
+    }
+}
+
+/// Receives a submission (SB-1 to SB-5). One commit ends the assignment and sets the plain cooldown. A valid payload then waits
+/// for its verdict. Anything else is final at once.
+pub fn receive(tx: &mut Transaction<'_>, received: &ReceivedSubmission) -> Decision<Receipt> {
+    let (submit, now, policy) = (&received.submit, tx.now, tx.policy);
+    let Submit { hotkey, task: id, .. } = *submit;
+    let is_final = !submit.needs_scoring();
+    let mut first = load(hotkey, id);
+    first.keys.extend(is_final.then_some(Key::Verdicts(hotkey, None)));
+    let view = tx.load(first)?;
+
+    let Some((_, stored)) = view.session(&hotkey) else { return Ok(SubmitReply::Unregistered.into()) };
+    let corrected = stored.after_rollback(now);
+    let session = corrected.as_ref().unwrap_or(stored);
+    if let Some((row, earlier)) = view.submission(id, &hotkey) {
+        let reply = repeat(submit, earlier, row.rev);
+        return match session.assignment.as_ref().filter(|held| held.task == id) {
+            Some(held) => free(tx, received, session, held, reply),
+            None => Ok(reply.into()),
         };
-        let corrected = stored_session.after_rollback(now);
-        let session = corrected.as_ref().unwrap_or(stored_session);
-        if let Some((row, submission)) = view.submission(submit.task, &submit.hotkey) {
-            let reply = repeat(submit, submission, row.rev);
-            return match session.assignment.as_ref().filter(|held| held.task == submit.task) {
-                Some(held) => {
-                    self.free(view, (session_row, session), held, submit.hotkey, reply, now, policy)
-                }
-                None => Step::Reply(reply),
-            };
-        }
-        let assignment = match &session.assignment {
-            None => return Step::Reply(SubmitReply::NoTask),
-            Some(held) if held.task != submit.task => {
-                return Step::Reply(SubmitReply::Ignored { reason: "another task is assigned" });
-            }
-            Some(held) => held,
-        };
-        // The miner may have signed before the clock was set back.
-        let assigned_at = stored_session.assignment.as_ref().unwrap_or(assignment).assigned_at;
-        if !is_time_plausible(submit.submit_time, assigned_at, now, policy) {
-            return Step::Reply(SubmitReply::Ignored { reason: "submit_time lies outside the assignment" });
-        }
-        let state = receive(submit, now, policy);
-        let is_final = !matches!(state, SubmissionState::Submitted { .. });
-        let mut writes = Vec::new();
-        if is_final {
-            match end_without_result(view, assignment, submit.hotkey, state.why_missing(), now, policy) {
-                Ok(write) => writes.extend(write),
-                Err(load) => return Step::Load(load),
-            }
-        }
-        let updated = self.after_receipt(session, assignment, submit, &state, now, policy);
-        writes.push(Write::replace(Key::Session(submit.hotkey), session_row, Item::Session(updated)));
-        let submission = record(submit, assignment, state, now, policy);
-        let expires = now.plus_secs(policy.submissions.lifetime_secs);
-        let key = Key::Submission(submit.task, submit.hotkey);
-        let write = Write::create(key, Item::Submission(submission.clone()), Some(expires));
-        writes.push(if is_final {
-            write
-        } else {
-            write.causing(Effect::Score { task: submit.task, hotkey: submit.hotkey })
-        });
-        Step::Commit {
-            writes,
-            reply: SubmitReply::Taken { submission: Box::new(submission), rev: 1, again: false },
-        }
+    }
+    let Some(assignment) = &session.assignment else { return Ok(SubmitReply::NoTask.into()) };
+    if assignment.task != id {
+        return Ok(SubmitReply::Ignored { reason: "another task is assigned" }.into());
+    }
+    // The miner may have signed before the clock was set back.
+    let assigned_at = stored.assignment.as_ref().unwrap_or(assignment).assigned_at;
+    if !is_time_plausible(submit.submit_time, assigned_at, now, policy) {
+        return Ok(SubmitReply::Ignored { reason: "submit_time lies outside the assignment" }.into());
     }
 
-    /// CD-2 and SB-2: the session after a submission. The cooldown is the plain one, with a penalty added for a refused
-    /// result or for too many empty ones. A valid signature removes one violation.
-    fn after_receipt(
-        self,
-        session: &Session,
-        assignment: &Assignment,
-        submit: &Submit,
-        state: &SubmissionState,
-        now: UnixMs,
-        policy: &Policy,
-    ) -> Session {
-        let (passes, passes_at) = session.passes_at(now, policy);
-        let (penalty_secs, passes) = match state {
-            SubmissionState::Rejected { .. } => (policy.miners.penalty_secs, passes),
-            SubmissionState::Empty if passes >= policy.fair_play.passes_allowed => {
-                (policy.fair_play.pass_penalty_secs, passes)
-            }
-            SubmissionState::Empty => (0, passes + 1),
-            SubmissionState::Submitted { .. }
-            | SubmissionState::Accepted(_)
-            | SubmissionState::Failed { .. } => (0, passes),
-        };
-        Session {
-            assignment: None,
-            cooldown_until: self.cooldown_after(session, assignment, penalty_secs, now, policy),
-            violations: session.violations.saturating_sub(u32::from(submit.signature_is_valid)),
-            passes,
-            passes_at,
-            ..session.clone()
+    let submission = new_submission(submit, assignment, first_state(submit, now, policy), now, policy);
+    let session = after_receipt(tx, received, session, assignment, &submission.state);
+    let (mut history, mut task) = (None, None);
+    if is_final {
+        tx.load_keys(assignment.kind.item(id))?;
+        history = Some(verdicts::add(tx, hotkey, &submission, session.cooldown_until, &received.note)?);
+        task = end_without_result(tx, hotkey, assignment, Some(&submission))?;
+    }
+    tx.put_session(hotkey, session);
+    tx.create_item(Key::Submission(id, hotkey), Item::Submission(submission.clone()))
+        .expiring(now.plus_secs(policy.submissions.lifetime_secs))
+        .causing((!is_final).then_some(Effect::Score { task: id, hotkey }));
+    tx.emit(Event::submitted(id, hotkey, &submission));
+    if let Some(history) = history {
+        history.stage(tx);
+        tx.emit(Event::scored(id, hotkey, &submission, now, now));
+    }
+    let reply = SubmitReply::Taken { submission: Box::new(submission), rev: 1, again: false };
+    Ok(Receipt { reply, ended: Some(assignment.clone()), task })
+}
+
+/// CD-2 and SB-2: the session after a submission. The cooldown is the plain one, with a penalty added for a refused
+/// result or for too many empty ones. A valid signature removes one violation.
+fn after_receipt(
+    tx: &Transaction<'_>,
+    received: &ReceivedSubmission,
+    session: &Session,
+    assignment: &Assignment,
+    state: &SubmissionState,
+) -> Session {
+    let (submit, now, policy) = (&received.submit, tx.now, tx.policy);
+    let (passes, passes_at) = session.passes_at(now, policy);
+    let (penalty_secs, passes) = match state {
+        SubmissionState::Rejected { .. } => (policy.miners.penalty_secs, passes),
+        SubmissionState::Empty if passes >= policy.fair_play.passes_allowed => {
+            (policy.fair_play.pass_penalty_secs, passes)
         }
+        SubmissionState::Empty => (0, passes + 1),
+        SubmissionState::Submitted { .. } | SubmissionState::Accepted(_) | SubmissionState::Failed { .. } => {
+            (0, passes)
+        }
+    };
+    Session {
+        assignment: None,
+        cooldown_until: cooldown_after(tx, received, session, assignment, penalty_secs),
+        violations: session.violations.saturating_sub(u32::from(submit.signature_is_valid)),
+        passes,
+        passes_at,
+        ..session.clone()
     }
+}
 
-    /// CD-2 to CD-4: the end of the cooldown that a submission starts. A longer cooldown that is already running is not shortened.
-    fn cooldown_after(
-        self,
-        session: &Session,
-        assignment: &Assignment,
-        penalty_secs: u64,
-        now: UnixMs,
-        policy: &Policy,
-    ) -> u64 {
-        let cooldown = cooldown_until(assignment.assigned_at, now, &policy.miners, penalty_secs);
-        let shifted = cooldown.saturating_add_signed(self.shift_secs);
-        session.cooldown_until.max(shifted).saturating_add(self.delay_secs)
-    }
+/// CD-2 to CD-4: the end of the cooldown that a submission starts. A longer cooldown that is already running is not shortened.
+fn cooldown_after(
+    tx: &Transaction<'_>,
+    received: &ReceivedSubmission,
+    session: &Session,
+    assignment: &Assignment,
+    penalty_secs: u64,
+) -> u64 {
+    let cooldown = cooldown_until(assignment.assigned_at, tx.now, &tx.policy.miners, penalty_secs);
+    let shifted = cooldown.saturating_add_signed(received.shift_secs);
+    session.cooldown_until.max(shifted).saturating_add(received.delay_secs)
+}
 
-    /// Ends an assignment whose miner has submitted for the same task before, with the plain cooldown. No other submission of
-    /// the miner can count for it (SB-1), so it would keep the task for as long as the old submission is stored.
-    #[expect(clippy::too_many_arguments, reason = "the rule passes on its own arguments")]
-    fn free(
-        self,
-        view: &View,
-        (session_row, session): (&Stored, &Session),
-        assignment: &Assignment,
-        hotkey: Hotkey,
-        reply: SubmitReply,
-        now: UnixMs,
-        policy: &Policy,
-    ) -> Step<SubmitReply> {
-        let reason = "it had submitted for this task before".to_string();
-        let ended = match end_without_result(view, assignment, hotkey, reason, now, policy) {
-            Ok(write) => write,
-            Err(load) => return Step::Load(load),
-        };
-        let cooldown_until = self.cooldown_after(session, assignment, 0, now, policy);
-        let updated = Session { assignment: None, cooldown_until, ..session.clone() };
-        let mut writes = Vec::from_iter(ended);
-        writes.push(Write::replace(Key::Session(hotkey), session_row, Item::Session(updated)));
-        Step::Commit { writes, reply }
-    }
+/// Ends an assignment whose miner has submitted for the same task before, with the plain cooldown. No other submission of
+/// the miner can count for the task (SB-1), so the miner would keep the task for as long as the old submission is stored.
+fn free(
+    tx: &mut Transaction<'_>,
+    received: &ReceivedSubmission,
+    session: &Session,
+    assignment: &Assignment,
+    reply: SubmitReply,
+) -> Decision<Receipt> {
+    let hotkey = received.submit.hotkey;
+    let task = end_without_result(tx, hotkey, assignment, None)?;
+    let cooldown_until = cooldown_after(tx, received, session, assignment, 0);
+    tx.put_session(hotkey, Session { assignment: None, cooldown_until, ..session.clone() });
+    Ok(Receipt { reply, ended: Some(assignment.clone()), task })
 }
 
 /// Whether the signed time lies between assignment and receipt, allowing for clock skew and for a clock that was set back. This
@@ -241,32 +253,28 @@ fn is_time_plausible(submit_time: i64, assigned_at: UnixMs, now: UnixMs, policy:
     submitted.plus_secs(skew_secs) >= assigned_at && submitted <= now.plus_secs(skew_secs)
 }
 
-/// Records that a miner's part of its task has ended without a result. The error is what must be loaded first.
+/// Tells the client's task or the duel that the miner has no result. `submission` is `None` if the miner had submitted before.
+/// Returns the client's task if that has changed.
 fn end_without_result(
-    view: &View,
-    assignment: &Assignment,
+    tx: &mut Transaction<'_>,
     hotkey: Hotkey,
-    reason: String,
-    now: UnixMs,
-    policy: &Policy,
-) -> Result<Option<Write>, LoadSpec> {
-    let key = match assignment.kind {
-        TaskKind::Organic => Key::Task(assignment.task),
-        TaskKind::Duel(nonce) => Key::Duel(nonce),
-        TaskKind::Synthetic => return Ok(None),
-    };
-    if !view.has_loaded(&key) {
-        return Err(LoadSpec::keys([key]));
-    }
-    Ok(match assignment.kind {
+    assignment: &Assignment,
+    submission: Option<&Submission>,
+) -> Decision<Option<Task>> {
+    match assignment.kind {
+        TaskKind::Organic => {
+            parts::finish(tx, assignment.task, Part { submission, ..Part::abandoned(hotkey) })
+        }
         TaskKind::Duel(nonce) => {
-            let side = (&hotkey, Some(assignment.assigned_at));
-            duel::enter(view, nonce, side, Entry::Missing { reason }, now, policy)
+            let reason = match submission {
+                Some(submission) => submission.state.why_missing(),
+                None => "it had submitted for this task before".to_owned(),
+            };
+            duel::enter(tx, nonce, hotkey, assignment.assigned_at, Entry::Missing { reason })?;
+            Ok(None)
         }
-        TaskKind::Organic | TaskKind::Synthetic => {
-            task::finish_without_result(view, assignment.task, hotkey, now, policy)
-        }
-    })
+        TaskKind::Synthetic => Ok(None),
+    }
 }
 
 /// Whether no verdict can be expected within `left_ms`, given that `ahead` submissions come first and each has recently
@@ -288,7 +296,7 @@ fn repeat(submit: &Submit, earlier: &Submission, rev: u64) -> SubmitReply {
     }
 }
 
-fn receive(submit: &Submit, now: UnixMs, policy: &Policy) -> SubmissionState {
+fn first_state(submit: &Submit, now: UnixMs, policy: &Policy) -> SubmissionState {
     let rejected = |reason: &str| SubmissionState::Rejected { reason: reason.to_string(), verdict: None };
     if !submit.signature_is_valid {
         return rejected("the signature does not cover the licence consent, time, prompt and hotkeys");
@@ -316,7 +324,7 @@ impl Session {
     }
 }
 
-fn record(
+fn new_submission(
     submit: &Submit,
     assignment: &Assignment,
     state: SubmissionState,

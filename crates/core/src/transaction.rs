@@ -1,26 +1,28 @@
-//! The interface between a decision and the store.
+//! The interface between a rule and the store.
 //!
-//! A decision is a function that takes a [`Transaction`], reads items and records, stages writes and emits events. A read of
-//! something that is not loaded yet returns an [`Interrupt`], which the decision passes on with `?`. The host then loads what is
-//! missing and runs the decision again from the start. The host also runs the decision again after a write conflict, so a
-//! decision must depend only on its arguments.
+//! Every rule is a function that takes a [`Transaction`], reads items and records, stages writes, emits events and returns its
+//! reply. A *decision* is one run of a rule, with the rules that it calls. Its writes are committed together.
+//!
+//! A read returns the state from before the decision, unless its method says otherwise. A read of something that is not loaded
+//! yet returns an [`Interrupt`], which the rule passes on with `?`. The host then loads what is missing and runs the decision again
+//! from the start. The host also runs the decision again after a write conflict, so a rule must depend only on its arguments.
 //!
 //! Read records before items where possible. A record that is first read after an item makes the host read the item twice.
 
-mod best_result;
-mod endings;
 pub mod event;
-mod failures;
+pub mod in_memory;
+mod items;
 mod tasks;
 
 use std::collections::BTreeMap;
 
 use crate::UnixMs;
-use crate::ledger::{Change, LoadSpec, Step, View, Write};
+use crate::ledger::{LoadSpec, View, Write};
 use crate::policy::Policy;
 use crate::record::{self, CorruptRecord, Record, RecordKey, RecordName, RecordWrite, Versioned};
-use crate::state::{Item, Key};
 use crate::transaction::event::Event;
+
+pub use items::Staged;
 
 /// The result of a decision, or of a part of a decision.
 pub type Decision<T> = Result<T, Interrupt>;
@@ -29,7 +31,7 @@ pub type Decision<T> = Result<T, Interrupt>;
 #[derive(Debug)]
 pub enum Interrupt {
     NeedsItems(LoadSpec),
-    /// Like `NeedsItems`, after a rule that may have used all the loads that a ledger allows. The host starts a new ledger call.
+    /// Like `NeedsItems`, in a decision that may have used all the loads that a ledger allows. The host starts a new ledger call.
     NeedsExtraItems(LoadSpec),
     NeedsRecords(Vec<RecordName>),
     /// The decision needs all records of this kind.
@@ -78,55 +80,6 @@ impl<'a> Transaction<'a> {
 
     pub fn into_changes(self) -> Changes {
         self.changes
-    }
-
-    /// A view that contains these items, as they were before this decision.
-    pub fn load(&self, spec: LoadSpec) -> Decision<&'a View> {
-        let has_keys = spec.keys.iter().all(|key| self.items.has_loaded(key));
-        let has_pages = spec.open_tasks.is_empty() || !self.items.pages().is_empty();
-        if has_keys && has_pages { Ok(self.items) } else { Err(Interrupt::NeedsItems(spec)) }
-    }
-
-    pub fn load_keys(&self, keys: impl IntoIterator<Item = Key>) -> Decision<&'a View> {
-        self.load(LoadSpec::keys(keys))
-    }
-
-    /// Stages the writes of a rule of `sn17-core`, and returns the rule's reply.
-    pub fn apply<R>(&mut self, step: Step<R>) -> Decision<R> {
-        match step {
-            Step::Load(spec) => Err(Interrupt::NeedsItems(spec)),
-            Step::Reply(reply) => Ok(reply),
-            Step::Commit { mut writes, reply } => {
-                self.explain_failures(&mut writes)?;
-                for mut write in writes {
-                    self.pick_best_result(&mut write)?;
-                    self.write(write);
-                }
-                Ok(reply)
-            }
-        }
-    }
-
-    /// Like [`Self::apply`], and returns whether the rule took effect.
-    pub fn applies(&mut self, step: Step<()>) -> Decision<bool> {
-        let takes_effect = is_commit(&step);
-        self.apply(step)?;
-        Ok(takes_effect)
-    }
-
-    pub fn write(&mut self, write: Write) {
-        self.report_ending(&write);
-        self.changes.items.push(write);
-    }
-
-    /// The new value of an item, if this decision has written the item.
-    pub fn staged(&self, key: Key) -> Option<&Item> {
-        written(&self.changes.items, key)
-    }
-
-    /// Whether this decision writes an item that did not exist.
-    pub fn creates(&self, key: Key) -> bool {
-        self.staged(key).is_some() && self.items.get(&key).is_none()
     }
 
     pub fn emit(&mut self, event: Event) {
@@ -205,27 +158,4 @@ impl<'a> Transaction<'a> {
             None => Err(Interrupt::NeedsRecords(vec![name])),
         }
     }
-}
-
-/// Whether a rule of `sn17-core` takes effect.
-pub const fn is_commit<R>(step: &Step<R>) -> bool {
-    matches!(step, Step::Commit { .. })
-}
-
-/// The new value of an item, if a rule's step writes the item.
-pub(crate) fn written_by<R>(step: &Step<R>, key: Key) -> Option<&Item> {
-    let Step::Commit { writes, .. } = step else { return None };
-    written(writes, key)
-}
-
-fn written(writes: &[Write], key: Key) -> Option<&Item> {
-    match &writes.iter().find(|write| write.key == key)?.change {
-        Change::Put(item, _) => Some(item),
-        Change::Delete => None,
-    }
-}
-
-/// The argument for a rule of `sn17-core` that extends another step. The rule then returns only its own writes.
-pub const fn empty_commit() -> Step<()> {
-    Step::Commit { writes: Vec::new(), reply: () }
 }

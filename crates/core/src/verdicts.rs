@@ -6,12 +6,12 @@
 mod reading;
 mod warnings;
 
-use crate::cooldown::cooldown_until;
-use crate::ledger::{Change, Expect, LoadSpec, Step, View, Write};
+use crate::ledger::View;
 use crate::policy::Policy;
 use crate::state::{
     Item, Key, PastVerdict, Prompt, Submission, SubmissionState, TaskKind, Thumbnail, VerdictPage,
 };
+use crate::transaction::{Decision, Transaction};
 use crate::{Hotkey, UnixMs};
 
 pub use reading::{Listing, ListingRule, Shown};
@@ -25,7 +25,7 @@ pub const TEXT_BYTES_MAX: usize = 300;
 pub const THUMBNAIL_BYTES_MAX: usize = 2700;
 
 /// What is kept with a verdict besides what its submission says.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Note {
     /// The version of the rules in force.
     pub rules: u64,
@@ -33,37 +33,33 @@ pub struct Note {
     pub thumbnail: Option<String>,
 }
 
-/// What to load first for a decision that goes through [`keeping`], given what it needs itself.
-pub fn load(mut own: LoadSpec, hotkey: Hotkey) -> LoadSpec {
-    own.keys.push(Key::Verdicts(hotkey, None));
-    own
-}
+/// The pages and the thumbnail that keep one more verdict, with their expiry times.
+#[must_use]
+pub(crate) struct Addition(Vec<(Key, Item, UnixMs)>);
 
-/// Extends a step of [`SubmitRule`](crate::submit::SubmitRule) or [`SettleRule`](crate::settle::SettleRule). If the step settles a
-/// miner's submission, the same commit keeps the verdict, which is therefore kept once (SB-1). This may take one more load.
-pub fn keeping<R>(view: &View, step: Step<R>, note: &Note, now: UnixMs, policy: &Policy) -> Step<R> {
-    let Step::Commit { mut writes, reply } = step else { return step };
-    match add_to(&mut writes, view, note, now, policy) {
-        Ok(()) => Step::Commit { writes, reply },
-        Err(load) => Step::Load(load),
+impl Addition {
+    pub(crate) fn stage(self, tx: &mut Transaction<'_>) {
+        for (key, item, expires) in self.0 {
+            tx.put_item(key, item).expiring(expires);
+        }
     }
 }
 
-/// The error is what must be loaded first.
-fn add_to(
-    writes: &mut Vec<Write>,
-    view: &View,
+/// Loads and prepares what keeps the verdict of a submission that this decision settles, so that the verdict is kept once (SB-1).
+///
+/// Call this before a rule that may end a task. Such a rule can make the host start a second ledger call, which then loads
+/// everything at once.
+pub(crate) fn add(
+    tx: &Transaction<'_>,
+    hotkey: Hotkey,
+    submission: &Submission,
+    cooldown_until: u64,
     note: &Note,
-    now: UnixMs,
-    policy: &Policy,
-) -> Result<(), LoadSpec> {
-    let Some((hotkey, mut verdict)) = settled_by(writes, view, note.rules, now, policy) else {
-        return Ok(());
-    };
+) -> Decision<Addition> {
+    let (now, policy) = (tx.now, tx.policy);
     let (rules, latest) = (&policy.history, Key::Verdicts(hotkey, None));
-    if !view.has_loaded(&latest) {
-        return Err(LoadSpec::keys([latest]));
-    }
+    let view = tx.load_keys([latest])?;
+    let mut verdict = past_verdict(submission, cooldown_until, note.rules, now);
     let expires = now.plus_secs(rules.lifetime_secs);
     let mut page = view.verdicts(hotkey, None).cloned().unwrap_or_default();
     let number = page.end();
@@ -93,62 +89,24 @@ fn add_to(
     }
     page.verdicts.push(verdict);
     puts.push((latest, Item::Verdicts(page), expires));
-    if !puts.iter().all(|(key, ..)| view.has_loaded(key)) {
-        return Err(LoadSpec::keys(puts.iter().map(|(key, ..)| *key)));
-    }
-    for (key, item, expires) in puts {
-        match view.get(&key) {
-            Some(old) => writes.push(Write::replace(key, old, item).expiring(expires)),
-            None if expires > now => writes.push(Write::create(key, item, Some(expires))),
-            None => {}
-        }
-    }
-    Ok(())
+    tx.load_keys(puts.iter().map(|(key, ..)| *key))?;
+    puts.retain(|(key, _, expires)| *expires > now || view.get(key).is_some());
+    Ok(Addition(puts))
 }
 
-/// The verdict that these writes bring about, with its miner. None for a validator's result, whose maker has not signed for it.
-fn settled_by(
-    writes: &[Write],
-    view: &View,
-    rules: u64,
-    now: UnixMs,
-    policy: &Policy,
-) -> Option<(Hotkey, PastVerdict)> {
-    let (mut settled, mut session_until) = (None, None);
-    for write in writes {
-        match (write.key, &write.change) {
-            (Key::Submission(task, hotkey), Change::Put(Item::Submission(submission), _)) => {
-                settled = Some((task, hotkey, submission, write.expect));
-            }
-            (_, Change::Put(Item::Session(session), _)) => session_until = Some(session.cooldown_until),
-            _ => {}
-        }
+/// The verdict as a public history shows it: without a client's prompt, and with short texts.
+fn past_verdict(submission: &Submission, cooldown_until: u64, rules: u64, now: UnixMs) -> PastVerdict {
+    let Submission { kind, ref prompt, submitted_at, ref state, .. } = *submission;
+    let mut state = state.clone();
+    if let SubmissionState::Rejected { reason, .. } | SubmissionState::Failed { reason } = &mut state {
+        *reason = short(reason);
     }
-    let (task, hotkey, Submission { kind, prompt, assigned_at, submitted_at, state, .. }, expect) = settled?;
-    if view.task(task).is_some_and(|(_, task)| task.loan(&hotkey).is_some()) {
-        return None;
-    }
-    let (state, penalty_secs) = match state {
-        SubmissionState::Submitted { .. } => return None,
-        SubmissionState::Accepted(_) | SubmissionState::Empty => (state.clone(), 0),
-        SubmissionState::Rejected { reason, verdict } => (
-            SubmissionState::Rejected { reason: short(reason), verdict: *verdict },
-            // A refusal without a penalty, as of a repeat, leaves the session alone.
-            session_until.map_or(0, |_| policy.miners.penalty_secs),
-        ),
-        SubmissionState::Failed { reason } => (SubmissionState::Failed { reason: short(reason) }, 0),
-    };
-    // When a score comes, the session may have the cooldown of a later task.
-    let until = match expect {
-        Expect::Absent => session_until.unwrap_or(0),
-        Expect::Rev(_) => cooldown_until(*assigned_at, *submitted_at, &policy.miners, penalty_secs),
-    };
     let prompt = match prompt {
-        Prompt::Text(text) if *kind != TaskKind::Organic => Some(short(text)),
+        Prompt::Text(text) if kind != TaskKind::Organic => Some(short(text)),
         Prompt::Text(_) | Prompt::Image { .. } => None,
     };
-    let cooldown_secs = until.saturating_sub(submitted_at.secs());
-    Some((hotkey, PastVerdict { at: now, kind: *kind, prompt, state, cooldown_secs, rules, thumbnail: None }))
+    let cooldown_secs = cooldown_until.saturating_sub(submitted_at.secs());
+    PastVerdict { at: now, kind, prompt, state, cooldown_secs, rules, thumbnail: None }
 }
 
 /// As much of a text as is kept.

@@ -1,9 +1,9 @@
 //! What a client's servers get when its task has ended: first the files, one by one, and then the webhook.
 
-pub mod notification;
-
-use crate::ledger::{Effect, Step, View, Write};
-use crate::state::{Delivery, Item, Key, Task, TaskState, Try};
+use crate::ledger::Effect;
+use crate::state::{Delivery, Task, TaskState, Try};
+use crate::transaction::event::{Event, Stage};
+use crate::transaction::{Decision, Transaction};
 use crate::{TaskId, UnixMs};
 
 /// Seconds between two tries: soon at first, for a server that restarts, then more and more rarely. Together they take less
@@ -63,16 +63,16 @@ impl Task {
     }
 }
 
-/// Notes a try in its task, and queues what follows: another try, the next file, or the webhook.
-pub fn note(view: &View, id: TaskId, sent: &Sent) -> Step<()> {
-    let Some((stored, task)) = view.task(id) else { return Step::Reply(()) };
+/// Stores an attempt in its task, and queues what follows: another attempt, the next file, or the webhook.
+pub fn record_attempt(tx: &mut Transaction<'_>, id: TaskId, sent: &Sent) -> Decision<()> {
+    let Some(before) = tx.task_item(id)? else { return Ok(()) };
     let Sent { delivery, attempt, ref tried, retry_after_secs } = *sent;
     let again = next_try(attempt, tried.at, retry_after_secs).map(|at| (attempt + 1, at));
-    let mut task = task.clone();
+    let mut task = before.clone();
     let next = if let Some(index) = delivery {
         // A message that came twice must not start what follows twice.
         let open = task.extras_mut().deliveries.get_mut(index).filter(|delivery| !delivery.is_over);
-        let Some(delivery) = open else { return Step::Reply(()) };
+        let Some(delivery) = open else { return Ok(()) };
         // A signature that is wrong or has expired stays so.
         let may_pass = matches!(tried.answer, Err(_) | Ok(408 | 429 | 500..));
         let again = again.filter(|_| may_pass && attempt < LAST_DELIVERY_ATTEMPT);
@@ -86,30 +86,40 @@ pub fn note(view: &View, id: TaskId, sent: &Sent) -> Step<()> {
         again.filter(|_| !tries.iter().any(|tried| matches!(tried.answer, Ok(200..300 | 410))))
     };
     let notify = next.map(|(attempt, at)| Effect::Notify { task: id, attempt, at });
-    let write = Write::replace(Key::Task(id), stored, Item::Task(task));
-    Step::Commit { writes: vec![notify.into_iter().fold(write, Write::causing)], reply: () }
+    tx.put_task_item(id, task).causing(notify);
+
+    let file = delivery
+        .and_then(|index| before.extras().deliveries.get(index))
+        .map(|delivery| delivery.file.clone());
+    // A client can ask for a webhook again after a successful attempt.
+    let is_repeat = file.is_none() && before.extras().webhook_tries.iter().any(is_success);
+    if let Some(ended) = before.state.ended().filter(|_| is_success(tried) && !is_repeat) {
+        tx.emit(Event::stage(id, Stage::Delivered { file, duration_ms: tried.at.ms_since(ended) }));
+    }
+    Ok(())
+}
+
+const fn is_success(attempt: &Try) -> bool {
+    matches!(attempt.answer, Ok(200..300))
 }
 
 /// Queues one more try of the files that have not arrived, and of the webhook.
-pub fn resend(view: &View, id: TaskId, now: UnixMs) -> Step<Result<(), NotResent>> {
-    let Some((stored, task)) = view.task(id).filter(|(_, task)| task.state != TaskState::Open) else {
-        return Step::Reply(Err(NotResent::Open));
+pub fn resend(tx: &mut Transaction<'_>, id: TaskId) -> Decision<Result<(), NotResent>> {
+    let Some(mut task) = tx.task_item(id)?.filter(|task| task.state != TaskState::Open).cloned() else {
+        return Ok(Err(NotResent::Open));
     };
-    let mut task = task.clone();
     let extras = task.extras_mut();
     if extras.resends >= RESENDS_MAX {
-        return Step::Reply(Err(NotResent::TooOften));
+        return Ok(Err(NotResent::TooOften));
     }
     extras.resends += 1;
     extras.deliveries.iter_mut().for_each(|delivery| delivery.is_over = delivery.has_arrived());
     if task.webhook.is_none() && task.next_delivery().is_none() {
-        return Step::Reply(Err(NotResent::Nothing));
+        return Ok(Err(NotResent::Nothing));
     }
-    let notify = Effect::Notify { task: id, attempt: LAST_ATTEMPT, at: now };
-    Step::Commit {
-        writes: vec![Write::replace(Key::Task(id), stored, Item::Task(task)).causing(notify)],
-        reply: Ok(()),
-    }
+    let notify = Effect::Notify { task: id, attempt: LAST_ATTEMPT, at: tx.now };
+    tx.put_task_item(id, task).causing([notify]);
+    Ok(Ok(()))
 }
 
 #[cfg(test)]

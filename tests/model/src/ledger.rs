@@ -7,30 +7,20 @@ use std::sync::Arc;
 
 use sn17_core::UnixMs;
 use sn17_core::index::{OpenPosition, OpenQueue, due_entry, open_entry};
-use sn17_core::ledger::{
-    Change, DecisionId, Expect, LOADS_MAX, LoadSpec, MalformedCommit, OpenPage, Step, Stored, View, Write,
-    check_writes,
-};
+use sn17_core::ledger::{Change, DecisionId, Expect, LoadSpec, OpenPage, Stored, View, Write};
+use sn17_core::record::{RecordName, RecordWrite, Versioned};
 use sn17_core::state::{Item, Key, Task};
+use sn17_core::transaction::in_memory::State;
 
-/// A decision broke the contract of ledgers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum ContractError {
-    /// Its writes cannot be committed, whatever the state.
-    #[error(transparent)]
-    Malformed(#[from] MalformedCommit),
-    /// It asked for more loads than [`LOADS_MAX`].
-    #[error("a decision asked for too many loads")]
-    TooManyLoads,
-}
-
-/// Every item, and the indexes that follow from them.
+/// Every item and record, and the indexes that follow from them.
 #[derive(Debug, Default)]
 pub struct MapLedger {
     /// Comparing keys in a tree took a sixth of a season's time. Whatever lists the items sorts them.
     items: HashMap<Key, Arc<Stored>, BuildHasherDefault<DefaultHasher>>,
     open: BTreeMap<OpenQueue, BTreeSet<OpenPosition>>,
     due: BTreeSet<(UnixMs, Key)>,
+    /// The last write of each record.
+    records: BTreeMap<RecordName, RecordWrite>,
 }
 
 /// What became of the writes of a decision.
@@ -45,32 +35,6 @@ pub enum Committed {
 }
 
 impl MapLedger {
-    /// Loads what the decision asks for until it answers something else than a load; its writes and its answer.
-    ///
-    /// # Errors
-    /// See [`ContractError`].
-    pub fn decide<R>(
-        &self,
-        now: UnixMs,
-        first: LoadSpec,
-        mut decide: impl FnMut(&View) -> Step<R>,
-    ) -> Result<(Vec<Write>, R), ContractError> {
-        let mut view = View::default();
-        let mut spec = first;
-        for _ in 0..LOADS_MAX {
-            self.load(now, &spec, &mut view);
-            match decide(&view) {
-                Step::Load(more) => spec = more,
-                Step::Commit { writes, reply } => {
-                    check_writes(&writes)?;
-                    return Ok((writes, reply));
-                }
-                Step::Reply(reply) => return Ok((Vec::new(), reply)),
-            }
-        }
-        Err(ContractError::TooManyLoads)
-    }
-
     /// Commits all `writes` if every condition holds, else none.
     pub fn commit(&mut self, id: DecisionId, now: UnixMs, writes: &[Write]) -> Committed {
         let mut has_conflict = false;
@@ -99,6 +63,18 @@ impl MapLedger {
             self.replace(write.key, new);
         }
         Committed::Now
+    }
+
+    /// Whether the records are still as a decision has read them.
+    pub fn are_current(&self, now: UnixMs, records: &[RecordWrite]) -> bool {
+        records
+            .iter()
+            .all(|write| self.read_record(now, &write.name()).map(|stored| stored.rev) == write.expect)
+    }
+
+    /// Writes records that [are current](Self::are_current).
+    pub fn write_records(&mut self, records: &[RecordWrite]) {
+        self.records.extend(records.iter().map(|write| (write.name(), write.clone())));
     }
 
     /// The first `max` items whose time has come, longest overdue first.
@@ -142,20 +118,6 @@ impl MapLedger {
         self.items.get(key).filter(|stored| !stored.is_expired(now))
     }
 
-    pub(crate) fn load(&self, now: UnixMs, spec: &LoadSpec, view: &mut View) {
-        for key in &spec.keys {
-            view.share(*key, self.shared(now, key).cloned());
-        }
-        for page in &spec.open_tasks {
-            let positions = self.page(page);
-            for position in &positions {
-                let key = Key::Task(position.task);
-                view.share(key, self.shared(now, &key).cloned());
-            }
-            view.insert_page(*page, positions);
-        }
-    }
-
     fn page(&self, page: &OpenPage) -> Vec<OpenPosition> {
         let from = page.after.map_or(Bound::Unbounded, Bound::Excluded);
         let queue = self.open.get(&page.queue).into_iter();
@@ -183,5 +145,25 @@ impl MapLedger {
             self.open.entry(queue).or_default().insert(position);
         }
         self.due.extend(new_due.map(|at| (at, key)));
+    }
+}
+
+impl State for MapLedger {
+    fn load(&self, now: UnixMs, spec: &LoadSpec, view: &mut View) {
+        for key in &spec.keys {
+            view.share(*key, self.shared(now, key).cloned());
+        }
+        for page in &spec.open_tasks {
+            let positions = self.page(page);
+            for position in &positions {
+                let key = Key::Task(position.task);
+                view.share(key, self.shared(now, &key).cloned());
+            }
+            view.insert_page(*page, positions);
+        }
+    }
+
+    fn read_record(&self, now: UnixMs, name: &RecordName) -> Option<Versioned<String>> {
+        self.records.get(name)?.stored(now)
     }
 }

@@ -23,7 +23,7 @@ pub use cast::{
 };
 pub use judge::Accuracy;
 pub use laws::{Broken, Laws};
-pub use ledger::{Committed, ContractError, MapLedger};
+pub use ledger::{Committed, MapLedger};
 pub use random::Random;
 pub use rank::kendall_tau_b;
 pub use season::{Fault, Hour, Season, Tally};

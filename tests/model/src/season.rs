@@ -19,10 +19,9 @@ use std::sync::Arc;
 use sn17_core::ledger::Contest;
 use sn17_core::policy::Policy;
 use sn17_core::pull::Owners;
-use sn17_core::record::{RecordName, RecordWrite};
 use sn17_core::state::{Item, Key, Prompt, Session, Task};
 use sn17_core::submit::Submit;
-use sn17_core::transaction::Interrupt;
+use sn17_core::transaction::in_memory::ContractError;
 use sn17_core::verdicts::Note;
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
@@ -30,7 +29,7 @@ use crate::cast::synthetic_prompt;
 use crate::digest::{EncodingError, StateDigest};
 use crate::judge::ModelJudge;
 use crate::laws::{Broken, Laws, SWEEP_MS};
-use crate::ledger::{ContractError, MapLedger};
+use crate::ledger::MapLedger;
 use crate::miners::{Miner, Truth};
 use crate::random::Random;
 use crate::setup::Setup;
@@ -74,9 +73,6 @@ pub enum Fault {
     /// A decision is no pure function of what it sees.
     #[error("a decision answered differently when it was made again")]
     Impure,
-    /// A decision needs a list of records, which no decision of a competition may, or cannot parse a record.
-    #[error("a decision cannot finish: {0:?}")]
-    Interrupted(Interrupt),
     /// An item cannot be encoded.
     #[error("cannot hash the state: {0}")]
     Encoding(#[from] EncodingError),
@@ -123,8 +119,6 @@ enum Event {
 pub struct Season {
     setup: Setup,
     ledger: MapLedger,
-    /// The last write of each record.
-    records: BTreeMap<RecordName, RecordWrite>,
     laws: Laws,
     digest: StateDigest,
     judge: ModelJudge,
@@ -256,7 +250,6 @@ impl Season {
         let mut season = Self {
             setup,
             ledger: MapLedger::default(),
-            records: BTreeMap::new(),
             laws: Laws::default(),
             digest: StateDigest::default(),
             judge: ModelJudge { accuracy: setup.accuracy, seed: random.next() },

@@ -4,15 +4,14 @@ use std::sync::{Arc, Mutex};
 
 use fastrand::Rng;
 use sn17_app::ports::BlobKey;
-use sn17_app::{App, Host, KeySecret, Ports, PromptBook, PullAnswer, sha256};
+use sn17_app::{App, Host, KeySecret, Ports, PromptBook, PullAnswer, run_decision, sha256};
 use sn17_core::ledger::QueueName;
 use sn17_core::policy::Policy;
 use sn17_core::state::Neuron;
-use sn17_core::submit::{self, Payload, Submit, SubmitRule};
+use sn17_core::submit::{self, Payload, ReceivedSubmission, Submit};
 use sn17_jobs::{BuiltInJudge, DeviceArgs, ScoringProcess};
 use sn17_models::Choice;
 use sn17_splat::{Splats, SpzDialect};
-use sn17_store::conformance::samples::transact;
 use sn17_store::conformance::{ManualClock, samples, work};
 use sn17_store::{Embedded, MemoryBlobs, Options};
 
@@ -105,7 +104,10 @@ async fn mine(app: &App, uid: u8, make: &impl Fn(u8, &str, u64) -> Splats) -> an
         payload: Some(payload),
         refusal: None,
     };
-    let decide = move |view: &_| SubmitRule::default().decide(view, &result, now, &policy);
-    transact(&**ledger, samples::decision_id(), now, submit::load(hotkey, task.id), decide).await?;
+    let received = ReceivedSubmission::new(result);
+    run_decision(&**ledger, &|| samples::decision_id().0, now, policy, move |tx| {
+        submit::receive(tx, &received)
+    })
+    .await?;
     Ok(now.secs() + policy.miners.cooldown_secs)
 }

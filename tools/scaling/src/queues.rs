@@ -5,10 +5,12 @@ use std::ops::Bound;
 
 use sn17_aws::schema::index::shard_of;
 use sn17_core::index::{OpenPosition, OpenQueue, open_entry, open_queue};
-use sn17_core::ledger::{DecisionId, Effect, Step, Stored, View, Write};
+use sn17_core::ledger::{DecisionId, Effect, Stored, Write};
 use sn17_core::policy::Policy;
-use sn17_core::state::{Item, KeyHash, Origin, Prompt, Task};
+use sn17_core::state::{Item, Key, KeyHash, Origin, Prompt, Task};
+use sn17_core::task::creation::{self, AcceptedRequest};
 use sn17_core::task::{self, NewTask};
+use sn17_core::transaction::{Snapshot, Transaction};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
 use crate::load::INDEX_MS;
@@ -48,12 +50,11 @@ pub fn fresh_position(id: TaskId) -> OpenPosition {
 pub fn fresh(id: TaskId, policy: &Policy) -> (Stored, Vec<Effect>) {
     let prompt = Prompt::Text("a small wooden chair with three legs".to_owned());
     let new = NewTask { id, prompt, owner: KeyHash([3; 32]), origin: Origin::Api, webhook: None };
-    let Step::Commit { writes, reply: () } =
-        task::add(&View::default(), &new, fresh_position(id).created, &policy.tasks)
-    else {
-        unreachable!("a new task is written");
-    };
-    let write = writes.into_iter().next().expect("one item is written");
+    let mut snapshot = Snapshot::default();
+    snapshot.items.insert(Key::Task(id), None);
+    let mut tx = Transaction::new(&snapshot, fresh_position(id).created, policy);
+    creation::create(&mut tx, &AcceptedRequest::new(new)).expect("everything is loaded");
+    let write = tx.into_changes().items.into_iter().next().expect("one item is written");
     let effects = write.effects.clone();
     (stored_by(write, 0), effects)
 }

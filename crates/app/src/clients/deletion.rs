@@ -6,7 +6,7 @@ use sn17_core::library::id::AssetId;
 use sn17_core::state::{Key, Task};
 use sn17_core::task::metadata::assets_of;
 use sn17_core::task::model::Retention;
-use sn17_core::task::{self, deletion};
+use sn17_core::task::{deletion, ending};
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId};
 use sn17_teams::decisions::asset::versions;
@@ -26,7 +26,7 @@ use crate::library::archive::archived_blobs;
 use crate::library::keeping::blobs_of;
 use crate::library::metadata::metadata_of;
 use crate::ports::{BlobKey, PortResult};
-use crate::transaction::{apply_rule, transact};
+use crate::transaction::transact;
 
 impl App {
     /// Ends an open task without a result. Returns false if the caller has no task with this id.
@@ -61,10 +61,7 @@ pub(super) fn log_change(caller: &Caller, id: TaskId, message: &str) {
 }
 
 async fn cancel_any_task(app: &App, id: TaskId) -> PortResult<()> {
-    let now = app.now();
-    let policy = *app.policy;
-    let decide = move |view: &_| task::cancel(view, id, now, &policy);
-    apply_rule(app, now, LoadSpec::keys([Key::Task(id)]), decide).await.map(drop)
+    transact(app, move |tx| ending::cancel(tx, id)).await.map(drop)
 }
 
 /// The deletion of a task in the library is finished even if the request is interrupted, and rules out a restore (LB-4).

@@ -17,7 +17,7 @@ use sn17_core::task::creation::{self, AcceptedRequest};
 use sn17_core::task::inputs::{OptionValues, TaskInputs, View};
 use sn17_core::task::metadata::TaskMetadata;
 use sn17_core::task::model::Priority;
-use sn17_core::{TaskId, UnixMs, request};
+use sn17_core::{TaskId, UnixMs};
 use sn17_teams::decisions::asset::versions::{self, Predecessor};
 use sn17_teams::decisions::queue::allowed_miners;
 use sn17_wire::v1::{LibraryState, TaskOptions, WrongField};
@@ -35,7 +35,7 @@ use crate::queue::miners::miner_statuses;
 use crate::queue::review::review_new_task;
 use crate::roster::{current_owners, named_miners};
 use crate::teams::api_keys::{charge_quota, check_not_moved, quota_wait, take_turn};
-use crate::transaction::{apply_rule, latest_task, transact_at};
+use crate::transaction::{latest_task, transact_at};
 use crate::{App, Caller, LoadedPrompt, PromptRefusal};
 
 /// A client's request for a task.
@@ -231,8 +231,7 @@ fn new_task(app: &App, caller: &Caller, request: &AddTask, now: UnixMs) -> NewTa
 
 /// The task that an earlier request with this idempotency key created, if the task still exists.
 async fn task_of_request(app: &App, name: RequestName, now: UnixMs) -> PortResult<Option<TaskId>> {
-    let decide = move |view: &_| request::find(view, name);
-    apply_rule(app, now, request::load(name), decide).await
+    transact_at(app, now, move |tx| creation::find(tx, name)).await
 }
 
 /// Stores a task and its input image if the queue, the quotas and the operator's rules allow. Returns the new task's id,

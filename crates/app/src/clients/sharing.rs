@@ -8,7 +8,7 @@ use sn17_core::{TaskId, UnixMs, sharing};
 use crate::App;
 use crate::library::metadata::metadata_of;
 use crate::ports::PortResult;
-use crate::transaction::change_task;
+use crate::transaction::transact;
 
 /// A public result, with its task.
 #[derive(Clone, Debug)]
@@ -25,12 +25,12 @@ impl App {
     /// has checked who [owns](App::owns) the task.
     pub async fn share(&self, id: TaskId, result: Option<u8>) -> PortResult<bool> {
         let name = ShareName::new(self.random());
-        change_task(self, id, move |view| sharing::share(view, id, result, name)).await
+        transact(self, move |tx| sharing::share(tx, id, result, name)).await
     }
 
     /// Takes that back.
     pub async fn unshare(&self, id: TaskId) -> PortResult<()> {
-        change_task(self, id, move |view| sharing::unshare(view, id)).await
+        transact(self, move |tx| sharing::unshare(tx, id)).await
     }
 
     /// The public result of this name. `None` while its task is in the trash.

@@ -13,7 +13,7 @@ use sn17_core::TaskId;
 use sn17_core::fairness::may_take;
 use sn17_core::ledger::{Effect, LoadSpec};
 use sn17_core::state::{Key, KeyHash, Task, TaskState, Try, Webhook};
-use sn17_core::webhook::{self, NotResent, Sent, notification};
+use sn17_core::webhook::{self, NotResent, Sent};
 use sn17_wire::v1::{TaskBody, TaskReply, Warning, WebhookBody};
 
 use crate::App;
@@ -21,7 +21,7 @@ use crate::clients::details::load_verdicts;
 use crate::clients::warnings::load_warnings;
 use crate::clients::webhooks::delivery::deliver;
 use crate::ports::PortResult;
-use crate::transaction::{change_task, transact};
+use crate::transaction::transact;
 
 /// Maximum number of webhooks sent at the same time by one process.
 const SENT_AT_ONCE: usize = 64;
@@ -134,8 +134,7 @@ impl App {
     /// Has the webhook and the files that have not arrived sent once more. The caller has checked who [owns](App::owns) the
     /// task.
     pub async fn notify_again(&self, id: TaskId) -> PortResult<Result<(), NotResent>> {
-        let now = self.now();
-        change_task(self, id, move |view| webhook::resend(view, id, now)).await
+        transact(self, move |tx| webhook::resend(tx, id)).await
     }
 }
 
@@ -176,7 +175,7 @@ pub(crate) async fn notify(app: &App, id: TaskId, attempt: u8) -> PortResult<()>
         tracing::info!(task.id = %id, attempt, delivery, ?answer, "a webhook or file could not be delivered");
     }
     let sent = Sent { delivery, attempt, tried: Try { at: app.now(), answer }, retry_after_secs };
-    transact(app, move |tx| notification::record_attempt(tx, id, &sent)).await
+    transact(app, move |tx| webhook::record_attempt(tx, id, &sent)).await
 }
 
 /// Adds the warnings, for which the frozen [`WebhookBody`] has no field.

@@ -3,9 +3,9 @@
 use bytes::Bytes;
 use sn17_core::leaderboard::{self, Leaderboard};
 use sn17_core::ledger::{LoadSpec, QueueName, Stored, View};
-use sn17_core::matchmaking::{Draw, MatchmakingRule, Pace};
+use sn17_core::matchmaking::{self, Draw, MatchmakingRule, Pace};
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, History, Item, Key, Neuron};
-use sn17_core::{Hotkey, TaskId, competition, duel};
+use sn17_core::{Hotkey, TaskId, duel};
 use sn17_wire::duels::DuelRecord;
 
 use crate::App;
@@ -15,7 +15,7 @@ use crate::ports::{BlobKey, BlobRead, PortResult};
 use crate::prompts::collector::turn_page;
 use crate::roster::find_sessions;
 use crate::slowdown::current_slowdown;
-use crate::transaction::{apply_rule, transact_at};
+use crate::transaction::{transact, transact_at};
 
 /// Maximum number of duels made by one call, in case many are due because the clock stood still.
 const DUELS_AT_ONCE: usize = 64;
@@ -141,9 +141,7 @@ impl App {
             leaderboard.synthetic |= performances.values().any(|performance| performance.synthetic);
         }
         let noted = leaderboard.clone();
-        let decide = move |view: &_| leaderboard::note(view, noted.clone());
-        let load = LoadSpec::keys([Key::Leaderboard]);
-        apply_rule(self, self.now(), load, decide).await?;
+        transact(self, move |tx| leaderboard::note(tx, &noted)).await?;
         Ok(leaderboard)
     }
 }
@@ -161,15 +159,11 @@ async fn make_duel(
         .can_pair()
         .then(|| app.prompts.draw_any(app.avoided_prompts(), app.random(), text_share, &app.prompt_check));
     let draw = Draw { task, prompt, random, backlog };
-    transact_at(app, now, move |tx| competition::make_duel(tx, &draw, &pace, rule)).await
+    transact_at(app, now, move |tx| matchmaking::make_duel(tx, &draw, &pace, rule)).await
 }
 
 pub(crate) async fn look_after_duel(app: &App, nonce: DuelNonce) -> PortResult<()> {
-    let now = app.now();
-    let policy = *app.policy;
-    let decide = move |view: &_| duel::look_after(view, nonce, now, &policy);
-    let load = LoadSpec::keys([Key::Duel(nonce)]);
-    apply_rule(app, now, load, decide).await
+    transact(app, move |tx| duel::look_after(tx, nonce)).await
 }
 
 /// At most `limit` judged duels of the last `age_secs` with nonces below `before`, the latest first.

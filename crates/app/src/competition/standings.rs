@@ -7,7 +7,7 @@ use sn17_core::state::Record;
 
 use crate::App;
 use crate::ports::PortResult;
-use crate::transaction::apply_rule;
+use crate::transaction::transact_at;
 
 /// Maximum number of miners per exported page. With the largest possible records they make 3 MiB of JSON, and a
 /// function on AWS answers with at most 6.
@@ -99,16 +99,11 @@ async fn has_record(app: &App, is_wanted: impl Fn(&Record) -> bool) -> PortResul
 
 async fn restore_standing(app: &App, miner: MinerStanding, mode: RestoreMode) -> PortResult<Restored> {
     let now = app.now();
-    let policy = *app.policy;
-    let load = standings::load(miner.hotkey);
     match mode {
         RestoreMode::DryRun => {
-            let view = app.ports.ledger.read(now, load).await?;
-            Ok(standings::preview(&view, &miner, now, &policy))
+            let view = app.ports.ledger.read(now, standings::load(miner.hotkey)).await?;
+            Ok(standings::preview(&view, &miner, now, &app.policy))
         }
-        RestoreMode::Apply => {
-            let decide = move |view: &_| standings::restore(view, &miner, now, &policy);
-            apply_rule(app, now, load, decide).await
-        }
+        RestoreMode::Apply => transact_at(app, now, move |tx| standings::restore(tx, &miner)).await,
     }
 }

@@ -3,14 +3,15 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
+use sn17_core::TaskId;
 use sn17_core::library::filing;
 use sn17_core::state::{Prompt, Task};
-use sn17_core::{TaskId, task};
+use sn17_core::task::ending;
 
 use crate::App;
 use crate::files::blobs::{blob_if_any, whole};
 use crate::ports::{BlobKey, BlobRead, PortErrorKind, PortResult};
-use crate::transaction::change_task;
+use crate::transaction::transact;
 
 const IMAGE_LOST: &str = "the network has lost the task's input image; send the image again in a new task";
 
@@ -36,9 +37,7 @@ pub(crate) async fn fail_for_lost_image(app: &App, id: TaskId) -> PortResult<()>
     if app.policy.presence_rules().is_none() {
         return Ok(());
     }
-    let now = app.now();
-    let policy = *app.policy;
-    change_task(app, id, move |view| task::fail(view, id, IMAGE_LOST, now, &policy)).await
+    transact(app, move |tx| ending::fail(tx, id, IMAGE_LOST)).await
 }
 
 impl App {

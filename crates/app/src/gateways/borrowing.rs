@@ -5,7 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use sn17_core::ledger::LoadSpec;
 use sn17_core::state::{BorrowedTask, Key, Prompt, TaskState};
-use sn17_core::{Hotkey, TaskId, UnixMs, borrowing, competition};
+use sn17_core::{Hotkey, TaskId, UnixMs, borrowing};
 use sn17_wire::validators::LentTask;
 
 use crate::files::blobs::{fetch, put};
@@ -13,7 +13,7 @@ use crate::ports::{BlobKey, PortError, PortResult};
 use crate::prompts::synthetic::sha256;
 use crate::queue::review::review_new_task;
 use crate::slowdown::current_slowdown;
-use crate::transaction::{apply_rule, transact_at};
+use crate::transaction::{transact, transact_at};
 use crate::{App, LoadedPrompt, PromptRefusal};
 
 /// Why a task of another gateway cannot be worked on.
@@ -96,7 +96,7 @@ impl App {
         let until = now.plus_secs(rules.deadline_secs + rules.return_secs);
         let new = BorrowedTask { task, gateway: gateway.to_owned(), id: lent.id, until };
         let borrowed = new.clone();
-        if !transact_at(self, now, move |tx| competition::borrow(tx, &new, &prompt)).await? {
+        if !transact_at(self, now, move |tx| borrowing::borrow(tx, &new, &prompt)).await? {
             return Err(BorrowError::Repeated);
         }
         review_new_task(self, task).await;
@@ -157,8 +157,6 @@ impl App {
             BorrowedEnd::Refused => "refused",
             BorrowedEnd::Late => "late",
         });
-        let decide = move |view: &_| borrowing::forget(view, task);
-        let load = LoadSpec::keys([Key::Borrowed]);
-        apply_rule(self, self.now(), load, decide).await
+        transact(self, move |tx| borrowing::forget(tx, task)).await
     }
 }

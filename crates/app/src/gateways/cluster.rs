@@ -14,7 +14,7 @@ use sn17_core::gateways::Gateway;
 use crate::App;
 use crate::ports::PortResult;
 use crate::prompts::synthetic::sha256;
-use crate::transaction::apply_rule;
+use crate::transaction::transact;
 
 /// The cluster as this process knows it.
 #[derive(Debug, Default)]
@@ -132,10 +132,7 @@ async fn enter_once(app: &App, own: &Gateway) {
     }
     app.cluster.entered_secs.store(app.now().secs(), Ordering::Relaxed);
     let own = own.clone();
-    let now = app.now();
-    let rules = app.policy.gateways;
-    let decide = move |view: &_| cluster::enter(view, &own, now, &rules);
-    if let Err(error) = apply_rule(app, now, cluster::load(), decide).await {
+    if let Err(error) = transact(app, move |tx| cluster::enter(tx, &own)).await {
         // The next minute brings another chance, and other gateways are found without it.
         tracing::warn!(%error, "this gateway could not be added to the cluster's list");
     }

@@ -10,7 +10,7 @@ use sn17_core::ledger::{LoadSpec, OpenPage};
 use sn17_core::lending::{self, ReturnReply, Returned};
 use sn17_core::state::{Key, Prompt};
 use sn17_core::task::inputs::TaskInputs;
-use sn17_core::{Hotkey, TaskId, competition};
+use sn17_core::{Hotkey, TaskId};
 
 use crate::files::input_images::prompt_text_within;
 use crate::files::upload::SplatUpload;
@@ -143,7 +143,7 @@ impl App {
         let ReceivedSplat(upload) = splat;
         upload.finish().await?;
         let returned = Returned { task, validator, miner, payload: upload.payload() };
-        let reply = transact(self, move |tx| competition::accept_return(tx, &returned)).await?;
+        let reply = transact(self, move |tx| lending::take_back(tx, &returned)).await?;
         if reply == ReturnReply::Accepted {
             upload.keep();
         } else {
@@ -154,10 +154,7 @@ impl App {
 
     /// Notes that a validator has no result for a task.
     pub async fn return_nothing(&self, task: TaskId, validator: Hotkey) -> Result<(), ReturnError> {
-        let reply = transact_and_follow_up(self, move |tx| {
-            let view = tx.load(lending::load_return(task, validator))?;
-            tx.apply(lending::give_up(view, task, validator, tx.now, tx.policy))
-        });
+        let reply = transact_and_follow_up(self, move |tx| lending::give_up(tx, task, validator));
         accepted(reply.await?)
     }
 }
@@ -176,7 +173,7 @@ async fn fill(
             pages += 1;
             let request = answer.request(validator);
             let page = OpenPage { queue, after, limit };
-            let page = transact(app, move |tx| competition::lend_page(tx, page, &request)).await?;
+            let page = transact(app, move |tx| lending::lend_page(tx, page, &request)).await?;
             if let Some(behind) = page.behind {
                 app.lending.set(validator, queue, behind);
             }
@@ -253,7 +250,7 @@ async fn lend_pictures(
 /// Lends these tasks, of one page, and returns those that were still available.
 async fn lend(app: &App, validator: Hotkey, mut tasks: Vec<AssignedTask>) -> PortResult<Vec<AssignedTask>> {
     let ids: Vec<TaskId> = tasks.iter().map(|task| task.id).collect();
-    let given = transact(app, move |tx| competition::lend(tx, &ids, validator)).await?;
+    let given = transact(app, move |tx| lending::lend(tx, &ids, validator)).await?;
     tasks.retain(|task| given.contains(&task.id));
     Ok(tasks)
 }

@@ -1,8 +1,7 @@
 //! Archives the files of an ended task in the library. Archiving is safe to repeat, and copies only new files.
 
-use sn17_core::ledger::LoadSpec;
 use sn17_core::library::filing::{self, Filed, LooseObject, Plan};
-use sn17_core::state::{Key, Task};
+use sn17_core::state::Task;
 use sn17_core::task::metadata::assets_of;
 use sn17_core::task::model::Retention;
 use sn17_core::task::source_mesh::{MeshStage, SourceMesh};
@@ -18,7 +17,7 @@ use crate::files::pictures::{PICTURES, kept_key, picture_beside};
 use crate::files::source_meshes::{checked_key, kept_source_mesh_key, source_meshes_as_of};
 use crate::ports::{BlobKey, PortResult};
 use crate::retry::{self, ATTEMPTS_MAX, Attempt};
-use crate::transaction::{apply_rule, transact, transact_at};
+use crate::transaction::{transact, transact_at};
 
 /// Every blob that archiving may have written for this task, even in an attempt that a crash interrupted.
 pub(crate) fn archived_blobs(id: TaskId, task: &Task) -> Vec<BlobKey> {
@@ -55,7 +54,7 @@ async fn try_to_archive(app: &App, id: TaskId) -> PortResult<Attempt<()>> {
     // Before the commit below, after which no sweep would repeat a refresh that a crash has interrupted (BT-2).
     refresh_versions(app, id, &assets_of(&task.metadata)).await?;
     // Data that expired during a long outage is still stored, so it is read as of the task's end.
-    let plan = apply_rule(app, ended, LoadSpec::keys([Key::Task(id)]), move |view| Plan::of(view, id));
+    let plan = transact_at(app, ended, move |tx| Plan::of(tx, id));
     let Some(plan) = plan.await? else { return Ok(Attempt::Done(())) };
     let mut copies = copy_into_library(app, &plan, ended).await?;
     copies.bytes += archive_attachments(app, &plan, &task.metadata).await?;

@@ -1,7 +1,6 @@
 //! Miners' requests for tasks. Their results are handled in `submissions`.
 
-use sn17_core::competition::{self, PullMode};
-use sn17_core::pull::{Pull, PullReply, Pulled};
+use sn17_core::pull::{self, Pull, PullReply, Pulled};
 use sn17_core::state::Prompt;
 use sn17_core::task::inputs::TaskInputs;
 use sn17_core::{Hotkey, TaskId};
@@ -172,10 +171,12 @@ async fn decide_pull(
             &app.prompt_check,
         ),
         lost,
+        is_scripted: app.prompts.has_reserved(&hotkey),
+        replaces_overdue,
+        slowdown,
     };
     let synthetic_id = request.synthetic_id;
-    let mode = PullMode { is_scripted: app.prompts.has_reserved(&hotkey), replaces_overdue, slowdown };
-    let pulled = transact_at(app, now, move |tx| competition::pull(tx, &request, &mode, &owners)).await?;
+    let pulled = transact_at(app, now, move |tx| pull::pull(tx, &request, &owners)).await?;
     if let PullReply::Task { id, prompt } = &pulled.reply
         && *id == synthetic_id
     {

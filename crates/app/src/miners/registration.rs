@@ -1,7 +1,6 @@
 //! Registers and deregisters miners to match a roster from the operator or the chain.
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
-use sn17_core::ledger::{LoadSpec, Step, View};
 use sn17_core::state::{Block, Key, Neuron, Roster};
 use sn17_core::{Hotkey, UnixMs, members, miner};
 use sn17_wire::metagraph::NEURONS_MAX;
@@ -11,7 +10,7 @@ use crate::ports::{PortError, PortResult};
 use crate::queue::follow_up::transact_and_follow_up;
 use crate::retry::{self, Attempt};
 use crate::roster::{fenced_roster, note_owners};
-use crate::transaction::apply_rule;
+use crate::transaction::transact;
 
 /// Number of neurons processed concurrently. With a store latency of a few milliseconds, all 256 neurons take seconds.
 const PARALLEL: usize = 8;
@@ -101,9 +100,7 @@ async fn try_to_apply(app: &App, mut new: Roster) -> PortResult<Attempt<Refreshe
     let departed = stream::iter(departed).map(Ok);
     departed.try_for_each_concurrent(PARALLEL, |hotkey| deregister(app, hotkey)).await?;
     let noted = new.clone();
-    let load = LoadSpec::keys([Key::Roster]);
-    let decide = move |view: &_| members::replace(view, noted.clone(), fence);
-    if !apply_rule(app, app.now(), load, decide).await? {
+    if !transact(app, move |tx| members::replace(tx, &noted, fence)).await? {
         return Ok(Attempt::Outdated);
     }
     note_owners(app, &new.neurons);
@@ -120,14 +117,16 @@ async fn try_to_apply(app: &App, mut new: Roster) -> PortResult<Attempt<Refreshe
 }
 
 async fn register(app: &App, neuron: Neuron, is_strong: bool, is_member: bool) -> PortResult<()> {
-    let policy = *app.policy;
-    let load = LoadSpec::keys([Key::Session(neuron.hotkey), Key::Record(neuron.hotkey)]);
-    let decide = move |view: &View| match view.session(&neuron.hotkey) {
-        // The member was removed after the roster was saved.
-        None if is_member => Step::Reply(()),
-        Some(_) | None => miner::register(view, &neuron, is_strong, &policy),
-    };
-    apply_rule(app, app.now(), load, decide).await
+    let hotkey = neuron.hotkey;
+    transact(app, move |tx| {
+        // A member may have been removed after the roster was saved.
+        if is_member && tx.load_keys([Key::Session(hotkey), Key::Record(hotkey)])?.session(&hotkey).is_none()
+        {
+            return Ok(());
+        }
+        miner::register(tx, &neuron, is_strong)
+    })
+    .await
 }
 
 async fn deregister(app: &App, hotkey: Hotkey) -> PortResult<()> {

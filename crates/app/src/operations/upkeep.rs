@@ -6,8 +6,7 @@ use futures_util::{StreamExt as _, stream};
 use sn17_core::ledger::Effect;
 use sn17_core::load::slowdown_controller::is_significant;
 use sn17_core::state::Key;
-use sn17_core::submit::submissions;
-use sn17_core::{Hotkey, TaskId};
+use sn17_core::{Hotkey, TaskId, settle};
 
 use crate::App;
 use crate::clients::trash::purge_due_tasks;
@@ -149,5 +148,5 @@ async fn resend(app: &App, task: TaskId, hotkey: Hotkey) -> PortResult<bool> {
     let is_behind = current_slowdown(app)
         .await
         .is_some_and(|slowdown| slowdown.delays_miners() || is_significant(slowdown.backlog));
-    transact(app, move |tx| submissions::resend(tx, task, hotkey, is_behind)).await
+    transact(app, move |tx| settle::resend(tx, task, hotkey, is_behind)).await
 }

@@ -24,7 +24,7 @@ use crate::prompts::feed::Feed;
 use crate::prompts::image_pool::follow_generated_images;
 use crate::prompts::prompt_set::{PAGE_PROMPTS, PAGE_SECS, follow_prompt_set};
 use crate::prompts::synthetic::Window;
-use crate::transaction::apply_rule;
+use crate::transaction::transact_at;
 use crate::{Admission, App};
 
 /// Stands for the session id in the nonces of requests for prompts. No dendrite can have this id.
@@ -74,8 +74,7 @@ impl App {
         let blob = BlobKey(format!("prompts/submitted/{}.json", TaskId::new(now, self.random())));
         put(&*self.ports.blobs, &blob, json(&kept)).await?;
         let name = blob.0.clone();
-        let decide = move |view: &_| shelf::submit(view, &name);
-        if apply_rule(self, now, shelf::load(), decide).await? {
+        if transact_at(self, now, move |tx| shelf::submit(tx, &name)).await? {
             return Ok(receipt);
         }
         remove_blobs(self, vec![blob]).await;
@@ -154,9 +153,7 @@ pub(super) async fn publish_batch(
     let folder = format!("prompts/batches/{}", TaskId::new(now, app.random()));
     let batch = write_batch(app, folder, &collector, fed_at).await?;
     let (basis, made) = (shelf.clone(), batch.clone());
-    let decide = move |view: &_| shelf::refresh(view, &basis, &made);
-    let load = shelf::load();
-    match apply_rule(app, now, load, decide).await? {
+    match transact_at(app, now, move |tx| shelf::refresh(tx, &basis, &made)).await? {
         Refreshed::Now { retired } => {
             let submitted = shelf.submitted.into_iter().map(BlobKey);
             let retired = retired.iter().flat_map(blobs_of);

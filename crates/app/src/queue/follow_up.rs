@@ -3,11 +3,12 @@
 //! The commit is durable whatever happens here, so errors are only logged. A timer, the sweep or a later pull repeats the work.
 
 use sn17_core::miner::shortfalls;
-use sn17_core::state::{Key, Task};
+use sn17_core::state::Task;
+use sn17_core::task::ending;
 use sn17_core::task::model::Retention;
 use sn17_core::transaction::event::Event;
 use sn17_core::transaction::{Decision, Transaction};
-use sn17_core::{Hotkey, TaskId, task};
+use sn17_core::{Hotkey, TaskId};
 use sn17_teams::decisions::asset::wishes;
 use sn17_teams::decisions::ratings;
 
@@ -15,7 +16,7 @@ use crate::App;
 use crate::ports::PortResult;
 use crate::queue::review::{announce_place, review_after_commit};
 use crate::roster::find_sessions;
-use crate::transaction::{Committed, change_task, commit, transact};
+use crate::transaction::{Committed, commit, transact};
 
 /// Runs a decision, reacts to its events and returns its reply.
 pub(crate) async fn transact_and_follow_up<R: Send + 'static>(
@@ -69,7 +70,7 @@ async fn end_unless_improvable(app: &App, id: TaskId, idle: &Task) -> PortResult
         .await?
         .is_empty()
     {
-        change_task(app, id, move |view| task::end_early(view, id, now, &policy)).await?;
+        transact(app, move |tx| ending::end_early(tx, id)).await?;
     }
     Ok(())
 }
@@ -78,7 +79,7 @@ async fn end_unless_improvable(app: &App, id: TaskId, idle: &Task) -> PortResult
 pub(crate) async fn finalise(app: &App, id: TaskId) -> PortResult<Option<Task>> {
     let (retained, to_review) = transact_and_follow_up(app, move |tx| {
         let retained = tx.task_item(id)?.filter(|task| Retention::of(task) != Retention::Expires);
-        tx.apply(task::finalise(tx.load_keys([Key::Task(id)])?, id, tx.now, tx.policy))?;
+        ending::finalise(tx, id)?;
         Ok((retained.cloned(), shortfalls::task_to_review(tx, id)?))
     })
     .await?;

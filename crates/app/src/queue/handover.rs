@@ -2,8 +2,7 @@
 
 use sn17_core::index::OpenPosition;
 use sn17_core::on_demand::clockless;
-use sn17_core::pull::{PAGE, SEARCH_MAX};
-use sn17_core::state::Key;
+use sn17_core::pull::search::{PAGE, SEARCH_MAX};
 use sn17_core::task::model::Schedule;
 use sn17_core::{TaskId, UnixMs};
 use sn17_teams::decisions::queue::handover;
@@ -24,10 +23,7 @@ pub(super) async fn hand_over_to_competition(app: &App) -> PortResult<bool> {
         return Ok(false);
     }
     for id in handover::select(&left, available_miners(app, app.now()).await?) {
-        transact_and_follow_up(app, move |tx| {
-            tx.apply(clockless::hand_to_competition(tx.load_keys([Key::Task(id)])?, id, tx.now, tx.policy))
-        })
-        .await?;
+        transact_and_follow_up(app, move |tx| clockless::hand_to_competition(tx, id)).await?;
     }
     Ok(true)
 }

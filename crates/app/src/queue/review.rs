@@ -1,7 +1,7 @@
 //! Reviews a task after a change, and ends the task if no miner can add a result.
 
 use futures_util::future::try_join;
-use sn17_core::ledger::{LoadSpec, View};
+use sn17_core::ledger::LoadSpec;
 use sn17_core::on_demand::chosen::ChosenMiners;
 use sn17_core::on_demand::uptime::Uptime;
 use sn17_core::policy::OnDemandRules;
@@ -17,7 +17,7 @@ use crate::ports::PortResult;
 use crate::queue::allowed_miners::load_allowed_miners;
 use crate::queue::miners::{crowd_at, miner_statuses};
 use crate::records::ONLY;
-use crate::transaction::{apply_rule, transact_at};
+use crate::transaction::transact_at;
 
 /// Reviews a task that has just changed. Errors are only logged: the change is committed, and the sweep also reviews the task.
 pub(crate) async fn review_after_commit(app: &App, id: TaskId) {
@@ -44,14 +44,13 @@ async fn try_to_review(app: &App, id: TaskId, is_new: bool) {
 async fn load_and_review(app: &App, id: TaskId, is_new: bool, rules: &OnDemandRules) -> PortResult<()> {
     let load = LoadSpec::keys([Key::Task(id)]);
     let now = app.now();
-    let (view, statuses) = try_join(app.ports.ledger.read(now, load.clone()), miner_statuses(app)).await?;
+    let (view, statuses) = try_join(app.ports.ledger.read(now, load), miner_statuses(app)).await?;
     let Some((_, task)) = view.task(id).filter(|(_, task)| task.state == TaskState::Open) else {
         return Ok(());
     };
     let miners = miners_for_review(app, statuses, &[(id, task)], now, rules).await?;
     if is_new && miners.crowd.is_hopeless(id, task) {
-        let policy = *app.policy;
-        return apply_rule(app, now, load, move |view: &View| miners.crowd.refuse(view, id, &policy)).await;
+        return transact_at(app, now, move |tx| miners.crowd.refuse(tx, id)).await;
     }
     if miners.crowd.places(id, task) > 0 {
         announce_place(app);

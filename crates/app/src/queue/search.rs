@@ -6,7 +6,7 @@ use sn17_core::on_demand::backlog::Backlog;
 use sn17_core::on_demand::cursor::Line;
 use sn17_core::on_demand::{Choice, Crowd};
 use sn17_core::policy::OnDemandRules;
-use sn17_core::pull::{PAGE, SEARCH_MAX};
+use sn17_core::pull::search::{PAGE, SEARCH_MAX};
 use sn17_core::state::{KeyHash, Task};
 use sn17_core::task::model::Priority;
 use sn17_teams::model::miner::overtaking::Cursors;

@@ -7,7 +7,7 @@ use sn17_core::ledger::LoadSpec;
 use sn17_core::on_demand::clockless;
 use sn17_core::on_demand::uptime::{RENEWED_FROM_SECS, Round, Uptime};
 use sn17_core::policy::OnDemandRules;
-use sn17_core::pull::SEARCH_MAX;
+use sn17_core::pull::search::SEARCH_MAX;
 use sn17_core::state::{Key, Task, TaskState};
 use sn17_core::task::model::Schedule;
 use sn17_core::task::stored;
@@ -23,7 +23,7 @@ use crate::queue::miners::miner_statuses;
 use crate::queue::open_tasks::open_tasks_after;
 use crate::queue::review::miners_for_review;
 use crate::records::ONLY;
-use crate::transaction::{apply_rule, transact_at};
+use crate::transaction::transact_at;
 
 /// Number of tasks that are processed concurrently.
 const PARALLEL: usize = 8;
@@ -131,10 +131,7 @@ async fn visit(app: &App, id: TaskId, task: Task, round: Round) -> PortResult<()
         renew(app, id, &task, round.downtime.map_or(now, |downtime| downtime.since)).await?;
     }
     let Some(downtime) = round.downtime else { return Ok(()) };
-    apply_rule(app, now, LoadSpec::keys([Key::Task(id)]), move |view| {
-        clockless::make_up_for(view, id, downtime)
-    })
-    .await
+    transact_at(app, now, move |tx| clockless::make_up_for(tx, id, downtime)).await
 }
 
 /// Reviews the tasks that have made progress or timed out by `horizon`, or that still have a deadline.

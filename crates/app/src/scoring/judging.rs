@@ -6,13 +6,14 @@ mod rounds;
 mod trouble;
 
 use bytes::Bytes;
-use sn17_core::duel::{Ruled, Ruling, duel_verdict};
+use sn17_core::duel::{self, Ruled, Ruling};
 use sn17_core::glicko::Outcome;
 use sn17_core::judging::ranking::{self, Ranking, Rankings};
 use sn17_core::judging::{Answer, agreed, confirmed, unless_card};
 use sn17_core::ledger::{Contest, Effect, LoadSpec};
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, Key, Prompt, TaskState, Verdict};
-use sn17_core::task::{Comparison, judge_wait, knockout};
+use sn17_core::task::judge_wait;
+use sn17_core::task::knockout::{self, Comparison};
 use sn17_core::transaction::event::Judging;
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_teams::decisions::ratings;
@@ -136,9 +137,7 @@ impl App {
             Judging { began, reason: ground.label(), outcome: (ground != Ground::Failed).then_some(outcome) };
         match case {
             Case::Duel { nonce, ruling } => {
-                if transact(self, move |tx| duel_verdict::rule(tx, nonce, &ruling, judging)).await?
-                    == Ruled::Now
-                {
+                if transact(self, move |tx| duel::rule(tx, nonce, &ruling, judging)).await? == Ruled::Now {
                     self.judging.note_verdict(ground, outcome);
                 }
                 publish_duel(self, nonce).await

@@ -1,9 +1,8 @@
 //! Scores queued submissions and settles them.
 
 use sn17_core::ledger::{Effect, LoadSpec};
-use sn17_core::settle::{Finding, Remarks};
+use sn17_core::settle::{self, Finding, Remarks, Settlement};
 use sn17_core::state::{Key, Prompt, SubmissionState, TaskKind};
-use sn17_core::submit::submissions::{self, Settlement};
 use sn17_core::task::judge_wait;
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_teams::decisions::queue::submissions as on_demand;
@@ -146,11 +145,11 @@ impl App {
 async fn commit_settlement(app: &App, settlement: Settlement) -> PortResult<bool> {
     let id = settlement.task;
     let (is_first, needs_judge) = transact_and_follow_up(app, move |tx| {
-        let is_first = match tx.policy.presence_rules() {
+        let settled = match tx.policy.presence_rules() {
             Some(_) => on_demand::settle(tx, &settlement)?,
-            None => submissions::settle(tx, &settlement)?,
+            None => settle::settle(tx, &settlement)?,
         };
-        Ok((is_first, judge_wait::has_queued_comparison(tx, id)?))
+        Ok((settled.is_some(), settled.is_some_and(|settled| settled.has_queued_comparison)))
     })
     .await?;
     if needs_judge

@@ -8,7 +8,7 @@ use sn17_teams::model::miner::member::{JoinedMember, Member};
 
 use crate::App;
 use crate::ports::PortResult;
-use crate::transaction::{change_task, commit, transact};
+use crate::transaction::{commit, transact};
 
 impl App {
     /// Applies the revocations to a network that has just been restored, before it serves. Safe to repeat.
@@ -35,7 +35,7 @@ impl App {
                 Change::CloseInvitation(name, later) => close_invitation(self, name, later).await?,
                 Change::Unshare(task) => {
                     let task = *task;
-                    change_task(self, task, move |view| sharing::unshare(view, task)).await?;
+                    transact(self, move |tx| sharing::unshare(tx, task)).await?;
                 }
             }
         }

@@ -14,11 +14,12 @@ use sn17_core::record::RecordWrite;
 use sn17_core::transaction::event::Event;
 use sn17_core::transaction::{Changes, Decision, Interrupt, Snapshot, Transaction};
 
-use crate::App;
 use crate::ports::{Ledger, PortError, PortErrorKind, PortResult};
 use crate::retry::Attempt;
 
-type ErasedDecision = Box<dyn Fn(&mut Transaction<'_>) -> Decision<()> + Send + Sync>;
+/// The source of the decisions' ids.
+pub(super) type Random<'a> = &'a (dyn Fn() -> u128 + Sync);
+pub(super) type ErasedDecision = Box<dyn Fn(&mut Transaction<'_>) -> Decision<()> + Send + Sync>;
 
 /// A decision with its fixed inputs.
 pub(super) struct Decider {
@@ -38,8 +39,11 @@ enum Outcome {
     Outdated,
 }
 
-pub(super) async fn run(app: &App, decider: &Arc<Decider>) -> PortResult<Attempt<Vec<Event>>> {
-    let ledger = &*app.ports.ledger;
+pub(super) async fn run(
+    ledger: &dyn Ledger,
+    random: Random<'_>,
+    decider: &Arc<Decider>,
+) -> PortResult<Attempt<Vec<Event>>> {
     let now = decider.now;
     let mut snapshot = Snapshot::default();
     // Each pass that does not return adds to the snapshot something that the decision lacked, so the loop ends.
@@ -60,7 +64,15 @@ pub(super) async fn run(app: &App, decider: &Arc<Decider>) -> PortResult<Attempt
             }
             Err(Interrupt::Corrupt(error)) => return Err(error.into()),
         };
-        match run_in_ledger(app, Arc::clone(decider), snapshot.clone(), missing_items).await? {
+        match run_in_ledger(
+            ledger,
+            DecisionId(random()),
+            Arc::clone(decider),
+            snapshot.clone(),
+            missing_items,
+        )
+        .await?
+        {
             Outcome::Finished { events, .. } => return Ok(Attempt::Done(events)),
             Outcome::Outdated => return Ok(Attempt::Outdated),
             Outcome::Loaded(items) => snapshot.items = items,
@@ -87,19 +99,19 @@ async fn write_single_record(
 }
 
 async fn run_in_ledger(
-    app: &App,
+    ledger: &dyn Ledger,
+    id: DecisionId,
     decider: Arc<Decider>,
     snapshot: Snapshot,
     mut load: LoadSpec,
 ) -> PortResult<Outcome> {
     load.keys.retain(|key| !snapshot.items.has_loaded(key));
     load.keys.extend(snapshot.items.items().map(|(key, _)| *key));
-    let id = DecisionId(app.random());
     let now = decider.now;
     let last_outcome = Arc::new(Mutex::new(None));
     let outcome_slot = Arc::clone(&last_outcome);
     let decide = Box::new(move |items: &View| decider.step(id, &snapshot, items, &mut outcome_slot.lock()));
-    let result = app.ports.ledger.transact(id, now, load, decide).await;
+    let result = ledger.transact(id, now, load, decide).await;
     let outcome = last_outcome.lock().take();
     match (result, outcome) {
         (Ok(()), Some(outcome)) => Ok(outcome),

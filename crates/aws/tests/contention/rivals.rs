@@ -7,14 +7,17 @@ use std::time::{Duration, Instant};
 
 use parking_lot::{Mutex, MutexGuard};
 use sn17_app::ports::{Ledger, PortErrorKind, PortResult};
-use sn17_core::ledger::{LoadSpec, View};
+use sn17_app::run_decision;
+use sn17_core::ledger::LoadSpec;
 use sn17_core::policy::{FairPlayRules, Policy};
-use sn17_core::pull::{self, Pull, PullReply, PullRule};
+use sn17_core::pull::{self, Owners, Pull, PullReply};
 use sn17_core::state::{Key, Neuron, Prompt, Task, TaskState};
-use sn17_core::submit::{self, Submit, SubmitReply, SubmitRule};
-use sn17_core::{Hotkey, TaskId, UnixMs, miner, task};
+use sn17_core::submit::{self, ReceivedSubmission, Submit, SubmitReply};
+use sn17_core::task;
+use sn17_core::task::creation::{self, AcceptedRequest};
+use sn17_core::transaction::{Decision, Transaction};
+use sn17_core::{Hotkey, TaskId, UnixMs, miner};
 use sn17_store::Clock;
-use sn17_store::conformance::samples::transact;
 use sn17_store::conformance::samples::{decision_id, hotkey, task_id};
 
 use crate::traffic::{Tally, Traffic};
@@ -135,6 +138,14 @@ const fn float(number: usize) -> f64 {
     number as f64
 }
 
+async fn decide<R: Send + 'static>(
+    ledger: &dyn Ledger,
+    policy: Policy,
+    decision: impl Fn(&mut Transaction<'_>) -> Decision<R> + Send + Sync + 'static,
+) -> PortResult<R> {
+    run_decision(ledger, &|| decision_id().0, now(), policy, decision).await
+}
+
 /// Tasks that are to be handed out.
 pub(crate) struct Contest {
     observer: Arc<dyn Ledger>,
@@ -168,9 +179,9 @@ impl Contest {
                 stake: 1.0,
                 incentive: 0.01,
             };
-            let load = LoadSpec::keys([Key::Session(neuron.hotkey), Key::Record(neuron.hotkey)]);
-            let decide = move |view: &View| miner::register(view, &neuron, is_strong(number), &policy);
-            transact(&*observer, decision_id(), now, load, decide).await.expect("a miner is registered");
+            decide(&*observer, policy, move |tx| miner::register(tx, &neuron, is_strong(number)))
+                .await
+                .expect("a miner is registered");
         }
         let mut tasks = Vec::new();
         for number in 0..count {
@@ -179,10 +190,12 @@ impl Contest {
             let owner = sn17_core::state::KeyHash([3; 32]);
             let new =
                 task::NewTask { id, prompt, owner, origin: sn17_core::state::Origin::Api, webhook: None };
-            let rules = policy.tasks;
-            let decide = move |view: &View| task::add(view, &new, now, &rules);
-            let load = LoadSpec::keys([Key::Task(id)]);
-            transact(&*observer, decision_id(), now, load, decide).await.expect("a task is accepted");
+            let request = AcceptedRequest::new(new);
+            run_decision(&*observer, &|| decision_id().0, now, policy, move |tx| {
+                creation::create(tx, &request)
+            })
+            .await
+            .expect("a task is accepted");
             tasks.push(id);
         }
         Arc::new(Self { observer, policy, tasks, ended: Mutex::default(), told: Mutex::default() })
@@ -248,10 +261,10 @@ impl Contest {
         let (now, policy) = (now(), self.policy);
         let synthetic_id = TaskId::new(now, decision_id().0);
         let synthetic = Prompt::Text("a very large red stone castle".to_owned());
-        let pull = Pull { hotkey: hotkey(rival.number), synthetic_id, synthetic, lost: None };
-        let load = pull::load(pull.hotkey);
-        let decide = move |view: &View| PullRule::default().decide(view, &pull, now, &policy);
-        let reply = transact(&*rival.ledger, decision_id(), now, load, decide).await?;
+        let pull = Pull::new(hotkey(rival.number), synthetic_id, synthetic);
+        let reply = decide(&*rival.ledger, policy, move |tx| pull::pull(tx, &pull, &Owners::distinct(256)))
+            .await?
+            .reply;
         let PullReply::Task { id, .. } = reply else { panic!("no miner waits here: {reply:?}") };
         Ok((id, self.tasks.binary_search(&id).is_ok()))
     }
@@ -269,9 +282,8 @@ impl Contest {
             payload: None,
             refusal: None,
         };
-        let load = submit::load(submit.hotkey, task);
-        let decide = move |view: &View| SubmitRule::default().decide(view, &submit, now, &policy);
-        let reply = transact(&*rival.ledger, decision_id(), now, load, decide).await?;
+        let received = ReceivedSubmission::new(submit);
+        let reply = decide(&*rival.ledger, policy, move |tx| submit::receive(tx, &received)).await?.reply;
         assert!(matches!(reply, SubmitReply::Taken { .. }), "the task is the miner's own: {reply:?}");
         Ok(())
     }

@@ -4,25 +4,28 @@ use std::collections::BTreeMap;
 
 use aws_sdk_dynamodb::types::AttributeValue;
 use sn17_app::ports::{Ledger, Nonce, QuotaWindow};
+use sn17_app::run_decision;
 use sn17_aws::ledger::{DynamoLedger, LedgerOptions};
 use sn17_aws::schema::index::Entry;
 use sn17_aws::schema::names::Place;
 use sn17_aws::schema::row::Row;
 use sn17_aws::schema::units::{Commit, write};
-use sn17_core::duel::{Ruled, Ruling, RulingRule};
+use sn17_core::duel::{self, Ruled, Ruling};
 use sn17_core::glicko::Outcome;
-use sn17_core::ledger::{DecisionId, LoadSpec, Step, View, Write};
+use sn17_core::ledger::{DecisionId, LoadSpec, Write};
 use sn17_core::matchmaking::{self, Draw, MatchmakingRule, Pace};
 use sn17_core::policy::Policy;
-use sn17_core::pull::{self, Pull, PullReply, PullRule};
+use sn17_core::pull::{self, Owners, Pull, PullReply};
 use sn17_core::scoring::Metrics;
-use sn17_core::settle::{self, Finding, Remarks, SettleRule};
+use sn17_core::settle::{self, Finding, Settlement};
 use sn17_core::state::{Duel, DuelNonce, Item, Key, KeyHash, ModelSet, Neuron, Origin, Prompt, Roster};
-use sn17_core::submit::{self, Payload, Submit, SubmitReply, SubmitRule};
-use sn17_core::task::{self, NewTask};
+use sn17_core::submit::{self, Payload, ReceivedSubmission, Submit, SubmitReply};
+use sn17_core::task::NewTask;
+use sn17_core::task::creation::{self, AcceptedRequest};
+use sn17_core::transaction::event::Judging;
+use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId, UnixMs, miner};
 use sn17_store::conformance::ManualClock;
-use sn17_store::conformance::samples::transact;
 use sn17_store::conformance::samples::{commit, decision_id, duel, hotkey, judged, task_id};
 
 use crate::calls::{Calls, Cost};
@@ -61,41 +64,37 @@ impl World {
 
     async fn decide<R: Send + 'static>(
         &self,
-        load: LoadSpec,
-        decide: impl FnMut(&View) -> Step<R> + Send + 'static,
+        decision: impl Fn(&mut Transaction<'_>) -> Decision<R> + Send + Sync + 'static,
     ) -> R {
-        transact(&self.ledger, decision_id(), self.now(), load, decide).await.expect("nobody interferes")
+        run_decision(&self.ledger, &|| decision_id().0, self.now(), self.policy, decision)
+            .await
+            .expect("nobody interferes")
     }
 
     async fn register(&self, neuron: Neuron) {
-        let policy = self.policy;
-        let load = LoadSpec::keys([Key::Session(neuron.hotkey), Key::Record(neuron.hotkey)]);
-        self.decide(load, move |view: &View| miner::register(view, &neuron, false, &policy)).await;
+        self.decide(move |tx| miner::register(tx, &neuron, false)).await;
     }
 
     async fn make_duel(&self) -> Option<DuelNonce> {
         let prompt = Some(Prompt::Text("a small wooden chair with 4 legs".to_owned()));
         let draw = Draw { task: task_id(self.now(), 98), prompt, random: 0, backlog: 0 };
-        let (now, policy, pace) = (self.now(), self.policy, Pace::fixed(&self.policy.duels));
-        let decide = move |view: &View| MatchmakingRule::default().decide(view, &draw, &pace, now, &policy);
-        self.decide(matchmaking::load(), decide).await
+        let pace = Pace::fixed(&self.policy.duels);
+        self.decide(move |tx| matchmaking::make_duel(tx, &draw, &pace, MatchmakingRule::default())).await
     }
 
     async fn rule(&self, nonce: DuelNonce) -> Ruled {
         let ruling =
             Ruling::Decided { outcome: Outcome::Left, explanation: "the right one has no legs".to_owned() };
-        let (now, policy) = (self.now(), self.policy);
-        let decide = move |view: &View| RulingRule::default().decide(view, nonce, &ruling, now, &policy);
-        self.decide(LoadSpec::keys([Key::Duel(nonce)]), decide).await
+        let judging = Judging { began: self.now(), reason: "model", outcome: Some(Outcome::Left) };
+        self.decide(move |tx| duel::rule(tx, nonce, &ruling, judging)).await
     }
 
     async fn add_task(&self, id: TaskId) {
         self.ledger.open_tasks().await.expect("a count");
         let prompt = Prompt::Text("a small wooden chair with three legs".to_owned());
         let new = NewTask { id, prompt, owner: KeyHash([3; 32]), origin: Origin::Api, webhook: None };
-        let (now, rules) = (self.now(), self.policy.tasks);
-        let load = LoadSpec::keys([Key::Task(id)]);
-        self.decide(load, move |view| task::add(view, &new, now, &rules)).await;
+        let request = AcceptedRequest::new(new);
+        self.decide(move |tx| creation::create(tx, &request)).await;
     }
 
     async fn pull(&self) -> PullReply {
@@ -104,13 +103,8 @@ impl World {
 
     async fn pull_as(&self, miner: u8) -> PullReply {
         let synthetic = Prompt::Text("a very large red stone castle".to_owned());
-        let pull =
-            Pull { hotkey: hotkey(miner), synthetic_id: task_id(self.now(), 99), synthetic, lost: None };
-        let (now, policy) = (self.now(), self.policy);
-        self.decide(pull::load(pull.hotkey), move |view| {
-            PullRule::default().decide(view, &pull, now, &policy)
-        })
-        .await
+        let pull = Pull::new(hotkey(miner), task_id(self.now(), 99), synthetic);
+        self.decide(move |tx| pull::pull(tx, &pull, &Owners::distinct(256))).await.reply
     }
 
     async fn submit(&self, task: TaskId) -> SubmitReply {
@@ -130,11 +124,8 @@ impl World {
             payload: Some(Payload { blob, bytes: 1_500_000, sha256: [2; 32] }),
             refusal: None,
         };
-        let (now, policy) = (self.now(), self.policy);
-        self.decide(submit::load(hotkey(miner), task), move |view| {
-            SubmitRule::default().decide(view, &submit, now, &policy)
-        })
-        .await
+        let received = ReceivedSubmission::new(submit);
+        self.decide(move |tx| submit::receive(tx, &received)).await.reply
     }
 
     async fn settle(&self, task: TaskId) -> bool {
@@ -145,11 +136,8 @@ impl World {
         let metrics = Metrics { alignment: 0.9, iqa: 0.9, lpips: 0.9, ssim: 0.9 };
         let finding =
             Finding::Measured { metrics, synthetic: false, models: ModelSet::Original, likeness: None };
-        let (now, policy, miner) = (self.now(), self.policy, hotkey(miner));
-        let decide = move |view: &View| {
-            SettleRule::default().decide(view, (task, miner), &finding, &Remarks::default(), now, &policy)
-        };
-        self.decide(settle::load(task, miner), decide).await
+        let settlement = Settlement::new(task, hotkey(miner), self.now(), finding);
+        self.decide(move |tx| settle::settle(tx, &settlement)).await.is_some()
     }
 
     /// The rows of all items.
@@ -183,13 +171,21 @@ impl World {
 
     /// Takes the cost since `before` was seen, and compares what was written with the schema's reckoning.
     async fn cost_since(&self, before: &BTreeMap<Key, Row>) -> Cost {
+        self.cost_with_records(before, 0).await
+    }
+
+    /// For a commit that also writes so many records of less than a kilobyte.
+    async fn cost_with_records(&self, before: &BTreeMap<Key, Row>, records: usize) -> Cost {
         let cost = self.calls.cost();
         let after = self.rows().await;
         let keys: std::collections::BTreeSet<Key> = before.keys().chain(after.keys()).copied().collect();
         let changed = keys.into_iter().filter(|key| before.get(key) != after.get(key));
         let commit = if cost.of("TransactWriteItems") > 0 { Commit::Transaction } else { Commit::Single };
         let reckoned: usize = changed.map(|key| write(before.get(&key), after.get(&key), commit).write).sum();
-        assert!((cost.write_units - units(reckoned)).abs() < 0.01, "{reckoned} reckoned: {cost:?}");
+        assert!(
+            (cost.write_units - units(reckoned + 2 * records)).abs() < 0.01,
+            "{reckoned} reckoned: {cost:?}"
+        );
         cost
     }
 }
@@ -236,7 +232,7 @@ async fn an_organic_task_from_acceptance_to_its_result() {
 
     let before = world.rows().await;
     assert!(matches!(world.pull().await, PullReply::Task { .. }));
-    check(&world.cost_since(&before).await, &[("GetItem", 1)], 0.0, 1.0);
+    check(&world.cost_since(&before).await, &[("GetItem", 2)], 0.0, 2.0);
 
     world.clock.advance(5);
     let before = world.rows().await;
@@ -247,7 +243,7 @@ async fn an_organic_task_from_acceptance_to_its_result() {
     let before = world.rows().await;
     assert!(world.settle(id).await);
     let cost = world.cost_since(&before).await;
-    check(&cost, &[("BatchGetItem", 1), ("GetItem", 1), ("TransactWriteItems", 1)], 11.0, 4.0);
+    check(&cost, &[("BatchGetItem", 1), ("GetItem", 1), ("TransactWriteItems", 1)], 13.0, 5.0);
 
     let before = world.rows().await;
     world.ledger.read(world.now(), LoadSpec::keys([Key::Task(id)])).await.expect("the status");
@@ -270,7 +266,7 @@ async fn a_duel_from_its_making_to_its_verdict() {
     (rules.slots, rules.start_delay_secs, rules.inactive_secs) = (2, 0, u64::MAX);
     world.register(neuron(2)).await;
     let roster = Roster { neurons: [1, 2].map(neuron).to_vec(), block: None };
-    world.decide(LoadSpec::keys([Key::Roster]), move |view| miner::note_roster(view, roster.clone())).await;
+    world.decide(move |tx| miner::note_roster(tx, &roster)).await;
     assert_eq!(world.make_duel().await, None, "it begins to count the time");
     world.calls.take();
 
@@ -306,14 +302,17 @@ async fn a_duel_from_its_making_to_its_verdict() {
         assert!(world.settle_as(miner, id).await);
         ends.push(world.cost_since(&before).await);
     }
-    let before = world.rows().await;
-    assert_eq!(world.rule(nonce).await, Ruled::Now);
-    ends.push(world.cost_since(&before).await);
     let units = ends.iter().map(|cost| (cost.write_units, cost.read_units)).collect::<Vec<_>>();
-    assert_eq!(units, [(7.0, 4.0), (9.0, 4.0), (14.0, 5.0)]);
+    assert_eq!(units, [(9.0, 5.0), (11.0, 5.0)]);
     for cost in ends {
         check_calls(&cost, &[("BatchGetItem", 1), ("GetItem", 1), ("TransactWriteItems", 1)]);
     }
+
+    let before = world.rows().await;
+    assert_eq!(world.rule(nonce).await, Ruled::Now);
+    // The duel names the two track records, and is read again with the miners' items.
+    let calls = [("BatchGetItem", 1), ("GetItem", 3), ("TransactWriteItems", 1)];
+    check(&world.cost_with_records(&before, 2).await, &calls, 18.0, 10.0);
 
     let listed = world.ledger.duels(world.now(), DuelNonce(0), None, 100).await.expect("a list");
     assert_eq!(listed.iter().map(|(nonce, _)| *nonce).collect::<Vec<_>>(), [nonce]);

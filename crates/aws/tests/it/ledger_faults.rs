@@ -4,15 +4,17 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use sn17_app::ports::{Ledger, Nonce, PortErrorKind, QuotaWindow};
+use sn17_app::run_decision;
 use sn17_aws::ledger::{DynamoLedger, LedgerOptions};
 use sn17_core::index::OpenQueue;
 use sn17_core::ledger::{LoadSpec, OpenPage, Step, View, Write};
-use sn17_core::pull::PullRule;
-use sn17_core::state::{Item, Key, KeyHash};
+use sn17_core::pull::{self, Owners, Pull, PullReply};
+use sn17_core::state::{Item, Key, KeyHash, Prompt};
+use sn17_core::transaction::Transaction;
 use sn17_store::conformance::ManualClock;
-use sn17_store::conformance::samples::transact;
 use sn17_store::conformance::samples::{
-    add_task, commit, commit_as, create, decision_id, hotkey, read, rev, score_effect, session, task, task_id,
+    add_task, commit, commit_as, create, decision_id, hotkey, read, rev, score_effect, session, task,
+    task_id, transact,
 };
 
 use crate::dynamo::{Engine, create_table, exact, http, ledger, table_name};
@@ -364,16 +366,12 @@ async fn what_is_left_out_after_a_lost_race_is_seen_again() {
         let conflict = r#","CancellationReasons":[{"Code":"TransactionConflict"},{"Code":"None"}]"#;
         let refusal = Fault::refusal("TransactionCanceledException", conflict);
         world.script.next("TransactWriteItems", 3, &refusal);
-        let pull = sn17_core::pull::Pull {
-            hotkey: hotkey(1),
-            synthetic_id: task_id(now, 99),
-            synthetic: sn17_core::state::Prompt::Text("a very large red stone castle".to_owned()),
-            lost: None,
-        };
-        let load = sn17_core::pull::load(hotkey(1));
-        let decide = move |view: &View| PullRule::default().decide(view, &pull, now, &policy);
-        let reply = transact(ledger, decision_id(), now, load, decide).await.expect("the fourth try");
-        let sn17_core::pull::PullReply::Task { id, .. } = reply else { panic!("a task waits: {reply:?}") };
+        let synthetic = Prompt::Text("a very large red stone castle".to_owned());
+        let pull = Pull::new(hotkey(1), task_id(now, 99), synthetic);
+        let decide = move |tx: &mut Transaction<'_>| Ok(pull::pull(tx, &pull, &Owners::distinct(256))?.reply);
+        let reply =
+            run_decision(ledger, &|| decision_id().0, now, policy, decide).await.expect("the fourth try");
+        let PullReply::Task { id, .. } = reply else { panic!("a task waits: {reply:?}") };
         assert!([task_id(added, 0), task_id(added, 1)].contains(&id), "{id} is not one that it may have");
         let stored = read(ledger, now, key(1)).await.expect("it was created");
         let Item::Session(value) = stored.item else { panic!("a session holds a session") };

@@ -147,7 +147,7 @@ impl Rankings {
         self.0.push((hotkey, ranking));
     }
 
-    /// A copy of the task with each result's merit in place of its score, for the rules of `sn17-core` that order results. As
+    /// A copy of the task with each result's merit in place of its score, for the functions that order results. As
     /// for the judge, a result with a clearly lower alignment than another comes after the rest, whatever its merit, and damage
     /// gains nothing.
     ///

@@ -1,10 +1,11 @@
-//! The decisions that bring a task into the library. The host copies the files that a [`Plan`] names before it [files](file) them.
+//! Plans how the files of an ended task are copied into the library. The host copies the files that a [`Plan`] names.
 
 use serde::{Deserialize, Serialize};
 
-use crate::ledger::{Change, Effect, LoadSpec, Step, View, WRITES_MAX, Write};
-use crate::state::{Item, Kept, Key, Prompt, Submission, SubmissionState, Task, TaskState};
-use crate::{Hotkey, TaskId, UnixMs, keeping};
+use crate::ledger::{View, WRITES_MAX};
+use crate::state::{Key, Prompt, SubmissionState, Task, TaskState};
+use crate::transaction::{Decision, Transaction};
+use crate::{Hotkey, TaskId, UnixMs};
 
 /// What the names of filed blobs begin with.
 pub const FOLDER: &str = "objects/";
@@ -32,30 +33,6 @@ pub fn makers(task: &Task) -> impl Iterator<Item = Hotkey> {
     miners.chain(task.loans.iter().map(|loan| loan.validator))
 }
 
-/// Admits a task that was created outside of the library. `view` has the task.
-pub fn adopt(view: &View, id: TaskId, now: UnixMs) -> Step<()> {
-    let Some((stored, before)) = view.task(id).filter(|(_, task)| !task.is_in_library()) else {
-        return Step::Reply(());
-    };
-    if let Some(load) = keeping::load_beside(view, before) {
-        return Step::Load(load);
-    }
-    let mut task = before.clone();
-    task.extras_mut().kept = Some(Kept::ADOPTED_BY_LIBRARY);
-    let mut write = lasting(Write::replace(Key::Task(id), stored, Item::Task(task)));
-    if before.state != TaskState::Open {
-        write = write.causing(Effect::Timer { task: id, at: now });
-    }
-    let mut writes = Vec::from([write]);
-    if let Some(key) = before.share_key() {
-        writes.extend(view.get(&key).map(|share| lasting(Write::replace(key, share, Item::Share(id)))));
-    }
-    if before.extras().kept.is_some() {
-        writes.push(keeping::storage(view, before, None, now));
-    }
-    Step::Commit { writes, reply: () }
-}
-
 /// A splat that is not filed yet, accepted or refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LooseObject {
@@ -73,7 +50,7 @@ pub struct Plan {
     /// The task as the plan has seen it.
     pub task: Task,
     /// Its revision then.
-    rev: u64,
+    pub rev: u64,
     /// The blob of its picture, unless that is filed.
     pub picture: Option<String>,
     /// As many objects as one commit takes.
@@ -83,16 +60,14 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// None unless the task is in the library and has ended. `view` has the task.
-    pub fn of(view: &View, id: TaskId) -> Step<Option<Self>> {
+    /// None unless the task is in the library and has ended.
+    pub fn of(tx: &Transaction<'_>, id: TaskId) -> Decision<Option<Self>> {
+        let view = tx.load_keys([Key::Task(id)])?;
         let is_ready = |task: &Task| task.is_in_library() && task.state != TaskState::Open;
         let Some((stored, task)) = view.task(id).filter(|(_, task)| is_ready(task)) else {
-            return Step::Reply(None);
+            return Ok(None);
         };
-        let submissions = LoadSpec::keys(makers(task).map(|hotkey| Key::Submission(id, hotkey)));
-        if !submissions.keys.iter().all(|key| view.has_loaded(key)) {
-            return Step::Load(submissions);
-        }
+        tx.load_keys(makers(task).map(|hotkey| Key::Submission(id, hotkey)))?;
         let mut objects = Vec::new();
         for hotkey in makers(task) {
             let result = task.results.iter().find(|result| result.hotkey == hotkey);
@@ -106,13 +81,7 @@ impl Plan {
             Prompt::Image { blob, .. } if !blob.starts_with(FOLDER) => Some(blob.clone()),
             Prompt::Image { .. } | Prompt::Text(_) => None,
         };
-        Step::Reply(Some(Self { id, task: task.clone(), rev: stored.rev, picture, objects, has_more }))
-    }
-
-    /// What [`file`] needs.
-    pub fn load(&self) -> LoadSpec {
-        let submissions = self.objects.iter().map(|object| Key::Submission(self.id, object.hotkey));
-        LoadSpec::keys(submissions.chain([Key::Task(self.id)]))
+        Ok(Some(Self { id, task: task.clone(), rev: stored.rev, picture, objects, has_more }))
     }
 
     /// Whether a miner may still add a late object to the task.
@@ -129,67 +98,6 @@ fn refused_blob(view: &View, id: TaskId, hotkey: &Hotkey) -> Option<String> {
     submission.blob.clone().filter(|_| is_refused)
 }
 
-/// What has come of a filing.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Filed {
-    /// The task names the copies.
-    Done,
-    /// The task has changed since the plan was made.
-    Outdated,
-    /// The task has been deleted, so nothing names the copies.
-    Gone,
-}
-
-/// Lets a task name the copies of its files, which have added so many bytes. Its submissions stay with it, since they hold the
-/// metrics of its results and the reasons of refusals.
-pub fn file(view: &View, plan: &Plan, added_bytes: u64) -> Step<Filed> {
-    let id = plan.id;
-    let Some((stored, task)) = view.task(id) else { return Step::Reply(Filed::Gone) };
-    if stored.rev != plan.rev {
-        return Step::Reply(Filed::Outdated);
-    }
-    let mut task = task.clone();
-    let mut writes = Vec::new();
-    for LooseObject { hotkey, .. } in &plan.objects {
-        let blob = splat_blob(id, hotkey);
-        if let Some(result) = task.results.iter_mut().find(|result| result.hotkey == *hotkey) {
-            result.blob.clone_from(&blob);
-        }
-        // One without a blob belongs to a task that is just being deleted.
-        if let Some((row, submission)) = view.submission(id, hotkey).filter(|(_, one)| one.blob.is_some()) {
-            let filed = Item::Submission(Submission { blob: Some(blob), ..submission.clone() });
-            writes.push(lasting(Write::replace(Key::Submission(id, *hotkey), row, filed)));
-        }
-    }
-    if let Prompt::Image { blob, .. } = &mut task.prompt {
-        *blob = prompt_blob(id);
-    }
-    if let Some(kept) = &mut task.extras_mut().kept {
-        kept.bytes += added_bytes;
-    }
-    writes.push(lasting(Write::replace(Key::Task(id), stored, Item::Task(task))));
-    Step::Commit { writes, reply: Filed::Done }
-}
-
-/// Gives an expiry back to the filed items that a step writes.
-pub fn released<R>(mut step: Step<R>, at: UnixMs) -> Step<R> {
-    if let Step::Commit { writes, .. } = &mut step {
-        for write in writes {
-            if let Change::Put(_, expires) = &mut write.change {
-                expires.get_or_insert(at);
-            }
-        }
-    }
-    step
-}
-
-const fn lasting(mut write: Write) -> Write {
-    if let Change::Put(_, expires) = &mut write.change {
-        *expires = None;
-    }
-    write
-}
-
 /// The sweep's visit of all unfiled tasks, which finds those whose message was lost. It may take several sweeps.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Round {
@@ -204,4 +112,15 @@ impl Round {
     pub const fn is_due(&self, now: UnixMs) -> bool {
         self.after.is_none() && now.secs().abs_diff(self.began.secs()) >= ROUND_EVERY_SECS
     }
+}
+
+/// What has come of a filing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Filed {
+    /// The task names the copies.
+    Done,
+    /// The task has changed since the plan was made.
+    Outdated,
+    /// The task has been deleted, so nothing names the copies.
+    Gone,
 }

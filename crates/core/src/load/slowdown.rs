@@ -1,12 +1,10 @@
-//! What a competition gives up while scoring is behind (CD-3, LD-1). `decisions::slowdown_controller` decides how much. The
-//! rules of `sn17-core` get the result as arguments, such as [`Rationing`].
+//! What a competition gives up while scoring is behind (CD-3, LD-1). [`super::slowdown_controller`] decides how much.
 
 use serde::{Deserialize, Serialize};
 
 use crate::load::backlog::{DUELS_SHARE, SECOND_COPIES_SHARE, ratio};
 use crate::load::intake::Intake;
 use crate::policy::Policy;
-use crate::pull::{Rationing, Withheld};
 use crate::record::Record;
 use crate::{UnixMs, scale};
 
@@ -22,6 +20,28 @@ const ROUND_SECS_MIN: u64 = 60;
 const RESULTS_PER_DUEL: f64 = 4.0;
 /// The matchmaker stores the time of its next duel, so a longer interval would outlast the shortage.
 const DUEL_INTERVAL_MS_MAX: u64 = 1_800_000;
+
+/// The tasks that miners do not get, because the scoring backlog has reached a limit. The slowdown's record stores this value.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Withheld {
+    /// Miners get every kind of task.
+    #[default]
+    Nothing,
+    /// Includes duels.
+    SyntheticTasks,
+    /// Includes clients' tasks.
+    AllTasks,
+}
+
+/// What goes ahead of clients' first copies while scoring is behind (LD-1).
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Rationing {
+    /// Since this time, the matchmaker has made no more duels than their reserved share of the capacity allows.
+    pub duels_since: Option<UnixMs>,
+    /// Whether this pull is in the random sample that gets a task's second copy.
+    pub samples_second_copy: bool,
+}
 
 /// The published state of the scoring backlog. The record exists only while scoring is behind.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -5,9 +5,8 @@
 
 use crate::load::backlog::{Backlog, DUELS_SHARE, is_overdue, ratio};
 use crate::load::intake::Intake;
-use crate::load::slowdown::{Slowdown, rounds};
+use crate::load::slowdown::{Slowdown, Withheld, rounds};
 use crate::policy::Policy;
-use crate::pull::Withheld;
 use crate::record::{ONLY, RecordKey};
 use crate::scale;
 use crate::transaction::{Decision, Transaction};

@@ -13,6 +13,7 @@ use crate::ledger::{LoadSpec, View};
 use crate::policy::Policy;
 use crate::random::SplitMix;
 use crate::state::{DuelNonce, Key, Neuron, PendingDuel, Prompt, Roster, Session};
+use crate::transaction::{Decision, Interrupt};
 use crate::{UnixMs, scale};
 
 /// The numbers of miners that have been read after the first and the second load. Each miner takes two items.
@@ -35,7 +36,6 @@ pub(super) struct Search<'a> {
 /// The miners of a new duel.
 pub(super) struct Match<'a> {
     pub(super) nonce: DuelNonce,
-    pub(super) prompt: &'a Prompt,
     pub(super) slots: u32,
     pub(super) left: &'a Neuron,
     pub(super) right: &'a Neuron,
@@ -53,13 +53,8 @@ struct Sample<'a> {
 }
 
 impl<'a> Search<'a> {
-    /// The duel for this prompt, with a nonce of the second `secs`. The error is what must be loaded first.
-    pub(super) fn run(
-        &self,
-        prompt: &'a Prompt,
-        secret: u128,
-        secs: u64,
-    ) -> Result<Option<Match<'a>>, LoadSpec> {
+    /// The duel for this prompt, with a nonce of the second `secs`.
+    pub(super) fn run(&self, prompt: &Prompt, secret: u128, secs: u64) -> Decision<Option<Match<'a>>> {
         let mut random = SplitMix(u64::try_from(secret >> 64).unwrap_or_default());
         let Sample { miners, has_spare_miners } = self.sample(&self.shuffled(&mut random))?;
         let is_open = random.bits() % 1000 < scale(1000, self.policy.incentives.open_pairs_share);
@@ -78,7 +73,7 @@ impl<'a> Search<'a> {
         let others = miners.iter().copied().filter(|miner| miner.uid != left.uid && miner.uid != right.uid);
         let has_decoys = self.policy.incentives.duel_share > 0.0 && has_spare_miners;
         let decoys = others.take(if has_decoys { 2 } else { 0 }).collect();
-        Ok(Some(Match { nonce, prompt, slots, left, right, decoys }))
+        Ok(Some(Match { nonce, slots, left, right, decoys }))
     }
 
     /// The first candidates of a Fisher-Yates shuffle.
@@ -97,7 +92,7 @@ impl<'a> Search<'a> {
 
     /// Among many miners, the sample has those without a waiting duel. A queue of duels would make a duel likelier after a duel.
     /// Where nearly every task is a duel, the few free miners would meet again and again, so a second duel may wait.
-    fn sample(&self, shuffled: &[&'a Neuron]) -> Result<Sample<'a>, LoadSpec> {
+    fn sample(&self, shuffled: &[&'a Neuron]) -> Decision<Sample<'a>> {
         let pending_max = self.pace.pending_max;
         let mut active = Vec::new();
         for count in CANDIDATES {
@@ -121,12 +116,12 @@ impl<'a> Search<'a> {
         Ok(Sample { miners: self.with_room(&active, pending_max.min(2)), has_spare_miners: false })
     }
 
-    fn active(&self, candidates: &[&'a Neuron]) -> Result<Vec<(&'a Neuron, &'a Session)>, LoadSpec> {
+    fn active(&self, candidates: &[&'a Neuron]) -> Decision<Vec<(&'a Neuron, &'a Session)>> {
         let keys =
             candidates.iter().flat_map(|neuron| [Key::Session(neuron.hotkey), Key::Record(neuron.hotkey)]);
         let unseen = LoadSpec::keys(keys.filter(|key| !self.view.has_loaded(key)));
         if !unseen.keys.is_empty() {
-            return Err(unseen);
+            return Err(Interrupt::NeedsItems(unseen));
         }
         let sessions =
             candidates.iter().filter_map(|neuron| Some((*neuron, self.view.session(&neuron.hotkey)?.1)));

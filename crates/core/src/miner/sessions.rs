@@ -1,10 +1,11 @@
 //! Stores with a miner's session whether the miner's first key has been replaced.
 //!
-//! Every signed request already reads the session, so the check costs no read. The frozen `Session` has no field for the flag.
+//! Every signed request already reads the session, so the check costs no read. `Session` has no field for the flag.
 //! Sessions never expire, and all rules preserve an item's expiry, so an expiry in the year 9999 stands for the flag.
 
-use crate::ledger::{Change, Step, View, Write};
+use crate::ledger::View;
 use crate::state::Key;
+use crate::transaction::Transaction;
 use crate::{Hotkey, UnixMs};
 
 const KEY_REPLACED: UnixMs = UnixMs::from_secs(253_370_764_800);
@@ -27,20 +28,7 @@ impl Registration {
     }
 }
 
-/// Sets or clears the flag in the commit that registers a miner. `view` must contain the session.
-pub fn set_key_replaced<R>(mut step: Step<R>, view: &View, identity: Hotkey, is_replaced: bool) -> Step<R> {
-    let Step::Commit { writes, .. } = &mut step else { return step };
-    let key = Key::Session(identity);
-    let flag = is_replaced.then_some(KEY_REPLACED);
-    if writes.iter().all(|write| write.key != key)
-        && let Some(stored) = view.get(&key).filter(|stored| stored.expires != flag)
-    {
-        writes.push(Write::replace(key, stored, stored.item.clone()));
-    }
-    for write in writes.iter_mut().filter(|write| write.key == key) {
-        if let Change::Put(_, expires) = &mut write.change {
-            *expires = flag;
-        }
-    }
-    step
+/// Sets or clears the flag of a miner that this decision has registered.
+pub fn set_key_replaced(tx: &mut Transaction<'_>, identity: Hotkey, is_replaced: bool) {
+    tx.set_expiry(Key::Session(identity), is_replaced.then_some(KEY_REPLACED));
 }

@@ -6,11 +6,11 @@
 //! * Every charge needs a *witness*, another owner's result of its usual quality. A witness supports only a few charges, so a
 //!   miner that brings a perfect object for its own hard prompt can hardly harm its rivals.
 //!
-//! A charge lowers the rating from the miner's next duel on: see [`crate::duel::duel_verdict`].
+//! A charge lowers the rating from the miner's next duel on: see [`crate::duel::rule`].
 
 use crate::miner::track_record::{Charge, Testimony, TrackRecord, is_in_window};
 use crate::record::keys;
-use crate::state::{Item, Key, Task, TaskRank, TaskResult, TaskState};
+use crate::state::{Task, TaskRank, TaskResult, TaskState};
 use crate::transaction::{Decision, Transaction};
 use crate::{Hotkey, TaskId, UnixMs};
 
@@ -29,11 +29,7 @@ struct Entrant {
 /// The task as this decision leaves it, if a timer should [review](review_task) the task now. Every task has a timer at its closing
 /// time, so an earlier timer would only repeat the reads.
 pub fn task_to_review(tx: &Transaction<'_>, id: TaskId) -> Decision<Option<Task>> {
-    let task = if let Some(Item::Task(staged)) = tx.staged(Key::Task(id)) {
-        Some(staged)
-    } else {
-        tx.task_item(id)?
-    };
+    let task = tx.latest_task_item(id)?;
     let has_closed = |task: &&Task| tx.now.plus_secs(CLOCK_MARGIN_SECS) >= task.closes();
     let has_rivals = |task: &&Task| matches!(task.state, TaskState::Success { .. }) && task.results.len() > 1;
     Ok(task.filter(has_closed).filter(has_rivals).filter(|_| charges_shortfalls(tx)).cloned())

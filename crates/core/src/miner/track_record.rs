@@ -92,7 +92,6 @@ pub struct Deduction {
 
 impl TrackRecord {
     /// The points that are deducted from this record's rating. A record with fewer duels has replaced the one that had the deduction.
-    /// A record with more duels was rated by an older release, which leaves the deduction in place.
     pub const fn deducted_from(&self, record: &Record) -> f64 {
         if self.deduction.duels <= record.duels { self.deduction.points } else { 0.0 }
     }

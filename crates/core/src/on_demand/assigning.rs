@@ -6,10 +6,12 @@ use super::crowd::Crowd;
 use super::patience::BetterMiners;
 use super::presence::{Activity, Presence};
 use crate::cooldown::is_on_cooldown;
-use crate::ledger::{Effect, Step, Stored, View, Write};
+use crate::ledger::Effect;
 use crate::policy::Policy;
 use crate::random::mix;
-use crate::state::{Assignment, Item, Key, Session, Task, TaskKind, TaskState};
+use crate::state::{Assignment, Key, Session, Task, TaskKind};
+use crate::transaction::event::Event;
+use crate::transaction::{Decision, Transaction};
 use crate::{Hotkey, TaskId, UnixMs, task};
 
 /// What a search for a miner's task has found.
@@ -22,20 +24,8 @@ pub struct Choice {
     pub is_deferred: bool,
 }
 
-/// Those of the open tasks that suit a miner, in the order in which they are served (TK-2).
-pub fn candidates(
-    mut open: Vec<(TaskId, Task)>,
-    miner: &Presence,
-    now: UnixMs,
-    policy: &Policy,
-) -> Vec<(TaskId, Task)> {
-    open.retain(|(_, task)| policy.tasks.organic_route.has_miners() && miner.suits(task, now));
-    open.sort_by_key(|(id, task)| (task.is_surplus(), task.created, *id));
-    open
-}
-
 impl Crowd {
-    /// The first of the [`candidates`] that has a place for this miner. The places of a new task are reserved for the free
+    /// The first of the `candidates`, in the order in which they are served (TK-2), that has a place for this miner. The places of a new task are reserved for the free
     /// miners that it prefers, each of whom can take only one. A task with one result may be left to a better miner that is busy.
     pub fn choose(&self, candidates: &[(TaskId, Task)], miner: &Presence) -> Choice {
         let line: Vec<_> = candidates.iter().map(|(id, task)| (*id, task)).collect();
@@ -88,46 +78,39 @@ impl Crowd {
         (if is_random { 0.0 } else { self.priority(miner) }, hash(seed, &miner.hotkey.0))
     }
 
-    /// Gives a miner the chosen task, unless another was faster. `view` has the task and the miner's session.
-    pub fn assign(&self, view: &View, id: TaskId, miner: &Presence, policy: &Policy) -> Step<()> {
-        let (hotkey, now) = (miner.hotkey, self.now);
-        let Some(((session_row, session), (task_row, task))) = view.session(&hotkey).zip(view.task(id))
-        else {
-            return Step::Reply(());
+    /// Gives a miner the chosen task. Returns false if another miner was faster.
+    pub fn assign(&self, tx: &mut Transaction<'_>, id: TaskId, miner: &Presence) -> Decision<bool> {
+        let (hotkey, now) = (miner.hotkey, tx.now);
+        let view = tx.load_keys([Key::Session(hotkey), Key::Task(id)])?;
+        let Some(((_, session), (_, task))) = view.session(&hotkey).zip(view.task(id)) else {
+            return Ok(false);
         };
         let is_free = session.assignment.is_none() && !is_on_cooldown(session.cooldown_until, now);
         if !is_free || !self.suits(id, task, miner) || self.places(id, task) == 0 {
-            return Step::Reply(());
+            return Ok(false);
         }
-        let writes = vec![
-            adding_holder((task_row, task), id, hotkey, now, policy),
-            assigning((session_row, session), hotkey, id, task, now, now),
-        ];
-        Step::Commit { writes, reply: () }
+        add_holder(tx, id, task, hotkey);
+        hold(tx, hotkey, session, (id, task), now);
+        tx.emit(Event::assigned(view, id, TaskKind::Organic, hotkey, now));
+        Ok(true)
     }
 }
 
-/// The write that makes a task the assignment of a session.
-pub(super) fn assigning(
-    (row, session): (&Stored, &Session),
+/// Makes a task the assignment of a miner's session.
+pub fn hold(
+    tx: &mut Transaction<'_>,
     hotkey: Hotkey,
-    id: TaskId,
-    task: &Task,
+    session: &Session,
+    (id, task): (TaskId, &Task),
     assigned_at: UnixMs,
-    now: UnixMs,
-) -> Write {
+) {
     let assignment =
         Assignment { task: id, assigned_at, kind: TaskKind::Organic, prompt: task.prompt.clone() };
-    Write::replace(Key::Session(hotkey), row, Item::Session(session.clone().holding(assignment, None, now)))
+    tx.put_session(hotkey, session.clone().holding(assignment, None, tx.now));
 }
 
-pub(super) fn adding_holder(
-    (row, task): (&Stored, &Task),
-    id: TaskId,
-    hotkey: Hotkey,
-    now: UnixMs,
-    policy: &Policy,
-) -> Write {
+pub fn add_holder(tx: &mut Transaction<'_>, id: TaskId, task: &Task, hotkey: Hotkey) {
+    let (now, policy) = (tx.now, tx.policy);
     // Without a strong holder the task stays in a queue, where a replacement finds it.
     let mut task = task::assign(task, hotkey, false, now);
     let mut timer = None;
@@ -138,47 +121,21 @@ pub(super) fn adding_holder(
         task.first_result_due = Some(now.plus_secs(policy.tasks.first_result_secs));
         timer = Some(Effect::Timer { task: id, at: task.due() });
     }
-    timer.into_iter().fold(Write::replace(Key::Task(id), row, Item::Task(task)), Write::causing)
+    tx.put_task_item(id, task).causing(timer);
 }
 
-pub(super) fn removing_holder((row, task): (&Stored, &Task), id: TaskId, hotkey: Hotkey) -> Write {
+/// Puts a task back in the queue, as if the miner had never got it.
+pub fn remove_holder(tx: &mut Transaction<'_>, id: TaskId, task: &Task, hotkey: Hotkey) {
     let mut task = task.clone();
     task.holders.retain(|holder| holder.hotkey != hotkey);
     if clockless::needs_a_miner(&task) {
         task.set_progress(None);
     }
-    Write::replace(Key::Task(id), row, Item::Task(task))
+    tx.put_task_item(id, task);
 }
 
 fn hash(seed: u64, bytes: &[u8]) -> u64 {
     bytes.as_chunks().0.iter().fold(seed, |hash, word| mix(hash ^ u64::from_le_bytes(*word)))
-}
-
-/// Whether a client waits for this task, which `view` has loaded. No miner is told to begin any other (OD-1).
-pub fn is_wanted(view: &View, id: TaskId, now: UnixMs) -> bool {
-    view.task(id).is_some_and(|(_, task)| task.state_at(now) == TaskState::Open)
-}
-
-/// Takes a task from a miner that still holds it. `view` has the task and the miner's session.
-pub fn release(view: &View, id: TaskId, hotkey: Hotkey, now: UnixMs, policy: &Policy) -> Step<()> {
-    let holds = |session: &Session| session.assignment.as_ref().is_some_and(|held| held.task == id);
-    let Some((row, session)) = view.session(&hotkey).filter(|(_, session)| holds(session)) else {
-        return Step::Reply(());
-    };
-    let session = Item::Session(Session { assignment: None, ..session.clone() });
-    let mut writes = vec![Write::replace(Key::Session(hotkey), row, session)];
-    writes.extend(task::finish_without_result(view, id, hotkey, now, policy));
-    Step::Commit { writes, reply: () }
-}
-
-/// Like [`release`], but the miner has not had its try: the task is in the queue as if it had never got it.
-pub fn give_back(view: &View, id: TaskId, hotkey: Hotkey, now: UnixMs, policy: &Policy) -> Step<()> {
-    let mut step = release(view, id, hotkey, now, policy);
-    let Step::Commit { writes, .. } = &mut step else { return step };
-    let Some(task) = view.task(id).filter(|_| is_wanted(view, id, now)) else { return step };
-    writes.retain(|write| write.key != Key::Task(id));
-    writes.push(removing_holder(task, id, hotkey));
-    step
 }
 
 /// Whether a miner's cooldown ends later than the policy allows, because the clock was set back or the policy changed.
@@ -186,11 +143,4 @@ pub fn has_impossible_cooldown(session: &Session, now: UnixMs, policy: &Policy) 
     let penalty_secs = policy.miners.penalty_secs.max(policy.fair_play.pass_penalty_secs);
     let longest_secs = policy.miners.cooldown_secs + penalty_secs + policy.submissions.clock_skew_secs;
     session.cooldown_until > now.plus_secs(longest_secs).secs()
-}
-
-/// Ends a miner's cooldown. `view` has its session.
-pub fn lift_cooldown(view: &View, hotkey: Hotkey) -> Step<()> {
-    let Some((row, session)) = view.session(&hotkey) else { return Step::Reply(()) };
-    let session = Item::Session(Session { cooldown_until: 0, ..session.clone() });
-    Step::Commit { writes: vec![Write::replace(Key::Session(hotkey), row, session)], reply: () }
 }

@@ -1,37 +1,22 @@
-//! The decisions that keep a task [without a clock](crate::task::times) in the queue: its creation, its time after a stop, and a
-//! change of policy.
+//! Keeps a task [without a clock](crate::task::times) in the queue, after a stop of the network and after a change of policy.
 
 use super::uptime::Downtime;
-use crate::ledger::{Change, LoadSpec, Step, Stored, View, Write};
-use crate::policy::Policy;
+use crate::ledger::Stored;
 use crate::state::{Item, Key, Task, TaskState};
 use crate::task::times::QueueTimes;
-use crate::{TaskId, UnixMs};
+use crate::transaction::{Decision, Transaction};
+use crate::{Hotkey, TaskId, UnixMs};
 
-/// Changes the task that a step creates, so that it waits for a miner for `queue_secs`. It needs no timer then.
-pub fn waiting_for<R>(mut step: Step<R>, queue_secs: u64) -> Step<R> {
-    let Step::Commit { writes, .. } = &mut step else { return step };
-    for write in writes {
-        if let Change::Put(Item::Task(task), _) = &mut write.change {
-            task.set_queue_times(QueueTimes {
-                waits_until: task.created.plus_secs(queue_secs),
-                progress: None,
-            });
-            write.effects.clear();
-        }
-    }
-    step
-}
-
-/// Whether a task was accepted by a competition or an earlier release, and can still be saved from its clock. One of another
+/// Whether a task was accepted by a competition, and can still be saved from its clock. One of another
 /// gateway keeps the deadline of that gateway.
 pub fn is_adoptable(task: &Task, now: UnixMs) -> bool {
     task.queue_times().is_none() && !task.owner.is_gateway() && task.state_at(now) == TaskState::Open
 }
 
-/// Takes the clock from a task that [is adoptable](is_adoptable). `view` has the task.
-pub fn adopt(view: &View, id: TaskId, queue_secs: u64, now: UnixMs) -> Step<()> {
-    change(view, id, |task| {
+/// Takes the clock from a task that [is adoptable](is_adoptable).
+pub fn adopt(tx: &mut Transaction<'_>, id: TaskId, queue_secs: u64) -> Decision<()> {
+    let now = tx.now;
+    change(tx, id, |task| {
         if is_adoptable(task, now) {
             let progress = (!task.holders.is_empty()).then_some(now);
             task.set_queue_times(QueueTimes { waits_until: now.plus_secs(queue_secs), progress });
@@ -39,9 +24,9 @@ pub fn adopt(view: &View, id: TaskId, queue_secs: u64, now: UnixMs) -> Step<()> 
     })
 }
 
-/// Gives a task the time back for which the network was off. `view` has the task.
-pub fn make_up_for(view: &View, id: TaskId, downtime: Downtime) -> Step<()> {
-    change(view, id, |task| {
+/// Gives a task the time back for which the network was off.
+pub fn make_up_for(tx: &mut Transaction<'_>, id: TaskId, downtime: Downtime) -> Decision<()> {
+    change(tx, id, |task| {
         let Some(times) = task.queue_times() else { return };
         let lost_since = |time: UnixMs| downtime.until.ms_since(downtime.since.max(time));
         task.set_queue_times(QueueTimes {
@@ -51,12 +36,12 @@ pub fn make_up_for(view: &View, id: TaskId, downtime: Downtime) -> Step<()> {
     })
 }
 
-/// Gives a task the clock of a competition. `view` has the task.
+/// Gives a task the clock of a competition.
 ///
 /// A competition's miners look only at recent tasks. So one that still needs a miner counts as accepted now.
-pub fn hand_to_competition(view: &View, id: TaskId, now: UnixMs, policy: &Policy) -> Step<()> {
-    let rules = &policy.tasks;
-    change(view, id, |task| {
+pub fn hand_to_competition(tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
+    let (now, rules) = (tx.now, &tx.policy.tasks);
+    change(tx, id, |task| {
         if task.queue_times().is_none() {
             return;
         }
@@ -69,39 +54,46 @@ pub fn hand_to_competition(view: &View, id: TaskId, now: UnixMs, policy: &Policy
     })
 }
 
+/// Takes a task that only waits for a miner off the list of the tasks that each sweep reviews.
+pub fn shelve(tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
+    change(tx, id, |task| {
+        if needs_a_miner(task) {
+            task.set_progress(None);
+        }
+    })
+}
+
 /// Whether a task has no result, and nobody works on it.
 pub fn needs_a_miner(task: &Task) -> bool {
     task.results.is_empty() && task.holders.iter().all(|holder| holder.finished)
 }
 
-/// What to load to [renew](renew_submissions) the submissions of a task.
-pub fn load_submissions(id: TaskId, task: &Task) -> LoadSpec {
-    LoadSpec::keys(task.holders.iter().map(|holder| Key::Submission(id, holder.hotkey)))
-}
-
-/// Starts the lifetime of all submissions in `view` anew, so that none expires while its task is open. The reply has the blobs of
-/// their splats.
-pub fn renew_submissions(view: &View, now: UnixMs, policy: &Policy) -> Step<Vec<String>> {
-    let expires = now.plus_secs(policy.submissions.lifetime_secs);
-    let mut writes = Vec::new();
+/// Restarts the lifetime of these miners' submissions, so that none expires while its task needs it. Returns the blobs of their splats.
+///
+/// The transaction may run as of an earlier time, so that it sees what has expired during an outage. `now` is the real time.
+pub fn renew_submissions(
+    tx: &mut Transaction<'_>,
+    id: TaskId,
+    miners: &[Hotkey],
+    now: UnixMs,
+) -> Decision<Vec<String>> {
+    let expires = now.plus_secs(tx.policy.submissions.lifetime_secs);
     let mut splats = Vec::new();
-    for (key, stored) in view.items() {
-        let Some(stored @ Stored { item: Item::Submission(submission), .. }) = stored else { continue };
-        writes.push(Write::replace(*key, stored, stored.item.clone()).expiring(expires));
+    for (key, stored) in tx.load_keys(miners.iter().map(|hotkey| Key::Submission(id, *hotkey)))?.items() {
+        let Some(Stored { item: item @ Item::Submission(submission), .. }) = stored else { continue };
+        tx.put_item(*key, item.clone()).expiring(expires);
         splats.extend(submission.blob.clone());
     }
-    Step::Commit { writes, reply: splats }
+    Ok(splats)
 }
 
 /// Writes what `edit` makes of an open task, if that is anything new.
-pub(super) fn change(view: &View, id: TaskId, edit: impl FnOnce(&mut Task)) -> Step<()> {
-    let Some((row, old)) = view.task(id).filter(|(_, task)| task.state == TaskState::Open) else {
-        return Step::Reply(());
-    };
+fn change(tx: &mut Transaction<'_>, id: TaskId, edit: impl FnOnce(&mut Task)) -> Decision<()> {
+    let Some(old) = tx.task_item(id)?.filter(|task| task.state == TaskState::Open) else { return Ok(()) };
     let mut new = old.clone();
     edit(&mut new);
-    if new == *old {
-        return Step::Reply(());
+    if new != *old {
+        tx.put_task_item(id, new);
     }
-    Step::Commit { writes: vec![Write::replace(Key::Task(id), row, Item::Task(new))], reply: () }
+    Ok(())
 }

@@ -10,8 +10,9 @@ use super::crowd::Crowd;
 use super::patience::end_of_wait;
 use super::presence::{Kinds, Presence};
 use crate::index::OpenPosition;
+use crate::pull::search::{PAGE, may_pass};
 use crate::state::{Task, TaskState};
-use crate::{TaskId, UnixMs, pull};
+use crate::{TaskId, UnixMs};
 
 /// A task that moves to another queue while these are read can be missed, so a cursor holds only so long.
 const CURSOR_SECS: u64 = 600;
@@ -86,7 +87,7 @@ impl Line {
     fn passable(&self, start: Option<&Cursor>, now: UnixMs) -> Vec<(&OpenPosition, &Task)> {
         let behind =
             self.tasks.iter().filter(|(position, _)| start.is_none_or(|start| **position > start.after));
-        behind.take_while(|(position, _)| pull::may_pass(**position, self.seen_to, now)).collect()
+        behind.take_while(|(position, _)| may_pass(**position, self.seen_to, now)).collect()
     }
 }
 
@@ -147,7 +148,7 @@ impl Cursors {
         let now = crowd.now;
         let passed = line.passable(self.start(), now);
         // Less than a page is cheap to read again, and a free place in it is then seen at once.
-        let Some((first, _)) = passed.first().filter(|_| passed.len() >= pull::PAGE) else { return };
+        let Some((first, _)) = passed.first().filter(|_| passed.len() >= PAGE) else { return };
         let mut cursor = self.start().cloned().unwrap_or_else(|| Cursor::at(**first, miner, now));
         cursor.until = cursor.until.min(now.plus_secs(SHORTCUT_SECS));
         for (position, task) in passed {

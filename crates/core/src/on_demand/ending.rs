@@ -1,14 +1,15 @@
 //! Ends a task once no miner can add to it, or its wait is over (OD-3).
 
 use super::chosen::names_of;
-use super::clockless;
 use super::crowd::{Crowd, Progress};
 use super::generator_errors::GeneratorErrors;
 use super::presence::{Activity, Presence};
-use crate::ledger::{LoadSpec, Step, View};
+use crate::ledger::View;
 use crate::policy::Policy;
 use crate::state::{Holder, Key, Prompt, SubmissionState, Task, TaskState};
-use crate::{TaskId, task, verdicts};
+use crate::task::ending::{self, Ending};
+use crate::transaction::{Decision, Transaction};
+use crate::{TaskId, verdicts};
 
 impl Crowd {
     /// Whether an open task has nobody left to wait for. With a result in hand it waits for no miner that is away, late or backs off.
@@ -80,43 +81,41 @@ impl Crowd {
         }
     }
 
-    /// Ends a task that the crowd [is done with](Self::is_done_with), unless a result is being scored. `view` has the task.
-    pub fn end(&self, view: &View, id: TaskId, policy: &Policy) -> Step<()> {
-        self.end_with(view, id, &GeneratorErrors::default(), policy)
-    }
-
-    /// Like [`Self::end`]. The reason of a failure quotes the generators.
-    pub fn end_with(&self, view: &View, id: TaskId, errors: &GeneratorErrors, policy: &Policy) -> Step<()> {
-        let Some((_, task)) = view.task(id).filter(|(_, task)| self.is_done_with(id, task, policy)) else {
-            return Step::Reply(());
+    /// Ends a task that the crowd [is done with](Self::is_done_with), unless a result is being scored. The reason of a failure quotes
+    /// the generators. Returns whether the task has ended.
+    pub fn end(&self, tx: &mut Transaction<'_>, id: TaskId, errors: &GeneratorErrors) -> Decision<bool> {
+        let Some(task) = tx.task_item(id)?.filter(|task| self.is_done_with(id, task, tx.policy)) else {
+            return Ok(false);
         };
-        let keys = task.holders.iter().map(|holder| Key::Submission(id, holder.hotkey));
-        if !keys.clone().all(|key| view.has_loaded(&key)) {
-            return Step::Load(LoadSpec::keys(keys));
-        }
+        let view = tx.load_keys(task.holders.iter().map(|holder| Key::Submission(id, holder.hotkey)))?;
         let is_being_scored =
             |holder: &Holder| !holder.finished && view.submission(id, &holder.hotkey).is_some();
         if task.holders.iter().any(is_being_scored) {
-            return Step::Reply(());
+            return Ok(false);
         }
-        let mut state = task.end(self.now);
-        if let TaskState::Failure { reason, .. } = &mut state
-            && task.loans.is_empty()
-        {
-            let outcome = |holder| self.outcome(view, id, holder, errors);
-            let outcomes: Vec<String> = task.holders.iter().map(outcome).collect();
-            let last_error = errors.latest_first().find(|(hotkey, _)| !task.has_holder(hotkey));
-            *reason = match &outcomes[..] {
-                [] if last_error.is_some() => "no generator made an object in time".to_string(),
-                [] => self.why_untaken(id, task),
-                [only] => format!("its only generator {only}"),
-                all => format!("none of its {} generators succeeded: one {}", all.len(), all.join("; one ")),
-            };
-            if let Some((_, error)) = last_error {
-                *reason = format!("{reason}; a generator's last error for this task: {error}");
-            }
+        let ending = if task.results.is_empty() && task.loans.is_empty() {
+            Ending::Failed(self.why_failed(view, id, task, errors))
+        } else {
+            Ending::BY_RESULTS
+        };
+        ending::end(tx, id, task.clone(), ending)?;
+        Ok(true)
+    }
+
+    fn why_failed(&self, view: &View, id: TaskId, task: &Task, errors: &GeneratorErrors) -> String {
+        let outcomes: Vec<String> =
+            task.holders.iter().map(|holder| self.outcome(view, id, holder, errors)).collect();
+        let last_error = errors.latest_first().find(|(hotkey, _)| !task.has_holder(hotkey));
+        let reason = match &outcomes[..] {
+            [] if last_error.is_some() => "no generator made an object in time".to_string(),
+            [] => self.why_untaken(id, task),
+            [only] => format!("its only generator {only}"),
+            all => format!("none of its {} generators succeeded: one {}", all.len(), all.join("; one ")),
+        };
+        match last_error {
+            Some((_, error)) => format!("{reason}; a generator's last error for this task: {error}"),
+            None => reason,
         }
-        self.commit_end(view, id, state, policy)
     }
 
     /// Whether no miner of the network could ever take a task that has just been accepted.
@@ -125,32 +124,10 @@ impl Crowd {
         is_untouched && task.queue_times().is_some() && self.takers(id, task).next().is_none()
     }
 
-    /// Fails a task that [is hopeless](Self::is_hopeless). `view` has the task.
-    pub fn refuse(&self, view: &View, id: TaskId, policy: &Policy) -> Step<()> {
-        let Some((_, task)) = view.task(id).filter(|(_, task)| self.is_hopeless(id, task)) else {
-            return Step::Reply(());
-        };
-        self.commit_end(
-            view,
-            id,
-            TaskState::Failure { ended: self.now, reason: self.why_untaken(id, task) },
-            policy,
-        )
-    }
-
-    /// Takes a task that only waits for a miner off the list of those that each sweep looks at. `view` has the task.
-    pub fn shelve(view: &View, id: TaskId) -> Step<()> {
-        clockless::change(view, id, |task| {
-            if clockless::needs_a_miner(task) {
-                task.set_progress(None);
-            }
-        })
-    }
-
-    fn commit_end(&self, view: &View, id: TaskId, state: TaskState, policy: &Policy) -> Step<()> {
-        let Some((row, task)) = view.task(id) else { return Step::Reply(()) };
-        let write = task::ended(id, row, Task { state, ..task.clone() }, self.now, policy);
-        Step::Commit { writes: vec![write], reply: () }
+    /// Fails a task that [is hopeless](Self::is_hopeless).
+    pub fn refuse(&self, tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
+        let Some(task) = tx.task_item(id)?.filter(|task| self.is_hopeless(id, task)) else { return Ok(()) };
+        ending::end(tx, id, task.clone(), Ending::Failed(self.why_untaken(id, task)))
     }
 
     fn why_untaken(&self, id: TaskId, task: &Task) -> String {

@@ -7,12 +7,12 @@
 use serde::{Deserialize, Serialize};
 
 use super::generator_errors::GeneratorErrors;
-use super::rating::rated;
+use super::rating::rate;
 use crate::glicko::{self, Outcome};
-use crate::ledger::{Change, LoadSpec, Step, View};
-use crate::policy::Policy;
-use crate::state::{Item, Key, SubmissionState, Task, TaskState};
-use crate::{Hotkey, TaskId, UnixMs};
+use crate::ledger::{LoadSpec, View};
+use crate::state::{Key, SubmissionState, Task, TaskState};
+use crate::transaction::{Decision, Transaction};
+use crate::{Hotkey, TaskId};
 
 /// Two miners' accepted shares differ by chance if they are fewer than this many standard errors apart.
 const CHANCE_ERRORS: f64 = 2.0;
@@ -42,14 +42,6 @@ pub struct Forfeit {
 }
 
 impl Forfeit {
-    /// The pairs that are complete once `step` has finished this miner's part of a task.
-    pub(super) fn completed_by<R>(step: &Step<R>, id: TaskId, hotkey: Hotkey) -> Vec<Self> {
-        let Step::Commit { writes, .. } = step else { return Vec::new() };
-        let change = writes.iter().find(|write| write.key == Key::Task(id)).map(|write| &write.change);
-        let Some(Change::Put(Item::Task(task), _)) = change else { return Vec::new() };
-        Self::completed_in(task, id, hotkey)
-    }
-
     /// The pairs that are complete in a task whose miner `hotkey` has just finished.
     pub(super) fn completed_in(task: &Task, id: TaskId, hotkey: Hotkey) -> Vec<Self> {
         if matches!(task.state, TaskState::Cancelled { .. }) {
@@ -79,13 +71,13 @@ impl Forfeit {
 
     /// Changes both ratings for a failure that is the loser's fault. `reliability` is the winner's and the loser's, and includes
     /// this task.
-    pub fn rate(&self, view: &View, reliability: [Reliability; 2], now: UnixMs, policy: &Policy) -> Step<()> {
+    pub fn rate(&self, tx: &mut Transaction<'_>, reliability: [Reliability; 2]) -> Decision<()> {
+        let view = tx.load(self.load())?;
         let has_one_result = view.task(self.task).is_some_and(|(_, task)| task.copies == 1);
         if has_one_result && !self.outweighs_ratings(view, reliability) {
-            return Step::Reply(());
+            return Ok(());
         }
-        let commit = Step::Commit { writes: Vec::new(), reply: () };
-        rated(view, commit, [self.winner, self.loser], Outcome::Left, now, policy)
+        rate(tx, [self.winner, self.loser], Outcome::Left)
     }
 
     /// Whether the loser delivers so much less often than the winner that this matters more than the gap between their ratings.

@@ -3,10 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::forfeit::{Forfeit, Reliability};
-use crate::ledger::{Change, Step, View};
 use crate::policy::OnDemandRules;
-use crate::state::{Item, Key, Submission, SubmissionState, Task, TaskKind, TaskState};
-use crate::{Hotkey, TaskId, UnixMs, pull};
+use crate::state::{Submission, SubmissionState, Task, TaskKind, TaskState};
+use crate::{Hotkey, TaskId, UnixMs};
 
 /// Number of tasks that the figures are taken over.
 const TASKS_MAX: usize = 100;
@@ -28,18 +27,13 @@ pub struct Performance {
 
 impl Performance {
     /// Whether a settled submission says anything about its miner. A failure of ours does not, nor passing on a task that
-    /// nobody wants any more, nor a validator's result.
-    pub fn counts(view: &View, task: TaskId, submission: &Submission) -> bool {
+    /// nobody wants any more, nor a validator's result. `task` is as it was before the verdict.
+    pub fn counts(task: Option<&Task>, submission: &Submission) -> bool {
         let is_its_own = submission.kind == TaskKind::Organic && !submission.signature.is_empty();
         is_its_own
             && match submission.state {
                 SubmissionState::Accepted(_) | SubmissionState::Rejected { .. } => true,
-                SubmissionState::Empty => {
-                    let has_succeeded = view
-                        .task(task)
-                        .is_some_and(|(_, task)| matches!(task.state, TaskState::Success { .. }));
-                    !pull::is_withdrawn(view, task) && !has_succeeded
-                }
+                SubmissionState::Empty => task.is_some_and(|task| task.state == TaskState::Open),
                 SubmissionState::Submitted { .. } | SubmissionState::Failed { .. } => false,
             }
     }
@@ -51,22 +45,6 @@ impl Performance {
         let took_ms = (*state != SubmissionState::Empty).then(|| submitted_at.ms_since(*assigned_at));
         self.push(matches!(state, SubmissionState::Accepted(_)), took_ms, *submitted_at);
         self.synthetic |= state.verdict().is_some_and(|verdict| verdict.synthetic);
-        self
-    }
-
-    /// With the submission that a step commits, if that counts. None otherwise, and if the miner has left.
-    pub fn after<R>(&self, step: &Step<R>, view: &View, task: TaskId, hotkey: Hotkey) -> Option<Self> {
-        let Step::Commit { writes, .. } = step else { return None };
-        let written = writes.iter().find(|write| write.key == Key::Submission(task, hotkey))?;
-        let Change::Put(Item::Submission(submission), _) = &written.change else { return None };
-        let counts = view.session(&hotkey).is_some() && Self::counts(view, task, submission);
-        counts.then(|| self.clone().with(submission).with_forfeits(step, task, hotkey))
-    }
-
-    /// Notes the forfeits that come of a step which finishes the miner's part of a task.
-    #[must_use]
-    pub fn with_forfeits<R>(mut self, step: &Step<R>, task: TaskId, hotkey: Hotkey) -> Self {
-        self.forfeits.extend(Forfeit::completed_by(step, task, hotkey));
         self
     }
 

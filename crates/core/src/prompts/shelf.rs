@@ -5,8 +5,9 @@
 
 use super::collector::CollectorRules;
 use crate::UnixMs;
-use crate::ledger::{LoadSpec, Step, Stored, View, Write};
+use crate::ledger::{LoadSpec, Stored, View};
 use crate::state::{Item, Key};
+use crate::transaction::{Decision, Transaction};
 
 pub use crate::state::{PromptBatch, PromptShelf};
 
@@ -48,51 +49,45 @@ impl View {
     }
 }
 
-/// What to load first for a decision about the shelf.
+/// The shelf.
 pub fn load() -> LoadSpec {
     LoadSpec::keys([Key::Prompts])
 }
 
-/// Adds a submission's blob to the shelf. Replies whether there was room.
-pub fn submit(view: &View, blob: &str) -> Step<bool> {
-    if !view.has_loaded(&Key::Prompts) {
-        return Step::Load(load());
-    }
-    let mut shelf = view.prompt_shelf().map(|(_, shelf)| shelf.clone()).unwrap_or_default();
+/// Adds a submission's blob to the shelf. Returns whether there was room.
+pub fn submit(tx: &mut Transaction<'_>, blob: &str) -> Decision<bool> {
+    let mut shelf = stored_shelf(tx)?;
     if shelf.submitted.len() >= SUBMISSIONS_MAX {
-        return Step::Reply(false);
+        return Ok(false);
     }
     shelf.submitted.push(blob.to_string());
-    Step::Commit { writes: vec![written(view, shelf)], reply: true }
+    tx.put_item(Key::Prompts, Item::Prompts(shelf));
+    Ok(true)
 }
 
 /// Publishes `batch`, which was made from the shelf state `basis`. Submissions that have arrived since then stay on the
 /// shelf.
-pub fn refresh(view: &View, basis: &PromptShelf, batch: &PromptBatch) -> Step<Refreshed> {
-    if !view.has_loaded(&Key::Prompts) {
-        return Step::Load(load());
-    }
-    let mut shelf = view.prompt_shelf().map(|(_, shelf)| shelf.clone()).unwrap_or_default();
+pub fn refresh(tx: &mut Transaction<'_>, basis: &PromptShelf, batch: &PromptBatch) -> Decision<Refreshed> {
+    let mut shelf = stored_shelf(tx)?;
     if shelf.current != basis.current {
-        return Step::Reply(Refreshed::Before);
+        return Ok(Refreshed::Before);
     }
     shelf.submitted.retain(|blob| !basis.submitted.contains(blob));
     let retired = std::mem::replace(&mut shelf.previous, shelf.current.replace(batch.clone()));
-    Step::Commit { writes: vec![written(view, shelf)], reply: Refreshed::Now { retired } }
+    tx.put_item(Key::Prompts, Item::Prompts(shelf));
+    Ok(Refreshed::Now { retired })
 }
 
-fn written(view: &View, shelf: PromptShelf) -> Write {
-    let item = Item::Prompts(shelf);
-    match view.get(&Key::Prompts) {
-        Some(stored) => Write::replace(Key::Prompts, stored, item),
-        None => Write::create(Key::Prompts, item, None),
-    }
+fn stored_shelf(tx: &Transaction<'_>) -> Decision<PromptShelf> {
+    Ok(tx.load(load())?.prompt_shelf().map(|(_, shelf)| shelf.clone()).unwrap_or_default())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::ledger::{Change, DecisionId};
+    use crate::policy::Policy;
+    use crate::transaction::Snapshot;
 
     const NOW: UnixMs = UnixMs::from_secs(1_800_000_000);
     const RULES: CollectorRules = CollectorRules {
@@ -105,18 +100,26 @@ mod tests {
         stake_min: 1.0,
     };
 
-    fn view(shelf: Option<PromptShelf>) -> View {
-        let mut view = View::default();
-        let stored =
-            |shelf| Stored { rev: 1, decision: DecisionId(1), expires: None, item: Item::Prompts(shelf) };
-        view.insert(Key::Prompts, shelf.map(stored));
-        view
-    }
-
-    fn committed<R>(step: Step<R>) -> (PromptShelf, R) {
-        let Step::Commit { writes, reply } = step else { panic!("nothing was committed") };
-        let Change::Put(Item::Prompts(shelf), None) = &writes[0].change else { panic!("not a shelf") };
-        (shelf.clone(), reply)
+    /// Runs a rule on a shelf. Returns the shelf that the rule has written, if any, and the reply.
+    fn decide<R>(
+        shelf: Option<&PromptShelf>,
+        rule: impl Fn(&mut Transaction<'_>) -> Decision<R>,
+    ) -> (Option<PromptShelf>, R) {
+        let stored = |shelf: &PromptShelf| Stored {
+            rev: 1,
+            decision: DecisionId(1),
+            expires: None,
+            item: Item::Prompts(shelf.clone()),
+        };
+        let (mut snapshot, policy) = (Snapshot::default(), Policy::default());
+        snapshot.items.insert(Key::Prompts, shelf.map(stored));
+        let mut tx = Transaction::new(&snapshot, NOW, &policy);
+        let reply = rule(&mut tx).unwrap();
+        let written = tx.into_changes().items.pop().map(|write| {
+            let Change::Put(Item::Prompts(shelf), None) = write.change else { panic!("not a shelf") };
+            shelf
+        });
+        (written, reply)
     }
 
     fn batch(name: &str, made: UnixMs) -> PromptBatch {
@@ -127,13 +130,12 @@ mod tests {
     fn submissions_wait_in_order_and_within_bounds() {
         let mut shelf = None;
         for number in 0..SUBMISSIONS_MAX {
-            let (next, taken) = committed(submit(&view(shelf), &format!("{number}")));
+            let (next, taken) = decide(shelf.as_ref(), |tx| submit(tx, &format!("{number}")));
             assert!(taken, "{number}");
-            shelf = Some(next);
+            shelf = next;
         }
         assert_eq!(shelf.as_ref().map(|shelf| shelf.submitted[255].clone()), Some("255".to_string()));
-        assert!(matches!(submit(&view(shelf), "256"), Step::Reply(false)));
-        assert!(matches!(submit(&View::default(), "a"), Step::Load(_)), "it looks first");
+        assert_eq!(decide(shelf.as_ref(), |tx| submit(tx, "256")), (None, false));
     }
 
     #[test]
@@ -142,17 +144,18 @@ mod tests {
         let basis = PromptShelf { submitted: waiting(&["a", "b"]), ..PromptShelf::default() };
         let later = PromptShelf { submitted: waiting(&["a", "b", "c"]), ..basis.clone() };
         let first = batch("first", NOW);
-        let (shelf, refreshed) = committed(refresh(&view(Some(later)), &basis, &first));
+        let (shelf, refreshed) = decide(Some(&later), |tx| refresh(tx, &basis, &first));
+        let shelf = shelf.unwrap();
         assert_eq!((shelf.submitted.clone(), refreshed), (waiting(&["c"]), Refreshed::Now { retired: None }));
         assert_eq!((&shelf.current, &shelf.previous), (&Some(first.clone()), &None));
-        let late = refresh(&view(Some(shelf.clone())), &basis, &batch("late", NOW));
-        assert!(matches!(late, Step::Reply(Refreshed::Before)), "of two refreshes one counts");
+        let late = decide(Some(&shelf), |tx| refresh(tx, &basis, &batch("late", NOW)));
+        assert_eq!(late, (None, Refreshed::Before), "of two refreshes one counts");
 
-        let (shelf, refreshed) =
-            committed(refresh(&view(Some(shelf.clone())), &shelf, &batch("second", NOW)));
+        let (shelf, refreshed) = decide(Some(&shelf), |tx| refresh(tx, &shelf, &batch("second", NOW)));
+        let shelf = shelf.unwrap();
         assert_eq!(refreshed, Refreshed::Now { retired: None });
         assert_eq!(shelf.previous, Some(first.clone()), "somebody may be reading it");
-        let (_, refreshed) = committed(refresh(&view(Some(shelf.clone())), &shelf, &batch("third", NOW)));
+        let (_, refreshed) = decide(Some(&shelf), |tx| refresh(tx, &shelf, &batch("third", NOW)));
         assert_eq!(refreshed, Refreshed::Now { retired: Some(first) });
     }
 

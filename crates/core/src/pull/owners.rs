@@ -22,6 +22,11 @@ impl Owners {
         Self { coldkeys, count: owners.len(), miners: neurons.len() }
     }
 
+    /// So many miners, each of which is its own owner.
+    pub const fn distinct(miners: usize) -> Self {
+        Self { coldkeys: BTreeMap::new(), count: miners, miners }
+    }
+
     /// The number of registered hotkeys.
     pub const fn miners(&self) -> usize {
         self.miners

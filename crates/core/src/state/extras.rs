@@ -82,7 +82,7 @@ impl Task {
         self.extras.as_deref().unwrap_or(&NONE)
     }
 
-    pub(crate) fn extras_mut(&mut self) -> &mut Extras {
+    pub fn extras_mut(&mut self) -> &mut Extras {
         self.extras.get_or_insert_default()
     }
 }

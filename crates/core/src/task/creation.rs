@@ -1,6 +1,7 @@
 //! Creates a client's task (TK-1).
 
-use crate::ledger::{Effect, Write};
+use crate::TaskId;
+use crate::ledger::Effect;
 use crate::library::Shelving;
 use crate::policy::{Policy, TaskRules};
 use crate::record::keys;
@@ -9,8 +10,7 @@ use crate::task::metadata::{MeshMode, TaskMetadata};
 use crate::task::model::{LibraryAdmission, Priority, Retention, Schedule};
 use crate::task::{NewTask, stored};
 use crate::transaction::event::{Event, Stage};
-use crate::transaction::{Decision, Transaction, empty_commit};
-use crate::{TaskId, request};
+use crate::transaction::{Decision, Transaction};
 
 /// The time that outages may add to a task's wait before its idempotency key expires: 60 days.
 const OUTAGES_SECS: u64 = 60 * 24 * 3600;
@@ -35,6 +35,26 @@ pub struct AcceptedRequest {
     pub deliveries: Vec<Delivery>,
     pub has_mesh_mode: bool,
     pub metadata: TaskMetadata,
+}
+
+impl AcceptedRequest {
+    /// A request without options.
+    pub fn new(task: NewTask) -> Self {
+        Self {
+            task,
+            idempotency_key: None,
+            results: None,
+            queue_secs: None,
+            priority: Priority::Normal,
+            is_assignable_to_deadline: false,
+            miners: None,
+            is_for_library: false,
+            seed: None,
+            deliveries: Vec::new(),
+            has_mesh_mode: false,
+            metadata: TaskMetadata::default(),
+        }
+    }
 }
 
 /// Returns the id of the new task, or of the task that an earlier request with the same idempotency key created.
@@ -82,10 +102,20 @@ pub fn create(tx: &mut Transaction<'_>, request: &AcceptedRequest) -> Decision<T
         task.metadata.index(&task.prompt);
         tx.create(&keys::metadata(task.owner, id), &task.metadata);
     }
-    let write = Write::create(Key::Task(id), Item::Task(stored::encode(task)), None);
-    tx.write(if queue_secs.is_some() { write } else { write.causing(timer) });
+    tx.create_item(Key::Task(id), Item::Task(stored::encode(task)))
+        .causing(queue_secs.is_none().then_some(timer));
     tx.emit(Event::stage(id, Stage::Created { began: tx.now }));
     Ok(id)
+}
+
+/// The task that an earlier request with this idempotency key created, if the task still exists.
+pub fn find(tx: &Transaction<'_>, name: RequestName) -> Decision<Option<TaskId>> {
+    let view = tx.load_keys([Key::Request(name), Key::Task(name.task_of_release_0_1())])?;
+    let first = match view.get(&Key::Request(name)).map(|stored| &stored.item) {
+        Some(Item::Request(task)) => *task,
+        Some(_) | None => name.task_of_release_0_1(),
+    };
+    Ok(tx.task_item(first)?.map(|_| first))
 }
 
 /// Whether a request that repeats an idempotency key matches the first task, apart from the allowed miners.
@@ -111,10 +141,11 @@ fn find_or_claim(
     let Some(name) = accepted.idempotency_key else {
         return Ok(tx.task_item(accepted.task.id)?.map(|_| accepted.task.id));
     };
-    let view = tx.load(request::load(name))?;
-    let existing = tx.apply(request::find(view, name))?;
+    let existing = find(tx, name)?;
     if existing.is_none() {
-        tx.apply(request::add_once(view, name, &accepted.task, tx.now, rules, |_, _, _, _| empty_commit()))?;
+        // The task ends by its deadline, and expires so long after its end.
+        let expires = tx.now.plus_secs(rules.deadline_secs).plus_secs(rules.lifetime_secs);
+        tx.put_item(Key::Request(name), Item::Request(accepted.task.id)).expiring(expires);
     }
     Ok(existing)
 }

@@ -1,23 +1,32 @@
 //! Deletes a task, and everything that may quote its prompt. The host deletes the blobs.
 
-use crate::library::{filing, quota};
+use crate::library::quota;
 use crate::record::keys;
-use crate::state::{Key, Task};
+use crate::state::{Item, Key, Prompt, Submission, SubmissionState, Task, TaskState};
 use crate::task::metadata::{DeletedTask, assets_of};
 use crate::task::model::Retention;
 use crate::task::source_mesh::Expiry;
-use crate::task::{self, stored};
+use crate::task::stored;
 use crate::transaction::{Decision, Transaction};
-use crate::{Hotkey, TaskId};
+use crate::{Hotkey, TaskId, keeping};
 
 /// How long a miner has to report its paid calls for a deleted task: a day.
 const LAST_REPORT_SECS: u64 = 24 * 3600;
 
 /// Deletes an ended task with its metadata, and frees its storage. Returns the task, or `None` if the task is open or gone.
 pub fn delete(tx: &mut Transaction<'_>, id: TaskId) -> Decision<Option<Task>> {
-    let view = tx.load_keys([Key::Task(id)])?;
-    let Some(deleted) = tx.apply(task::delete(view, id, tx.now))? else { return Ok(None) };
-    if stored::may_have_metadata(&deleted, tx.policy) {
+    let Some(deleted) = tx.task_item(id)?.filter(|task| task.state_at(tx.now) != TaskState::Open) else {
+        return Ok(None);
+    };
+    keeping::load_beside(tx, deleted)?;
+    tx.delete_item(Key::Task(id));
+    if let Some(share) = deleted.share_key() {
+        tx.delete_item(share);
+    }
+    if let Some(kept) = deleted.extras().kept.filter(|_| !deleted.is_in_library()) {
+        keeping::recount(tx, deleted.owner, Some(kept), None)?;
+    }
+    if stored::may_have_metadata(deleted, tx.policy) {
         let key = keys::metadata(deleted.owner, id);
         let assets = tx.get(&key)?.as_ref().map(assets_of).unwrap_or_default();
         if !assets.is_empty() && deleted.holders.iter().any(|holder| !holder.finished) {
@@ -26,21 +35,28 @@ pub fn delete(tx: &mut Transaction<'_>, id: TaskId) -> Decision<Option<Task>> {
         }
         tx.delete(&key)?;
     }
-    let retention = Retention::of(&deleted);
+    let retention = Retention::of(deleted);
     if let Retention::Library { bytes, .. } = retention {
         quota::resize(tx, 0, bytes)?;
     }
     if retention.is_library() || tx.policy.waits_for_originals() {
         release_source_meshes(tx, id)?;
     }
-    Ok(Some(deleted))
+    Ok(Some(deleted.clone()))
 }
 
-/// Removes the prompt from a settled submission, and returns the blob of its splat. An archived submission expires again.
+/// Removes the prompt from a settled submission, and returns the blob of its splat. The hash of the prompt stays, so the miner's
+/// consent can still be proved (SB-5). An archived submission expires again.
 pub fn forget_submission(tx: &mut Transaction<'_>, id: TaskId, hotkey: Hotkey) -> Decision<Option<String>> {
-    let view = tx.load_keys([Key::Submission(id, hotkey)])?;
-    let expires = tx.now.plus_secs(tx.policy.submissions.lifetime_secs);
-    tx.apply(filing::released(task::forget_submission(view, id, hotkey), expires))
+    let key = Key::Submission(id, hotkey);
+    let Some((row, submission)) = tx.load_keys([key])?.submission(id, &hotkey) else { return Ok(None) };
+    if matches!(submission.state, SubmissionState::Submitted { .. }) {
+        return Ok(None);
+    }
+    let expires = row.expires.unwrap_or(tx.now.plus_secs(tx.policy.submissions.lifetime_secs));
+    let forgotten = Submission { prompt: Prompt::Text(String::new()), blob: None, ..submission.clone() };
+    tx.put_item(key, Item::Submission(forgotten)).expiring(expires);
+    Ok(submission.blob.clone())
 }
 
 /// Lets the record of the source meshes expire. Until then, a miner that presents its ticket learns that the task is deleted.

@@ -1,13 +1,11 @@
-//! Ends a task that has a result as soon as nobody is left to improve it.
+//! Tells whether anybody is left to improve a task that has a result. If not, the host [ends the task early](super::ending::end_early).
 //!
 //! The host looks for such a miner outside of the decision, so that a task never conflicts with the sessions of all miners.
 
-use super::ended;
 use crate::cooldown::cooldown_until;
-use crate::ledger::{Step, View};
 use crate::policy::Policy;
 use crate::state::{Session, Task, TaskState};
-use crate::{Hotkey, TaskId, UnixMs};
+use crate::{Hotkey, UnixMs};
 
 impl Task {
     /// Whether the task has a result, and is open only because another miner of this network may still take it.
@@ -28,13 +26,4 @@ impl Task {
         let free_at = UnixMs::from_secs(session.cooldown_until.max(after_held)).max(now);
         session.is_active(now, policy) && self.is_assignable(hotkey, session.strong, free_at)
     }
-}
-
-/// Ends a task that [could go to](Task::could_go_to) no miner. Changes nothing if one has taken it all the same.
-pub fn end_early(view: &View, id: TaskId, now: UnixMs, policy: &Policy) -> Step<()> {
-    let Some((stored, task)) = view.task(id).filter(|(_, task)| task.waits_for_miners(now, policy)) else {
-        return Step::Reply(());
-    };
-    let task = Task { state: task.end(now), ..task.clone() };
-    Step::Commit { writes: vec![ended(id, stored, task, now, policy)], reply: () }
 }

@@ -1,8 +1,8 @@
 //! Explains from a task's submissions why the task has no result.
 //!
-//! The rules of `sn17-core` see only the task, which records neither the receipt of a result nor an error in scoring.
+//! The task itself records neither the receipt of a result nor an error in scoring.
 
-use crate::state::{Key, Submission, SubmissionState, Task, TaskState};
+use crate::state::{Key, Submission, SubmissionState, Task};
 use crate::{Hotkey, TaskId, UnixMs};
 
 /// Why a miner or a validator has added no result.
@@ -28,7 +28,7 @@ pub fn with_slowdown(generic: &str) -> String {
 
 /// Lists the causes as of `ended`, the network's own first. Later submissions and scores do not change the text.
 ///
-/// Returns `None` if the reason from `sn17-core` is complete: no miner took the task, and scoring is not at fault.
+/// Returns `None` if the task's own reason is complete: no miner took the task, and scoring is not at fault.
 pub fn explain<'a>(
     task: &Task,
     ended: UnixMs,
@@ -52,12 +52,6 @@ pub fn explain<'a>(
     (!clauses.is_empty()).then(|| clauses.join("; "))
 }
 
-/// Whether a failed task has the reason that `sn17-core` derives from the task alone, rather than a more specific one.
-pub(crate) fn is_generic(task: &Task) -> bool {
-    let reopened = Task { state: TaskState::Open, ..task.clone() };
-    reopened.state_at(task.due()).failure() == task.state.failure()
-}
-
 impl Cause {
     fn of(is_finished: bool, submission: Option<&Submission>, ended: UnixMs) -> Self {
         let Some(submission) = submission else { return Self::NotSubmitted };
@@ -77,7 +71,7 @@ impl Cause {
         match self {
             Self::Unscored => format!("scoring did not finish in time for {count} result{plural}"),
             Self::ScoringFailed => format!("scoring failed for {count} result{plural}"),
-            // Clients may match on the released wording.
+            // Clients may match on this wording.
             Self::RejectedOrEmpty => format!("{count} miners submitted results but no one is good"),
             Self::NotSubmitted => format!("{count} miner{plural} took the task but did not submit in time"),
         }

@@ -2,11 +2,11 @@
 //!
 //! The result's times come from its submission, because a miner chooses the time that it signs.
 
-use crate::ledger::LoadSpec;
 use crate::record::keys;
-use crate::state::{Holder, Key, Submission, Task, TaskState};
-use crate::transaction::{Decision, Interrupt, Transaction};
-use crate::{Hotkey, TaskId, UnixMs, scale};
+use crate::state::{Holder, Key, Submission, Task, TaskResult, TaskState};
+use crate::task::parts::Wait;
+use crate::transaction::{Decision, Transaction};
+use crate::{TaskId, UnixMs, scale};
 
 /// A miner may take this many times its usual time.
 const USUAL_TIME_FACTOR: f64 = 1.5;
@@ -15,26 +15,33 @@ const WAIT_FACTOR_MAX: u64 = 2;
 /// A task that is about to end is not extended. Before the commit arrives, a reader could already have reported the task's end.
 pub(crate) const COMMIT_MARGIN_MS: u64 = 2_000;
 
-/// The seconds to add to the wait of a task that has just accepted this miner's submission. `task` includes the result.
-pub(crate) fn extra_wait_secs(
+/// A task's first result, with its submission.
+type First<'a> = (&'a TaskResult, &'a Submission);
+
+/// How a task waits that is about to accept the result of this submission. `is_rationed` is set while first copies take all capacity.
+pub(crate) fn wait(
     tx: &Transaction<'_>,
     task: &Task,
-    hotkey: Hotkey,
+    result: &TaskResult,
     submission: &Submission,
-) -> Decision<u64> {
-    let is_first = matches!(&task.results[..], [result] if result.hotkey == hotkey);
-    if !is_first || !can_wait(tx, task) {
-        return Ok(0);
+    is_rationed: bool,
+) -> Decision<Wait> {
+    if !task.results.is_empty() {
+        return Ok(Wait::default());
     }
-    let base_end = tx.now.plus_secs(tx.policy.tasks.first_result_secs);
-    let wanted = wanted_end(tx, task, &task.holders, submission, tx.now.ms_since(submission.submitted_at))?;
-    Ok(wanted.ms_since(base_end).div_ceil(1000).min(limit_secs(tx)))
-}
-
-/// Whether this miner's submission is the task's only result, and is neither weak nor implausibly fast.
-pub(crate) fn is_trusted(tx: &Transaction<'_>, task: &Task, hotkey: Hotkey, submission: &Submission) -> bool {
     let took_ms = submission.submitted_at.ms_since(submission.assigned_at);
-    matches!(&task.results[..], [result] if result.hotkey == hotkey && !tx.policy.incentives.is_doubtful(result.score, took_ms))
+    let expects_no_more_miners = is_rationed && !tx.policy.incentives.is_doubtful(result.score, took_ms);
+    if !can_wait(tx, task, result) {
+        return Ok(Wait { extra_secs: 0, expects_no_more_miners });
+    }
+    let others: Vec<Holder> =
+        task.holders.iter().filter(|holder| holder.hotkey != result.hotkey).cloned().collect();
+    let wanted = wanted_end(tx, &others, (result, submission), tx.now.ms_since(submission.submitted_at))?;
+    let usual_end = tx.now.plus_secs(tx.policy.tasks.first_result_secs);
+    Ok(Wait {
+        extra_secs: wanted.ms_since(usual_end).div_ceil(1000).min(limit_secs(tx)),
+        expects_no_more_miners,
+    })
 }
 
 /// The later end of a task that has just got a further miner. `None` if the end stays.
@@ -42,8 +49,8 @@ pub(crate) fn end_for_new_miner(tx: &Transaction<'_>, id: TaskId, task: &Task) -
     let Some(due) = task.first_result_due.filter(|due| due.ms_since(tx.now) >= COMMIT_MARGIN_MS) else {
         return Ok(None);
     };
-    let Some(first) = first_submission(tx, id, task)? else { return Ok(None) };
-    Ok(Some(limited_end(tx, task, &task.holders, first)?).filter(|end| *end > due))
+    let Some(first) = first_result(tx, id, task)? else { return Ok(None) };
+    Ok(Some(limited_end(tx, &task.holders, first)?).filter(|end| *end > due))
 }
 
 /// Until when a task waits for the miners that came after its first result. `None` if the task cannot wait longer than usual.
@@ -52,28 +59,26 @@ pub(crate) fn end_for_later_miners(
     id: TaskId,
     task: &Task,
 ) -> Decision<Option<UnixMs>> {
-    let Some(first) = first_submission(tx, id, task)? else { return Ok(None) };
-    let earlier = task.holders.partition_point(|holder| holder.assigned_at <= first.submitted_at);
-    limited_end(tx, task, &task.holders[earlier..], first).map(Some)
+    let Some(first @ (_, submission)) = first_result(tx, id, task)? else { return Ok(None) };
+    let earlier = task.holders.partition_point(|holder| holder.assigned_at <= submission.submitted_at);
+    limited_end(tx, &task.holders[earlier..], first).map(Some)
 }
 
-/// The submission of the task's first result, if the task can wait longer than usual.
-fn first_submission<'a>(tx: &Transaction<'a>, id: TaskId, task: &Task) -> Decision<Option<&'a Submission>> {
-    let Some(first) = task.results.first().filter(|_| can_wait(tx, task)) else { return Ok(None) };
+/// The task's first result, if the task can wait longer than usual.
+fn first_result<'a: 't, 't>(tx: &Transaction<'a>, id: TaskId, task: &'t Task) -> Decision<Option<First<'t>>> {
+    let Some(result) = task.results.first().filter(|first| can_wait(tx, task, first)) else {
+        return Ok(None);
+    };
     // A pull may have used up its loads.
-    let load = LoadSpec::keys([Key::Submission(id, first.hotkey)]);
-    let Ok(view) = tx.load(load.clone()) else { return Err(Interrupt::NeedsExtraItems(load)) };
-    Ok(view.submission(id, &first.hotkey).map(|(_, submission)| submission))
+    let view = tx.load_extra(vec![Key::Submission(id, result.hotkey)])?;
+    Ok(view.submission(id, &result.hotkey).map(|(_, submission)| (result, submission)))
 }
 
-fn limited_end(
-    tx: &Transaction<'_>,
-    task: &Task,
-    holders: &[Holder],
-    first: &Submission,
-) -> Decision<UnixMs> {
-    let limit = first.submitted_at.plus_secs(tx.policy.tasks.first_result_secs).plus_secs(limit_secs(tx));
-    Ok(wanted_end(tx, task, holders, first, 0)?.min(limit))
+fn limited_end(tx: &Transaction<'_>, holders: &[Holder], first: First<'_>) -> Decision<UnixMs> {
+    let (_, submission) = first;
+    let limit =
+        submission.submitted_at.plus_secs(tx.policy.tasks.first_result_secs).plus_secs(limit_secs(tx));
+    Ok(wanted_end(tx, holders, first, 0)?.min(limit))
 }
 
 fn limit_secs(tx: &Transaction<'_>) -> u64 {
@@ -82,28 +87,28 @@ fn limit_secs(tx: &Transaction<'_>) -> u64 {
 }
 
 /// The gateway that lent a task does not wait, and a validator's result is already the best of several.
-fn can_wait(tx: &Transaction<'_>, task: &Task) -> bool {
-    let is_from_miner = task.results.first().is_some_and(|first| !task.has_loan(&first.hotkey));
+fn can_wait(tx: &Transaction<'_>, task: &Task, first: &TaskResult) -> bool {
     let has_extra_wait = tx.policy.applies_incentives() && limit_secs(tx) > 0;
-    has_extra_wait && task.state == TaskState::Open && !task.owner.is_gateway() && is_from_miner
+    has_extra_wait
+        && task.state == TaskState::Open
+        && !task.owner.is_gateway()
+        && !task.has_loan(&first.hotkey)
 }
 
-/// When these miners' results should have been scored and judged. The epoch if `first`, the submission of the task's first
-/// result, gives no reason to wait for them.
+/// When these miners' results should have been scored and judged. The epoch if the task's first result gives no reason to
+/// wait for them.
 fn wanted_end(
     tx: &Transaction<'_>,
-    task: &Task,
     holders: &[Holder],
-    first: &Submission,
+    (result, submission): First<'_>,
     scoring_ms: u64,
 ) -> Decision<UnixMs> {
     let working = working_miners(tx, holders)?;
     let mut usual_ms: Vec<u64> = working.iter().filter_map(|(_, usual_ms)| *usual_ms).collect();
     usual_ms.sort_unstable();
-    let took_ms = first.submitted_at.ms_since(first.assigned_at);
+    let took_ms = submission.submitted_at.ms_since(submission.assigned_at);
     let outruns_others = usual_ms.get(usual_ms.len() / 2).is_some_and(|median| took_ms < median / 2);
-    let is_doubtful =
-        task.results.first().is_some_and(|result| tx.policy.incentives.is_doubtful(result.score, took_ms));
+    let is_doubtful = tx.policy.incentives.is_doubtful(result.score, took_ms);
     if !is_doubtful && !outruns_others {
         return Ok(UnixMs(0));
     }

@@ -6,11 +6,10 @@
 //!
 //! A task without a deadline needs no postponement: it waits for the judge for `first_result_secs` after its latest result.
 
-use crate::ledger::{Effect, Write};
-use crate::state::{Item, Key, TaskState};
+use crate::ledger::Effect;
 use crate::task::first_result::{self, COMMIT_MARGIN_MS};
 use crate::task::model::{Schedule, TaskModel};
-use crate::task::stored;
+use crate::task::{ending, stored};
 use crate::transaction::{Decision, Transaction};
 use crate::{TaskId, UnixMs};
 
@@ -36,13 +35,6 @@ pub fn extend(tx: &mut Transaction<'_>, id: TaskId, response_ms: u64) -> Decisio
         reschedule(tx, task, end)?;
     }
     Ok(true)
-}
-
-/// Whether this decision has queued a comparison for a task that ends by the clock.
-pub fn has_queued_comparison(tx: &Transaction<'_>, id: TaskId) -> Decision<bool> {
-    let Some(Item::Task(after)) = tx.staged(Key::Task(id)) else { return Ok(false) };
-    let was_judging = tx.task_item(id)?.is_some_and(|before| before.judging);
-    Ok(after.judging && !was_judging && matches!(Schedule::of(after), Schedule::Deadline { .. }))
 }
 
 /// Gives the workers time to finish their duels and begin the queued comparison. Stops waiting if no comparison is queued.
@@ -76,18 +68,15 @@ pub fn abandon(tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
 }
 
 fn open_task(tx: &Transaction<'_>, id: TaskId) -> Decision<Option<TaskModel>> {
-    let is_open = tx.task_item(id)?.is_some_and(|item| item.state_at(tx.now) == TaskState::Open);
-    if is_open { tx.task(id) } else { Ok(None) }
+    if ending::open_task(tx, id)?.is_some() { tx.task(id) } else { Ok(None) }
 }
 
 fn reschedule(tx: &mut Transaction<'_>, mut task: TaskModel, end: UnixMs) -> Decision<()> {
     // A task loses its deadline if the network becomes an on-demand network.
     let Schedule::Deadline { first_result_due, .. } = &mut task.schedule else { return Ok(()) };
     *first_result_due = Some(end);
-    let key = Key::Task(task.id);
-    let Some(row) = tx.load_keys([key])?.get(&key) else { return Ok(()) };
     let timer = Effect::Timer { task: task.id, at: end };
     tx.put_metadata(&task)?;
-    tx.write(Write::replace(key, row, Item::Task(stored::encode(task))).causing(timer));
+    tx.put_task_item(task.id, stored::encode(task)).causing([timer]);
     Ok(())
 }

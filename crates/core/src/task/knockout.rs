@@ -6,11 +6,35 @@
 #[cfg(test)]
 mod tests;
 
-use crate::state::{Item, Key, Task, TaskRank};
-use crate::task::{self, Comparison};
+use crate::glicko::Outcome;
+use crate::ledger::{Contest, Effect};
+use crate::state::{Task, TaskRank, TaskResult};
+use crate::task::ending::{self, Ending};
 use crate::transaction::event::{Event, Judging, Stage};
 use crate::transaction::{Decision, Transaction};
 use crate::{Hotkey, TaskId};
+
+impl Task {
+    /// The next two results to compare, the better one first; none if fewer than two are still to be compared.
+    pub fn contest(&self) -> Option<[&TaskResult; 2]> {
+        let mut waiting: Vec<&TaskResult> = self.results.iter().filter(|result| result.contends).collect();
+        waiting.sort_by(|a, b| self.judges_order(a, b));
+        waiting.first_chunk().copied()
+    }
+
+    fn result_mut(&mut self, hotkey: &Hotkey) -> Option<&mut TaskResult> {
+        self.results.iter_mut().find(|result| result.hotkey == *hotkey)
+    }
+}
+
+/// How the comparison of two results ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Comparison {
+    /// The judge's verdict; the first result is the left side.
+    Judged(Outcome),
+    /// One is a copy of the other: the earlier one keeps the credit.
+    Same,
+}
 
 /// Records how two results of a task compare. Returns false if the verdict no longer counts.
 pub fn compare(
@@ -28,35 +52,93 @@ pub fn compare(
     Ok(counts)
 }
 
+/// The loser is not compared again. The winner, or the first of two that drew, is compared with the next result, as in the
+/// original. The results that drew with the loser lose too. The task ends once all work on it is done.
 fn record_verdict(
     tx: &mut Transaction<'_>,
     id: TaskId,
     pair: [Hotkey; 2],
     comparison: Comparison,
 ) -> Decision<bool> {
-    let view = tx.load_keys([Key::Task(id)])?;
-    let Some((_, before)) = view.task(id) else { return Ok(false) };
+    let (now, policy) = (tx.now, tx.policy);
+    let Some(before) = ending::open_task(tx, id)? else { return Ok(false) };
+    let contends =
+        |hotkey: &Hotkey| before.results.iter().any(|result| result.hotkey == *hotkey && result.contends);
     let leader = leaders(before).find(|leader| pair.contains(leader));
     // Two workers that got the same message can compare different pairs. The later verdict would create a second leader.
-    if leader.is_none() && leaders(before).next().is_some() {
+    let omits_leader = leader.is_none() && leaders(before).next().is_some();
+    if omits_leader || !pair.iter().all(contends) {
         return Ok(false);
     }
-    if !tx.applies(task::compared(view, id, pair, comparison, tx.now, tx.policy))? {
-        return Ok(false);
-    }
-    let Some(Item::Task(after)) = tx.staged(Key::Task(id)) else { return Ok(true) };
-    let has_leader_lost = losers(after).any(|loser| Some(loser) == leader);
+    let mut task = before.clone();
+    rank(&mut task, pair, comparison);
+    task.judging = task.contest().is_some();
+
+    let has_leader_lost = losers(&task).any(|loser| Some(loser) == leader);
     if has_leader_lost
         && losers(before).next().is_some()
-        && let Some(mut task) = tx.task(id)?
+        && let Some(mut model) = tx.task(id)?
     {
-        task.metadata.depths.increase(losers(before));
-        tx.put_metadata(&task)?;
+        model.metadata.depths.increase(losers(before));
+        tx.put_metadata(&model)?;
+    }
+    if task.is_all_work_done(now, policy) {
+        ending::end(tx, id, task, Ending::BY_RESULTS)?;
+    } else {
+        let timer = task.drop_extra_wait(id, now, policy);
+        let judge = task.judging.then_some(Effect::Judge(Contest::Task(id)));
+        tx.put_task_item(id, task).causing(timer).causing(judge);
     }
     Ok(true)
 }
 
-/// There is at most one leader, except in a task that release 0.7.0 or earlier has begun to judge.
+fn rank(task: &mut Task, pair: [Hotkey; 2], comparison: Comparison) {
+    let standings = match comparison {
+        Comparison::Judged(Outcome::Left) => [(TaskRank::Won, true), (TaskRank::Lost, false)],
+        Comparison::Judged(Outcome::Right) => [(TaskRank::Lost, false), (TaskRank::Won, true)],
+        Comparison::Judged(Outcome::Draw) => [(TaskRank::Drew, true), (TaskRank::Drew, false)],
+        Comparison::Same => standings_of_copies(task, &pair),
+    };
+    for (hotkey, (standing, _)) in pair.iter().zip(standings) {
+        if standing == TaskRank::Lost {
+            demote_equals(task, hotkey);
+        }
+    }
+    for (hotkey, (standing, contends)) in pair.iter().zip(standings) {
+        if let Some(result) = task.result_mut(hotkey) {
+            (result.standing, result.contends) = (standing, contends);
+        }
+    }
+}
+
+/// Marks the results that drew with `loser` as lost.
+///
+/// Only one judged result contends, and every draw leads to that result. A result that loses its first comparison has no equals.
+fn demote_equals(task: &mut Task, loser: &Hotkey) {
+    if task.results.iter().any(|result| result.hotkey == *loser && result.standing == TaskRank::NotJudged) {
+        return;
+    }
+    for result in
+        task.results.iter_mut().filter(|result| result.standing == TaskRank::Drew && !result.contends)
+    {
+        result.standing = TaskRank::Lost;
+    }
+}
+
+/// The new standings of two copies, and whether each is still to be compared. The earlier result gets the better of the two
+/// standings, because the verdicts on a copy apply to the original. The later result becomes a duplicate.
+fn standings_of_copies(task: &Task, pair: &[Hotkey; 2]) -> [(TaskRank, bool); 2] {
+    let place = |hotkey: &Hotkey| task.results.iter().position(|result| result.hotkey == *hotkey);
+    let standing = |hotkey: &Hotkey| {
+        place(hotkey).map_or(TaskRank::NotJudged, |position| task.results[position].standing)
+    };
+    let is_first_earlier = place(&pair[0]) < place(&pair[1]);
+    let original = (standing(&pair[0]).min(standing(&pair[1])), true);
+    let copy = (TaskRank::Duplicate, false);
+    if is_first_earlier { [original, copy] } else { [copy, original] }
+}
+
+/// There is at most one leader, but a stored task may have several.
 fn leaders(task: &Task) -> impl Iterator<Item = Hotkey> {
     let judged = task.results.iter().filter(|result| result.standing != TaskRank::NotJudged);
     judged.filter(|result| result.contends).map(|result| result.hotkey)

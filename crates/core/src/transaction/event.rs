@@ -86,6 +86,20 @@ impl Event {
         Self::Stage { task, kind, stage: Stage::Assigned { to, duration_ms } }
     }
 
+    /// A submission has got its verdict at `now`, on which a worker `began`.
+    pub(crate) fn scored(
+        task: TaskId,
+        maker: Hotkey,
+        submission: &Submission,
+        began: UnixMs,
+        now: UnixMs,
+    ) -> Self {
+        let queue_ms = began.ms_since(submission.submitted_at);
+        let stage =
+            Stage::Scored { began, queue_ms, at: now, maker, state: Box::new(submission.state.clone()) };
+        Self::Stage { task, kind: submission.kind, stage }
+    }
+
     pub(crate) const fn submitted(task: TaskId, by: Hotkey, submission: &Submission) -> Self {
         let duration_ms = submission.submitted_at.ms_since(submission.assigned_at);
         let stage = Stage::Submitted { by, bytes: submission.bytes, duration_ms };

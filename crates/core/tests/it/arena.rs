@@ -1,13 +1,13 @@
 //! Duels in virtual time: each step of a test is one method.
 
-use sn17_core::duel::{Ruled, Ruling, RulingRule};
+use sn17_core::duel::{self, Ruled, Ruling};
 use sn17_core::glicko::Outcome;
-use sn17_core::ledger::{Contest, DecisionId, LoadSpec, Stored};
+use sn17_core::ledger::{Contest, DecisionId, Stored};
 use sn17_core::matchmaking::{self, Draw, MatchmakingRule, Pace};
 use sn17_core::state::{Duel, DuelNonce, DuelState, History, Item, Key, Prompt};
 use sn17_core::{Hotkey, TaskId};
 
-use crate::world::World;
+use crate::world::{JUDGING, World};
 
 /// A network with a judge, whose matchmaker does not wait for miners to show themselves.
 pub(crate) fn arena() -> World {
@@ -56,9 +56,8 @@ impl World {
     }
 
     pub(crate) fn make_duel_at(&mut self, draw: &Draw, pace: &Pace) -> Option<DuelNonce> {
-        let (now, policy) = (self.now, self.policy);
         let rule = MatchmakingRule::default();
-        self.transact(matchmaking::load(), |view| rule.decide(view, draw, pace, now, &policy))
+        self.transact(|tx| matchmaking::make_duel(tx, draw, pace, rule))
     }
 
     /// Makes a duel and expects one.
@@ -75,9 +74,7 @@ impl World {
     }
 
     pub(crate) fn rule(&mut self, nonce: DuelNonce, ruling: &Ruling) -> Ruled {
-        let (now, policy) = (self.now, self.policy);
-        let load = LoadSpec::keys([Key::Duel(nonce)]);
-        self.transact(load, |view| RulingRule::default().decide(view, nonce, ruling, now, &policy))
+        self.transact(|tx| duel::rule(tx, nonce, ruling, JUDGING))
     }
 
     pub(crate) fn decide(&mut self, nonce: DuelNonce, outcome: Outcome) -> Ruled {

@@ -1,8 +1,8 @@
 //! The network's clock was ahead for a moment, and is then set back (CD-5).
 
 use sn17_core::leaderboard::{self, Leaderboard};
-use sn17_core::ledger::{LoadSpec, Step, View};
-use sn17_core::pull::{self, PullRule, Withheld};
+use sn17_core::ledger::View;
+use sn17_core::pull::Pull;
 use sn17_core::state::Key;
 use sn17_core::submit::SubmitReply;
 
@@ -134,9 +134,12 @@ fn cd_5_a_task_that_was_withheld_under_the_wrong_clock_costs_the_usual_wait() {
     let mut world = World::new();
     let alice = world.weak_miner();
     world.set_clock(AHEAD_SECS);
-    let (request, now, policy) = (world.pull_of(&alice), world.now, world.policy);
-    let rule = PullRule { withheld: Withheld::AllTasks, retry_at: now.plus_secs(40), ..PullRule::default() };
-    world.transact(pull::load(alice), |view| rule.decide(view, &request, now, &policy));
+    let slowdown = serde_json::json!({
+        "backlog": 1000, "cooldown_factor": 1.0, "withheld": "all_tasks", "since": world.now, "measured_at": world.now, "integral": 0.0,
+    });
+    // These bits choose a return after 40 seconds.
+    let slowdown = Some((serde_json::from_value(slowdown).unwrap(), 39 * 65_535 / 300 + 1));
+    world.pull_as(&Pull { slowdown, ..world.pull_of(&alice) });
     world.set_clock(0);
     assert_eq!(world.turned_away(&alice), (40, 0));
 }
@@ -158,11 +161,9 @@ fn cd_5_standings_from_the_future_are_replaced() {
         let policy = world.policy;
         let board_at = |time| Leaderboard::of(&View::default(), &[], time, &policy);
         for time in [START.plus_secs(ahead_secs), START] {
-            world.transact(LoadSpec::default(), |view| leaderboard::note(view, board_at(time)));
+            world.transact(|tx| leaderboard::note(tx, &board_at(time)));
         }
-        let taken = world.transact(LoadSpec::keys([Key::Leaderboard]), |view| {
-            Step::Reply(view.leaderboard().unwrap().taken)
-        });
+        let taken = world.transact(|tx| Ok(tx.load_keys([Key::Leaderboard])?.leaderboard().unwrap().taken));
         assert_eq!(taken == START, is_replaced);
     }
 }

@@ -2,13 +2,11 @@
 
 use sn17_core::cluster::{self, GATEWAYS_MAX};
 use sn17_core::gateways::Gateway;
-use sn17_core::ledger::Step;
 
 use crate::world::World;
 
 impl World {
     fn enter(&mut self, node_id: u64) {
-        let (now, rules) = (self.now, self.policy.gateways);
         let own = Gateway {
             node_id,
             domain: "gateway.example".to_owned(),
@@ -17,14 +15,14 @@ impl World {
             http_port: 443,
             available_tasks: 0,
             last_task_acquisition: 0,
-            last_update: now.secs(),
+            last_update: self.now.secs(),
         };
-        self.transact(cluster::load(), |view| cluster::enter(view, &own, now, &rules));
+        self.transact(|tx| cluster::enter(tx, &own));
     }
 
     fn listed(&mut self) -> Vec<(u64, u64)> {
         let (now, rules) = (self.now, self.policy.gateways);
-        let gateways = self.transact(cluster::load(), |view| Step::Reply(view.gateways(now, &rules)));
+        let gateways = self.transact(|tx| Ok(tx.load(cluster::load())?.gateways(now, &rules)));
         let age = |gateway: Gateway| (gateway.node_id, now.secs() - gateway.last_update);
         gateways.into_iter().map(age).collect()
     }

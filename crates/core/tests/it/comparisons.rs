@@ -1,14 +1,13 @@
 //! Clients' results before the judge.
 
-use sn17_core::Hotkey;
-use sn17_core::TaskId;
 use sn17_core::glicko::Outcome;
-use sn17_core::ledger::{Contest, LoadSpec};
+use sn17_core::ledger::Contest;
 use sn17_core::state::{TaskRank, TaskState};
-use sn17_core::task::{self, Comparison};
+use sn17_core::task::knockout::{self, Comparison};
+use sn17_core::{Hotkey, TaskId};
 
 use crate::arena::arena;
-use crate::world::World;
+use crate::world::{JUDGING, World};
 
 /// Five results, the least score first, all of one task.
 fn five_results(world: &mut World) -> (TaskId, Vec<Hotkey>) {
@@ -31,8 +30,7 @@ impl World {
     }
 
     pub(crate) fn compare_pair(&mut self, id: TaskId, pair: [Hotkey; 2], comparison: Comparison) {
-        let (now, policy) = (self.now, self.policy);
-        self.transact(LoadSpec::default(), |view| task::compared(view, id, pair, comparison, now, &policy));
+        self.transact(|tx| knockout::compare(tx, id, pair, comparison, JUDGING));
     }
 
     fn standing(&self, id: TaskId, hotkey: &Hotkey) -> TaskRank {

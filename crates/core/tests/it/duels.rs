@@ -5,7 +5,7 @@ use sn17_core::glicko::{GlickoRules, Outcome};
 use sn17_core::ledger::{Contest, Effect};
 use sn17_core::matchmaking::Draw;
 use sn17_core::policy::OrganicRoute;
-use sn17_core::pull::PullRule;
+use sn17_core::pull::Pull;
 use sn17_core::state::{DuelNonce, DuelState, Entry, Key, TaskKind};
 
 use crate::arena::arena;
@@ -361,9 +361,7 @@ fn a_scripted_prompt_takes_the_place_of_a_duel() {
     let miner = world.fighters(2)[0];
     world.duel_made();
     world.rest(&miner);
-    let (pull, now, policy) = (world.pull_of(&miner), world.now, world.policy);
-    world.transact(sn17_core::pull::load(miner), |view| {
-        PullRule { is_scripted: true, ..PullRule::default() }.decide(view, &pull, now, &policy)
-    });
+    let pull = Pull { is_scripted: true, ..world.pull_of(&miner) };
+    world.pull_as(&pull);
     assert_eq!(world.take(&miner), pull.synthetic_id);
 }

@@ -1,9 +1,9 @@
 //! Whom a task with a result waits for.
 
-use sn17_core::ledger::LoadSpec;
 use sn17_core::policy::OrganicRoute;
-use sn17_core::state::{Key, TaskState};
-use sn17_core::{Hotkey, TaskId, task};
+use sn17_core::state::TaskState;
+use sn17_core::task::ending;
+use sn17_core::{Hotkey, TaskId};
 
 use crate::world::World;
 
@@ -21,8 +21,7 @@ impl World {
     }
 
     fn ends_early(&mut self, id: TaskId) -> bool {
-        let (now, policy) = (self.now, self.policy);
-        self.transact(LoadSpec::keys([Key::Task(id)]), |view| task::end_early(view, id, now, &policy));
+        self.transact(|tx| ending::end_early(tx, id));
         self.task(id).state != TaskState::Open
     }
 }

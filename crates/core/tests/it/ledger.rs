@@ -1,21 +1,16 @@
 //! A model ledger that runs decisions exactly by their contract.
 
-use std::collections::BTreeSet;
 use std::fmt::Debug;
 
+use sn17_core::UnixMs;
 use sn17_core::index::{OpenPosition, open_entry};
-use sn17_core::ledger::{
-    Change, DecisionId, Effect, Expect, LOADS_MAX, LoadSpec, OpenPage, Step, Stored, View, WRITES_MAX, Write,
-};
+use sn17_core::ledger::{Change, DecisionId, Effect, Expect, LoadSpec, OpenPage, Stored, View, Write};
+use sn17_core::record::{RecordName, RecordWrite, Versioned};
 use sn17_core::state::Key;
+use sn17_core::transaction::in_memory::{self, State};
+use sn17_core::transaction::{Changes, Decision, Transaction};
 
 use crate::world::World;
-
-/// What a decision came to, before its commit.
-struct Plan<R> {
-    writes: Vec<Write>,
-    reply: R,
-}
 
 /// A condition of a commit did not hold.
 #[derive(Debug)]
@@ -26,70 +21,54 @@ impl World {
     #[track_caller]
     pub(crate) fn transact<R: PartialEq + Debug>(
         &mut self,
-        first: LoadSpec,
-        mut decide: impl FnMut(&View) -> Step<R>,
+        decision: impl Fn(&mut Transaction<'_>) -> Decision<R>,
     ) -> R {
-        let plan = self.plan(first, &mut decide);
-        self.commit(plan).expect("nobody else writes")
+        self.transact_at(self.now, decision)
+    }
+
+    /// As of another time than the world's.
+    #[track_caller]
+    pub(crate) fn transact_at<R: PartialEq + Debug>(
+        &mut self,
+        now: UnixMs,
+        decision: impl Fn(&mut Transaction<'_>) -> Decision<R>,
+    ) -> R {
+        let (reply, changes) = self.plan(now, decision);
+        self.commit(changes).expect("nobody else writes");
+        reply
     }
 
     /// Runs decisions that all see the same state; whoever loses the race is run again.
-    pub(crate) fn race<R, D>(&mut self, decisions: Vec<(LoadSpec, D)>) -> Vec<R>
-    where
-        R: PartialEq + Debug,
-        D: FnMut(&View) -> Step<R>,
-    {
-        let mut planned = Vec::new();
-        for (first, mut decide) in decisions {
-            let plan = self.plan(first.clone(), &mut decide);
-            planned.push((plan, first, decide));
-        }
-        let finish = |(plan, first, decide)| match self.commit(plan) {
-            Ok(reply) => reply,
-            Err(Conflict) => self.transact(first, decide),
+    pub(crate) fn race<R: PartialEq + Debug>(
+        &mut self,
+        decisions: &[impl Fn(&mut Transaction<'_>) -> Decision<R>],
+    ) -> Vec<R> {
+        let planned: Vec<_> =
+            decisions.iter().map(|decision| (decision, self.plan(self.now, decision))).collect();
+        let finish = |(decision, (reply, changes))| match self.commit(changes) {
+            Ok(()) => reply,
+            Err(Conflict) => self.transact(decision),
         };
         planned.into_iter().map(finish).collect()
     }
 
+    /// Runs a decision without committing it.
     #[track_caller]
-    fn plan<R: PartialEq + Debug>(
+    pub(crate) fn plan<R: PartialEq + Debug>(
         &self,
-        first: LoadSpec,
-        decide: &mut impl FnMut(&View) -> Step<R>,
-    ) -> Plan<R> {
-        let mut view = View::default();
-        let mut spec = first;
-        for _ in 0..LOADS_MAX {
-            self.load(&mut view, &spec);
-            let step = decide(&view);
-            assert_eq!(step, decide(&view), "a decision is a pure function of its view");
-            match step {
-                Step::Load(next) => spec = next,
-                Step::Commit { writes, reply } => {
-                    assert!(!writes.is_empty(), "a commit without writes is a reply");
-                    return Plan { writes, reply };
-                }
-                Step::Reply(reply) => {
-                    let writes = Vec::new();
-                    return Plan { writes, reply };
-                }
-            }
-        }
-        panic!("more than {LOADS_MAX} loads, the last asked for {spec:?}");
-    }
-
-    fn load(&self, view: &mut View, spec: &LoadSpec) {
-        for key in &spec.keys {
-            view.insert(*key, self.row(key).cloned());
-        }
-        for page in &spec.open_tasks {
-            let positions = self.open_tasks(page);
-            for position in &positions {
-                let key = Key::Task(position.task);
-                view.insert(key, self.row(&key).cloned());
-            }
-            view.insert_page(*page, positions);
-        }
+        now: UnixMs,
+        decision: impl Fn(&mut Transaction<'_>) -> Decision<R>,
+    ) -> (R, Changes) {
+        let run = || {
+            in_memory::decide(self, now, &self.policy, &decision).expect("the decision keeps its contract")
+        };
+        let ((reply, changes), (again, repeated)) = (run(), run());
+        assert_eq!(
+            (&reply, &changes.items, &changes.records),
+            (&again, &repeated.items, &repeated.records),
+            "a decision is a pure function of the state"
+        );
+        (reply, changes)
     }
 
     fn open_tasks(&self, page: &OpenPage) -> Vec<OpenPosition> {
@@ -105,22 +84,23 @@ impl World {
         positions
     }
 
-    fn commit<R>(&mut self, plan: Plan<R>) -> Result<R, Conflict> {
-        let keys: BTreeSet<&Key> = plan.writes.iter().map(|write| &write.key).collect();
-        assert_eq!(keys.len(), plan.writes.len(), "writes are of distinct items");
-        assert!(plan.writes.len() <= WRITES_MAX, "at most {WRITES_MAX} writes");
+    fn commit(&mut self, changes: Changes) -> Result<(), Conflict> {
         let holds = |write: &Write| match write.expect {
             Expect::Absent => !self.has(&write.key),
             Expect::Rev(rev) => self.row(&write.key).is_some_and(|stored| stored.rev == rev),
         };
-        if !plan.writes.iter().all(holds) {
+        let is_current = |write: &RecordWrite| {
+            self.read_record(self.now, &write.name()).map(|stored| stored.rev) == write.expect
+        };
+        if !changes.items.iter().all(holds) || !changes.records.iter().all(is_current) {
             return Err(Conflict);
         }
-        self.decisions += u128::from(!plan.writes.is_empty());
-        for write in plan.writes {
+        self.decisions += u128::from(!changes.items.is_empty());
+        for write in changes.items {
             self.apply(write);
         }
-        Ok(plan.reply)
+        self.records.extend(changes.records.into_iter().map(|write| (write.name(), write)));
+        Ok(())
     }
 
     fn apply(&mut self, write: Write) {
@@ -146,5 +126,25 @@ impl World {
                 Effect::Notify { task, .. } => self.notified.push(task),
             }
         }
+    }
+}
+
+impl State for World {
+    fn load(&self, _: UnixMs, spec: &LoadSpec, view: &mut View) {
+        for key in &spec.keys {
+            view.insert(*key, self.row(key).cloned());
+        }
+        for page in &spec.open_tasks {
+            let positions = self.open_tasks(page);
+            for position in &positions {
+                let key = Key::Task(position.task);
+                view.insert(key, self.row(&key).cloned());
+            }
+            view.insert_page(*page, positions);
+        }
+    }
+
+    fn read_record(&self, _: UnixMs, name: &RecordName) -> Option<Versioned<String>> {
+        self.records.get(name)?.stored(self.now)
     }
 }

@@ -1,12 +1,12 @@
 //! Clients' tasks in the hands of validators, and tasks of other gateways in ours.
 
-use sn17_core::borrowing;
 use sn17_core::index::{OpenPosition, OpenQueue};
-use sn17_core::ledger::{LoadSpec, OpenPage, Step, View};
+use sn17_core::ledger::OpenPage;
 use sn17_core::lending::{self, Lent, Request, ReturnReply, Returned};
 use sn17_core::policy::OrganicRoute;
 use sn17_core::state::{BorrowedTask, Key, KeyHash, Prompt, TaskState};
-use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_core::transaction::{Snapshot, Transaction};
+use sn17_core::{Hotkey, TaskId, UnixMs, borrowing};
 
 use crate::world::{World, hotkey, invalid, payload, scored};
 
@@ -19,21 +19,16 @@ fn world(route: OrganicRoute) -> World {
 
 impl World {
     fn lend(&mut self, tasks: &[TaskId], validator: Hotkey) -> Vec<TaskId> {
-        let (now, policy) = (self.now, self.policy);
-        self.transact(lending::load(tasks), |view| lending::lend(view, tasks, validator, now, &policy))
+        self.transact(|tx| lending::lend(tx, tasks, validator))
     }
 
     fn take_back(&mut self, task: TaskId, validator: Hotkey, miner: Hotkey, content: u8) -> ReturnReply {
-        let (now, policy) = (self.now, self.policy);
         let returned = Returned { task, validator, miner, payload: payload(content) };
-        let load = lending::load_return(task, validator);
-        self.transact(load, |view| lending::take_back(view, &returned, now, &policy))
+        self.transact(|tx| lending::take_back(tx, &returned))
     }
 
     fn give_up(&mut self, task: TaskId, validator: Hotkey) -> ReturnReply {
-        let (now, policy) = (self.now, self.policy);
-        let load = lending::load_return(task, validator);
-        self.transact(load, |view| lending::give_up(view, task, validator, now, &policy))
+        self.transact(|tx| lending::give_up(tx, task, validator))
     }
 }
 
@@ -133,19 +128,17 @@ fn tasks_are_lent_only_where_the_policy_says_so_and_while_they_are_fresh() {
 
 /// Lends what is on the page of all these tasks, on their current state.
 fn lend_page(world: &World, tasks: &[TaskId], validator: Hotkey, bytes_max: usize) -> (Lent, usize) {
-    let mut view = View::default();
+    let mut snapshot = Snapshot::default();
     let position = |task: &TaskId| OpenPosition { created: world.task(*task).created, task: *task };
     for task in tasks {
-        view.insert(Key::Task(*task), world.row(&Key::Task(*task)).cloned());
+        snapshot.items.insert(Key::Task(*task), world.row(&Key::Task(*task)).cloned());
     }
     let page = OpenPage { queue: OpenQueue::Anyone, after: None, limit: tasks.len() };
-    view.insert_page(page, tasks.iter().map(position).collect());
+    snapshot.items.insert_page(page, tasks.iter().map(position).collect());
     let request = Request { validator, count: 50, bytes_max, is_first: true };
-    match lending::lend_page(&view, &request, world.now, &world.policy) {
-        Step::Commit { writes, reply } => (reply, writes.len()),
-        Step::Reply(lent) => (lent, 0),
-        Step::Load(more) => panic!("everything is loaded: {more:?}"),
-    }
+    let mut tx = Transaction::new(&snapshot, world.now, &world.policy);
+    let lent = lending::lend_page(&mut tx, page, &request).expect("everything is loaded");
+    (lent, tx.into_changes().items.len())
 }
 
 #[test]
@@ -196,15 +189,13 @@ fn a_task_of_another_gateway_is_worked_on_and_remembered_until_it_is_returned() 
         let gateway = "https://gateway.example:4443".to_owned();
         let new = BorrowedTask { task, gateway, id: TaskId(number), until: UnixMs(now.0 + 1) };
         for _ in 0..2 {
-            world.transact(borrowing::load(task), |view| borrowing::add(view, &new, &prompt, now, &policy));
+            world.transact(|tx| borrowing::borrow(tx, &new, &prompt));
         }
         new
     };
     let [first, second] = [borrow(&mut world, 1), borrow(&mut world, 2)];
-    let listed = |world: &mut World| {
-        let list = |view: &View| Step::Reply(view.borrowed().to_vec());
-        world.transact(LoadSpec::keys([Key::Borrowed]), list)
-    };
+    let listed =
+        |world: &mut World| world.transact(|tx| Ok(tx.load_keys([Key::Borrowed])?.borrowed().to_vec()));
     assert_eq!(listed(&mut world), [first.clone(), second.clone()]);
     assert_eq!(world.task(first.task).owner, KeyHash::GATEWAY);
     assert_eq!(world.lend(&[first.task], VALIDATOR), [], "it goes no further");
@@ -214,7 +205,7 @@ fn a_task_of_another_gateway_is_worked_on_and_remembered_until_it_is_returned() 
     world.advance(30);
     assert_eq!(world.task(first.task).state, TaskState::Success { ended: world.now, best: miner });
     for _ in 0..2 {
-        world.transact(LoadSpec::keys([Key::Borrowed]), |view| borrowing::forget(view, first.task));
+        world.transact(|tx| borrowing::forget(tx, first.task));
     }
     assert_eq!(listed(&mut world), std::slice::from_ref(&second));
     world.advance(policy.gateways.deadline_secs - 30);

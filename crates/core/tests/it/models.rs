@@ -45,6 +45,6 @@ fn scores_that_release_0_1_has_stored_name_their_models() {
             let item: Item = serde_json::from_value(old).unwrap();
             assert_eq!(item.with_models_named(), stored.item);
         }
-        assert_eq!(named, 6, "four submissions, a duel and a task");
+        assert_eq!(named, 8, "four submissions, two pages of verdicts, a duel and a task");
     }
 }

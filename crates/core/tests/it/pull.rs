@@ -3,12 +3,14 @@
 use proptest::prelude::*;
 use sn17_core::index::{OpenQueue, open_queue};
 use sn17_core::policy::{FairPlayRules, MinerRules, Policy};
-use sn17_core::pull::{self, Pull, PullReply, PullRule, SEARCH_MAX};
+use sn17_core::pull::search::SEARCH_MAX;
+use sn17_core::pull::{self, Pull, PullReply};
 use sn17_core::state::{Item, Key, KeyHash, Origin, Prompt, Task, TaskKind, TaskState};
 use sn17_core::task::NewTask;
+use sn17_core::transaction::Transaction;
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
-use crate::world::{World, hotkey};
+use crate::world::{OWNERS, World, hotkey};
 
 /// The rules of the original's own tests: throttle 20 s, cooldown 60 s, 30 s for each early pull beyond ten.
 fn short_rules() -> MinerRules {
@@ -87,14 +89,9 @@ fn as_1_parallel_pulls_get_one_task() {
     let mut world = World::new();
     let alice = world.weak_miner();
     let organic = world.add_task("a red barn");
-    let (now, policy) = (world.now, world.policy);
     let request = world.pull_of(&alice);
-    let pulls = (0..10).map(|_| {
-        let request = request.clone();
-        let decide = move |view: &_| PullRule::default().decide(view, &request, now, &policy);
-        (pull::load(alice), decide)
-    });
-    for reply in world.race(pulls.collect()) {
+    let pull = |tx: &mut Transaction<'_>| Ok(pull::pull(tx, &request, &OWNERS)?.reply);
+    for reply in world.race(&[pull; 10]) {
         assert!(matches!(reply, PullReply::Task { id, .. } if id == organic), "{reply:?}");
     }
     assert_eq!(world.task(organic).holders.len(), 1);

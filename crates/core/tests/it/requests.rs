@@ -1,9 +1,10 @@
 //! Requests that a client repeats.
 
 use sn17_core::TaskId;
-use sn17_core::request;
 use sn17_core::state::{Key, KeyHash, Origin, Prompt, RequestName};
-use sn17_core::task::{self, NewTask};
+use sn17_core::task::NewTask;
+use sn17_core::task::creation::{self, AcceptedRequest};
+use sn17_core::transaction::Transaction;
 
 use crate::world::World;
 
@@ -23,17 +24,20 @@ fn new_task(world: &mut World) -> NewTask {
 
 /// Sends the request; the answer is its task, and whether this call has made it.
 fn ask(world: &mut World) -> (TaskId, bool) {
-    let (new, now, rules) = (new_task(world), world.now, world.policy.tasks);
-    let id = world
-        .transact(request::load(NAME), |view| request::add_once(view, NAME, &new, now, &rules, task::add));
-    assert_eq!(world.transact(request::load(NAME), |view| request::find(view, NAME)), Some(id));
-    (id, id == new.id)
+    let request = new_request(world);
+    let id = world.transact(|tx| creation::create(tx, &request));
+    assert_eq!(world.transact(|tx| creation::find(tx, NAME)), Some(id));
+    (id, id == request.task.id)
+}
+
+fn new_request(world: &mut World) -> AcceptedRequest {
+    AcceptedRequest { idempotency_key: Some(NAME), ..AcceptedRequest::new(new_task(world)) }
 }
 
 #[test]
 fn a_request_is_repeated_until_its_task_is_gone() {
     let mut world = World::new();
-    assert_eq!(world.transact(request::load(NAME), |view| request::find(view, NAME)), None);
+    assert_eq!(world.transact(|tx| creation::find(tx, NAME)), None);
     let (first, is_new) = ask(&mut world);
     assert!(is_new);
     // A miner that keeps the task until its deadline makes it last as long as a task can.
@@ -55,14 +59,9 @@ fn a_request_is_repeated_until_its_task_is_gone() {
 #[test]
 fn equal_requests_at_the_same_time_make_one_task() {
     let mut world = World::new();
-    let (now, rules) = (world.now, world.policy.tasks);
-    let requests = (0..10).map(|_| {
-        let new = new_task(&mut world);
-        let decide = move |view: &_| request::add_once(view, NAME, &new, now, &rules, task::add);
-        (request::load(NAME), decide)
-    });
-    let requests = requests.collect();
-    let made = world.race(requests);
+    let requests = [(); 10].map(|()| new_request(&mut world));
+    let made =
+        world.race(&requests.map(|request| move |tx: &mut Transaction<'_>| creation::create(tx, &request)));
     assert!(made.iter().all(|id| *id == made[0]), "{made:?}");
     assert_eq!(world.live().filter(|(key, _)| matches!(key, Key::Task(_))).count(), 1);
 }

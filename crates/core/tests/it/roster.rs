@@ -163,13 +163,11 @@ fn the_roster_is_noted_once() {
     let roster = given(vec![neuron(0, 10, 0.5)]);
     for changes in [1, 0] {
         let before = world.decisions;
-        let noted = roster.clone();
-        world
-            .transact(sn17_core::ledger::LoadSpec::default(), |view| miner::note_roster(view, noted.clone()));
+        world.transact(|tx| miner::note_roster(tx, &roster));
         assert_eq!(world.decisions - before, changes);
     }
     let changed = given(vec![neuron(0, 11, 0.5)]);
-    world.transact(sn17_core::ledger::LoadSpec::default(), |view| miner::note_roster(view, changed.clone()));
+    world.transact(|tx| miner::note_roster(tx, &changed));
     assert_eq!(world.row(&Key::Roster).map(|stored| stored.rev), Some(2));
 }
 
@@ -179,9 +177,7 @@ fn a_block_that_is_noted_is_not_gone_back_behind() {
     let mut note = |uid: u16, block: Option<u64>| {
         let block = block.map(|number| Block { made_at: UnixMs(number * 12_000), number });
         let roster = Roster { neurons: vec![neuron(uid, 10, 0.5)], block };
-        world.transact(sn17_core::ledger::LoadSpec::default(), |view| {
-            miner::note_roster(view, roster.clone())
-        });
+        world.transact(|tx| miner::note_roster(tx, &roster));
         let Some(Item::Roster(noted)) = world.row(&Key::Roster).map(|stored| stored.item.clone()) else {
             panic!("nothing is noted")
         };

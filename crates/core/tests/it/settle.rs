@@ -1,7 +1,8 @@
 //! What a verdict changes, and what it leaves alone.
 
-use sn17_core::settle::{Remarks, SettleRule};
+use sn17_core::settle::{self, Settlement};
 use sn17_core::state::SubmissionState;
+use sn17_core::transaction::Transaction;
 
 use crate::world::{World, failed, invalid, scored};
 
@@ -251,14 +252,8 @@ fn sb_1_parallel_verdicts_count_once() {
     let alice = world.weak_miner();
     let task = world.take(&alice);
     world.submit(&alice, task);
-    let (now, policy) = (world.now, world.policy);
-    let decisions = (0..5).map(|_| {
-        let decide = move |view: &_| {
-            SettleRule::default().decide(view, (task, alice), &scored(0.8), &Remarks::default(), now, &policy)
-        };
-        (sn17_core::settle::load(task, alice), decide)
-    });
-    let settled = world.race(decisions.collect());
+    let settlement = Settlement::new(task, alice, world.now, scored(0.8));
+    let settled = world.race(&[|tx: &mut Transaction<'_>| Ok(settle::settle(tx, &settlement)?.is_some()); 5]);
     assert_eq!(settled, [true, false, false, false, false]);
     assert_eq!(world.figures(&alice).accepted, 1);
 }

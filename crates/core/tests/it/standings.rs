@@ -35,8 +35,7 @@ impl World {
     fn restore(&mut self, standing: &MinerStanding) -> Restored {
         let (now, policy) = (self.now, self.policy);
         let preview = standings::preview(&self.whole(), standing, now, &policy);
-        let load = standings::load(standing.hotkey);
-        let restored = self.transact(load, |view| standings::restore(view, standing, now, &policy));
+        let restored = self.transact(|tx| standings::restore(tx, standing));
         assert_eq!(preview, restored, "what was promised has happened");
         restored
     }

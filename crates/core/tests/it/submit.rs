@@ -5,7 +5,8 @@ use sn17_core::cooldown::cooldown_until;
 use sn17_core::policy::MinerRules;
 use sn17_core::pull::PullReply;
 use sn17_core::state::{Key, SubmissionState, TaskKind};
-use sn17_core::submit::{self, Submit, SubmitReply, SubmitRule};
+use sn17_core::submit::{self, ReceivedSubmission, Submit, SubmitReply};
+use sn17_core::transaction::Transaction;
 
 use crate::world::{START, World, hotkey, payload, scored};
 
@@ -179,14 +180,8 @@ fn sb_1_ten_parallel_submissions_have_one_effect() {
     let mut world = World::new();
     let alice = world.weak_miner();
     let task = world.take(&alice);
-    let (now, policy) = (world.now, world.policy);
-    let request = world.result(&alice, task);
-    let decisions = (0..10).map(|_| {
-        let request = request.clone();
-        let decide = move |view: &_| SubmitRule::default().decide(view, &request, now, &policy);
-        (submit::load(alice, task), decide)
-    });
-    let replies = world.race(decisions.collect());
+    let received = ReceivedSubmission::new(world.result(&alice, task));
+    let replies = world.race(&[|tx: &mut Transaction<'_>| Ok(submit::receive(tx, &received)?.reply); 10]);
     let took = |reply: &&SubmitReply| matches!(reply, SubmitReply::Taken { again: false, .. });
     let joined = |reply: &&SubmitReply| matches!(reply, SubmitReply::Taken { again: true, .. });
     assert_eq!(replies.iter().filter(took).count(), 1);

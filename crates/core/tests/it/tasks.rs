@@ -1,13 +1,14 @@
 //! A client's task from acceptance to its end.
 
 use sn17_core::index::open_entry;
-use sn17_core::ledger::LoadSpec;
-use sn17_core::pull::PullRule;
 use sn17_core::state::{Item, Key, ModelSet, Origin, TaskRank, TaskResult, TaskState, Webhook};
-use sn17_core::task::{CANCELLED, NewTask, best_first, cancel, delete};
-use sn17_core::{Hotkey, TaskId};
+use sn17_core::task::deletion::delete;
+use sn17_core::task::ending::cancel;
+use sn17_core::task::{CANCELLED, NewTask, best_first};
+use sn17_core::transaction::Transaction;
+use sn17_core::{Hotkey, TaskId, pull};
 
-use crate::world::{World, failed, hotkey, scored};
+use crate::world::{OWNERS, World, failed, hotkey, scored};
 
 /// The default rules without waiting, so that few miners can do many tasks.
 fn world() -> World {
@@ -95,16 +96,11 @@ fn as_2_parallel_pulls_of_many_miners_share_out_the_copies() {
     let mut world = world();
     let task = world.add_task("a red barn");
     let miners: Vec<Hotkey> = (0..10).map(|number| world.miner(number == 9)).collect();
-    let (now, policy) = (world.now, world.policy);
-    let pulls = miners
-        .iter()
-        .map(|miner| {
-            let request = world.pull_of(miner);
-            let decide = move |view: &_| PullRule::default().decide(view, &request, now, &policy);
-            (sn17_core::pull::load(*miner), decide)
-        })
+    let requests = miners.iter().map(|miner| world.pull_of(miner));
+    let pulls: Vec<_> = requests
+        .map(|request| move |tx: &mut Transaction<'_>| Ok(pull::pull(tx, &request, &OWNERS)?.reply))
         .collect();
-    world.race(pulls);
+    world.race(&pulls);
     let holders: Vec<Hotkey> = world.task(task).holders.iter().map(|holder| holder.hotkey).collect();
     let expected: Vec<Hotkey> = [0, 1, 2, 3, 9].map(|index: usize| miners[index]).to_vec();
     assert_eq!(holders, expected);
@@ -179,7 +175,7 @@ fn tk_1_nobody_delivers() {
         assert_eq!(world.take(&miner), task);
     }
     world.advance(600);
-    check_failure(&world, task, "no result was accepted in time");
+    check_failure(&world, task, "2 miners took the task but did not submit in time");
 }
 
 #[test]
@@ -418,7 +414,7 @@ fn tk_1_a_verdict_pending_at_the_end_still_pays_the_miner() {
     world.advance(599);
     world.submit(&alice, task);
     world.advance(2);
-    check_failure(&world, task, "no result was accepted in time");
+    check_failure(&world, task, "scoring did not finish in time for 1 result");
     let ended = world.task(task);
     assert!(world.settle(&alice, task, &scored(0.8)));
     assert_eq!(world.task(task), ended);
@@ -502,9 +498,9 @@ fn a_cancelled_task_ends_at_once_and_its_miner_is_paid_all_the_same() {
     let (miner, idle) = (world.weak_miner(), world.weak_miner());
     let task = world.add_task("a red barn");
     world.take(&miner);
-    let (now, policy) = (world.now, world.policy);
+    let now = world.now;
     for _ in 0..2 {
-        world.transact(LoadSpec::keys([Key::Task(task)]), |view| cancel(view, task, now, &policy));
+        world.transact(|tx| cancel(tx, task));
         assert_eq!(world.task(task).state, TaskState::Cancelled { ended: now });
     }
     let released = serde_json::json!({ "Failure": { "ended": now, "reason": CANCELLED } });
@@ -537,11 +533,10 @@ fn a_client_with_a_server_is_told_once_of_the_end() {
 fn only_ended_tasks_are_deleted() {
     let mut world = world();
     let task = world.add_task("a red barn");
-    let (now, policy) = (world.now, world.policy);
-    let load = || LoadSpec::keys([Key::Task(task)]);
-    assert_eq!(world.transact(load(), |view| delete(view, task, now)), None);
-    world.transact(load(), |view| cancel(view, task, now, &policy));
-    let deleted = world.transact(load(), |view| delete(view, task, now));
+    let now = world.now;
+    assert_eq!(world.transact(|tx| delete(tx, task)), None);
+    world.transact(|tx| cancel(tx, task));
+    let deleted = world.transact(|tx| delete(tx, task));
     assert_eq!(deleted.map(|task| task.created), Some(now));
     assert!(!world.has(&Key::Task(task)));
 }

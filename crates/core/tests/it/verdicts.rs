@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use sn17_core::glicko::Outcome;
 use sn17_core::ledger::View;
-use sn17_core::settle::{self, Finding, Remarks, SettleRule};
+use sn17_core::settle::{self, Finding, Settlement};
 use sn17_core::state::{Item, Key, SubmissionState, TaskKind};
-use sn17_core::submit::{self, Submit, SubmitRule};
+use sn17_core::submit::{self, ReceivedSubmission, Submit};
 use sn17_core::verdicts::{
     self, Listing, ListingRule, Note, Shown, TEXT_BYTES_MAX, THUMBNAIL_BYTES_MAX, Warning,
 };
@@ -27,29 +27,14 @@ fn pictured() -> Note {
 
 impl World {
     fn hand_in(&mut self, request: &Submit) {
-        let (now, policy) = (self.now, self.policy);
-        self.transact(verdicts::load(submit::load(request.hotkey, request.task), request.hotkey), |view| {
-            verdicts::keeping(
-                view,
-                SubmitRule::default().decide(view, request, now, &policy),
-                &plain(),
-                now,
-                &policy,
-            )
-        });
+        let received = ReceivedSubmission { note: plain(), ..ReceivedSubmission::new(request.clone()) };
+        self.transact(|tx| submit::receive(tx, &received));
     }
 
     fn keep(&mut self, miner: Hotkey, task: TaskId, finding: &Finding, note: &Note) {
-        let (now, policy) = (self.now, self.policy);
-        self.transact(verdicts::load(settle::load(task, miner), miner), |view| {
-            verdicts::keeping(
-                view,
-                SettleRule::default().decide(view, (task, miner), finding, &Remarks::default(), now, &policy),
-                note,
-                now,
-                &policy,
-            )
-        });
+        let settlement =
+            Settlement { note: note.clone(), ..Settlement::new(task, miner, self.now, finding.clone()) };
+        self.transact(|tx| settle::settle(tx, &settlement));
     }
 
     /// The miner waits for its next task, and gets this verdict.

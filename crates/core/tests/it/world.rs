@@ -2,23 +2,29 @@
 
 use std::collections::BTreeMap;
 
-use sn17_core::duel;
 use sn17_core::index::due_entry;
-use sn17_core::ledger::{Contest, LoadSpec, Stored};
+use sn17_core::ledger::{Contest, Stored};
 use sn17_core::miner::{self, Figures};
 use sn17_core::policy::Policy;
-use sn17_core::pull::{self, Pull, PullReply, PullRule};
+use sn17_core::pull::{self, Owners, Pull, PullReply};
+use sn17_core::record::{RecordName, RecordWrite};
 use sn17_core::scoring::{MetricRules, Metrics};
-use sn17_core::settle::{self, Finding, Remarks, ResendRule, SettleRule};
+use sn17_core::settle::{self, Finding, Settlement};
 use sn17_core::state::{
     Item, Key, KeyHash, ModelSet, Neuron, Origin, Prompt, Record, Roster, Session, Submission,
     SubmissionState, Task,
 };
-use sn17_core::submit::{self, Payload, Submit, SubmitReply, SubmitRule};
-use sn17_core::task::{self, NewTask};
-use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_core::submit::{self, Payload, ReceivedSubmission, Submit, SubmitReply};
+use sn17_core::task::creation::{self, AcceptedRequest};
+use sn17_core::task::model::Priority;
+use sn17_core::task::{NewTask, ending};
+use sn17_core::transaction::event::Judging;
+use sn17_core::{Hotkey, TaskId, UnixMs, duel};
 
 pub(crate) const START: UnixMs = UnixMs(1_760_000_000_000);
+
+/// The rules for few miners do not apply, however few miners a test has. `tests/faults` has their cases.
+pub(crate) static OWNERS: Owners = Owners::distinct(256);
 
 /// The network: its clock, its rows and what its commits have caused.
 pub(crate) struct World {
@@ -32,6 +38,8 @@ pub(crate) struct World {
     /// Tasks whose clients are told of their end.
     pub(crate) notified: Vec<TaskId>,
     pub(crate) rows: BTreeMap<Key, Stored>,
+    /// The last write of each record.
+    pub(crate) records: BTreeMap<RecordName, RecordWrite>,
     pub(crate) roster: Roster,
     pub(crate) decisions: u128,
     pub(crate) ids: u128,
@@ -56,6 +64,8 @@ impl World {
         };
         // Clients' tasks always go ahead of duels, oldest first. `tests/faults` has the cases of the default precedence.
         policy.incentives.duel_share = 0.0;
+        // A test's results come at once, which would count as implausibly fast. `tests/faults` has the cases of the extra wait.
+        policy.incentives.extra_wait_secs = 0;
         change(&mut policy);
         policy.validate().expect("the test's policy makes sense");
         Self {
@@ -66,6 +76,7 @@ impl World {
             judging: Vec::new(),
             notified: Vec::new(),
             rows: BTreeMap::new(),
+            records: BTreeMap::new(),
             roster: Roster::default(),
             decisions: 0,
             ids: 0,
@@ -93,25 +104,21 @@ impl World {
     }
 
     pub(crate) fn finalise(&mut self, id: TaskId) {
-        let (now, policy) = (self.now, self.policy);
-        self.transact(LoadSpec::default(), |view| task::finalise(view, id, now, &policy));
+        self.transact(|tx| ending::finalise(tx, id));
     }
 
     /// Attends to everything that is due, as the sweeper does.
     pub(crate) fn sweep(&mut self) {
-        let (now, policy) = (self.now, self.policy);
-        let is_due = |stored: &Stored| due_entry(&stored.item).is_some_and(|due| due <= now);
+        let is_due = |stored: &Stored| due_entry(&stored.item).is_some_and(|due| due <= self.now);
         let due: Vec<Key> = self.live().filter(|(_, stored)| is_due(stored)).map(|(key, _)| *key).collect();
         for key in due {
             match key {
                 Key::Task(id) => self.finalise(id),
                 Key::Submission(id, hotkey) => {
-                    self.transact(LoadSpec::default(), |view| {
-                        ResendRule::default().decide(view, id, hotkey, now, &policy)
-                    });
+                    self.transact(|tx| settle::resend(tx, id, hotkey, false));
                 }
                 Key::Duel(nonce) => {
-                    self.transact(LoadSpec::default(), |view| duel::look_after(view, nonce, now, &policy));
+                    self.transact(|tx| duel::look_after(tx, nonce));
                 }
                 Key::Session(_)
                 | Key::Record(_)
@@ -151,13 +158,11 @@ impl World {
     }
 
     pub(crate) fn register(&mut self, neuron: &Neuron, strong: bool) {
-        let policy = self.policy;
-        self.transact(LoadSpec::default(), |view| miner::register(view, neuron, strong, &policy));
+        self.transact(|tx| miner::register(tx, neuron, strong));
     }
 
     pub(crate) fn deregister(&mut self, hotkey: Hotkey) {
-        let (now, policy) = (self.now, self.policy);
-        self.transact(LoadSpec::default(), |view| miner::deregister(view, hotkey, now, &policy));
+        self.transact(|tx| miner::deregister(tx, hotkey));
     }
 
     /// Copies the strong flag of the roster into a session.
@@ -176,19 +181,12 @@ impl World {
 
     pub(crate) fn pull_of(&self, hotkey: &Hotkey) -> Pull {
         let synthetic_id = TaskId::new(self.now, self.ids | 1 << 60 | u128::from(hotkey.0[0]) << 32);
-        Pull {
-            hotkey: *hotkey,
-            synthetic_id,
-            synthetic: Prompt::Text(format!("synthetic {synthetic_id}")),
-            lost: None,
-        }
+        Pull::new(*hotkey, synthetic_id, Prompt::Text(format!("synthetic {synthetic_id}")))
     }
 
     pub(crate) fn pull_as(&mut self, request: &Pull) -> PullReply {
         self.ids += 1;
-        let (now, policy) = (self.now, self.policy);
-        let rule = PullRule::default();
-        self.transact(pull::load(request.hotkey), |view| rule.decide(view, request, now, &policy))
+        self.transact(|tx| Ok(pull::pull(tx, request, &OWNERS)?.reply))
     }
 
     /// Pulls and expects a task.
@@ -232,10 +230,8 @@ impl World {
     }
 
     pub(crate) fn submit_as(&mut self, request: &Submit) -> SubmitReply {
-        let (now, policy) = (self.now, self.policy);
-        self.transact(submit::load(request.hotkey, request.task), |view| {
-            SubmitRule::default().decide(view, request, now, &policy)
-        })
+        let received = ReceivedSubmission::new(request.clone());
+        self.transact(|tx| submit::receive(tx, &received)).reply
     }
 
     /// Hands in a good result and expects that it is taken.
@@ -269,10 +265,8 @@ impl World {
 
     /// The verdict arrives; says whether it had an effect.
     pub(crate) fn settle(&mut self, hotkey: &Hotkey, task: TaskId, finding: &Finding) -> bool {
-        let (now, policy, hotkey) = (self.now, self.policy, *hotkey);
-        self.transact(settle::load(task, hotkey), |view| {
-            SettleRule::default().decide(view, (task, hotkey), finding, &Remarks::default(), now, &policy)
-        })
+        let settlement = Settlement::new(task, *hotkey, self.now, finding.clone());
+        self.transact(|tx| settle::settle(tx, &settlement)).is_some()
     }
 
     /// Scores a submission and expects that this settles it.
@@ -305,9 +299,9 @@ impl World {
 
     /// Accepts a task of a key that has asked for more than its turn.
     pub(crate) fn add_surplus(&mut self, words: &str) -> TaskId {
-        let (new, now, rules) = (self.new_task(words), self.now, self.policy.tasks);
-        self.transact(LoadSpec::keys([Key::Task(new.id)]), |view| task::add_surplus(view, &new, now, &rules));
-        new.id
+        let request =
+            AcceptedRequest { priority: Priority::Low, ..AcceptedRequest::new(self.new_task(words)) };
+        self.transact(|tx| creation::create(tx, &request))
     }
 
     fn new_task(&mut self, words: &str) -> NewTask {
@@ -340,8 +334,8 @@ impl World {
 
     /// Accepts a task with the time of a host whose commit comes late.
     pub(crate) fn add_task_at(&mut self, new: &NewTask, now: UnixMs) {
-        let policy = self.policy;
-        self.transact(LoadSpec::keys([Key::Task(new.id)]), |view| task::add(view, new, now, &policy.tasks));
+        let request = AcceptedRequest::new(new.clone());
+        self.transact_at(now, |tx| creation::create(tx, &request));
     }
 
     // Looking.
@@ -445,3 +439,6 @@ pub(crate) fn failed() -> Finding {
 pub(crate) fn invalid() -> Finding {
     Finding::Invalid { reason: "not a splat".to_owned() }
 }
+
+/// Only a task's trace reads these values.
+pub(crate) const JUDGING: Judging = Judging { began: START, reason: "model", outcome: None };

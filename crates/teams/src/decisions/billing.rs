@@ -80,7 +80,7 @@ impl PricedCalls<'_> {
         let before = bill.cost();
         let operator_price = bill.total.price;
         let mut new = Bill::<Spending>::default();
-        // The released rule knows one price, so it gets one call at a time.
+        // A bill knows one price, so it gets one call at a time.
         for calls in 1..=self.spent.calls.min(TASK_CALLS_MAX) {
             bill.total.price = self.prices.of_call(self.kind, calls, operator_price);
             if let Some(total) = bill.total.count(self.hotkey, Spent { calls, ..self.spent }, charges) {

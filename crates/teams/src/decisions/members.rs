@@ -180,7 +180,7 @@ pub fn remove(tx: &mut Transaction<'_>, name: &str) -> Decision<()> {
     tx.delete(&keys::member(name))?;
     if let Some(hotkey) = member.hotkey() {
         delete_records(tx, hotkey)?;
-        tx.apply(members::expel(tx.load_keys([Key::Roster])?, hotkey, tx.now, tx.policy))?;
+        members::expel(tx, hotkey)?;
     }
     Ok(())
 }
@@ -188,8 +188,8 @@ pub fn remove(tx: &mut Transaction<'_>, name: &str) -> Decision<()> {
 /// Removes a miner that has left the metagraph.
 pub fn deregister(tx: &mut Transaction<'_>, hotkey: Hotkey) -> Decision<()> {
     delete_records(tx, hotkey)?;
-    let view = tx.load_keys([Key::Session(hotkey), Key::Record(hotkey)])?;
-    tx.apply(miner::deregister(view, hotkey, tx.now, tx.policy))
+    tx.load_keys([Key::Session(hotkey), Key::Record(hotkey)])?;
+    miner::deregister(tx, hotkey)
 }
 
 pub fn names_by_hotkey(members: BTreeMap<String, Member>) -> BTreeMap<Hotkey, String> {
@@ -263,10 +263,9 @@ fn store_signer(tx: &mut Transaction<'_>, name: &str, member: JoinedMember) -> M
 fn register(tx: &mut Transaction<'_>, name: &str, member: JoinedMember) -> Decision<()> {
     let (hotkey, is_key_replaced) = (member.hotkey, !member.signer.is_identity());
     tx.put(&keys::member(name), &Member::Joined(member))?;
-    let view = tx.load_keys([Key::Roster])?;
-    let revision = view.get(&Key::Roster).map(|roster| roster.rev);
-    let step = members::admit(view, hotkey, revision, tx.policy);
-    tx.apply(sessions::set_key_replaced(step, view, hotkey, is_key_replaced)).map(drop)
+    members::admit(tx, hotkey)?;
+    sessions::set_key_replaced(tx, hotkey, is_key_replaced);
+    Ok(())
 }
 
 fn is_in_roster(view: &View, hotkey: Hotkey) -> bool {

@@ -8,12 +8,12 @@ use sn17_core::ledger::View;
 use sn17_core::library::filing::LATE_SECS_MAX;
 use sn17_core::on_demand::forfeit::Forfeit;
 use sn17_core::on_demand::parking::{is_unfinished_holder, takes_late_object};
-use sn17_core::on_demand::{Performance, rated};
-use sn17_core::state::{Item, Key, TaskState};
+use sn17_core::on_demand::{self, Performance};
+use sn17_core::state::{Key, Task, TaskState};
+use sn17_core::task::knockout::{self, Comparison};
 use sn17_core::task::results::as_judged;
-use sn17_core::task::{Comparison, knockout};
 use sn17_core::transaction::event::{Event, Judging};
-use sn17_core::transaction::{Decision, Transaction, empty_commit};
+use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
 use crate::model::keys;
@@ -33,24 +33,25 @@ pub fn compare(
     if !knockout::compare(tx, id, pair, comparison, judging)? {
         return Ok(());
     }
-    let view = tx.load_keys([Key::Task(id)])?;
     // A copy, a failed judge and a validator's result say nothing about these miners.
-    let is_lent = view.task(id).is_some_and(|(_, task)| pair.iter().any(|hotkey| task.has_loan(hotkey)));
+    let is_lent = tx.task_item(id)?.is_some_and(|task| pair.iter().any(|hotkey| task.has_loan(hotkey)));
     let is_rated = comparison != Comparison::Same && !is_lent;
     match judging.outcome {
-        Some(outcome) if is_rated => tx.apply(rated(view, empty_commit(), pair, outcome, tx.now, tx.policy)),
+        Some(outcome) if is_rated => on_demand::rate(tx, pair, outcome),
         Some(_) | None => Ok(()),
     }
 }
 
 /// Stores a miner's performance after this decision has finished its attempt at a task, with the forfeits that follow.
+/// `changed` is the task as the attempt has left it, if the task has changed.
 pub(crate) fn finish_attempt(
     tx: &mut Transaction<'_>,
     id: TaskId,
+    changed: Option<&Task>,
     hotkey: Hotkey,
     mut performance: Performance,
 ) -> Decision<()> {
-    if let Some(Item::Task(task)) = tx.staged(Key::Task(id)) {
+    if let Some(task) = changed {
         performance.note_forfeits(&as_judged(task), id, hotkey);
     }
     if performance.has_forfeits() {
@@ -101,12 +102,7 @@ pub fn rate_next_loss(tx: &mut Transaction<'_>, hotkey: Hotkey) -> Decision<bool
 fn rate(tx: &mut Transaction<'_>, forfeit: Forfeit) -> Decision<()> {
     let winner = tx.get_latest(&keys::performance(forfeit.winner))?.unwrap_or_default();
     let loser = tx.get_latest(&keys::performance(forfeit.loser))?.unwrap_or_default();
-    tx.apply(forfeit.rate(
-        tx.load(forfeit.load())?,
-        [winner.reliability(), loser.reliability()],
-        tx.now,
-        tx.policy,
-    ))
+    forfeit.rate(tx, [winner.reliability(), loser.reliability()])
 }
 
 /// The next loss, and whether it is the first of its task. Also drops the tasks that can bring no further loss.

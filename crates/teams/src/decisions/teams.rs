@@ -4,12 +4,12 @@ pub mod removal;
 pub mod restoring;
 pub mod revocations;
 
-use sn17_core::TaskId;
 use sn17_core::library::Asker;
 use sn17_core::library::id::BatchId;
-use sn17_core::state::{ApiKey, Item, Key, KeyHash};
-use sn17_core::teams::{KeyChange, Membership, Revocation, Team, hand_over};
+use sn17_core::state::{ApiKey, Item, Key, KeyHash, Task};
+use sn17_core::teams::{Membership, Revocation, Team};
 use sn17_core::transaction::{Decision, Transaction};
+use sn17_core::{TaskId, keeping};
 
 use crate::model::access::{KeyLimits, LoginLink, SMOKE_OWNER};
 use crate::model::batch::BatchListing;
@@ -89,7 +89,7 @@ pub fn create_key(
             &Membership { team: team.cloned(), ..Membership::alone(new.hash) },
         );
     }
-    change_keys(tx, &KeyChange { revoked: None, created: Some((new.hash, key)) })
+    change_keys(tx, None, Some((new.hash, key)))
 }
 
 /// Returns the key as it was, or `None` if the key was not valid.
@@ -101,7 +101,7 @@ pub fn revoke_key(tx: &mut Transaction<'_>, hash: KeyHash) -> Decision<Option<Fo
     if found.key.owner != SMOKE_OWNER || tx.get(&keys::membership(hash))?.is_some() {
         mark_revoked(tx, &found, None)?;
     }
-    change_keys(tx, &KeyChange { revoked: Some(hash), created: None })?;
+    change_keys(tx, Some(hash), None)?;
     Ok(Some(found))
 }
 
@@ -110,7 +110,7 @@ pub fn replace_key(tx: &mut Transaction<'_>, old: &FoundKey, new: &KeyIdentity) 
     mark_revoked(tx, old, Some(new.prefix.clone()))?;
     tx.create(&keys::membership(new.hash), &Membership { revoked: None, ..old.membership.clone() });
     let key = ApiKey { prefix: new.prefix.clone(), created: tx.now, ..old.key.clone() };
-    change_keys(tx, &KeyChange { revoked: Some(old.hash), created: Some((new.hash, key)) })
+    change_keys(tx, Some(old.hash), Some((new.hash, key)))
 }
 
 /// Changes the team of a key, unless the key is revoked. Returns the membership as it was.
@@ -126,8 +126,7 @@ pub fn move_key(tx: &mut Transaction<'_>, hash: KeyHash, team: Option<&Team>) ->
 pub fn move_task(tx: &mut Transaction<'_>, id: TaskId, key: &FoundKey) -> Decision<bool> {
     let account = key.membership.account;
     let team = key.membership.library();
-    let view = tx.load_keys([Key::Task(id)])?;
-    let Some((row, task)) = view.task(id).filter(|(_, task)| task.owner == account) else { return Ok(false) };
+    let Some(task) = tx.task_item(id)?.filter(|task| task.owner == account) else { return Ok(false) };
     if let Some(mut metadata) = tx.get(&keys::metadata(account, id))? {
         // If the task is older than its metadata, only the task's owner identified the requester until now.
         metadata
@@ -143,7 +142,14 @@ pub fn move_task(tx: &mut Transaction<'_>, id: TaskId, key: &FoundKey) -> Decisi
             tx.put(&keys::asset(link.asset), &asset)?;
         }
     }
-    tx.apply(hand_over(view, id, row.rev, team, tx.now))
+    // A kept task takes its bytes along, even beyond the team's limit. The library's storage quota is the whole network's.
+    if let Some(kept) = task.extras().kept.filter(|_| !task.is_in_library()) {
+        tx.load_keys([account, team].map(Key::Storage))?;
+        keeping::recount(tx, account, Some(kept), None)?;
+        keeping::recount(tx, team, None, Some(kept))?;
+    }
+    tx.put_task_item(id, Task { owner: team, ..task.clone() });
+    Ok(true)
 }
 
 /// Gives a key's private batch to the key's team. Safe to repeat.
@@ -197,6 +203,18 @@ fn mark_revoked(tx: &mut Transaction<'_>, found: &FoundKey, replaced_by: Option<
     tx.put(&keys::membership(found.hash), &Membership { revoked, ..found.membership.clone() })
 }
 
-fn change_keys(tx: &mut Transaction<'_>, change: &KeyChange) -> Decision<()> {
-    tx.apply(change.decide(tx.load(change.load())?))
+/// Deletes a key if it exists, creates a key, or does both.
+fn change_keys(
+    tx: &mut Transaction<'_>,
+    revoked: Option<KeyHash>,
+    created: Option<(KeyHash, ApiKey)>,
+) -> Decision<()> {
+    tx.load_keys(revoked.into_iter().chain(created.as_ref().map(|(hash, _)| *hash)).map(Key::ApiKey))?;
+    if let Some(hash) = revoked {
+        tx.delete_item(Key::ApiKey(hash));
+    }
+    if let Some((hash, key)) = created {
+        tx.create_item(Key::ApiKey(hash), Item::ApiKey(key));
+    }
+    Ok(())
 }

@@ -87,7 +87,7 @@ async fn du_4_a_duel_displaces_an_extra_copy_but_not_the_first() {
 #[tokio::test]
 async fn du_4_a_first_copy_behind_a_page_of_extra_copies_precedes_the_duel() {
     let (network, _) = two_duelists(IncentiveRules::default()).await;
-    for _ in 0..=sn17_core::pull::PAGE {
+    for _ in 0..=sn17_core::pull::search::PAGE {
         network.add_served_task().await;
         network.pass(1);
     }

@@ -2,9 +2,10 @@
 
 use std::collections::VecDeque;
 
-use sn17_core::ledger::{LoadSpec, Step};
+use sn17_core::ledger::View;
 use sn17_core::policy::Policy;
 use sn17_core::state::{DuelNonce, Item, Key, Neuron, Standings, TaskKind};
+use sn17_core::transaction::in_memory::State as _;
 use sn17_core::verdicts::{ListingRule, Shown};
 use sn17_core::{Hotkey, UnixMs};
 
@@ -49,13 +50,13 @@ impl Observation<'_> {
 
     /// The labels of any miner's latest verdicts, the latest first.
     pub fn verdicts(&self, hotkey: Hotkey, limit: u64) -> Vec<PublicKind> {
-        let first = LoadSpec::keys([Key::Verdicts(hotkey, None)]);
-        let listed = self.ledger.decide(self.now, first, |view| {
-            self.listing
-                .list(view, hotkey, u64::MAX, limit, self.now, self.policy)
-                .map_or_else(Step::Load, Step::Reply)
-        });
-        listed.iter().flat_map(|(_, listing)| &listing.verdicts).map(public_kind).collect()
+        let mut view = View::default();
+        loop {
+            match self.listing.list(&view, hotkey, u64::MAX, limit, self.now, self.policy) {
+                Ok(listing) => return listing.verdicts.iter().map(public_kind).collect(),
+                Err(load) => self.ledger.load(self.now, &load, &mut view),
+            }
+        }
     }
 }
 

@@ -1,8 +1,7 @@
 //! CD-3: what may and must happen while scoring is behind.
 
 use sn17_core::Hotkey;
-use sn17_core::load::slowdown::Slowdown;
-use sn17_core::pull::Withheld;
+use sn17_core::load::slowdown::{Slowdown, Withheld};
 use sn17_core::state::{Duel, Item, Key, Session, Submission, SubmissionState, TaskKind};
 
 use super::commit::Commit;

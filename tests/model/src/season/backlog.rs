@@ -4,6 +4,7 @@ use sn17_core::load::backlog::Backlog;
 use sn17_core::load::slowdown::Slowdown;
 use sn17_core::load::slowdown_controller::{self, OverloadResponse};
 use sn17_core::record::{self, ONLY, RecordKey};
+use sn17_core::transaction::in_memory::State as _;
 
 use super::{Event, Fault, MINUTE_MS, START, Season};
 
@@ -31,7 +32,7 @@ impl Season {
 
     /// `None` while scoring keeps up.
     pub(super) fn slowdown(&self) -> Option<Slowdown> {
-        let stored = self.stored_record(&RecordKey::<Slowdown>::new(ONLY).name())?;
+        let stored = self.ledger.read_record(self.now, &RecordKey::<Slowdown>::new(ONLY).name())?;
         record::parse(ONLY, &stored.value).ok()
     }
 }

@@ -5,8 +5,6 @@ use sn17_core::ledger::{LoadSpec, View};
 use sn17_core::state::{Key, KeyHash, Origin, Prompt};
 use sn17_core::task::NewTask;
 use sn17_core::task::creation::{self, AcceptedRequest};
-use sn17_core::task::metadata::TaskMetadata;
-use sn17_core::task::model::Priority;
 
 use super::{Event, Fault, HOUR_MS, MINUTE_MS, SWEEP_MS, Season};
 use crate::cast::client_prompt;
@@ -43,20 +41,7 @@ impl Season {
             origin: origins[usize::from(id.0.to_le_bytes()[1]) % origins.len()],
             webhook: None,
         };
-        let request = AcceptedRequest {
-            task: new,
-            idempotency_key: None,
-            results: None,
-            queue_secs: None,
-            priority: Priority::Normal,
-            is_assignable_to_deadline: false,
-            miners: Some(self.owners.miners()),
-            is_for_library: false,
-            seed: None,
-            deliveries: Vec::new(),
-            has_mesh_mode: false,
-            metadata: TaskMetadata::default(),
-        };
+        let request = AcceptedRequest { miners: Some(self.owners.miners()), ..AcceptedRequest::new(new) };
         self.transact("add", &|tx| creation::create(tx, &request).map(drop))?;
         let rules = self.policy().tasks_among(self.owners.miners());
         self.plan(rules.deadline_secs * 1000 + SWEEP_MS + 1, Event::Deadline(id));

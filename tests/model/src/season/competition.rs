@@ -1,11 +1,11 @@
 //! Duels as hosts make them, and the standings.
 
-use sn17_core::competition::make_duel;
 use sn17_core::leaderboard::{self, Leaderboard};
 use sn17_core::ledger::{Change, DecisionId, Expect, LoadSpec, View, Write};
-use sn17_core::matchmaking::{Draw, MatchmakingRule, Pace};
+use sn17_core::matchmaking::{Draw, MatchmakingRule, Pace, make_duel};
 use sn17_core::state::{DuelState, Item, Key};
 use sn17_core::transaction::Transaction;
+use sn17_core::transaction::in_memory::State as _;
 use sn17_core::{Hotkey, TaskId};
 
 use super::{Event, Fault, Season};
@@ -63,8 +63,10 @@ impl Season {
         let (now, policy, neurons) = (self.now, self.policy(), self.neurons());
         let records = neurons.iter().map(|neuron| Key::Record(neuron.hotkey));
         let load = LoadSpec::keys(records.chain([Key::Leaderboard]));
-        let decide = |view: &View| leaderboard::note(view, Leaderboard::of(view, &neurons, now, &policy));
-        self.decide("note standings", &load, &decide)
+        self.transact("note standings", &|tx| {
+            let standings = Leaderboard::of(tx.load(load.clone())?, &neurons, now, &policy);
+            leaderboard::note(tx, &standings)
+        })
     }
 
     /// Notes what a commit says about a duel.

@@ -8,7 +8,7 @@ use crate::digest::EncodingError;
 use serde::Serialize;
 use sn17_core::Hotkey;
 use sn17_core::duel::Ruled;
-use sn17_core::ledger::{Change, LoadSpec, Write};
+use sn17_core::ledger::{Change, Write};
 use sn17_core::miner::Figures;
 use sn17_core::pull::PullReply;
 use sn17_core::record::RecordWrite;
@@ -41,11 +41,9 @@ pub(super) struct Decisions {
 }
 
 impl Decisions {
-    /// Notes a decision that first looked at `asked`.
     pub(super) fn note<R: Answer>(
         &mut self,
         kind: &'static str,
-        asked: &LoadSpec,
         writes: &[Write],
         records: &[RecordWrite],
         reply: &R,
@@ -60,8 +58,7 @@ impl Decisions {
             let (hour, number, hash) = (self.hours.len(), self.decisions, blake3::hash(&outcome));
             // Writing to a string cannot fail.
             let _ = writeln!(self.trace, "hour {hour}, decision {number}: {kind}, {name}");
-            let _ =
-                writeln!(self.trace, "{asked:#?}\n{writes:#?}\n{records:#?}\n{reply:#?}\nBLAKE3 {hash}\n");
+            let _ = writeln!(self.trace, "{writes:#?}\n{records:#?}\n{reply:#?}\nBLAKE3 {hash}\n");
         }
         self.decisions += 1;
         Ok(())

@@ -3,13 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sn17_core::competition::{self, PullMode};
 use sn17_core::ledger::{LoadSpec, View};
 use sn17_core::miner::{self, Figures};
-use sn17_core::pull::{Owners, Pull, PullReply};
+use sn17_core::pull::{self, Owners, Pull, PullReply};
 use sn17_core::state::{Key, Neuron, Roster};
-use sn17_core::submit::submissions::{self, ReceivedSubmission};
-use sn17_core::submit::{Payload, Submit, SubmitReply};
+use sn17_core::submit::{self, Payload, ReceivedSubmission, Submit, SubmitReply};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
 use super::{Event, Fault, HOUR_MS, MINUTE_MS, Miner, NOTE, ROSTER_MS, START, Season};
@@ -54,22 +52,17 @@ impl Season {
             let other = self.random.index(self.miners.len());
             self.meanwhile = Some(Event::Pull(other, self.miners[other].turn));
         }
-        let request = Pull {
-            hotkey,
-            synthetic_id: TaskId::without_time(self.random.wide()),
-            synthetic: self.draw_prompt(),
-            lost,
-        };
+        let mut request =
+            Pull { lost, ..Pull::new(hotkey, TaskId::without_time(self.random.wide()), self.draw_prompt()) };
         // Some pulls reach a host that may have lost the miner's result.
         let replaces_overdue = self.has(300);
         let lost = Laws::overdue(&self.ledger, now, &policy, hotkey).filter(|_| replaces_overdue).or(lost);
         self.laws.lost.extend(lost.map(|task| (task, hotkey)));
         let slowdown = self.slowdown().map(|slowdown| (slowdown, self.random.wide()));
-        let mode = PullMode { is_scripted: false, replaces_overdue, slowdown };
+        (request.replaces_overdue, request.slowdown) = (replaces_overdue, slowdown);
         let waiting = self.session(hotkey).map(|session| session.duels.clone()).unwrap_or_default();
         let owners = Arc::clone(&self.owners);
-        let reply =
-            self.transact("pull", &|tx| Ok(competition::pull(tx, &request, &mode, &owners)?.reply))?;
+        let reply = self.transact("pull", &|tx| Ok(pull::pull(tx, &request, &owners)?.reply))?;
         let pull_secs = policy.duels.pull_secs;
         self.lawful(self.laws.incentives.check_first_copies(&self.ledger, now, pull_secs, hotkey, &waiting))?;
         let checked = self.laws.check_pull(&self.ledger, now, hotkey, &reply);
@@ -189,7 +182,7 @@ impl Season {
             self.slowdown().map_or(0, |slowdown| slowdown.delay_secs(self.random.wide(), &self.setup.policy));
         self.laws.slowdown.delay_secs = delay_secs;
         let received = ReceivedSubmission { submit: request.clone(), delay_secs, shift_secs: 0, note: NOTE };
-        let reply = self.transact("submit", &|tx| submissions::receive(tx, &received))?;
+        let reply = self.transact("submit", &|tx| Ok(submit::receive(tx, &received)?.reply))?;
         self.tell_figures(request.hotkey)?;
         Ok(reply)
     }
@@ -225,21 +218,17 @@ impl Season {
         };
         let (departed, strong) = self.answer("compare roster", &LoadSpec::keys([Key::Roster]), compare)?;
         for hotkey in departed {
-            let load = LoadSpec::keys([Key::Session(hotkey), Key::Record(hotkey), Key::History(hotkey)]);
-            let decide = |view: &View| miner::deregister(view, hotkey, now, &policy);
-            self.decide("deregister", &load, &decide)?;
+            self.transact("deregister", &|tx| miner::deregister(tx, hotkey))?;
             if self.has(200) {
                 // Another host applies the same metagraph.
-                self.decide("deregister", &load, &decide)?;
+                self.transact("deregister", &|tx| miner::deregister(tx, hotkey))?;
             }
         }
         for neuron in &roster.neurons {
             let is_strong = strong.binary_search(&neuron.uid).is_ok();
-            let load = LoadSpec::keys([Key::Session(neuron.hotkey), Key::Record(neuron.hotkey)]);
-            self.decide("register", &load, &|view: &View| miner::register(view, neuron, is_strong, &policy))?;
+            self.transact("register", &|tx| miner::register(tx, neuron, is_strong))?;
         }
-        let load = LoadSpec::keys([Key::Roster]);
-        self.decide("note roster", &load, &|view: &View| miner::note_roster(view, roster.clone()))?;
+        self.transact("note roster", &|tx| miner::note_roster(tx, &roster))?;
         self.plan(ROSTER_MS, Event::Roster);
         Ok(())
     }

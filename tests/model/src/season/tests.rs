@@ -2,9 +2,9 @@
 
 mod incentives;
 
-use sn17_core::ledger::{Change, DecisionId, View, Write};
+use sn17_core::ledger::{Change, DecisionId, Write};
 use sn17_core::policy::{DuelRules, MinerRules};
-use sn17_core::settle::{self, Finding, Remarks, SettleRule};
+use sn17_core::settle::{self, Finding, Settlement};
 use sn17_core::state::{DuelState, Entry, Side, SubmissionState, TaskState};
 
 use super::*;
@@ -76,13 +76,10 @@ fn cd_3_a_delay_hides_a_penalty() {
         }
         season.happen(event).expect("no law is broken");
     };
-    // With the default options, penalties do not stack.
-    let (now, policy) = (season.now, season.policy());
+    // This worker does not know of the slowdown, so its penalty does not stack.
     let finding = Finding::Invalid { reason: "not a splat".to_owned() };
-    let rule = |view: &View| {
-        SettleRule::default().decide(view, (task, hotkey), &finding, &Remarks::default(), now, &policy)
-    };
-    let settled = season.decide("settle", &settle::load(task, hotkey), &rule);
+    let settlement = Settlement::new(task, hotkey, season.now, finding);
+    let settled = season.transact("settle", &|tx| Ok(settle::settle(tx, &settlement)?.is_some()));
     assert!(matches!(settled, Err(Fault::Broken { broken: Broken { law: "CD-3", .. }, .. })), "{settled:?}");
 }
 

@@ -1,11 +1,12 @@
 //! Runs and commits a decision as the use cases do: in a transaction that loads the items and records that the decision asks for.
 
 use sn17_core::TaskId;
-use sn17_core::ledger::{DecisionId, LoadSpec, Step, View, Write};
-use sn17_core::record::{RecordName, RecordWrite, Versioned};
+use sn17_core::ledger::{DecisionId, LoadSpec, View, Write};
+use sn17_core::record::RecordWrite;
 use sn17_core::state::{Key, Task};
 use sn17_core::transaction::event::Event as FollowUp;
-use sn17_core::transaction::{Changes, Decision, Interrupt, Snapshot, Transaction};
+use sn17_core::transaction::in_memory::{self, State as _};
+use sn17_core::transaction::{Changes, Decision, Transaction};
 
 use super::decisions::Answer;
 use super::{Event, Fault, Season};
@@ -18,8 +19,6 @@ pub(super) const ATTEMPTS_MAX: u8 = 3;
 /// A decision that is not committed yet.
 #[derive(PartialEq)]
 struct Decided<R> {
-    /// The first load.
-    asked: LoadSpec,
     writes: Vec<Write>,
     records: Vec<RecordWrite>,
     /// The tasks that the host is asked to end early.
@@ -28,16 +27,6 @@ struct Decided<R> {
 }
 
 impl Season {
-    /// Makes a decision that consists of one rule of `sn17-core`.
-    pub(super) fn decide<R: Answer>(
-        &mut self,
-        kind: &'static str,
-        first: &LoadSpec,
-        decide: &impl Fn(&View) -> Step<R>,
-    ) -> Result<R, Fault> {
-        self.transact(kind, &|tx| tx.apply(decide(tx.load(first.clone())?)))
-    }
-
     /// Makes a decision; now and then another host makes the same.
     pub(super) fn transact<R: Answer>(
         &mut self,
@@ -81,7 +70,7 @@ impl Season {
             if is_raced && self.run_decision(decide)? != decided {
                 return Err(Fault::Impure);
             }
-            let Decided { asked, writes, records, idle, reply } = decided;
+            let Decided { writes, records, idle, reply } = decided;
             if let Some(event) = self.meanwhile.take() {
                 self.happen(event)?;
             }
@@ -95,7 +84,7 @@ impl Season {
                 continue;
             }
             if self.commit_with(id, &writes, &records)? != Committed::Conflict {
-                self.note(kind, &asked, &writes, &records, &reply)?;
+                self.note(kind, &writes, &records, &reply)?;
                 for (id, task) in idle {
                     self.plan(0, Event::Idle(id, task));
                 }
@@ -110,13 +99,12 @@ impl Season {
     fn note<R: Answer>(
         &mut self,
         kind: &'static str,
-        asked: &LoadSpec,
         writes: &[Write],
         records: &[RecordWrite],
         reply: &R,
     ) -> Result<(), Fault> {
         if self.setup.is_eventful {
-            self.decisions.note(kind, asked, writes, records, reply)?;
+            self.decisions.note(kind, writes, records, reply)?;
         }
         Ok(())
     }
@@ -128,8 +116,10 @@ impl Season {
         asked: &LoadSpec,
         answer: impl Fn(&View) -> R,
     ) -> Result<R, Fault> {
-        let (_, reply) = self.ledger.decide(self.now, asked.clone(), |view| Step::Reply(answer(view)))?;
-        self.note(kind, asked, &[], &[], &reply)?;
+        let mut view = View::default();
+        self.ledger.load(self.now, asked, &mut view);
+        let reply = answer(&view);
+        self.note(kind, &[], &[], &reply)?;
         Ok(reply)
     }
 
@@ -140,13 +130,12 @@ impl Season {
         writes: &[Write],
         records: &[RecordWrite],
     ) -> Result<Committed, Fault> {
-        if !records.iter().all(|record| self.is_current(record)) {
+        if !self.ledger.are_current(self.now, records) {
             return Ok(Committed::Conflict);
         }
         let committed = if writes.is_empty() { Committed::Now } else { self.commit(id, writes)? };
         if committed == Committed::Now {
-            self.records
-                .extend(records.iter().map(|record| ((record.kind, record.id.clone()), record.clone())));
+            self.ledger.write_records(records);
         }
         Ok(committed)
     }
@@ -181,60 +170,14 @@ impl Season {
         &self,
         decision: &impl Fn(&mut Transaction<'_>) -> Decision<R>,
     ) -> Result<Decided<R>, Fault> {
-        let mut snapshot = Snapshot::default();
-        let mut asked = match self.step(&snapshot, &View::default(), decision) {
-            Step::Load(spec) => spec,
-            Step::Commit { .. } | Step::Reply(_) => LoadSpec::default(),
-        };
-        loop {
-            let (writes, outcome) =
-                self.ledger.decide(self.now, asked.clone(), |items| self.step(&snapshot, items, decision))?;
-            match outcome {
-                Ok((Changes { records, events, .. }, reply)) => {
-                    let idle = events.into_iter().filter_map(idle_task).collect();
-                    return Ok(Decided { asked, writes, records, idle, reply });
-                }
-                Err(Interrupt::NeedsItems(spec) | Interrupt::NeedsExtraItems(spec)) => {
-                    asked.keys.extend(spec.keys);
-                }
-                Err(Interrupt::NeedsRecords(names)) => {
-                    snapshot
-                        .records
-                        .extend(names.iter().map(|name| (name.clone(), self.stored_record(name))));
-                }
-                Err(other @ (Interrupt::NeedsList(_) | Interrupt::Corrupt(_))) => {
-                    return Err(Fault::Interrupted(other));
-                }
-            }
-        }
-    }
-
-    fn step<R>(
-        &self,
-        snapshot: &Snapshot,
-        items: &View,
-        decision: &impl Fn(&mut Transaction<'_>) -> Decision<R>,
-    ) -> Step<Decision<(Changes, R)>> {
-        let mut tx = Transaction::new(snapshot, self.now, &self.setup.policy).with_items(items);
-        match decision(&mut tx) {
-            Ok(reply) => {
-                let mut changes = tx.into_changes();
-                Step::Commit { writes: std::mem::take(&mut changes.items), reply: Ok((changes, reply)) }
-            }
-            Err(Interrupt::NeedsItems(spec)) => Step::Load(spec),
-            Err(other) => Step::Reply(Err(other)),
-        }
-    }
-
-    pub(super) fn stored_record(&self, name: &RecordName) -> Option<Versioned<String>> {
-        let last =
-            self.records.get(name).filter(|last| last.expires.is_none_or(|expires| self.now < expires))?;
-        Some(Versioned { rev: last.next_rev(), value: last.json.clone()? })
-    }
-
-    /// Whether the record is still as the decision has read it.
-    fn is_current(&self, write: &RecordWrite) -> bool {
-        self.stored_record(&(write.kind, write.id.clone())).map(|stored| stored.rev) == write.expect
+        let (reply, Changes { items, records, events }) =
+            in_memory::decide(&self.ledger, self.now, &self.setup.policy, decision)?;
+        Ok(Decided {
+            writes: items,
+            records,
+            idle: events.into_iter().filter_map(idle_task).collect(),
+            reply,
+        })
     }
 }
 

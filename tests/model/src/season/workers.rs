@@ -1,13 +1,13 @@
 //! Workers that score and judge, timers and the sweep: each of them may die between its finding and the commit.
 
-use sn17_core::duel::{self, Ruling, duel_verdict};
-use sn17_core::ledger::{Contest, LoadSpec, View};
+use sn17_core::duel::{self, Ruling};
+use sn17_core::ledger::Contest;
 use sn17_core::miner::shortfalls;
 use sn17_core::scoring::{Metrics, PromptKind, RawViews};
-use sn17_core::settle::{Finding, Remarks};
+use sn17_core::settle::{self, Finding, Remarks, Settlement};
 use sn17_core::state::{DuelState, Entry, Item, Key, ModelSet, SubmissionState, Task};
-use sn17_core::submit::submissions::{self, Settlement};
-use sn17_core::task::{self, Comparison, knockout};
+use sn17_core::task::ending;
+use sn17_core::task::knockout::{self, Comparison};
 use sn17_core::transaction::event::Judging;
 use sn17_core::{Hotkey, TaskId};
 
@@ -49,7 +49,7 @@ impl Season {
             note: NOTE,
         };
         let was_pending = self.is_pending(task, hotkey);
-        let had_effect = self.transact("settle", &|tx| submissions::settle(tx, &settlement))?;
+        let had_effect = self.transact("settle", &|tx| Ok(settle::settle(tx, &settlement)?.is_some()))?;
         let checked = self.laws.check_settled(was_pending, had_effect, self.is_pending(task, hotkey));
         self.lawful(checked)?;
         self.tell_figures(hotkey)
@@ -134,7 +134,7 @@ impl Season {
             }
         };
         let judging = self.judging();
-        self.transact("rule", &|tx| duel_verdict::rule(tx, nonce, &ruling, judging))?;
+        self.transact("rule", &|tx| duel::rule(tx, nonce, &ruling, judging))?;
         Ok(())
     }
 
@@ -161,7 +161,7 @@ impl Season {
     /// Ends a task that is due, and then charges its poor results.
     pub(super) fn finalise(&mut self, id: TaskId) -> Result<(), Fault> {
         let to_review = self.transact("finalise", &|tx| {
-            tx.apply(task::finalise(tx.load_keys([Key::Task(id)])?, id, tx.now, tx.policy))?;
+            ending::finalise(tx, id)?;
             shortfalls::task_to_review(tx, id)
         })?;
         let Some(task) = to_review else { return Ok(()) };
@@ -177,14 +177,12 @@ impl Season {
         if self.miners.iter().any(|miner| could_take(miner.hotkey)) {
             return Ok(());
         }
-        self.decide("end early", &LoadSpec::keys([Key::Task(id)]), &|view: &View| {
-            task::end_early(view, id, now, &policy)
-        })
+        self.transact("end early", &|tx| ending::end_early(tx, id))
     }
 
     /// Looks after what is overdue: whatever was lost on the way. Returns the submissions that were sent again.
     pub(super) fn sweep(&mut self) -> Result<Vec<(TaskId, Hotkey)>, Fault> {
-        let (now, policy) = (self.now, self.policy());
+        let now = self.now;
         let mut resent = Vec::new();
         for key in self.ledger.due(now, SWEEP_MAX) {
             // Nothing else is ever due.
@@ -192,12 +190,11 @@ impl Season {
                 self.finalise(id)?;
             } else if let Key::Submission(task, hotkey) = key {
                 let is_behind = self.slowdown().is_some();
-                if self.transact("resend", &|tx| submissions::resend(tx, task, hotkey, is_behind))? {
+                if self.transact("resend", &|tx| settle::resend(tx, task, hotkey, is_behind))? {
                     resent.push((task, hotkey));
                 }
             } else if let Key::Duel(nonce) = key {
-                let decide = |view: &View| duel::look_after(view, nonce, now, &policy);
-                self.decide("look after", &LoadSpec::keys([Key::Duel(nonce)]), &decide)?;
+                self.transact("look after", &|tx| duel::look_after(tx, nonce))?;
             }
         }
         let checked = self.laws.check_swept(&self.ledger, now);

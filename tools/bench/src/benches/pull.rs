@@ -6,14 +6,15 @@ use std::time::SystemTime;
 
 use cpu_time::ProcessTime;
 use sn17_app::ports::{Ledger, Queue};
-use sn17_app::{AddTask, App, Caller, Host, KeySecret, LoadedPrompt, Ports, PromptBook, PullAnswer, Sender};
-use sn17_core::ledger::LoadSpec;
+use sn17_app::{
+    AddTask, App, Caller, Host, KeySecret, LoadedPrompt, Ports, PromptBook, PullAnswer, Sender, run_decision,
+};
 use sn17_core::policy::Policy;
 use sn17_core::random::mix;
-use sn17_core::state::{ApiKey, Key, KeyHash, Neuron, Origin};
+use sn17_core::state::{ApiKey, KeyHash, Neuron, Origin};
 use sn17_core::teams::Membership;
+use sn17_core::transaction::Transaction;
 use sn17_core::{Hotkey, UnixMs, miner};
-use sn17_store::conformance::samples::transact;
 use sn17_store::{Clock, Embedded, MemoryBlobs, Options};
 use sn17_wire::dendrite::{DendriteHeaders, NonceWindow};
 use sn17_wire::sr25519::Keypair;
@@ -116,11 +117,8 @@ impl Bench {
             let neuron = Neuron { uid: 0, hotkey, coldkey: None, stake: 0.0, incentive: 0.0 };
             let (app, is_strong) = (Arc::clone(&self.app), number % 5 < STRONG_OF_FIVE);
             registering.spawn(async move {
-                let policy = *app.policy();
-                let load = LoadSpec::keys([Key::Session(hotkey), Key::Record(hotkey)]);
-                let decide = move |view: &_| miner::register(view, &neuron, is_strong, &policy);
-                let id = sn17_core::ledger::DecisionId(random());
-                transact(&*app.ports().ledger, id, app.now(), load, decide).await
+                let register = move |tx: &mut Transaction<'_>| miner::register(tx, &neuron, is_strong);
+                run_decision(&*app.ports().ledger, &random, app.now(), *app.policy(), register).await
             });
         }
         while let Some(registered) = registering.join_next().await {

@@ -9,9 +9,10 @@ use sn17_aws::ledger::pages::{OpenReader, QUERY_ENTRIES, SPREAD_MAX, SPREAD_MIN}
 use sn17_aws::schema::row::Row;
 use sn17_aws::schema::units::{Commit, Consistency, Units, query};
 use sn17_core::index::{OpenPosition, open_entry};
-use sn17_core::ledger::{DecisionId, Expect, LOADS_MAX, OpenPage, Step, Stored, View, Write};
-use sn17_core::pull::{self, Pull, PullRule};
+use sn17_core::ledger::{DecisionId, Expect, LOADS_MAX, LoadSpec, OpenPage, Stored, View, Write};
+use sn17_core::pull::{self, Owners, Pull, PullReply, Pulled};
 use sn17_core::state::{Item, Key, Neuron, Prompt, Session};
+use sn17_core::transaction::{Interrupt, Snapshot, Transaction};
 use sn17_core::{TaskId, UnixMs};
 
 use super::{Event, World, hotkey, item_write, task_row};
@@ -122,12 +123,11 @@ impl Pulls {
 impl World {
     /// One try: loads, asks the rules, and keeps what they want to write; answers the calls until it arrives.
     pub(crate) fn decide(&mut self, puller: &mut Puller, hints: Option<&QueueHints>, at: UnixMs) -> u64 {
-        let pull = Pull {
-            hotkey: hotkey(puller.miner),
-            synthetic_id: TaskId::new(puller.begun, u128::from(self.random.next())),
-            synthetic: Prompt::Text("a very large red stone castle".to_owned()),
-            lost: None,
-        };
+        let pull = Pull::new(
+            hotkey(puller.miner),
+            TaskId::new(puller.begun, u128::from(self.random.next())),
+            Prompt::Text("a very large red stone castle".to_owned()),
+        );
         if puller.attempt == 0 {
             let lost_at = self.pulls.lost_at[puller.process];
             puller.races_lost = u32::from(at.ms_since(lost_at) < RUSH_MS);
@@ -138,11 +138,12 @@ impl World {
             .map_or(1, |doublings| (SPREAD_MIN << doublings.min(8)).min(SPREAD_MAX));
         let skip = usize::try_from(self.random.below(spread)).unwrap_or_default();
         puller.reader.skip_leading(skip);
-        let rule = PullRule::default();
-        let mut view = View::default();
-        let mut spec = pull::load(pull.hotkey);
+        let owners = Owners::distinct(usize::MAX);
+        let mut snapshot = Snapshot::default();
+        let mut spec = LoadSpec::keys([Key::Session(pull.hotkey)]);
         let before = puller.queries;
         for _ in 0..LOADS_MAX {
+            let view = &mut snapshot.items;
             for key in &spec.keys {
                 if matches!(key, Key::Duel(_)) {
                     view.insert(*key, None);
@@ -152,15 +153,16 @@ impl World {
                 view.insert(*key, Some(self.pulls.sessions[usize::from(puller.miner)].clone()));
             }
             for position in 0..spec.open_tasks.len() {
-                self.load_page(&spec.open_tasks[position..], puller, &mut view, hints, at);
+                self.load_page(&spec.open_tasks[position..], puller, view, hints, at);
             }
-            match rule.decide(&view, &pull, puller.begun, &self.policy) {
-                Step::Load(more) => spec = more,
-                Step::Commit { writes, reply: _ } => {
-                    puller.writes = writes;
+            let mut tx = Transaction::new(&snapshot, puller.begun, &self.policy);
+            match pull::pull(&mut tx, &pull, &owners) {
+                Err(Interrupt::NeedsItems(more)) => spec = more,
+                Ok(Pulled { reply: PullReply::Task { .. }, .. }) => {
+                    puller.writes = tx.into_changes().items;
                     break;
                 }
-                Step::Reply(reply) => unreachable!("a registered miner without a task got {reply:?}"),
+                other => unreachable!("a registered miner without a task got {other:?}"),
             }
         }
         COMMIT_CALLS + u64::from(puller.queries > before)

@@ -5,14 +5,19 @@ use std::collections::BTreeMap;
 use anyhow::{Context as _, Result, ensure};
 use sn17_core::choices::Ratings;
 use sn17_core::judging::by_metrics;
-use sn17_core::ledger::{DecisionId, LoadSpec, Step, View};
-use sn17_core::on_demand::{self, Abilities, Crowd, Performance, Presence, clockless};
-use sn17_core::policy::{OnDemandRules, Policy, TaskRules};
+use sn17_core::ledger::{DecisionId, LoadSpec, View};
+use sn17_core::on_demand::{self, Abilities, Crowd, Performance, Presence};
+use sn17_core::policy::{OnDemandRules, Policy};
 use sn17_core::scoring::Metrics;
-use sn17_core::settle::{self, Finding, Remarks, SettleRule};
+use sn17_core::settle::{self, Finding, Settlement};
 use sn17_core::state::{Key, KeyHash, ModelSet, Neuron, Origin, Prompt, Record, Task, Verdict};
-use sn17_core::submit::{self, Payload, Submit, SubmitRule};
-use sn17_core::task::{self, Comparison, NewTask};
+use sn17_core::submit::{self, Payload, ReceivedSubmission, Submit};
+use sn17_core::task::NewTask;
+use sn17_core::task::creation::{self, AcceptedRequest};
+use sn17_core::task::knockout::{self, Comparison};
+use sn17_core::transaction::event::Judging;
+use sn17_core::transaction::in_memory::{self, State as _};
+use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId, UnixMs, miner};
 use sn17_model::{Committed, MapLedger};
 
@@ -44,7 +49,7 @@ impl Network {
         };
         for (uid, &hotkey) in (0..).zip(miners) {
             let neuron = Neuron { uid, hotkey, coldkey: None, stake: 0.0, incentive: 0.0 };
-            network.transact(LoadSpec::default(), |view| miner::register(view, &neuron, false, &policy))?;
+            network.transact(|tx| miner::register(tx, &neuron, false))?;
         }
         Ok(network)
     }
@@ -63,11 +68,8 @@ impl Network {
             origin: Origin::Api,
             webhook: None,
         };
-        let rules = TaskRules { copies, ..self.policy.tasks };
-        let queue_secs = self.rules().queue_secs;
-        let add = |view: &View| clockless::waiting_for(task::add(view, &new, now, &rules), queue_secs);
-        self.transact(LoadSpec::keys([Key::Task(new.id)]), add)?;
-        Ok(new.id)
+        let request = AcceptedRequest { results: Some(copies), ..AcceptedRequest::new(new) };
+        self.transact(|tx| creation::create(tx, &request))
     }
 
     /// Every miner pulls. Returns those that get the task.
@@ -78,8 +80,7 @@ impl Network {
         let line = [(id, self.task(id)?)];
         let mut takers = Vec::new();
         for miner in presences.iter().filter(|miner| crowd.choose(&line, miner).task.is_some()) {
-            let load = LoadSpec::keys([Key::Task(id), Key::Session(miner.hotkey)]);
-            self.transact(load, |view| crowd.assign(view, id, miner, &policy))?;
+            self.transact(|tx| crowd.assign(tx, id, miner))?;
             takers.push(miner.hotkey);
         }
         let is_lawful = !takers.is_empty() || crowd.is_done_with(id, &line[0].1, &policy);
@@ -89,7 +90,7 @@ impl Network {
 
     /// A miner hands in an object of this quality, which is scored, rated and judged.
     pub(super) fn deliver(&mut self, id: TaskId, hotkey: Hotkey, quality: f64) -> Result<()> {
-        let Self { now, policy, .. } = *self;
+        let now = self.now;
         let request = Submit {
             hotkey,
             task: id,
@@ -100,25 +101,22 @@ impl Network {
             payload: Some(Payload { blob: "splat".to_owned(), bytes: 1, sha256: hotkey.0 }),
             refusal: None,
         };
-        self.transact(submit::load(hotkey, id), |view| {
-            SubmitRule::default().decide(view, &request, now, &policy)
-        })?;
+        let received = ReceivedSubmission::new(request);
+        self.transact(|tx| submit::receive(tx, &received))?;
 
         let metrics = Metrics { alignment: 0.9, iqa: quality, lpips: 0.9, ssim: 0.9 };
         let finding = Finding::Measured { metrics, synthetic: false, models: ModelSet::Open, likeness: None };
-        let before = self.performances.remove(&hotkey).unwrap_or_default();
-        let decide = |view: &View| {
-            let step =
-                SettleRule::default().decide(view, (id, hotkey), &finding, &Remarks::default(), now, &policy);
-            let after = before.after(&step, view, id, hotkey);
-            step.map(|_| after)
-        };
-        let mut performance =
-            self.transact(settle::load(id, hotkey), decide)?.context("a verdict has not counted")?;
+        let settlement = Settlement::new(id, hotkey, now, finding);
+        let settled =
+            self.transact(|tx| settle::settle(tx, &settlement))?.context("a verdict has not counted")?;
+        let mut performance = self.performances.remove(&hotkey).unwrap_or_default().with(&settled.submission);
+        if let Some(task) = &settled.task {
+            performance.note_forfeits(task, id, hotkey);
+        }
         while let Some(forfeit) = performance.take_forfeit() {
             let reliability = [forfeit.winner, forfeit.loser]
                 .map(|miner| self.performances.get(&miner).unwrap_or(&performance).reliability());
-            self.transact(forfeit.load(), |view| forfeit.rate(view, reliability, now, &policy))?;
+            self.transact(|tx| forfeit.rate(tx, reliability))?;
         }
         self.performances.insert(hotkey, performance);
         self.judge(id)
@@ -140,9 +138,10 @@ impl Network {
         let outcome = by_metrics(&self.verdict(id, pair[0])?, &self.verdict(id, pair[1])?, &policy.judge)
             .worst
             .outcome();
-        self.transact(LoadSpec::keys([Key::Task(id)]), |view| {
-            let step = task::compared(view, id, pair, Comparison::Judged(outcome), now, &policy);
-            on_demand::rated(view, step, pair, outcome, now, &policy)
+        let judging = Judging { began: now, reason: "metrics", outcome: Some(outcome) };
+        self.transact(|tx| {
+            let counts = knockout::compare(tx, id, pair, Comparison::Judged(outcome), judging)?;
+            if counts { on_demand::rate(tx, pair, outcome) } else { Ok(()) }
         })
     }
 
@@ -164,16 +163,17 @@ impl Network {
     }
 
     fn read<R>(&self, keys: impl IntoIterator<Item = Key>, find: impl Fn(&View) -> Option<R>) -> Result<R> {
-        let (_, found) =
-            self.ledger.decide(self.now, LoadSpec::keys(keys), |view| Step::Reply(find(view)))?;
-        found.context("an item is missing")
+        let mut view = View::default();
+        self.ledger.load(self.now, &LoadSpec::keys(keys), &mut view);
+        find(&view).context("an item is missing")
     }
 
-    fn transact<R>(&mut self, load: LoadSpec, decide: impl FnMut(&View) -> Step<R>) -> Result<R> {
-        let (writes, reply) = self.ledger.decide(self.now, load, decide)?;
+    fn transact<R>(&mut self, decision: impl Fn(&mut Transaction<'_>) -> Decision<R>) -> Result<R> {
+        let (reply, changes) = in_memory::decide(&self.ledger, self.now, &self.policy, decision)?;
         self.decisions += 1;
-        let committed = self.ledger.commit(DecisionId(self.decisions), self.now, &writes);
+        let committed = self.ledger.commit(DecisionId(self.decisions), self.now, &changes.items);
         ensure!(committed == Committed::Now, "a commit has failed: {committed:?}");
+        self.ledger.write_records(&changes.records);
         Ok(reply)
     }
 }

@@ -2,8 +2,7 @@
 
 use sn17_core::UnixMs;
 use sn17_core::spending::Spent;
-use sn17_core::submit::submissions::{self, ReceivedSubmission};
-use sn17_core::submit::{Submit, SubmitReply};
+use sn17_core::submit::{self, ReceivedSubmission, Submit, SubmitReply};
 use sn17_teams::decisions::billing::PaidCalls;
 use sn17_teams::decisions::queue::submissions as on_demand;
 use sn17_teams::decisions::queue::submissions::SubmissionReport;
@@ -55,7 +54,7 @@ pub(crate) async fn commit_submission(
     };
     let Committed { reply, events } = commit(app, now, move |tx| match tx.policy.presence_rules() {
         Some(rules) => on_demand::receive(tx, &received, &report, rules),
-        None => submissions::receive(tx, &received),
+        None => Ok(submit::receive(tx, &received)?.reply),
     })
     .await?;
     Box::pin(follow_up(app, events)).await;

@@ -4,7 +4,7 @@ use crate::glicko::Outcome;
 use crate::ledger::{Change, DecisionId, Stored};
 use crate::policy::Policy;
 use crate::record::{Versioned, keys};
-use crate::state::{KeyHash, ModelSet, Origin, Prompt, TaskResult, TaskState};
+use crate::state::{Item, Key, KeyHash, ModelSet, Origin, Prompt, TaskResult, TaskState};
 use crate::task::NewTask;
 use crate::task::metadata::TaskMetadata;
 use crate::transaction::Snapshot;

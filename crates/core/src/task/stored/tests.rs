@@ -1,20 +1,18 @@
-//! The conversion loses nothing, and agrees with the released rules on what the stored values mean.
+//! The conversion loses nothing, and agrees with `Task`'s methods on what the stored values mean.
 
 use proptest::prelude::*;
 use serde_json::json;
 
 use super::*;
 use crate::Hotkey;
-use crate::ledger::{Change, Step, View};
-use crate::on_demand::clockless;
 use crate::policy::TaskRules;
 use crate::record::Record as _;
 use crate::state::{
-    Delivery, Holder, Item, KeyHash, Loan, ModelSet, Origin, Prompt, ShareName, Shared, TaskRank, TaskResult,
+    Delivery, Holder, KeyHash, Loan, ModelSet, Origin, Prompt, ShareName, Shared, TaskRank, TaskResult,
     TaskState, Try, Webhook,
 };
+use crate::task::NewTask;
 use crate::task::source_mesh::SourceMesh;
-use crate::task::{self, NewTask};
 
 const ID: TaskId = TaskId(17);
 const CREATED: UnixMs = UnixMs(1_800_000_000_000);
@@ -168,12 +166,10 @@ fn released_item(is_low: bool, queue_secs: Option<u64>) -> Task {
         origin: Origin::Api,
         webhook: None,
     };
-    let add = if is_low { task::add_surplus } else { task::add };
-    let step = queue_secs
-        .into_iter()
-        .fold(add(&View::default(), &new, CREATED, &TaskRules::default()), clockless::waiting_for);
-    let Step::Commit { mut writes, .. } = step else { panic!("{step:?}") };
-    let Change::Put(Item::Task(item), _) = writes.remove(0).change else { panic!("no task was written") };
+    let mut item = Task::new(&new, is_low, CREATED, &TaskRules::default());
+    if let Some(secs) = queue_secs {
+        item.set_queue_times(QueueTimes { waits_until: CREATED.plus_secs(secs), progress: None });
+    }
     item
 }
 

@@ -91,7 +91,7 @@ pub fn create_successor(
     }
     let limit = predecessor.retry.as_ref().and_then(|retry| retry.limit.clone());
     let id = create(tx, &mut asset, settings, request, limit)?;
-    if tx.staged(Key::Task(id)).is_none() {
+    if !tx.creates(Key::Task(id)) {
         return Ok(id);
     }
     // People request several variations of one prompt at once, so only a correction gives up the other versions.
@@ -129,7 +129,7 @@ fn vary_beside_correction(
 ) -> Decision<TaskId> {
     let corrected = std::mem::replace(&mut asset.listed, repeated.fingerprint.clone());
     let id = create(tx, &mut asset, repeated.settings.clone(), request, None)?;
-    if tx.staged(Key::Task(id)).is_none() {
+    if !tx.creates(Key::Task(id)) {
         return Ok(id);
     }
     asset.listed = corrected;

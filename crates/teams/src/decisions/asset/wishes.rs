@@ -1,9 +1,9 @@
 //! Decides whether anybody still wants a task, and stops a task that nobody wants (rule 4 of ADR 62).
 
 use sn17_core::library::Maker;
-use sn17_core::state::{Key, Task, TaskState};
+use sn17_core::state::{Task, TaskState};
 use sn17_core::task::model::TaskModel;
-use sn17_core::task::{self, stored};
+use sn17_core::task::{ending, stored};
 use sn17_core::transaction::event::Event;
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{TaskId, ss58};
@@ -54,7 +54,7 @@ pub fn stop_unless_wanted(
 /// Cancels an open task that only waits. A task that has a result or a working miner ends with what those miners deliver.
 pub(crate) fn stop(tx: &mut Transaction<'_>, task: &mut TaskModel, includes_running: bool) -> Decision<()> {
     if includes_running || !has_begun(&stored::encode(task.clone())) {
-        if tx.applies(task::cancel(tx.load_keys([Key::Task(task.id)])?, task.id, tx.now, tx.policy))? {
+        if ending::cancel(tx, task.id)? {
             task.state = TaskState::Cancelled { ended: tx.now };
         }
         return Ok(());

@@ -1,9 +1,9 @@
-//! Records that the files of an ended task are copied into the library. `sn17-core` calls this "filing".
+//! Records that the files of an ended task are copied into the library. The code also calls this "filing".
 
 use sn17_core::library::filing::{self, Filed, Plan};
 use sn17_core::library::{Maker, Progress, Shelving, quota};
 use sn17_core::record::keys;
-use sn17_core::state::Task;
+use sn17_core::state::{Item, Key, Prompt, Submission, Task};
 use sn17_core::task::source_mesh::{Expiry, MeshStage, SourceMesh};
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, UnixMs, ss58};
@@ -55,16 +55,50 @@ pub fn commit(
     }
 
     tx.prefetch((copies.bytes > 0).then(|| keys::library().name()))?;
-    let view = tx.load(plan.load())?;
-    let outcome = tx.apply(filing::file(view, plan, copies.bytes))?;
-    if outcome == Filed::Done {
-        let submissions = plan.objects.iter().filter_map(|object| view.submission(plan.id, &object.hotkey));
-        metadata.uploads.extend(submissions.filter_map(|(_, submission)| submission.blob.clone()));
-        tx.put(&metadata_key, &metadata)?;
-        tx.put_if_changed(&meshes_key, &meshes)?;
-        quota::resize(tx, copies.bytes, 0)?;
+    let submissions = plan.objects.iter().map(|object| Key::Submission(plan.id, object.hotkey));
+    let Some((row, task)) = tx.load_keys(submissions.chain([Key::Task(plan.id)]))?.task(plan.id) else {
+        return Ok(Filed::Gone);
+    };
+    if row.rev != plan.rev {
+        return Ok(Filed::Outdated);
     }
-    Ok(outcome)
+    metadata.uploads.extend(point_at_copies(tx, plan, task.clone(), copies.bytes)?);
+    tx.put(&metadata_key, &metadata)?;
+    tx.put_if_changed(&meshes_key, &meshes)?;
+    quota::resize(tx, copies.bytes, 0)?;
+    Ok(Filed::Done)
+}
+
+/// Lets a task and its submissions name the copies, and returns the blobs that the submissions named before. The submissions stay
+/// with the task, because they hold the results' metrics and the reasons for rejections.
+fn point_at_copies(
+    tx: &mut Transaction<'_>,
+    plan: &Plan,
+    mut task: Task,
+    added_bytes: u64,
+) -> Decision<Vec<String>> {
+    let id = plan.id;
+    let mut uploads = Vec::new();
+    for hotkey in plan.objects.iter().map(|object| object.hotkey) {
+        let blob = filing::splat_blob(id, &hotkey);
+        if let Some(result) = task.results.iter_mut().find(|result| result.hotkey == hotkey) {
+            result.blob.clone_from(&blob);
+        }
+        // A submission without a blob belongs to a task that is being deleted.
+        if let Some(submission @ Submission { blob: Some(upload), .. }) = tx.submission(id, hotkey)? {
+            uploads.push(upload.clone());
+            let archived = Submission { blob: Some(blob), ..submission.clone() };
+            tx.put_item(Key::Submission(id, hotkey), Item::Submission(archived)).with_expiry(None);
+        }
+    }
+    if let Prompt::Image { blob, .. } = &mut task.prompt {
+        *blob = filing::prompt_blob(id);
+    }
+    if let Some(kept) = &mut task.extras_mut().kept {
+        kept.bytes += added_bytes;
+    }
+    tx.put_task_item(id, task).with_expiry(None);
+    Ok(uploads)
 }
 
 /// No ticket expires in the library (LB-3), and a lost mesh is requested again.

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use sn17_core::keeping::{self, NotKept};
-use sn17_core::ledger::View;
-use sn17_core::library::{Shelving, filing};
+use sn17_core::ledger::{Effect, View};
+use sn17_core::library::Shelving;
 use sn17_core::policy::TaskRules;
 use sn17_core::record::keys;
-use sn17_core::state::{Key, Task};
+use sn17_core::state::{Item, Kept, Task, TaskState};
 use sn17_core::task::metadata::TaskMetadata;
 use sn17_core::task::model::Retention;
 use sn17_core::task::source_mesh::MeshStage;
@@ -67,17 +67,29 @@ pub fn keep(tx: &mut Transaction<'_>, id: TaskId, copies: &KeptCopies) -> Decisi
     let metadata =
         if stored::may_have_metadata(&copies.task, tx.policy) { tx.get(&metadata_key)? } else { None };
     let meshes = if copies.source_meshes.is_empty() { None } else { tx.get(&keys::source_meshes(id))? };
-    let task = tx.task_item(id)?;
-    if task.is_some_and(|task| task.results.len() != copies.task.results.len()) {
+    let Some(task) = tx.task_item(id)? else {
+        return Ok(KeepOutcome::Rejected { reason: NotKept::NoResult, was_kept: false });
+    };
+    if task.results.len() != copies.task.results.len() {
         return Ok(KeepOutcome::Outdated);
     }
-    let view = tx.load_keys([Key::Task(id)])?;
-    if let Err(reason) = tx.apply(keeping::keep(view, id, copies.bytes, tx.now, &tx.policy.tasks))? {
-        let was_kept = task.is_some_and(|task| Retention::of(task) != Retention::Expires);
-        return Ok(KeepOutcome::Rejected { reason, was_kept });
+    let until = keeping::until(tx.now, &tx.policy.tasks);
+    if !task.is_in_library() {
+        // A task that is kept already is kept anew, and counts once.
+        let kept = Kept { until, bytes: copies.bytes };
+        let mut renamed = keeping::renamed(id, task);
+        renamed.extras_mut().kept = Some(kept);
+        let view = keeping::load_beside(tx, &renamed)?;
+        if let Err(reason) = keeping::check(view, task, kept.bytes, tx.now, &tx.policy.tasks) {
+            return Ok(KeepOutcome::Rejected { reason, was_kept: Retention::of(task) != Retention::Expires });
+        }
+        keeping::recount(tx, task.owner, task.extras().kept, Some(kept))?;
+        if let Some(share) = task.share_key().filter(|share| view.get(share).is_some()) {
+            tx.put_item(share, Item::Share(id)).expiring(until);
+        }
+        tx.put_task_item(id, renamed).expiring(until);
     }
 
-    let until = keeping::until(tx.now, &tx.policy.tasks);
     if let Some(metadata) =
         metadata.filter(|metadata| metadata.expires().is_some_and(|expires| expires < until))
     {
@@ -101,5 +113,15 @@ pub fn adopt(tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
     task.metadata.archival = Shelving::Unfiled;
     task.metadata.index(&task.prompt);
     tx.put_metadata(&task)?;
-    tx.apply(filing::adopt(tx.load_keys([Key::Task(id)])?, id, tx.now))
+
+    let Some(before) = tx.task_item(id)? else { return Ok(()) };
+    let view = keeping::load_beside(tx, before)?;
+    let mut adopted = before.clone();
+    adopted.extras_mut().kept = Some(Kept::ADOPTED_BY_LIBRARY);
+    let timer = (before.state != TaskState::Open).then_some(Effect::Timer { task: id, at: tx.now });
+    tx.put_task_item(id, adopted).with_expiry(None).causing(timer);
+    if let Some(share) = before.share_key().filter(|share| view.get(share).is_some()) {
+        tx.put_item(share, Item::Share(id)).with_expiry(None);
+    }
+    before.extras().kept.map_or(Ok(()), |kept| keeping::recount(tx, before.owner, Some(kept), None))
 }

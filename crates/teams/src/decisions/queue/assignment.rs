@@ -1,9 +1,10 @@
 //! Gives a free miner a new task or a parked task.
 
-use sn17_core::on_demand::parking::{self, Resumption};
-use sn17_core::on_demand::{Crowd, is_wanted};
+use sn17_core::ledger::View;
+use sn17_core::on_demand::{self, Crowd, parking};
 use sn17_core::policy::OnDemandRules;
-use sn17_core::state::{Key, KeyHash, TaskKind};
+use sn17_core::state::{Key, KeyHash, Session, TaskKind, TaskState};
+use sn17_core::task::ending;
 use sn17_core::transaction::event::Event;
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId};
@@ -24,6 +25,17 @@ pub struct Selection {
     pub cursors: Cursors,
 }
 
+/// The outcome of a request to resume a parked task.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Resumption {
+    /// The session holds the task again.
+    Assigned,
+    /// The session is not free, and nothing has changed.
+    Busy,
+    /// The task can take no object from this miner.
+    Withdrawn,
+}
+
 /// Assigns the selected task, unless another miner was faster.
 pub fn assign(
     tx: &mut Transaction<'_>,
@@ -37,10 +49,9 @@ pub fn assign(
     let view = tx.load_keys([Key::Session(miner.hotkey), Key::Task(id)])?;
     // The metadata moves to a team with its task, so the search may have missed the allowed miners of a moved task.
     let has_same_owner = view.task(id).is_some_and(|(_, task)| task.owner == selection.owner);
-    if !has_same_owner || !tx.applies(selection.crowd.assign(view, id, &miner.status.presence, tx.policy))? {
+    if !has_same_owner || !selection.crowd.assign(tx, id, &miner.status.presence)? {
         return Ok(());
     }
-    tx.emit(Event::assigned(view, id, TaskKind::Organic, miner.hotkey, tx.now));
     status.cursors.clone_from(&selection.cursors);
     tx.put(&key, &status.working_on(id, &miner.performance, tx.now, rules))
 }
@@ -52,34 +63,58 @@ pub fn move_cursors(tx: &mut Transaction<'_>, hotkey: Hotkey, cursors: &Cursors)
     tx.put(&keys::miner_status(hotkey), &status)
 }
 
-/// Assigns a parked task to its miner again.
+/// Assigns a parked task to its miner again. The job is paid for, so neither a cooldown nor the task's places matter.
 pub fn resume_parked(
     tx: &mut Transaction<'_>,
     miner: &MinerModel,
     id: TaskId,
     rules: &OnDemandRules,
 ) -> Decision<Resumption> {
-    let status = status_of(tx, miner.hotkey)?;
-    let view = tx.load(parking::load(id, miner.hotkey))?;
-    let is_running = status.running.contains(&id);
-    let resumption = tx.apply(parking::resume(view, id, miner.hotkey, is_running, tx.now, tx.policy))?;
-    if resumption == Resumption::Assigned {
-        let is_continued =
-            is_running && view.task(id).is_some_and(|(_, task)| task.has_holder(&miner.hotkey));
-        if !is_continued {
-            tx.emit(Event::assigned(view, id, TaskKind::Organic, miner.hotkey, tx.now));
-        }
-        tx.put(&keys::miner_status(miner.hotkey), &status.working_on(id, &miner.performance, tx.now, rules))?;
+    let (hotkey, now) = (miner.hotkey, tx.now);
+    let status = status_of(tx, hotkey)?;
+    let view = load_parked(tx, id, hotkey)?;
+    let Some((_, session)) = view.session(&hotkey).filter(|(_, session)| session.assignment.is_none()) else {
+        return Ok(Resumption::Busy);
+    };
+    let Some((_, task)) = view.task(id).filter(|_| view.submission(id, &hotkey).is_none()) else {
+        return Ok(Resumption::Withdrawn);
+    };
+    let is_open = task.state_at(now) == TaskState::Open;
+    if parking::is_unfinished_holder(task, hotkey) && (is_open || parking::takes_late_object(task)) {
+        // The write makes this commit conflict with a commit that cancels, archives or abandons the task.
+        tx.put_task_item(id, task.clone());
+    } else if is_open && !task.has_holder(&hotkey) && !task.has_loan(&hotkey) {
+        // A restored backup may be older than the assignment.
+        on_demand::add_holder(tx, id, task, hotkey);
+    } else {
+        return Ok(Resumption::Withdrawn);
     }
-    Ok(resumption)
+    // A job that has been running all along keeps its first time, from which the generator's speed is measured.
+    let continued =
+        task.holders.iter().find(|holder| holder.hotkey == hotkey && status.running.contains(&id));
+    on_demand::hold(tx, hotkey, session, (id, task), continued.map_or(now, |holder| holder.assigned_at));
+    if continued.is_none() {
+        tx.emit(Event::assigned(view, id, TaskKind::Organic, hotkey, now));
+    }
+    tx.put(&keys::miner_status(hotkey), &status.working_on(id, &miner.performance, now, rules))?;
+    Ok(Resumption::Assigned)
 }
 
 /// Returns a parked task to the queue, because its miner no longer has the job.
+///
+/// An ended task keeps its holder: nobody needs the place, and the miner may find its journal again.
 pub fn abandon_parked(tx: &mut Transaction<'_>, hotkey: Hotkey, id: TaskId) -> Decision<()> {
     let mut status = status_of(tx, hotkey)?.without_parked(id);
     // The miner's cursors may have passed the task while the task was parked.
     status.cursors = Cursors::default();
-    tx.apply(parking::abandon(tx.load(parking::load(id, hotkey))?, id, hotkey, tx.now))?;
+    let view = load_parked(tx, id, hotkey)?;
+    let is_held = view.session(&hotkey).is_some_and(|(_, session)| holds(session, id));
+    let needs_place = !is_held && view.submission(id, &hotkey).is_none();
+    if let Some(task) =
+        ending::open_task(tx, id)?.filter(|task| needs_place && parking::is_unfinished_holder(task, hotkey))
+    {
+        on_demand::remove_holder(tx, id, task, hotkey);
+    }
     tx.emit(Event::TaskReturned(id));
     tx.put(&keys::miner_status(hotkey), &status)
 }
@@ -88,7 +123,18 @@ pub fn abandon_parked(tx: &mut Transaction<'_>, hotkey: Hotkey, id: TaskId) -> D
 pub fn withdrawn(tx: &Transaction<'_>, running: &[TaskId]) -> Decision<Vec<TaskId>> {
     let view = tx.load_keys(running.iter().copied().map(Key::Task))?;
     let takes_result = |id: TaskId| {
-        is_wanted(view, id, tx.now) || view.task(id).is_some_and(|(_, task)| parking::takes_late_object(task))
+        view.task(id).is_some_and(|(_, task)| {
+            task.state_at(tx.now) == TaskState::Open || parking::takes_late_object(task)
+        })
     };
     Ok(running.iter().copied().filter(|id| !takes_result(*id)).collect())
+}
+
+/// The items that tell what has become of a parked task.
+pub(super) fn load_parked<'a>(tx: &Transaction<'a>, id: TaskId, hotkey: Hotkey) -> Decision<&'a View> {
+    tx.load_keys([Key::Session(hotkey), Key::Task(id), Key::Submission(id, hotkey)])
+}
+
+pub(super) fn holds(session: &Session, id: TaskId) -> bool {
+    session.assignment.as_ref().is_some_and(|held| held.task == id)
 }

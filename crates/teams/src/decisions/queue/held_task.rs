@@ -5,13 +5,16 @@ use sn17_core::on_demand::attendance::kind_of;
 use sn17_core::on_demand::{self, parking};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::pull::{PullReply, Pulled};
-use sn17_core::state::{Key, TaskState};
+use sn17_core::state::{Key, Prompt, Session, TaskState};
+use sn17_core::task::ending;
 use sn17_core::task::inputs::TaskInputs;
+use sn17_core::task::parts::{self, Part};
 use sn17_core::transaction::event::Event;
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId};
 
 use crate::decisions::asset::wishes;
+use crate::decisions::queue::assignment::{holds, load_parked};
 use crate::decisions::queue::check_in::status_of;
 use crate::decisions::queue::paid_calls;
 use crate::decisions::ratings;
@@ -74,7 +77,7 @@ pub fn repeat_or_release(
     let id = held.task;
     let hotkey = miner.hotkey;
     let task = tx.task_item(id)?;
-    let is_wanted = on_demand::is_wanted(tx.load_keys([Key::Task(id)])?, id, tx.now);
+    let is_wanted = ending::open_task(tx, id)?.is_some();
     if is_wanted && release_before_next_job(tx, miner, options, id)? {
         tx.emit(Event::TaskReturned(id));
         return Ok(None);
@@ -87,8 +90,8 @@ pub fn repeat_or_release(
     let is_lost = lost == Some(id);
     let moved_prompt =
         task.map(|task| &task.prompt).filter(|prompt| is_lost && continues && **prompt != held.prompt);
-    if moved_prompt.is_some() {
-        tx.apply(parking::refresh_prompt(tx.load_keys([Key::Session(hotkey)])?, id, hotkey))?;
+    if let Some(prompt) = moved_prompt {
+        refresh_prompt(tx, id, hotkey, prompt)?;
     }
     let has_prompt = !is_lost || moved_prompt.is_some();
     let inputs = inputs_of(tx, miner, options, id)?;
@@ -100,7 +103,9 @@ pub fn repeat_or_release(
         let seed = task.and_then(|task| task.seed_for(id, &hotkey));
         return Ok(Some(Pulled { reply, seed, inputs, is_withdrawn: !is_wanted, takes_late_object }));
     }
-    tx.apply(on_demand::release(tx.load_keys([Key::Session(hotkey)])?, id, hotkey, tx.now, tx.policy))?;
+    if free_session(tx, id, hotkey)? {
+        parts::finish(tx, id, Part::abandoned(hotkey))?;
+    }
     tx.emit(Event::TaskReturned(id));
     Ok(None)
 }
@@ -118,7 +123,7 @@ fn release_before_next_job(
     if !pays && !starts {
         return Ok(false);
     }
-    let view = tx.load_keys([Key::Session(miner.hotkey), Key::Task(id)])?;
+    tx.load_keys([Key::Session(miner.hotkey), Key::Task(id)])?;
     let Some(task) = tx.task(id)? else { return Ok(false) };
     if wishes::is_wanted(tx, &task)? {
         let is_within_limit = !pays || paid_calls::grant(tx, task, miner.hotkey, &options.report)?;
@@ -126,9 +131,42 @@ fn release_before_next_job(
             return Ok(false);
         }
     }
-    // A miner that could get the task again would resume its parked job, and ask again.
-    let release = if pays { on_demand::release } else { on_demand::give_back };
-    tx.applies(release(view, id, miner.hotkey, tx.now, tx.policy))
+    if !free_session(tx, id, miner.hotkey)? {
+        return Ok(false);
+    }
+    if pays {
+        // A miner that could get the task again would resume its parked job, and ask again.
+        parts::finish(tx, id, Part::abandoned(miner.hotkey))?;
+    } else {
+        give_back(tx, id, miner.hotkey)?;
+    }
+    Ok(true)
+}
+
+/// Ends the miner's assignment, and leaves the task as it is. Returns false if the miner no longer holds the task.
+fn free_session(tx: &mut Transaction<'_>, id: TaskId, hotkey: Hotkey) -> Decision<bool> {
+    let Some(session) = tx.session(hotkey)?.filter(|session| holds(session, id)) else { return Ok(false) };
+    tx.put_session(hotkey, Session { assignment: None, ..session.clone() });
+    Ok(true)
+}
+
+/// Takes a task from a miner without using up the miner's attempt.
+fn give_back(tx: &mut Transaction<'_>, id: TaskId, hotkey: Hotkey) -> Decision<()> {
+    match ending::open_task(tx, id)? {
+        Some(task) => on_demand::remove_holder(tx, id, task, hotkey),
+        None => drop(parts::finish(tx, id, Part::abandoned(hotkey))?),
+    }
+    Ok(())
+}
+
+/// Points an assignment at the task's current image. Archiving or keeping an ended task moves the image.
+fn refresh_prompt(tx: &mut Transaction<'_>, id: TaskId, hotkey: Hotkey, prompt: &Prompt) -> Decision<()> {
+    let Some(mut session) = tx.session(hotkey)?.cloned() else { return Ok(()) };
+    if let Some(held) = session.assignment.as_mut().filter(|held| held.task == id) {
+        held.prompt.clone_from(prompt);
+        tx.put_session(hotkey, session);
+    }
+    Ok(())
 }
 
 /// Reads the task's metadata only if the miner could have been assigned a task with inputs.
@@ -155,11 +193,13 @@ fn park(
     let mut status = before.done_with(id, tx.now, rules);
     status.running = before.running;
     let errors = tx.get(&keys::generator_errors(id))?.unwrap_or_default();
-    let view = tx.load(parking::load(id, hotkey))?;
-    if !tx.applies(parking::park(view, id, hotkey))? {
+    load_parked(tx, id, hotkey)?;
+    if !free_session(tx, id, hotkey)? {
         return Ok(());
     }
-    if let Some(reason) = reason.filter(|_| on_demand::is_wanted(view, id, tx.now)) {
+    if let Some(reason) = reason
+        && ending::open_task(tx, id)?.is_some()
+    {
         tx.put(&keys::generator_errors(id), &errors.with_parking_reason(hotkey, reason, tx.now))?;
     }
     status.parked.push(id);
@@ -177,7 +217,7 @@ fn requeue(
     let status_key = keys::miner_status(hotkey);
     let errors_key = keys::generator_errors(id);
     tx.prefetch([status_key.name(), keys::performance(hotkey).name(), errors_key.name()])?;
-    let view = tx.load_keys([Key::Session(hotkey), Key::Task(id)])?;
+    tx.load_keys([Key::Session(hotkey), Key::Task(id)])?;
     let mut status = status_of(tx, hotkey)?.done_with(id, tx.now, rules);
     let mut errors = tx.get(&errors_key)?.unwrap_or_default();
 
@@ -198,17 +238,17 @@ fn requeue(
         }
     }
 
-    let step = match blame {
-        Blame::Generator => on_demand::give_back(view, id, hotkey, tx.now, tx.policy),
-        Blame::Task => on_demand::release(view, id, hotkey, tx.now, tx.policy),
-    };
-    if !tx.applies(step)? {
+    if !free_session(tx, id, hotkey)? {
         return Ok(());
     }
-    if blame == Blame::Task {
-        errors.blame(hotkey);
-        let performance = tx.get(&keys::performance(hotkey))?.unwrap_or_default().with_failure(tx.now);
-        ratings::finish_attempt(tx, id, hotkey, performance)?;
+    match blame {
+        Blame::Generator => give_back(tx, id, hotkey)?,
+        Blame::Task => {
+            let task = parts::finish(tx, id, Part::abandoned(hotkey))?;
+            errors.blame(hotkey);
+            let performance = tx.get(&keys::performance(hotkey))?.unwrap_or_default().with_failure(tx.now);
+            ratings::finish_attempt(tx, id, task.as_ref(), hotkey, performance)?;
+        }
     }
     tx.put_if_changed(&errors_key, &errors)?;
     tx.put(&status_key, &status)

@@ -1,6 +1,6 @@
 //! Decides whether a task that has a result waits for further miners, and explains the results that never came (OD-3).
 //!
-//! A single task waits for `first_result_secs`, by the rules of `sn17-core`. That is too short for a task of a batch, because a slow
+//! A single task waits for `first_result_secs`. That is too short for a task of a batch, because a slow
 //! generator is still working on the earlier rows.
 
 use sn17_core::on_demand::Crowd;

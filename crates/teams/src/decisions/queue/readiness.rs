@@ -1,13 +1,13 @@
 //! Decides whether a miner that pulls may get a new task.
 
-use sn17_core::on_demand::parking::Resumption;
 use sn17_core::policy::OnDemandRules;
 use sn17_core::pull::Pulled;
-use sn17_core::state::Key;
+use sn17_core::state::Session;
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{TaskId, on_demand};
 
-use crate::decisions::queue::{assignment, held_task};
+use crate::decisions::queue::assignment::{self, Resumption};
+use crate::decisions::queue::held_task;
 use crate::model::miner::MinerModel;
 use crate::model::miner::pull::PullOptions;
 
@@ -41,7 +41,9 @@ pub fn check(
         });
     }
     if on_demand::has_impossible_cooldown(&miner.session, tx.now, tx.policy) {
-        tx.apply(on_demand::lift_cooldown(tx.load_keys([Key::Session(miner.hotkey)])?, miner.hotkey))?;
+        if let Some(session) = tx.session(miner.hotkey)? {
+            tx.put_session(miner.hotkey, Session { cooldown_until: 0, ..session.clone() });
+        }
         return Ok(Readiness::Changed);
     }
     Ok(match miner.status.presence.backoff_until() {

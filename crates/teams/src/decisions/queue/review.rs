@@ -1,9 +1,9 @@
 //! Ends a task to which no miner can add a result (OD-3).
 
 use sn17_core::TaskId;
-use sn17_core::on_demand::{Crowd, clockless};
+use sn17_core::on_demand::clockless;
 use sn17_core::record::keys;
-use sn17_core::state::{Key, Task};
+use sn17_core::state::Task;
 use sn17_core::task::model::Schedule;
 use sn17_core::transaction::{Decision, Transaction};
 
@@ -32,7 +32,7 @@ pub fn review(tx: &mut Transaction<'_>, miners: &Miners, id: TaskId, seen: &Task
     }
     let has_progress = matches!(Schedule::of(seen), Schedule::Queued { last_progress: Some(_), .. });
     if has_progress && clockless::needs_a_miner(seen) {
-        tx.apply(Crowd::shelve(tx.load_keys([Key::Task(id)])?, id))?;
+        clockless::shelve(tx, id)?;
     }
     Ok(Reviewed::Ordinary)
 }
@@ -47,16 +47,15 @@ pub fn adopt_or_review(
     let Some(secs) = tx.policy.queue_secs().filter(|_| clockless::is_adoptable(seen, tx.now)) else {
         return review(tx, miners, id, seen);
     };
-    tx.apply(clockless::adopt(tx.load_keys([Key::Task(id)])?, id, secs, tx.now))?;
+    clockless::adopt(tx, id, secs)?;
     Ok(Reviewed::Ordinary)
 }
 
 fn end(tx: &mut Transaction<'_>, miners: &Miners, id: TaskId, seen: &Task) -> Decision<Reviewed> {
     // Only a failure reason quotes the generators.
     let errors = if seen.results.is_empty() { tx.get(&keys::generator_errors(id))? } else { None };
-    let view = tx.load_keys([Key::Task(id)])?;
-    let has_ended = tx.applies(miners.crowd.end_with(view, id, &errors.unwrap_or_default(), tx.policy))?;
-    let Some((_, item)) = view.task(id).filter(|_| has_ended) else { return Ok(Reviewed::Ordinary) };
+    let has_ended = miners.crowd.end(tx, id, &errors.unwrap_or_default())?;
+    let Some(item) = tx.task_item(id)?.filter(|_| has_ended) else { return Ok(Reviewed::Ordinary) };
 
     let has_some_results = (1..usize::from(item.copies)).contains(&item.results.len());
     let missing = if has_some_results { miners.missing(id, item) } else { Vec::new() };
@@ -81,7 +80,7 @@ fn postpone_review(tx: &mut Transaction<'_>, id: TaskId, seen: &Task) -> Decisio
     let grace_secs = tx.policy.tasks.first_result_secs;
     let age_secs = tx.now.ms_since(task.created) / 1000;
     let next = tx.now.plus_secs((age_secs / 4).max(grace_secs).min(POSTPONED_SECS_MAX));
-    // The rules of `sn17-core` wait for `first_result_secs` after this time, even beyond the timeout.
+    // The task waits for `first_result_secs` after this time, even beyond the timeout.
     let last_progress = (next.plus_secs(grace_secs) < timeout).then_some(next);
     task.schedule = Schedule::Queued { timeout, last_progress };
     tx.put_task(task)

@@ -1,13 +1,12 @@
 //! Extends the commits that receive and settle a submission with the records of an on-demand network.
 
-use sn17_core::ledger::View;
 use sn17_core::on_demand::Performance;
 use sn17_core::on_demand::attendance::kind_of;
 use sn17_core::on_demand::parking::is_unfinished_holder;
 use sn17_core::policy::OnDemandRules;
-use sn17_core::state::{Assignment, Item, Key};
-use sn17_core::submit::submissions::{self, ReceivedSubmission, Settlement};
-use sn17_core::submit::{Submit, SubmitReply};
+use sn17_core::settle::{self, Settled, Settlement};
+use sn17_core::state::{Assignment, Key, Submission, Task};
+use sn17_core::submit::{self, Receipt, ReceivedSubmission, Submit, SubmitReply};
 use sn17_core::task::metadata::MinerWarning;
 use sn17_core::transaction::event::Event;
 use sn17_core::transaction::{Decision, Transaction};
@@ -37,18 +36,17 @@ pub fn receive(
     let submit = &received.submit;
     let Submit { hotkey, task: id, .. } = *submit;
     prefetch_records(tx, submit, report)?;
-    let reply = submissions::receive(tx, received)?;
-    let view = tx.load_keys([Key::Session(hotkey)])?;
-    let held = view.session(&hotkey).and_then(|(_, session)| session.assignment.as_ref());
-    // A submission writes the session only to end the assignment.
-    if let Some(ended) = held.filter(|_| tx.staged(Key::Session(hotkey)).is_some()) {
+    let Receipt { reply, ended, task } = submit::receive(tx, received)?;
+    if let Some(ended) = &ended {
         free_miner(tx, submit, ended, rules)?;
         store_report(tx, submit, report)?;
         // A job that has expired says nothing about the generator, so it causes neither a backoff nor a loss (OD-7).
         let has_expired = submit.payload.is_none()
             && report.warnings.iter().any(|warning| warning.code == warnings::JOB_GONE);
-        if !has_expired {
-            update_performance(tx, view, id, hotkey)?;
+        if let SubmitReply::Taken { submission, again: false, .. } = &reply
+            && !has_expired
+        {
+            update_performance(tx, (id, hotkey), submission, task.as_ref())?;
         }
     }
     if !submit.needs_scoring() {
@@ -58,13 +56,15 @@ pub fn receive(
 }
 
 /// Commits the verdict on a submission, and adds the verdict to the miner's performance.
-pub fn settle(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<bool> {
+pub fn settle(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<Option<Settled>> {
     let Settlement { task: id, hotkey, .. } = *settlement;
     tx.prefetch([keys::performance(hotkey).name()])?;
-    let is_first = submissions::settle(tx, settlement)?;
-    update_performance(tx, tx.load_keys([Key::Session(hotkey)])?, id, hotkey)?;
+    let settled = settle::settle(tx, settlement)?;
+    if let Some(Settled { submission, task, .. }) = &settled {
+        update_performance(tx, (id, hotkey), submission, task.as_ref())?;
+    }
     tx.emit(Event::TaskNeedsReview(id));
-    Ok(is_first)
+    Ok(settled)
 }
 
 /// Loads the records ahead of the items, so that the items are read once.
@@ -123,13 +123,18 @@ fn store_report(tx: &mut Transaction<'_>, submit: &Submit, report: &SubmissionRe
     tx.put_metadata(&task)
 }
 
-/// Adds the submission that this decision has settled, if any, to the miner's performance.
-fn update_performance(tx: &mut Transaction<'_>, view: &View, id: TaskId, hotkey: Hotkey) -> Decision<()> {
-    let Some(Item::Submission(submission)) = tx.staged(Key::Submission(id, hotkey)) else { return Ok(()) };
+/// Adds a submission to the miner's performance, if the submission counts. `changed` is the task as the submission has left it.
+fn update_performance(
+    tx: &mut Transaction<'_>,
+    (id, hotkey): (TaskId, Hotkey),
+    submission: &Submission,
+    changed: Option<&Task>,
+) -> Decision<()> {
+    let view = tx.load_keys([Key::Session(hotkey)])?;
     let has_left = view.session(&hotkey).is_none();
-    if has_left || !Performance::counts(view, id, submission) {
+    if has_left || !Performance::counts(view.task(id).map(|(_, task)| task), submission) {
         return Ok(());
     }
     let performance = tx.get(&keys::performance(hotkey))?.unwrap_or_default().with(submission);
-    ratings::finish_attempt(tx, id, hotkey, performance)
+    ratings::finish_attempt(tx, id, changed, hotkey, performance)
 }

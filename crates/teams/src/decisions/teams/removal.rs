@@ -1,6 +1,6 @@
 //! Stops the tasks of a person who is being removed, and takes back their public links.
 
-use sn17_core::state::{Key, KeyHash, Task, TaskState};
+use sn17_core::state::{KeyHash, Task, TaskState};
 use sn17_core::task::metadata::TaskMetadata;
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{TaskId, sharing};
@@ -17,7 +17,7 @@ pub fn is_requested_by(accounts: &[KeyHash], task: &Task, metadata: &TaskMetadat
 pub fn wind_up(tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
     let Some(task) = tx.task_item(id)? else { return Ok(()) };
     if task.state != TaskState::Open {
-        return tx.apply(sharing::unshare(tx.load_keys([Key::Task(id)])?, id));
+        return sharing::unshare(tx, id);
     }
     // A competition cannot restrict a task to its current miners.
     if has_begun(task) && !tx.policy.has_entries() {

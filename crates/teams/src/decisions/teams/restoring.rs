@@ -1,7 +1,6 @@
 //! Repeats, in a restored network, changes of access that were made after its backup. Each decision is safe to repeat.
 
 use sn17_core::Hotkey;
-use sn17_core::teams::KeyChange;
 use sn17_core::transaction::{Decision, Transaction};
 
 use super::{FoundKey, change_keys, find_key, find_or_create_team};
@@ -20,8 +19,8 @@ pub fn copy_key(tx: &mut Transaction<'_>, later: &FoundKey) -> Decision<()> {
     }
     tx.put(&keys::membership(*hash), membership)?;
     match (present, &membership.revoked) {
-        (Some(_), Some(_)) => change_keys(tx, &KeyChange { revoked: Some(*hash), created: None }),
-        (None, None) => change_keys(tx, &KeyChange { revoked: None, created: Some((*hash, key.clone())) }),
+        (Some(_), Some(_)) => change_keys(tx, Some(*hash), None),
+        (None, None) => change_keys(tx, None, Some((*hash, key.clone()))),
         (Some(_), None) | (None, Some(_)) => Ok(()),
     }
 }

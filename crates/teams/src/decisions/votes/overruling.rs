@@ -5,7 +5,6 @@
 
 use sn17_core::Hotkey;
 use sn17_core::choices::Choices;
-use sn17_core::ledger::Write;
 use sn17_core::library::Progress;
 use sn17_core::state::{Key, Task, TaskState};
 use sn17_core::task::metadata::MinerWarning;
@@ -76,9 +75,8 @@ pub(super) fn remove_unwanted_results(
         return Ok(());
     }
     let key = Key::Share(shared.name);
-    if let Some(row) = tx.load_keys([key])?.get(&key) {
-        tx.write(Write::delete(key, row));
-    }
+    tx.load_keys([key])?;
+    tx.delete_item(key);
     task.shared = None;
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! That seasons exercise the incentives, and that their laws notice what they forbid.
 
 use sn17_core::policy::IncentiveRules;
-use sn17_core::pull::{self, Pull, PullRule};
+use sn17_core::pull::{self, Pull};
 
 use super::*;
 use crate::cast::{Action, Entrant, Object, Observation, Offer, Results, Strategy};
@@ -51,10 +51,9 @@ fn tk_3_a_task_waits_too_long() {
 fn du_3_an_id_shows_its_time() {
     let mut season = Season::new(usual(9, 32, 1));
     season.change_roster().expect("the miners are registered");
-    let (hotkey, now, policy) = (season.miners[0].hotkey, season.now, season.policy());
-    let request = Pull { hotkey, synthetic_id: TaskId::new(now, 1), synthetic: prompt(0, false), lost: None };
-    let rule = |view: &View| PullRule::default().decide(view, &request, now, &policy);
-    assert_eq!(broken_law(season.decide("pull", &pull::load(hotkey), &rule).map(drop)), "DU-3");
+    let request = Pull::new(season.miners[0].hotkey, TaskId::new(season.now, 1), prompt(0, false));
+    let pulled = season.transact("pull", &|tx| Ok(pull::pull(tx, &request, &Owners::default())?.reply));
+    assert_eq!(broken_law(pulled.map(drop)), "DU-3");
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! How a pull chooses between a duel that waits for the miner and clients' tasks (DU-3, DU-4).
 
-use super::PullRule;
+use super::Search;
 use crate::ledger::View;
 use crate::policy::Policy;
 use crate::state::{DuelNonce, Holder, Key, PendingDuel, Task};
@@ -21,28 +21,22 @@ pub(super) fn duel_keys(hotkey: Hotkey, pending: Option<PendingDuel>, may_displa
     keys
 }
 
-impl PullRule<'_> {
+impl Search<'_> {
     /// Whether the miner leaves this task's first copy to the next miner, because of its waiting duel.
     ///
     /// A miner could order a task before each pull, and never duel. An overdue duel therefore leaves a young task to the next miner.
-    pub(super) fn yields_to_duel(
-        self,
-        task: &Task,
-        pending: PendingDuel,
-        now: UnixMs,
-        policy: &Policy,
-    ) -> bool {
+    pub(super) fn yields_to_duel(self, task: &Task, pending: PendingDuel) -> bool {
+        let Self { now, policy, .. } = self;
         let young_ms =
             scale(task.assignable_until.ms_since(task.created), policy.incentives.young_task_share);
         let is_young = now.ms_since(task.created) < young_ms;
-        is_young && is_overdue(pending, now, policy) && self.has_next_miner(task, now, policy)
+        is_young && is_overdue(pending, now, policy) && self.has_next_miner(task)
     }
 
     /// Whether somebody will take the task in time if this miner does not: one of many miners, or this miner after its duel.
-    pub(super) fn has_next_miner(self, task: &Task, now: UnixMs, policy: &Policy) -> bool {
-        let has_many_miners =
-            self.owners.is_some_and(|owners| owners.miners() >= policy.duels.few_miners.below);
-        has_many_miners
+    pub(super) fn has_next_miner(self, task: &Task) -> bool {
+        let Self { now, policy, .. } = self;
+        !self.has_few_miners()
             || now.plus_secs(policy.miners.cooldown_secs.saturating_mul(2)) <= task.assignable_until
     }
 }
