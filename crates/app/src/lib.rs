@@ -50,7 +50,7 @@ pub use clients::takedown::{NO_SUCH_TASK, TakenDown, TaskOrPage};
 pub use clients::webhooks::{Upload, WebhookMessage, WebhookOutcome, Webhooks};
 pub use competition::duels::{DUELS_PAGE_MAX, DuelPicture, DuelSide};
 pub use competition::gallery::{GALLERY_PLACES, GALLERY_SPLAT_BYTES_MAX, Winner};
-pub use competition::ranking::{MinerList, RankedMiner, Ranking, WorkFigures};
+pub use competition::ranking::MinerList;
 pub use competition::standings::{RestoreMode, STANDINGS_PAGE_MAX, is_really_scored};
 pub use files::blobs::peek;
 pub use files::expiry::ExpiryClock;

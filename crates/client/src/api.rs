@@ -19,9 +19,7 @@ use sn17_core::library::Labels;
 use sn17_program::proxy::{self, Proxy};
 use sn17_program::terminal::printable;
 use sn17_program::trust::{self, Trust};
-use sn17_wire::v1::{
-    Problem, ShareBody, Status, TaskBody, TaskReply, TaskResult, UsageReply, Waiting, Warning,
-};
+use sn17_wire::v1::{Problem, ShareBody, Status, TaskReply, TaskResult, UsageReply, Waiting, Warning};
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
@@ -326,7 +324,7 @@ async fn paced(task: TaskReply, asked_at: Instant) -> TaskReply {
     task
 }
 
-pub(super) const fn is_open(task: &TaskBody) -> bool {
+pub(super) const fn is_open(task: &TaskReply) -> bool {
     matches!(task.status, Status::Queued | Status::Running)
 }
 
@@ -349,7 +347,7 @@ pub(super) fn progress(task: &TaskReply) -> String {
     }
 }
 
-fn stage(task: &TaskBody) -> String {
+fn stage(task: &TaskReply) -> String {
     let (results, at_work) = (task.results.len(), task.miners_at_work);
     match (task.status, task.position) {
         (Status::Queued, Some(position)) => format!("waiting for a miner, number {position} in the queue"),

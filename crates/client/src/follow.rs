@@ -252,7 +252,7 @@ mod tests {
         let advances = positions.map(|position| milestones.advance(&task(json!({ "position": position }))));
         assert_eq!(advances, [false, true, false, false, false]);
         let mut first_but_blocked = task(paused("out of memory", "08:00:05"));
-        first_but_blocked.body.position = Some(1);
+        first_but_blocked.position = Some(1);
         assert!(!milestones.advance(&first_but_blocked));
         assert!(milestones.advance(&task(json!({ "results": [result()] }))));
     }

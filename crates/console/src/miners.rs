@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use hex::FromHex;
-use sn17_app::{MinerCost, MinerList, PaidJobs, PublicUrl, RankedMiner, Ranking, WorkFigures};
+use sn17_app::{MinerCost, MinerList, PaidJobs, PublicUrl};
 use sn17_client::ratings::{Rated, Ratings, with_margin};
 use sn17_core::miner::activity::MinerActivity;
 use sn17_core::spending::MicroUsd;
@@ -17,7 +17,7 @@ use sn17_program::runtime;
 use sn17_program::table::{Column, table_lines};
 use sn17_program::terminal::{print_json, printable};
 use sn17_teams::model::cost::lower_bound_prefix;
-use sn17_teams::model::miner::attempts::FailedAttempts;
+use sn17_wire::leaderboard::{FailedAttempts, LeaderboardReply, LeaderboardRow, WorkFigures};
 use sn17_wire::members::{JoinLink, read_name};
 use sn17_wire::v1::MinerState;
 
@@ -286,7 +286,7 @@ fn list_lines(MinerList { ranking, invited, states, activity, costs }: &MinerLis
     ];
     let mut rows = Vec::new();
     let mut causes = Vec::new();
-    for RankedMiner { row, name, work } in &ranking.rows {
+    for row @ LeaderboardRow { name, work, .. } in &ranking.rows {
         let work = work.as_ref();
         let [presence, accepted, time] = match (work, activity.get(&row.hotkey)) {
             (Some(work), _) => work_cells(work),
@@ -351,7 +351,7 @@ fn presence(is_online: bool) -> String {
 
 /// A table of what each miner is doing, and of its ratings with their margins of error.
 fn activity_lines(
-    miners: &[RankedMiner],
+    miners: &[LeaderboardRow],
     states: &BTreeMap<String, MinerState>,
     ratings: &Ratings,
 ) -> Vec<String> {
@@ -361,7 +361,7 @@ fn activity_lines(
         Column::right("BY PEOPLE", 11),
         Column::auto("NAME"),
     ];
-    let rows = miners.iter().map(|RankedMiner { row, name, .. }| {
+    let rows = miners.iter().map(|row @ LeaderboardRow { name, .. }| {
         [
             states.get(&row.hotkey).map_or("-", |state| &state.state).to_owned(),
             with_margin(row.rating, ratings.of(&row.hotkey).and_then(|rated| rated.margin)),
@@ -374,10 +374,10 @@ fn activity_lines(
     lines
 }
 
-fn ratings_of(ranking: &Ranking) -> Ratings {
+fn ratings_of(ranking: &LeaderboardReply) -> Ratings {
     // A competition has none of this.
     let Some(people) = ranking.people.clone() else { return Ratings::default() };
-    let rated = |RankedMiner { row, name, work }: &RankedMiner| {
+    let rated = |row @ LeaderboardRow { name, work, .. }: &LeaderboardRow| {
         let work = work.as_ref()?;
         Some(Rated {
             hotkey: row.hotkey.clone(),
@@ -395,7 +395,7 @@ fn ratings_of(ranking: &Ranking) -> Ratings {
 }
 
 /// A table of the miners that have a price or have made paid calls.
-fn cost_lines(miners: &[RankedMiner], costs: &BTreeMap<String, MinerCost>) -> Vec<String> {
+fn cost_lines(miners: &[LeaderboardRow], costs: &BTreeMap<String, MinerCost>) -> Vec<String> {
     let has_lower_bound = costs.values().filter_map(|miner| miner.cost).any(|cost| cost.unpriced_calls > 0);
     let columns = [
         Column::left("PRICE", 9).gap(1),
@@ -405,7 +405,7 @@ fn cost_lines(miners: &[RankedMiner], costs: &BTreeMap<String, MinerCost>) -> Ve
     ];
     let amount = |usd: Option<f64>| usd.map_or_else(|| "-".to_owned(), dollars);
     let mut rows = Vec::new();
-    for RankedMiner { row, name, .. } in miners {
+    for row @ LeaderboardRow { name, .. } in miners {
         let Some(MinerCost { usd_per_call, cost }) = costs.get(&row.hotkey) else { continue };
         let cost = cost.unwrap_or_default();
         let name = name.as_ref().unwrap_or(&row.hotkey);

@@ -6,6 +6,7 @@ use sn17_core::state::{History, RatingPoint};
 use sn17_core::{UnixMs, ss58};
 
 use crate::duels::DuelRecord;
+use crate::v1::{PeoplesChoices, PeoplesRating};
 
 /// The answer of `GET /leaderboard`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -15,8 +16,14 @@ pub struct LeaderboardReply {
     /// Whether any score behind the standings comes from synthetic model weights. Such standings show that the network
     /// works, but say nothing about its miners.
     pub synthetic: bool,
-    /// One row per registered miner, the highest reward first.
+    /// Whether the rows are ordered by rating instead of by reward.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub on_demand: bool,
+    /// One row per registered miner, the best first.
     pub rows: Vec<LeaderboardRow>,
+    /// The summary of the votes. Only on demand.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub people: Option<PeoplesChoices>,
 }
 
 /// One miner of a [`LeaderboardReply`].
@@ -47,6 +54,46 @@ pub struct LeaderboardRow {
     pub draws: u32,
     /// Share of duels won, from 0 to 1, a draw counting as half a win; `None` before the first duel.
     pub win_rate: Option<f64>,
+    /// The name that the operator has given the miner.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// Only on demand.
+    #[serde(flatten)]
+    pub work: Option<WorkFigures>,
+}
+
+/// How a miner of an on-demand network performs.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct WorkFigures {
+    /// Whether the miner is online.
+    pub present: bool,
+    /// Number of latest tasks that the next two are taken over.
+    pub tasks: u32,
+    /// The share of those tasks whose result was accepted.
+    pub accepted_share: Option<f64>,
+    /// The median time from getting a task to submitting an object.
+    pub median_secs: Option<f64>,
+    /// Includes the attempts of an outage, which `accepted_share` leaves out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub attempts: Option<FailedAttempts>,
+    /// Half the width of the interval of the judge's rating.
+    #[serde(default)]
+    pub margin: f64,
+    /// The hotkeys of the miners that the judge cannot yet tell from this one.
+    #[serde(default)]
+    pub level_with: Vec<String>,
+    /// None until somebody has compared one of its results.
+    #[serde(default)]
+    pub people: Option<PeoplesRating>,
+}
+
+/// How many of a generator's latest attempts ended with an error instead of an object.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FailedAttempts {
+    /// The attempts that failed.
+    pub failed: u32,
+    /// All attempts.
+    pub of: u32,
 }
 
 /// The answer of `GET /leaderboard/{hotkey}/history`.
@@ -93,6 +140,8 @@ impl LeaderboardReply {
         Self {
             taken: Some(unix_secs(leaderboard.taken)),
             synthetic: leaderboard.synthetic,
+            on_demand: false,
+            people: None,
             rows: rows.map(|(standings, rank)| LeaderboardRow::of(standings, rank)).collect(),
         }
     }
@@ -113,6 +162,8 @@ impl LeaderboardRow {
             wins: standings.wins,
             draws: standings.draws,
             win_rate: standings.win_rate(),
+            name: None,
+            work: None,
         }
     }
 }

@@ -21,7 +21,9 @@ use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
 pub use choices::{ChoiceBody, ChoiceRequest, ChoiceVerdict, HeadToHead, PeoplesChoices, PeoplesRating};
-pub use create::{CreateTask, FieldError, ImageSource, chosen_seed, read_deliveries, read_results};
+pub use create::{
+    CreateTask, FieldError, ImageSource, chosen_seed, read_deliveries, read_results, wrong_view,
+};
 #[cfg(feature = "openapi")]
 pub use description::{BatchBody, CreateTaskBody, CreateTaskForm, TaskEvent};
 pub use extras::{DeliveryBody, ShareBody, ShareRequest, SharedResult, Storage, TryBody, WebhookState};
@@ -31,11 +33,8 @@ pub use library::read_day;
 pub use meshes::{Meshes, Original};
 pub use options::TaskOptions;
 pub use problem::{Problem, ProblemKind, WrongField};
-pub use reply::{RefusedResult, TaskReply};
-pub use task::{
-    BatchItem, BatchReply, Comparison, Measured, Pictures, RESULT_PICTURES, Splats, Status, TaskBody,
-    TaskPage, TaskResult, read_status,
-};
+pub use reply::{BatchItem, BatchReply, RefusedResult, TaskPage, TaskReply};
+pub use task::{Comparison, Measured, Pictures, RESULT_PICTURES, Splats, Status, TaskResult, read_status};
 pub use waiting::{MinerState, Waiting};
 pub use warning::Warning;
 
@@ -96,13 +95,13 @@ pub struct WebhookBody {
     /// When the task ended.
     pub timestamp: String,
     /// The task.
-    pub data: TaskBody,
+    pub data: TaskReply,
 }
 
 impl WebhookBody {
     /// What has happened to a task.
     #[must_use]
-    pub fn new(event: &str, task: TaskBody) -> Self {
+    pub fn new(event: &str, task: TaskReply) -> Self {
         let timestamp = task.ended_at.clone().unwrap_or_default();
         Self { event: event.to_owned(), timestamp, data: task }
     }

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use sn17_app::{AddTask, KeyLimits, LoadedPrompt};
 use sn17_core::ledger::Effect;
-use sn17_core::library::Filter;
 use sn17_core::policy::Policy;
 use sn17_core::state::Origin;
 use sn17_scaling::costs::{Operation, team};
+use sn17_teams::decisions::library::search::TaskFilter;
 
 use crate::costs::{pull, settle, submit};
 use crate::network::Network;
@@ -35,12 +35,12 @@ pub(crate) async fn measure() -> [Operation; 3] {
     }
     let object = Operation { name: team::OBJECT, ..network.measure("").await };
 
-    let found = app.find_tasks(&caller, &Filter::default().into(), None, 20).await.expect("a page");
+    let found = app.find_tasks(&caller, &TaskFilter::default(), None, 20).await.expect("a page");
     assert_eq!(found.tasks.iter().filter(|details| details.task.library_bytes() > 0).count(), 20);
     let page = network.measure(team::PAGE).await;
 
-    let filter = Filter { words: vec!["astrolabe".to_owned()], ..Filter::default() };
-    let found = app.find_tasks(&caller, &filter.into(), None, 20).await.expect("a search");
+    let filter = TaskFilter { words: vec!["astrolabe".to_owned()], ..TaskFilter::default() };
+    let found = app.find_tasks(&caller, &filter, None, 20).await.expect("a search");
     assert!(found.tasks.is_empty() && found.next.is_none());
     [object, page, network.measure(team::SEARCH).await]
 }

@@ -19,7 +19,7 @@ impl App {
         list.results_max = self.policy.tasks.copies;
         let Some(lineup) = load_lineup(self).await? else { return Ok(list) };
         let bills = records::list::<Bill<MinerBill>>(&*self.ports.ledger, self.now());
-        let (ranking, bills) = try_join(self.ranking(), bills).await?;
+        let ((ranking, precedence), bills) = try_join(self.ranking_with_precedence(), bills).await?;
         let mut states = lineup.states(Audience::Anyone);
         let mut by_priority = Vec::new();
         for miner in &lineup.miners {
@@ -27,13 +27,13 @@ impl App {
             let Some(state) = states.remove(&address) else { continue };
             let bill = bills.get(&address).map(|bill| bill.total).unwrap_or_default();
             // A large network serves a saved leaderboard, which lacks the newest miners.
-            let ranked = ranking.rows.iter().find(|ranked| ranked.row.hotkey == address);
+            let ranked = ranking.rows.iter().find(|ranked| ranked.hotkey == address);
 
             let mut generator = Generator::default();
             generator.name = state.name;
             generator.state = state.state;
             generator.cause = state.cause;
-            generator.rating = ranked.map_or(self.policy.glicko.initial.rating, |ranked| ranked.row.rating);
+            generator.rating = ranked.map_or(self.policy.glicko.initial.rating, |ranked| ranked.rating);
             generator.median_secs = ranked.and_then(|ranked| ranked.work.as_ref()?.median_secs);
             generator.text_calls = miner.attendance(Audience::Anyone).calls_for(PromptKind::Text, &bill);
             generator.image_calls = miner.attendance(Audience::Anyone).calls_for(PromptKind::Image, &bill);
@@ -50,8 +50,7 @@ impl App {
             generator.options = capabilities.options;
             generator.usd_per_call = bill.price.map(MicroUsd::usd);
             generator.hotkey = address;
-            by_priority
-                .push((ranking.precedence.priority(miner.presence.hotkey, generator.rating), generator));
+            by_priority.push((precedence.priority(miner.presence.hotkey, generator.rating), generator));
         }
         by_priority.sort_by(|(one, _), (other, _)| other.total_cmp(one));
         list.generators = by_priority.into_iter().map(|(_, generator)| generator).collect();

@@ -6,13 +6,13 @@ use futures_util::future::try_join_all;
 use sn17_core::choices::Opinion;
 use sn17_core::index::OpenPosition;
 use sn17_core::ledger::{LoadSpec, Stored};
-use sn17_core::library::{MinerFilter, Shelving, fold};
+use sn17_core::library::{Shelving, fold};
 use sn17_core::record::{self, keys};
 use sn17_core::state::{Item, Key, KeyHash};
 use sn17_core::task::metadata::TaskMetadata;
 use sn17_core::task::stored::may_have_metadata;
 use sn17_core::{TaskId, UnixMs, ss58};
-use sn17_teams::decisions::library::search::{TaskFilter, VoteFilter};
+use sn17_teams::decisions::library::search::{MinerFilter, TaskFilter, VoteFilter};
 
 use crate::clients::details::{details_of, name_miners};
 use crate::library::metadata::{as_stored, metadata_of_tasks};
@@ -192,7 +192,7 @@ impl Query<'_> {
     /// The metadata records in the filter's period, and the strings that they must contain. An unarchived task passes the
     /// status and miner conditions, because its metadata may not have those fields yet.
     fn range(&self) -> RecordRange {
-        let filter = &self.filter.basic;
+        let filter = self.filter;
         let first_id_at = |time: UnixMs| TaskId(u128::from(time.0) << TIME_SHIFT);
         let upper_bounds = [self.before.map(|position| position.task), filter.before.map(first_id_at)];
         let below = upper_bounds.into_iter().flatten().min().unwrap_or(TaskId(u128::MAX));

@@ -14,7 +14,7 @@ use sn17_core::fairness::may_take;
 use sn17_core::ledger::{Effect, LoadSpec};
 use sn17_core::state::{Key, KeyHash, Task, TaskState, Try, Webhook};
 use sn17_core::webhook::{self, NotResent, Sent};
-use sn17_wire::v1::{TaskBody, TaskReply, Warning, WebhookBody};
+use sn17_wire::v1::{TaskReply, WebhookBody};
 
 use crate::App;
 use crate::clients::details::load_verdicts;
@@ -161,8 +161,13 @@ pub(crate) async fn notify(app: &App, id: TaskId, attempt: u8) -> PortResult<()>
     } else if let Some(Webhook { url, secret }) = task.webhook.clone() {
         let verdicts = load_verdicts(app, id, &task.results, now).await?;
         // Without its tries the message is the same each time.
-        let body = TaskBody { webhook: None, ..TaskBody::new(id, task, stored.expires, None, &verdicts) };
-        let body = to_json(WebhookBody::new(event(task), body), load_warnings(app, id, task).await?);
+        let warnings = load_warnings(app, id, task).await?;
+        let data = TaskReply {
+            webhook: None,
+            warnings,
+            ..TaskReply::new(id, task, stored.expires, None, &verdicts)
+        };
+        let body = WebhookBody::new(event(task), data).to_json();
         (
             None,
             sender.send(&WebhookMessage { url, id: format!("msg_{id}"), secret: secret.into(), body }).await,
@@ -176,20 +181,6 @@ pub(crate) async fn notify(app: &App, id: TaskId, attempt: u8) -> PortResult<()>
     }
     let sent = Sent { delivery, attempt, tried: Try { at: app.now(), answer }, retry_after_secs };
     transact(app, move |tx| webhook::record_attempt(tx, id, &sent)).await
-}
-
-/// Adds the warnings, for which the frozen [`WebhookBody`] has no field.
-fn to_json(WebhookBody { event, timestamp, data }: WebhookBody, warnings: Vec<Warning>) -> String {
-    #[derive(serde::Serialize)]
-    struct Message {
-        r#type: String,
-        timestamp: String,
-        data: TaskReply,
-    }
-
-    let mut data = TaskReply::new(data);
-    data.warnings = warnings;
-    serde_json::to_string(&Message { r#type: event, timestamp, data }).expect("a task is valid JSON")
 }
 
 /// The name of what has happened.

@@ -14,76 +14,27 @@ use sn17_core::record::keys;
 use sn17_core::ss58;
 use sn17_core::state::{Key, Neuron};
 use sn17_teams::model::audience::Audience;
-use sn17_teams::model::miner::attempts::FailedAttempts;
 use sn17_teams::model::miner::member::Member;
 use sn17_teams::model::miner::status::MinerStatus;
-use sn17_wire::leaderboard::{LeaderboardReply, LeaderboardRow};
-use sn17_wire::v1::{MinerState, PeoplesChoices, PeoplesRating};
+use sn17_wire::leaderboard::{LeaderboardReply, LeaderboardRow, WorkFigures};
+use sn17_wire::v1::MinerState;
 
 use crate::App;
 use crate::billing::{MinerCost, miner_costs};
 use crate::competition::duels::current_leaderboard;
 use crate::ports::PortResult;
 use crate::queue::miners::load_lineup;
-use crate::records::{self, Record};
+use crate::records::{self, Record as _};
 use crate::votes::ranking::opinions_of;
 
 /// Up to so many miners on demand, the standings are computed for each request.
 const LIVE_MINERS_MAX: usize = 32;
 
-/// The body of `GET /leaderboard`: that of [`LeaderboardReply`], which is frozen, with more members.
-#[derive(Debug, Serialize, Deserialize)]
-pub struct Ranking {
-    pub taken: Option<f64>,
-    pub synthetic: bool,
-    /// Whether the rows are ordered by rating instead of by reward.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub on_demand: bool,
-    pub rows: Vec<RankedMiner>,
-    /// Only on demand.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub people: Option<PeoplesChoices>,
-    #[serde(skip)]
-    pub(crate) precedence: Precedence,
-}
-
-#[derive(Debug, Serialize, Deserialize)]
-pub struct RankedMiner {
-    #[serde(flatten)]
-    pub row: LeaderboardRow,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub name: Option<String>,
-    /// Only on demand.
-    #[serde(flatten)]
-    pub work: Option<WorkFigures>,
-}
-
-#[derive(Debug, Serialize, Deserialize)]
-pub struct WorkFigures {
-    pub present: bool,
-    /// Number of latest tasks that the next two are taken over.
-    pub tasks: u32,
-    pub accepted_share: Option<f64>,
-    pub median_secs: Option<f64>,
-    /// Includes the attempts of an outage, which `accepted_share` leaves out.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub attempts: Option<FailedAttempts>,
-    /// Half the width of the interval of the judge's rating. 0 from an earlier release.
-    #[serde(default)]
-    pub margin: f64,
-    /// The hotkeys of the miners that the judge cannot yet tell from this one.
-    #[serde(default)]
-    pub level_with: Vec<String>,
-    /// None until somebody has compared one of its results.
-    #[serde(default)]
-    pub people: Option<PeoplesRating>,
-}
-
 /// The body of `GET /admin/miners`.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct MinerList {
     #[serde(flatten)]
-    pub ranking: Ranking,
+    pub ranking: LeaderboardReply,
     /// When each unused invitation expires, in Unix seconds, by name.
     pub invited: BTreeMap<String, u64>,
     /// What each miner is doing, by hotkey. Only on demand. It may quote generators, so the public leaderboard does not have it.
@@ -98,7 +49,12 @@ pub struct MinerList {
 }
 
 impl App {
-    pub async fn ranking(&self) -> PortResult<Ranking> {
+    pub async fn ranking(&self) -> PortResult<LeaderboardReply> {
+        Ok(self.ranking_with_precedence().await?.0)
+    }
+
+    /// The leaderboard, and the order in which an on-demand network prefers its miners.
+    pub(crate) async fn ranking_with_precedence(&self) -> PortResult<(LeaderboardReply, Precedence)> {
         let saved = self.leaderboard().await?;
         let miners = saved.as_ref().map_or(0, |saved| saved.rows.len());
         let leaderboard = match saved {
@@ -120,7 +76,7 @@ impl App {
             load_lineup(self).await?.map(|lineup| lineup.states(Audience::Operator)).unwrap_or_default();
         let costs = miner_costs(self).await?;
         Ok(MinerList {
-            ranking: ranking_of(self, current_leaderboard(self).await?).await?,
+            ranking: ranking_of(self, current_leaderboard(self).await?).await?.0,
             invited,
             states,
             activity: activity_of_all(self).await?,
@@ -151,7 +107,7 @@ async fn activity_of_all(app: &App) -> PortResult<BTreeMap<String, MinerActivity
     Ok(all)
 }
 
-async fn ranking_of(app: &App, mut leaderboard: Leaderboard) -> PortResult<Ranking> {
+async fn ranking_of(app: &App, mut leaderboard: Leaderboard) -> PortResult<(LeaderboardReply, Precedence)> {
     let store = &*app.ports.ledger;
     let now = app.now();
     let on_demand = app.policy.ranks_by_rating();
@@ -163,7 +119,7 @@ async fn ranking_of(app: &App, mut leaderboard: Leaderboard) -> PortResult<Ranki
         performances = records::list::<Performance>(store, now).await?;
     }
     let mut names = app.miner_names().await?;
-    let LeaderboardReply { taken, synthetic, rows } = LeaderboardReply::of(&leaderboard);
+    let LeaderboardReply { taken, synthetic, rows, .. } = LeaderboardReply::of(&leaderboard);
     let synthetic = synthetic || performances.values().any(|performance| performance.synthetic);
     let opinions = opinions_of(app, &leaderboard.rows).await?;
     let precedence = match opinions.as_ref().zip(app.policy.presence_rules()) {
@@ -186,7 +142,7 @@ async fn ranking_of(app: &App, mut leaderboard: Leaderboard) -> PortResult<Ranki
             people: opinions.vote_rating(miner.hotkey),
         });
         let name = names.remove(&miner.hotkey);
-        RankedMiner { row, name, work }
+        LeaderboardRow { name, work, ..row }
     });
-    Ok(Ranking { taken, synthetic, on_demand, rows: rows.collect(), people, precedence })
+    Ok((LeaderboardReply { taken, synthetic, on_demand, rows: rows.collect(), people }, precedence))
 }

@@ -6,7 +6,7 @@ use reqwest::RequestBuilder;
 use reqwest::multipart::Form;
 use serde::de::DeserializeOwned;
 use sn17_serve::Server;
-use sn17_wire::v1::TaskBody;
+use sn17_wire::v1::TaskReply;
 
 pub(super) struct Client {
     http: reqwest::Client,
@@ -37,7 +37,7 @@ impl Client {
     async fn ask(&self, form: Form) -> anyhow::Result<String> {
         let request = self.http.post(format!("{}/v1/tasks", self.base)).multipart(form);
         let body = self.send(request).await.context("the client cannot create its task")?;
-        Ok(serde_json::from_slice::<TaskBody>(&body)?.id)
+        Ok(serde_json::from_slice::<TaskReply>(&body)?.id)
     }
 
     pub(super) async fn get<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {

@@ -31,7 +31,7 @@ use sn17_wire::duels::DuelRecord;
 use sn17_wire::history::{MinerReply, MinerVerdict};
 use sn17_wire::leaderboard::DuelsReply;
 use sn17_wire::metagraph::Metagraph;
-use sn17_wire::v1::TaskBody;
+use sn17_wire::v1::TaskReply;
 
 use super::folder::{IMAGE_RESULT, SHEET, TEXT_RESULT};
 use super::network::{neuron, show_page};
@@ -172,7 +172,7 @@ impl<'a> Journey<'a> {
     }
 
     /// A text that both miners work on. Returns its task, and the address of its shared page.
-    async fn ask_in_words(&mut self, receiver: &Receiver) -> anyhow::Result<(TaskBody, String)> {
+    async fn ask_in_words(&mut self, receiver: &Receiver) -> anyhow::Result<(TaskReply, String)> {
         let (prompt, file) = (&self.args.prompt, self.args.out.join(TEXT_RESULT));
         let wish = [prompt, "--results", "2", "--share", "--webhook", &receiver.url];
         let make = Make::start(&self.url, &self.key, &wish, &file).await?;

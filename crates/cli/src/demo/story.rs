@@ -17,7 +17,7 @@ use sn17_program::terminal::printable;
 use sn17_serve::{Scoring, Server};
 use sn17_splat::procedural::Quality;
 use sn17_wire::leaderboard::LeaderboardReply;
-use sn17_wire::v1::TaskBody;
+use sn17_wire::v1::TaskReply;
 
 use super::client::Client;
 use super::folder::{self, DUEL_PICTURE, IMAGE_RESULT, SHEET, TEXT_RESULT};
@@ -167,7 +167,7 @@ impl Story {
     /// Waits for a task's end, and saves its best result. Returns whether it has one: the files of `--splats` may be refused.
     async fn deliver(&self, task: &str, file: &Path) -> anyhow::Result<bool> {
         let ended = async || {
-            let task: TaskBody = self.client.get(&format!("/v1/tasks/{task}")).await?;
+            let task: TaskReply = self.client.get(&format!("/v1/tasks/{task}")).await?;
             Ok(task.ended_at.is_some().then_some(task))
         };
         let task = until("the client's task has ended", ended).await?;

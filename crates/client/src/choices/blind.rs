@@ -142,7 +142,7 @@ async fn tasks_to_show(args: &BlindArgs, api: &Api) -> anyhow::Result<Vec<String
     if found.has_more {
         eprintln!("there are more tasks than --limit allows; run the command again to continue");
     }
-    Ok(found.tasks.into_iter().map(|task| task.body.id).collect())
+    Ok(found.tasks.into_iter().map(|task| task.id).collect())
 }
 
 impl Session<'_> {

@@ -99,9 +99,9 @@ mod tests {
     #[test]
     fn a_miner_is_found_by_what_it_is_shown_as() {
         let mut task = task(json!({ "results": [result(), result()], "miner_names": { "5F": "meshy" } }));
-        task.body.results[0].uid = Some(1);
-        task.body.results[1].uid = Some(2);
-        task.body.results[1].hotkey = "5GrwvaEF5z".to_owned();
+        task.results[0].uid = Some(1);
+        task.results[1].uid = Some(2);
+        task.results[1].hotkey = "5GrwvaEF5z".to_owned();
         let found = ["meshy", "1", "2", "5GrwvaEF"].map(|called| miner_called(&task, called));
         assert_eq!(found, ["5F", "1", "5GrwvaEF5z", "5GrwvaEF5z"]);
     }

@@ -215,7 +215,7 @@ impl ListRun<'_> {
                 item.is_queued = task.status == Status::Queued;
                 item.state = State::Open;
                 item.seen = Seen::Moving;
-                item.job.task = Some(task.body.id);
+                item.job.task = Some(task.id);
                 item.job.unanswered = None;
                 self.pace.note_accepted();
                 return item.job.write(&self.folder);

@@ -1,11 +1,11 @@
-//! The fields of a task for which the frozen `Task` has no place.
+//! What is stored beside a task, in a record that the library searches.
 
 use serde::{Deserialize, Serialize};
 
 use crate::choices::Choices;
 use crate::judging::ranking::Rankings;
 use crate::library::id::AssetId;
-use crate::library::{Asker, Entry, Labels, Maker, Progress, Shelving};
+use crate::library::{Asker, Labels, Maker, Progress, Shelving, fold};
 use crate::spending::{self, Charge};
 use crate::state::Prompt;
 use crate::task::call_limit::CallLimit;
@@ -147,22 +147,21 @@ impl TaskMetadata {
 
     /// Rebuilds the search text after the name, tags, requester or retention change.
     pub fn index(&mut self, prompt: &Prompt) {
-        let mut entry = self.search_entry();
-        entry.index(prompt);
-        self.search_text = entry.words;
+        if self.expires().is_none() {
+            self.search_text = self.searchable_text(prompt);
+        }
     }
 
-    /// The fields that the released search filter reads.
-    pub fn search_entry(&self) -> Entry {
-        Entry {
-            labels: self.labels.clone(),
-            asker: self.requester.clone(),
-            makers: self.makers.clone(),
-            choices: self.votes.clone(),
-            words: self.search_text.clone(),
-            shelving: self.archival,
-            ..Entry::default()
+    /// The prompt, name, tags and requester, [folded](fold).
+    pub fn searchable_text(&self, prompt: &Prompt) -> String {
+        let mut texts: Vec<&str> = Vec::new();
+        if let Prompt::Text(text) = prompt {
+            texts.push(text);
         }
+        texts.extend(self.labels.name.as_deref());
+        texts.extend(self.labels.tags.iter().map(String::as_str));
+        texts.extend(self.requester.as_ref().map(|requester| requester.owner.as_str()));
+        fold(&texts.join(" "))
     }
 }
 

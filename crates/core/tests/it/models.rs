@@ -37,7 +37,8 @@ fn scores_that_release_0_1_has_stored_name_their_models() {
             assert!(world.settle(hotkey, task, &scored_by(models, score)));
         }
         let mut named = 0;
-        for stored in world.rows.values() {
+        // Release 0.1 kept no pages of verdicts.
+        for stored in world.rows.values().filter(|stored| !matches!(stored.item, Item::Verdicts(_))) {
             let value = serde_json::to_value(&stored.item).unwrap();
             let mut old = value.clone();
             without_models(&mut old);
@@ -45,6 +46,6 @@ fn scores_that_release_0_1_has_stored_name_their_models() {
             let item: Item = serde_json::from_value(old).unwrap();
             assert_eq!(item.with_models_named(), stored.item);
         }
-        assert_eq!(named, 8, "four submissions, two pages of verdicts, a duel and a task");
+        assert_eq!(named, 6, "four submissions, a duel and a task");
     }
 }

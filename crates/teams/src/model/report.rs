@@ -1,6 +1,4 @@
 //! The report that a miner sends to an on-demand network with a pull or a submission. `docs/reference/protocol.md` describes the exchange.
-//!
-//! The JSON is a superset of the frozen [`sn17_wire::report::Report`].
 
 use std::collections::BTreeSet;
 
@@ -9,14 +7,15 @@ use sn17_core::TaskId;
 use sn17_core::scoring::PromptKind;
 use sn17_core::spending::{CallsPerTask, Spent};
 use sn17_core::task::inputs::ascii_json;
-use sn17_wire::report::CAUSE_CHARS_MAX;
 use sn17_wire::v1::Warning;
 
 use crate::model::list_prices::ListPrices;
 use crate::model::pause::Pause;
 
-/// A miner takes no new task while this many of its jobs are slow or failing. Release 0.7.0 remembers no more parked tasks.
+/// A miner takes no new task while this many of its jobs are slow or failing.
 pub const PARKED_MAX: usize = 16;
+/// Maximum length of a cause or an error.
+const CAUSE_CHARS_MAX: usize = 400;
 /// Maximum number of warnings in a report.
 const WARNINGS_MAX: usize = 12;
 const CODE_CHARS_MAX: usize = 40;

@@ -1,14 +1,20 @@
 //! The request for a new task.
 
-use base64::Engine as _;
-use base64::alphabet;
+mod on_demand;
+
+use std::collections::BTreeMap;
+
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
+use base64::{Engine as _, alphabet};
 use serde_json::Value;
 use sn17_core::state::{Delivery, Extras};
+use sn17_core::task::inputs::{OptionValues, View};
 
-use super::WrongField;
+use super::{TaskOptions, WrongField};
 use crate::client::{ClientError, check_model, chosen_seed_of, read_json};
 use crate::names::{Name, meant};
+
+pub use on_demand::wrong_view;
 
 /// Base64 with its padding or without, as programs write both.
 const BASE64: GeneralPurpose = GeneralPurpose::new(
@@ -48,6 +54,14 @@ pub struct CreateTask {
     pub webhook: Option<String>,
     /// The seed and the deliveries.
     pub extras: Extras,
+    /// How the task waits, what it is called, and who may make it.
+    pub options: TaskOptions,
+    /// The images of the object, by view.
+    pub views: BTreeMap<View, ImageSource>,
+    /// The request's field `options`.
+    pub generator_options: Option<OptionValues>,
+    /// The name that the request uses for the field `miners`.
+    pub miners_name: Option<&'static str>,
 }
 
 /// A picture, or where it is.
@@ -81,13 +95,13 @@ impl CreateTask {
     ///
     /// # Errors
     /// [`FieldError::Field`] for the first field that is wrong.
-    pub fn of(value: Value) -> Result<Self, FieldError> {
+    pub fn of(mut value: Value) -> Result<Self, FieldError> {
+        let mut task = Self::take_on_demand_fields(&mut value)?;
         let Value::Object(fields) = value else {
             return Err(FieldError::Body(ClientError::InvalidJson(
                 "the body must be a JSON object".to_owned(),
             )));
         };
-        let mut task = Self::default();
         for (name, value) in fields {
             if value.is_null() {
                 continue;

@@ -1,4 +1,4 @@
-//! The fields of a new task that the frozen [`CreateTask`](super::CreateTask) has no place for. Only a network on demand takes them.
+//! The settings of a new task that only an on-demand network takes.
 
 use serde_json::Value;
 use sn17_core::library::{Labels, labels};

@@ -6,7 +6,7 @@ use std::process::Stdio;
 use anyhow::Context as _;
 use serde::Deserialize;
 use sn17_miner::wallet;
-use sn17_wire::v1::{ShareBody, TaskBody};
+use sn17_wire::v1::{ShareBody, TaskReply};
 use tempfile::{NamedTempFile, TempDir};
 use tokio::process::{Child, Command};
 
@@ -48,7 +48,7 @@ pub(super) struct Make {
 #[derive(Deserialize)]
 struct Made {
     #[serde(flatten)]
-    task: TaskBody,
+    task: TaskReply,
     shared: Option<ShareBody>,
 }
 
@@ -68,7 +68,7 @@ impl Make {
     }
 
     /// Returns once the result is in its file.
-    pub(super) async fn ended(self) -> anyhow::Result<(TaskBody, Option<ShareBody>)> {
+    pub(super) async fn ended(self) -> anyhow::Result<(TaskReply, Option<ShareBody>)> {
         let printed = self.running.ended(&format!("sn17 make has the result of task {}", self.task)).await?;
         let Made { task, shared } = serde_json::from_slice(&printed).context("sn17 make prints no task")?;
         Ok((task, shared))

@@ -104,7 +104,7 @@ impl ListRun<'_> {
     /// Returns false if the task is gone. Also skips an image, because the journal does not have the image's SHA-256 hash.
     async fn adopt(&self, job: &Job, planned: &RowSubmission) -> anyhow::Result<bool> {
         let Some(id) = &job.task else { return Ok(false) };
-        let Some(prompt) = self.api.task_if_any(id).await?.and_then(|task| task.body.prompt) else {
+        let Some(prompt) = self.api.task_if_any(id).await?.and_then(|task| task.prompt) else {
             return Ok(false);
         };
         let (seed, generators) = settings_in(&job.fingerprint);

@@ -174,7 +174,7 @@ impl ListRun<'_> {
             self.accept_for_team(place, id, &saved.hotkey).await?;
         }
         if let Some(link) = &mut self.items[place].link {
-            link.examined_task = Some(task.body.id);
+            link.examined_task = Some(task.id);
         }
         Ok(State::Saved)
     }

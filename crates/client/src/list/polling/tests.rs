@@ -52,7 +52,7 @@ impl Network {
                 _ => return answer(404, "", b""),
             };
             let mut reply = task(served.lock().unwrap()[row].clone());
-            reply.body.id = format!("{ID_PREFIX}{row:012}");
+            reply.id = format!("{ID_PREFIX}{row:012}");
             answer(200, "", &serde_json::to_vec(&reply).unwrap())
         })
         .await;

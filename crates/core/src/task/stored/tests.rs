@@ -198,10 +198,8 @@ fn metadata_keeps_every_field_of_a_released_entry() {
         "ending": "Succeeded",
         "shelving": "Filed",
     });
-    let entry: crate::library::Entry = serde_json::from_value(fields).unwrap();
-    let released = serde_json::to_string(&entry).unwrap();
-    let metadata: TaskMetadata = serde_json::from_str(&released).unwrap();
-    assert_eq!(serde_json::to_string(&metadata).unwrap(), released);
+    let metadata: TaskMetadata = serde_json::from_value(fields.clone()).unwrap();
+    assert_eq!(serde_json::to_value(&metadata).unwrap(), fields);
 }
 
 #[test]

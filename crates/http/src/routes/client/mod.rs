@@ -1,7 +1,6 @@
 //! The clients' routes: to add a task, see its status and download its results.
 
 mod archive;
-pub(super) mod extra_fields;
 mod image;
 mod preview;
 pub(super) mod prompt;

@@ -20,10 +20,9 @@ use sn17_wire::client::{
 };
 use sn17_wire::text;
 use sn17_wire::v1::{
-    CreateTask, FieldError, ImageSource, TaskOptions, WrongField, read_deliveries, read_results,
+    CreateTask, ImageSource, TaskOptions, WrongField, read_deliveries, read_results, wrong_view,
 };
 
-use super::extra_fields::{ExtraFields, about_view};
 use super::{CLIENT_ORIGIN, image};
 
 use crate::body::{self, BodyError, BodyRoom};
@@ -74,18 +73,17 @@ pub(in crate::routes) async fn read(
     let content_type = headers.get(CONTENT_TYPE).ok_or(ClientError::MissingContentType)?;
     let content_type = content_type.to_str().unwrap_or_default();
     let media_type = content_type.split(';').next().unwrap_or_default().trim();
-    let mut extra = ExtraFields::default();
     let (task, mut share) = if media_type.eq_ignore_ascii_case("application/json") {
         match fields {
             Fields::Original => server.read_original_json(headers, body, sender, model).await?,
-            Fields::V1 => server.read_v1_json(headers, body, sender, &mut extra).await?,
+            Fields::V1 => server.read_v1_json(headers, body, sender).await?,
         }
     } else if media_type.eq_ignore_ascii_case("multipart/form-data") {
         let boundary = multer::parse_boundary(content_type).map_err(|_| ClientError::MissingBoundary)?;
         let image_bytes_max = image::bytes_max(&server.options, rules);
         let form_bytes_max = image_bytes_max as u64 + FORM_EXTRA_BYTES;
         let mut room = FormRoom::take(server, headers, form_bytes_max, sender)?;
-        (read_form(boundary, body, &mut room, image_bytes_max, fields, model, &mut extra).await?, room.share)
+        (read_form(boundary, body, &mut room, image_bytes_max, fields, model).await?, room.share)
     } else {
         return Err(unsupported(match fields {
             Fields::Original => "content-type must be application/json or multipart/form-data",
@@ -94,7 +92,7 @@ pub(in crate::routes) async fn read(
             }
         }));
     };
-    let task = server.check_request(headers, task, extra, &mut share, sender).await?;
+    let task = server.check_request(headers, task, &mut share, sender).await?;
     Ok((task, share))
 }
 
@@ -140,12 +138,12 @@ async fn read_form(
     image_bytes_max: usize,
     fields: Fields,
     model: &mut Option<String>,
-    extra: &mut ExtraFields,
 ) -> Result<CreateTask, Refusal> {
     let constraints = Constraints::new().size_limit(SizeLimit::new().whole_stream(room.bytes_max));
     let mut form = Multipart::with_constraints(body.into_data_stream(), boundary, constraints);
     let (mut prompt, mut image, mut results, mut webhook) = (None, None, None, None);
     let (mut seed, mut deliveries) = (None, None);
+    let mut task = CreateTask::default();
     while let Some(field) = form.next_field().await.map_err(form_error)? {
         if fields == Fields::V1 && field.name() == Some("results") {
             once(&mut results, read_results(&read_text(field).await?)?, "results")?;
@@ -156,16 +154,16 @@ async fn read_form(
             given => TaskOptions::FIELDS.into_iter().find(|name| given == Some(name)),
         };
         if let Some(name) = option.filter(|_| fields == Fields::V1) {
-            extra.add_option(name, &read_text(field).await?)?;
+            task.add_option(name, &read_text(field).await?)?;
             continue;
         }
         if let Some(view) = field.name().and_then(View::named).filter(|_| fields == Fields::V1) {
-            extra.add_view(view, read_view(view, field, room, image_bytes_max).await?)?;
+            task.add_view(view, read_view(view, field, room, image_bytes_max).await?)?;
             continue;
         }
         if fields == Fields::V1 && field.name() == Some("options") {
             let text = read_text(field).await?;
-            extra.set_generator_options(&serde_json::from_str(&text).unwrap_or_else(|_| text.into()))?;
+            task.set_generator_options(&serde_json::from_str(&text).unwrap_or_else(|_| text.into()))?;
             continue;
         }
         if fields == Fields::V1 && field.name() == Some("webhook") {
@@ -193,7 +191,7 @@ async fn read_form(
     }
     let seed = seed.as_deref().map(read_chosen_seed).transpose()?.flatten();
     let extras = Extras { seed, deliveries: deliveries.unwrap_or_default(), ..Extras::default() };
-    Ok(CreateTask { prompt, image: image.map(ImageSource::Bytes), results, webhook, extras })
+    Ok(CreateTask { prompt, image: image.map(ImageSource::Bytes), results, webhook, extras, ..task })
 }
 
 impl Server {
@@ -228,7 +226,6 @@ impl Server {
         headers: &HeaderMap,
         body: Body,
         sender: Holder,
-        extra: &mut ExtraFields,
     ) -> Result<(CreateTask, Reserved), Refusal> {
         let image_bytes_max = image::bytes_max(&self.options, &self.app.policy().tasks) as u64;
         let bytes_max = image_bytes_max.div_ceil(3) * 4 + FORM_EXTRA_BYTES;
@@ -238,9 +235,7 @@ impl Server {
         body.share
             .grow(body.bytes.len().saturating_mul(JSON_COPIES))
             .map_err(|shortage| body_error(BodyError::NoMemory(shortage)))?;
-        let mut json = sn17_wire::client::read_json(&body.bytes).map_err(FieldError::Body)?;
-        *extra = ExtraFields::take(&mut json)?;
-        Ok((CreateTask::of(json)?, body.share))
+        Ok((CreateTask::parse(&body.bytes)?, body.share))
     }
 
     /// Checks a request whose types are right. `memory` grows by what a picture takes that has to be fetched.
@@ -248,14 +243,23 @@ impl Server {
         &self,
         headers: &HeaderMap,
         mut task: CreateTask,
-        mut extra: ExtraFields,
         memory: &mut Reserved,
         sender: Holder,
     ) -> Result<AddTask, Refusal> {
-        let is_front_named = extra.move_front(&mut task)?;
-        let CreateTask { prompt, image, results, webhook, extras } = task;
+        let is_front_named = task.move_front()?;
+        let CreateTask {
+            prompt,
+            image,
+            results,
+            webhook,
+            extras,
+            options,
+            views: sources,
+            generator_options,
+            ..
+        } = task;
         // A fetched image is scaled down before the next one is fetched.
-        let held_bytes = extra.views.len() * self.app.policy().tasks.image_bytes_max;
+        let held_bytes = sources.len() * self.app.policy().tasks.image_bytes_max;
         let front = async {
             let image = match image {
                 Some(source) => Some(self.load_image(source, held_bytes, memory).await?),
@@ -267,7 +271,7 @@ impl Server {
             .await
             .map_err(|refusal| if is_front_named { about_view(View::Front, refusal) } else { refusal })?;
         let mut views = BTreeMap::new();
-        for (view, source) in extra.views {
+        for (view, source) in sources {
             let image =
                 async { self.fit_image(self.load_image(source, held_bytes, memory).await?, sender).await };
             views.insert(view, image.await.map_err(|refusal| about_view(view, refusal))?);
@@ -275,8 +279,8 @@ impl Server {
         let origin = read_origin(headers.get(CLIENT_ORIGIN).map(HeaderValue::as_bytes));
         Ok(AddTask {
             views,
-            generator_options: extra.generator_options.unwrap_or_default(),
-            options: extra.options,
+            generator_options: generator_options.unwrap_or_default(),
+            options,
             results,
             webhook,
             extras,
@@ -410,4 +414,13 @@ fn body_error(error: BodyError) -> Refusal {
 
 fn unsupported(message: &'static str) -> Refusal {
     Refusal::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "media_type", message)
+}
+
+/// Names the view in a refusal of its image. A refusal that is not about the image stays as it is.
+fn about_view(view: View, refusal: Refusal) -> Refusal {
+    match &refusal.words {
+        Words::Field(field) => wrong_view(view.name(), field.detail.clone()).into(),
+        Words::Client(error) => wrong_view(view.name(), error.detail()).into(),
+        Words::Plain(_) | Words::FileBytes(_) | Words::BodyLimit(_) => refusal,
+    }
 }

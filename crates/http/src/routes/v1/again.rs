@@ -9,7 +9,7 @@ use sn17_app::{AddTask, AgainSeed, Caller};
 use sn17_core::library::id::AssetId;
 use sn17_wire::client::read_prompt;
 #[cfg(feature = "openapi")]
-use sn17_wire::v1::TaskBody;
+use sn17_wire::v1::TaskReply;
 
 use super::create::{accepted, idempotency_key};
 use super::read_id;
@@ -44,7 +44,7 @@ struct AgainRequest {
     post, path = super::paths::AGAIN, tag = "tasks", operation_id = "again",
     params(("idempotency-key" = Option<String>, Header, description = "Makes the request safe to repeat, as when creating a task", min_length = 1, max_length = 255)),
     request_body(description = "The seed to use, and optionally a corrected prompt", content = Option<AgainRequest>, example = json!({"same_seed": false})),
-    responses((status = 202, description = "The new task", body = TaskBody))
+    responses((status = 202, description = "The new task", body = TaskReply))
 ))]
 pub(super) async fn again(
     State(server): State<Arc<Server>>,

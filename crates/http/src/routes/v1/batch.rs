@@ -12,7 +12,7 @@ use sn17_wire::v1::BatchBody;
 use sn17_wire::v1::{BatchItem, BatchReply, WrongField};
 
 use super::create::{accept, idempotency_key, read_task};
-use super::task_response::body_of;
+use super::task_response::summary_of;
 use super::unknown_task;
 use crate::access::Known;
 use crate::refusal::Refusal;
@@ -53,7 +53,7 @@ pub(super) async fn batch(
             server.app.task_details(&caller, id).await?.ok_or_else(unknown_task)
         };
         items.push(match accepted.await {
-            Ok(details) => BatchItem { task: Some(body_of(&details).body), problem: None },
+            Ok(details) => BatchItem { task: Some(summary_of(&details)), problem: None },
             Err(refusal) => BatchItem { task: None, problem: Some(refusal.problem()) },
         });
     }

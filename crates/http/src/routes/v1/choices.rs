@@ -9,7 +9,7 @@ use sn17_app::{Caller, TaskDetails};
 use sn17_core::choices::{NotChosen, Opinion};
 use sn17_teams::decisions::votes::VoteRejection;
 #[cfg(feature = "openapi")]
-use sn17_wire::v1::TaskBody;
+use sn17_wire::v1::TaskReply;
 use sn17_wire::v1::{ChoiceRequest, ChoiceVerdict, WrongField};
 
 use super::ended::{owned, task};
@@ -27,7 +27,7 @@ use crate::{Holder, Server, body};
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = super::paths::CHOICE, tag = "results", operation_id = "choose",
     request_body(content = ChoiceRequest, example = json!({"verdict": "prefer", "miner": "meshy"})),
-    responses((status = 200, description = "The task", body = TaskBody))
+    responses((status = 200, description = "The task", body = TaskReply))
 ))]
 pub(super) async fn choose(
     State(server): State<Arc<Server>>,
@@ -50,7 +50,7 @@ pub(super) async fn choose(
 /// Removes this key's vote from the task and from the ratings.
 #[cfg_attr(feature = "openapi", utoipa::path(
     delete, path = super::paths::CHOICE, tag = "results", operation_id = "withdraw",
-    responses((status = 200, description = "The task", body = TaskBody))
+    responses((status = 200, description = "The task", body = TaskReply))
 ))]
 pub(super) async fn withdraw(
     State(server): State<Arc<Server>>,

@@ -12,13 +12,12 @@ use sn17_app::{AddTask, Caller, FileKind};
 use sn17_core::TaskId;
 use sn17_wire::v1::{CreateTask, WrongField};
 #[cfg(feature = "openapi")]
-use sn17_wire::v1::{CreateTaskBody, CreateTaskForm, TaskBody};
+use sn17_wire::v1::{CreateTaskBody, CreateTaskForm, TaskReply};
 
 use super::task_response::body_of;
 use super::{answer, applied, follow, manage, preferred_wait, unknown_task};
 use crate::access::Known;
 use crate::refusal::Refusal;
-use crate::routes::client::extra_fields::ExtraFields;
 use crate::routes::client::prompt::{self, Fields};
 use crate::{Holder, Reserved, Server};
 
@@ -44,7 +43,7 @@ const PRESIGNED_BYTES_MAX: usize = 6000;
         (CreateTaskForm = "multipart/form-data"),
     )),
     responses(
-        (status = 202, description = "The new task", body = TaskBody,
+        (status = 202, description = "The new task", body = TaskReply,
             headers(("location" = String, description = "The task's URL"), ("ratelimit" = String, description = "The API key's remaining quota")),
             links(("task" = (operation_id = "task", parameters(("id" = "$response.body#/id")))),
                   ("cancel" = (operation_id = "cancel", parameters(("id" = "$response.body#/id")))))),
@@ -96,12 +95,11 @@ pub(super) async fn accepted(
 pub(super) async fn read_task(
     server: &Server,
     headers: &HeaderMap,
-    mut task: Value,
+    task: Value,
     memory: &mut Reserved,
     sender: Holder,
 ) -> Result<AddTask, Refusal> {
-    let extra = ExtraFields::take(&mut task)?;
-    server.check_request(headers, CreateTask::of(task)?, extra, memory, sender).await
+    server.check_request(headers, CreateTask::of(task)?, memory, sender).await
 }
 
 /// Adds the task that a client wishes for, if its addresses may be called.

@@ -1,7 +1,5 @@
 //! Makes the description of `/v1` from the code of its handlers and bodies.
 
-use std::collections::BTreeMap;
-
 use sn17_core::policy::OnDemandRules;
 use utoipa::openapi::path::{Operation, ParameterBuilder, ParameterIn};
 use utoipa::openapi::schema::{ObjectBuilder, OneOfBuilder, Schema, Type};
@@ -123,7 +121,6 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
         ));
         request.properties.insert("queue_secs".to_owned(), secs.into());
     }
-    merge_task_schema(&mut components.schemas);
     if let Some(RefOr::T(Schema::Object(result))) = components.schemas.get_mut("TaskResult") {
         let meshes = OneOfBuilder::new().item(ObjectBuilder::new().schema_type(Type::Null));
         let meshes = meshes.item(Ref::from_schema_name("Meshes"));
@@ -137,18 +134,6 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
     later_members::add_to(&mut components.schemas);
     components.security_schemes.insert("key".to_owned(), RefOr::T(SecurityScheme::Http(scheme.build())));
     api
-}
-
-/// Publishes the schema of `TaskReply` as one object named `TaskBody`, because generated clients depend on that name.
-fn merge_task_schema(schemas: &mut BTreeMap<String, RefOr<Schema>>) {
-    let Some(RefOr::T(Schema::AllOf(reply))) = schemas.remove("TaskReply") else { return };
-    let Some(RefOr::T(Schema::Object(body))) = schemas.get_mut("TaskBody") else { return };
-    for part in reply.items {
-        if let RefOr::T(Schema::Object(fields)) = part {
-            body.properties.extend(fields.properties);
-            body.required.extend(fields.required);
-        }
-    }
 }
 
 /// Adds what follows from an operation's path, key and input: the usual parts of the path, and its problems.

@@ -9,8 +9,6 @@ use sn17_app::Caller;
 use sn17_core::TaskId;
 use sn17_core::keeping::NotKept;
 use sn17_core::webhook::NotResent;
-#[cfg(feature = "openapi")]
-use sn17_wire::v1::TaskBody;
 use sn17_wire::v1::{ShareBody, ShareRequest, TaskReply};
 
 use super::task_response::body_of;
@@ -54,7 +52,7 @@ pub(super) async fn share(
         embed: sn17_page::shared::snippet(&url, task.prompt.as_deref()),
         picture: format!("{url}/front.png"),
         download: format!("{url}/object.html"),
-        expires_at: task.body.expires_at,
+        expires_at: task.expires_at,
         url,
     }))
 }
@@ -82,7 +80,7 @@ pub(super) async fn unshare(
 /// frees the storage.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = super::paths::KEEP, tag = "results", operation_id = "keep",
-    responses((status = 200, description = "The task", body = TaskBody))
+    responses((status = 200, description = "The task", body = TaskReply))
 ))]
 pub(super) async fn keep(
     State(server): State<Arc<Server>>,
@@ -102,7 +100,7 @@ pub(super) async fn keep(
 /// Retries the files that were not delivered, and then the webhook. The task shows the outcome.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = super::paths::WEBHOOK, tag = "results", operation_id = "resend",
-    responses((status = 202, description = "The task", body = TaskBody))
+    responses((status = 202, description = "The task", body = TaskReply))
 ))]
 pub(super) async fn resend(
     State(server): State<Arc<Server>>,

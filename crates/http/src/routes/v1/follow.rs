@@ -10,7 +10,7 @@ use sn17_core::TaskId;
 use sn17_core::state::TaskState;
 use sn17_wire::client::ClientError;
 #[cfg(feature = "openapi")]
-use sn17_wire::v1::TaskBody;
+use sn17_wire::v1::TaskReply;
 
 use super::task_response::body_of;
 use super::{answer, applied, number, preferred_wait, read_id, unknown_task};
@@ -34,7 +34,7 @@ const WAIT_SECS_MAX: u64 = 3600;
         ("wait" = Option<u64>, Query, description = "Waits up to this many seconds for the task to end. A host may have a lower limit", minimum = 0, maximum = 3600, example = 1),
         ("prefer" = Option<String>, Header, description = "`wait=N` waits up to N seconds for the task to end", example = "wait=1"),
     ),
-    responses((status = 200, description = "The task", body = TaskBody))
+    responses((status = 200, description = "The task", body = TaskReply))
 ))]
 pub(super) async fn task(
     State(server): State<Arc<Server>>,

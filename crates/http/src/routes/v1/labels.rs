@@ -8,7 +8,7 @@ use serde::Deserialize;
 use sn17_app::{AddTaskError, Caller, LabelChange};
 use sn17_core::library::{LabelError, labels};
 #[cfg(feature = "openapi")]
-use sn17_wire::v1::TaskBody;
+use sn17_wire::v1::TaskReply;
 use sn17_wire::v1::WrongField;
 
 use super::task_response::body_of;
@@ -46,7 +46,7 @@ struct LabelRequest {
 #[cfg_attr(feature = "openapi", utoipa::path(
     patch, path = super::paths::TASK, tag = "tasks", operation_id = "label",
     request_body(content = LabelRequest, example = json!({"name": "green chair", "tags": ["kitchen"]})),
-    responses((status = 200, description = "The task", body = TaskBody))
+    responses((status = 200, description = "The task", body = TaskReply))
 ))]
 pub(super) async fn label(
     State(server): State<Arc<Server>>,

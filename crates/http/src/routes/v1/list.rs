@@ -9,7 +9,7 @@ use axum::response::Response;
 use sn17_app::Caller;
 use sn17_core::UnixMs;
 use sn17_core::index::OpenPosition;
-use sn17_core::library::{Filter, Progress, fold, labels};
+use sn17_core::library::{Progress, fold, labels};
 use sn17_teams::decisions::library::search::{TaskFilter, VoteFilter};
 use sn17_wire::names::Name;
 #[cfg(feature = "openapi")]
@@ -92,13 +92,9 @@ pub(super) async fn list(
         .filter(|text| !text.is_empty())
         .map(|text| read_cursor(&text))
         .transpose()?;
-    let mut filter = TaskFilter {
-        basic: read_filter(&parts)?,
-        votes: parameter(&parts, "choice").map(|text| read_vote_filter(&text, &caller)).transpose()?,
-        is_trash: read_is_trash(&parts)?,
-    };
+    let mut filter = read_filter(&parts, &caller)?;
     if let Some(name) = parameter(&parts, "miner") {
-        filter.basic.miner = Some(server.app.miner_filter(name.trim()).await?);
+        filter.miner = Some(server.app.miner_filter(name.trim()).await?);
     }
 
     let tasks_max = usize::try_from(limit).unwrap_or(usize::MAX);
@@ -112,7 +108,7 @@ pub(super) async fn list(
     Ok(response)
 }
 
-fn read_filter(parts: &Parts) -> Result<Filter, Refusal> {
+fn read_filter(parts: &Parts, caller: &Caller) -> Result<TaskFilter, Refusal> {
     let values = |wanted: &str| -> Vec<String> {
         pairs(parts).filter(|(name, _)| name == wanted).map(|(_, value)| value.into_owned()).collect()
     };
@@ -139,14 +135,15 @@ fn read_filter(parts: &Parts) -> Result<Filter, Refusal> {
         let read = |text: &str| read_day(text).ok_or_else(|| wrong(name, "must be a day such as 2027-01-31"));
         parameter(parts, name).map(|text| read(&text)).transpose()
     };
-    Ok(Filter {
+    Ok(TaskFilter {
         words,
         tags: tags.map_err(|error| wrong("tag", error.to_string()))?,
         miner: None,
         progress: parameter(parts, "status").map(|text| read_progress(&text)).transpose()?,
-        is_decided: None,
         since: day("since")?,
         before: day("until")?.map(|start| start.plus_secs(DAY_SECS)),
+        votes: parameter(parts, "choice").map(|text| read_vote_filter(&text, caller)).transpose()?,
+        is_trash: read_is_trash(parts)?,
     })
 }
 

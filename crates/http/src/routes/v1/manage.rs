@@ -10,7 +10,7 @@ use axum::response::Response;
 use sn17_app::Caller;
 use sn17_core::policy::TaskRules;
 #[cfg(feature = "openapi")]
-use sn17_wire::v1::TaskBody;
+use sn17_wire::v1::TaskReply;
 use sn17_wire::v1::{LibraryState, Usage, UsageReply};
 
 use super::task_response::body_of;
@@ -26,7 +26,7 @@ use crate::reply::json;
 /// Ends the task without a result. A task that has already ended is not changed.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = super::paths::CANCEL, tag = "tasks", operation_id = "cancel",
-    responses((status = 200, description = "The task", body = TaskBody))
+    responses((status = 200, description = "The task", body = TaskReply))
 ))]
 pub(super) async fn cancel(
     State(server): State<Arc<Server>>,

@@ -8,14 +8,12 @@ use sn17_core::task::model::Retention;
 use sn17_core::task::results::as_judged;
 use sn17_teams::decisions::library::trash::purge_time;
 use sn17_teams::model::cost;
-use sn17_wire::v1::{ChoiceBody, Original, TaskBody, TaskReply};
+use sn17_wire::v1::{ChoiceBody, Original, TaskReply};
 
 pub(super) fn body_of(details: &TaskDetails) -> TaskReply {
-    let TaskDetails { id, expires, task, ahead, verdicts, .. } = details;
-    let mut reply = TaskReply::new(TaskBody::new(*id, task, *expires, *ahead, verdicts));
+    let mut reply = summary_of(details);
     reply.waiting.clone_from(&details.waiting);
     reply.warnings.clone_from(&details.warnings);
-    order_results(&mut reply, details);
     add_metadata(&mut reply, &details.metadata);
     add_files(&mut reply, details);
     add_inputs(&mut reply, details);
@@ -24,9 +22,20 @@ pub(super) fn body_of(details: &TaskDetails) -> TaskReply {
     reply
 }
 
+/// The task with its results, and without the optional fields.
+pub(super) fn summary_of(details: &TaskDetails) -> TaskReply {
+    let TaskDetails { id, expires, task, ahead, verdicts, .. } = details;
+    let mut reply = TaskReply::new(*id, task, *expires, *ahead, verdicts);
+    order_results(&mut reply, details);
+    if !details.withholds_files && task.state.ended().is_none() {
+        reply.offer_splats(task);
+    }
+    reply
+}
+
 fn order_results(reply: &mut TaskReply, details: &TaskDetails) {
     let order: Vec<String> = details.result_order.iter().map(ss58::encode).collect();
-    let results = &mut reply.body.results;
+    let results = &mut reply.results;
     results.sort_by_key(|result| order.iter().position(|hotkey| *hotkey == result.hotkey));
     for (place, result) in results.iter_mut().enumerate() {
         result.best = place == 0;
@@ -52,15 +61,12 @@ fn add_metadata(reply: &mut TaskReply, metadata: &TaskMetadata) {
 }
 
 fn add_files(reply: &mut TaskReply, details: &TaskDetails) {
-    if !details.withholds_files && details.task.state.ended().is_none() {
-        reply.offer_splats(&details.task);
-    }
     for rejected in &details.rejected {
         let hotkey = &rejected.result.hotkey;
         reply.add_refused(rejected.number, hotkey, &rejected.reason, rejected.verdict.as_ref());
         if let Some((added, offer)) = reply.refused.last_mut().zip(details.source_meshes.get(hotkey)) {
             added.original =
-                Some(Original::of_refused(&reply.body.url, rejected.number, offer.bytes, offer.is_ready));
+                Some(Original::of_refused(&reply.url, rejected.number, offer.bytes, offer.is_ready));
         }
     }
     for (number, result) in (1..).zip(&details.task.results) {
@@ -76,12 +82,12 @@ fn add_inputs(reply: &mut TaskReply, details: &TaskDetails) {
     reply.options.clone_from(&inputs.options);
     let front = (!inputs.views.is_empty()).then_some(View::Front);
     for view in inputs.views.keys().copied().chain(front) {
-        reply.views.insert(view.name().to_owned(), format!("{}/views/{view}", reply.body.url));
+        reply.views.insert(view.name().to_owned(), format!("{}/views/{view}", reply.url));
     }
     let results = details.task.results.iter().chain(details.rejected.iter().map(|rejected| &rejected.result));
     for result in results.filter(|result| generated_images.contains(&result.hotkey)) {
         let hotkey = ss58::encode(&result.hotkey);
-        let url = format!("{}/generated-images/{hotkey}", reply.body.url);
+        let url = format!("{}/generated-images/{hotkey}", reply.url);
         reply.generated_images.insert(hotkey, url);
     }
 }

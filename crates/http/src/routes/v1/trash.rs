@@ -8,7 +8,7 @@ use axum::response::{IntoResponse as _, Response};
 use sn17_app::Caller;
 use sn17_teams::decisions::library::trash::TrashRejection;
 #[cfg(feature = "openapi")]
-use sn17_wire::v1::TaskBody;
+use sn17_wire::v1::TaskReply;
 
 use super::ended::task;
 use super::{read_id, unknown_task};
@@ -23,7 +23,7 @@ use crate::reply::json;
 /// cancelled, but a running job finishes. Only tasks in the library can go to the trash.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = super::paths::TRASH, tag = "tasks", operation_id = "trash",
-    responses((status = 200, description = "The task", body = TaskBody))
+    responses((status = 200, description = "The task", body = TaskReply))
 ))]
 pub(super) async fn trash(
     State(server): State<Arc<Server>>,
@@ -40,7 +40,7 @@ pub(super) async fn trash(
 /// The task returns with its files, name, tags, votes and public link. A task that is not in the trash stays as it is.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = super::paths::RESTORE, tag = "tasks", operation_id = "restore",
-    responses((status = 200, description = "The task", body = TaskBody))
+    responses((status = 200, description = "The task", body = TaskReply))
 ))]
 pub(super) async fn restore(
     State(server): State<Arc<Server>>,

@@ -63,7 +63,7 @@ async fn a_new_key_finishes_the_old_keys_task_under_the_same_identity() {
     assert_eq!(task(&world, &id).await["status"], "succeeded");
     let list = world.app.miner_list().await.unwrap();
     let [row] = &list.ranking.rows[..] else { panic!("{list:?}") };
-    assert_eq!((&row.row.hotkey, row.work.as_ref().unwrap().tasks), (&address(1), 1));
+    assert_eq!((&row.hotkey, row.work.as_ref().unwrap().tasks), (&address(1), 1));
     assert_eq!(list.costs[&address(1)].usd_per_call, Some(0.4));
     assert_eq!(working_keys(&world).await, [7]);
 }

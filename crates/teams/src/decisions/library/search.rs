@@ -1,17 +1,39 @@
-//! Which tasks a search finds. The frozen [`Filter`] has no place for the conditions on votes and the trash.
+//! Which tasks a search finds.
 
 use sn17_core::choices::{Opinion, can_be_chosen};
-use sn17_core::library::Filter;
+use sn17_core::library::Progress;
+use sn17_core::library::labels::is_same_tag;
 use sn17_core::state::{KeyHash, Task};
 use sn17_core::task::metadata::TaskMetadata;
+use sn17_core::{Hotkey, UnixMs};
 
 /// A task is found if it meets every condition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TaskFilter {
-    pub basic: Filter,
+    /// [Folded](sn17_core::library::fold) words. Each may be a part of a word, since Chinese, Japanese and Thai have no spaces.
+    pub words: Vec<String>,
+    /// Whole tags.
+    pub tags: Vec<String>,
+    /// A miner that has or had the task.
+    pub miner: Option<MinerFilter>,
+    /// Its status.
+    pub progress: Option<Progress>,
+    /// It was accepted then or later.
+    pub since: Option<UnixMs>,
+    /// It was accepted earlier.
+    pub before: Option<UnixMs>,
     pub votes: Option<VoteFilter>,
     /// Whether to search the trash instead of the other tasks.
     pub is_trash: bool,
+}
+
+/// A miner as a client has named it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MinerFilter {
+    /// A name of today or of the past, or an address.
+    pub name: String,
+    /// The miner that it stands for today, if any.
+    pub hotkey: Option<Hotkey>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,14 +52,23 @@ impl TaskFilter {
     /// `task` must have its current state.
     pub fn finds(&self, task: &Task, metadata: &TaskMetadata) -> bool {
         let needs_candidates = matches!(self.votes, Some(VoteFilter::Undecided | VoteFilter::UndecidedBy(_)));
+        let is_in_period = self.since.is_none_or(|since| since <= task.created)
+            && self.before.is_none_or(|before| task.created < before);
         self.accepts_metadata(metadata)
             && (!needs_candidates || can_be_chosen(task))
-            && self.basic.finds(task, &metadata.search_entry())
+            && is_in_period
+            && self.progress.is_none_or(|progress| progress == Progress::of(task))
+            && self.miner.as_ref().is_none_or(|miner| miner.has_had(task, metadata))
+            && (self.words.is_empty() || self.has_words_in(&metadata.searchable_text(&task.prompt)))
     }
 
     /// Whether a task in the library is worth reading.
     pub fn may_find(&self, metadata: &TaskMetadata) -> bool {
-        self.accepts_metadata(metadata) && self.basic.may_find(&metadata.search_entry())
+        self.accepts_metadata(metadata) && self.has_words_in(&metadata.search_text)
+    }
+
+    fn has_words_in(&self, folded: &str) -> bool {
+        self.words.iter().all(|word| folded.contains(word.as_str()))
     }
 
     fn accepts_metadata(&self, metadata: &TaskMetadata) -> bool {
@@ -49,12 +80,14 @@ impl TaskFilter {
             Some(VoteFilter::UndecidedBy(account)) => votes.iter().all(|vote| vote.account != account),
             Some(VoteFilter::Rejected) => votes.last().is_some_and(|vote| vote.opinion == Opinion::Neither),
         };
-        has_wanted_votes && self.is_trash == metadata.trashed.is_some()
+        let has_tag = |wanted: &String| metadata.labels.tags.iter().any(|tag| is_same_tag(tag, wanted));
+        has_wanted_votes && self.tags.iter().all(has_tag) && self.is_trash == metadata.trashed.is_some()
     }
 }
 
-impl From<Filter> for TaskFilter {
-    fn from(basic: Filter) -> Self {
-        Self { basic, ..Self::default() }
+impl MinerFilter {
+    fn has_had(&self, task: &Task, metadata: &TaskMetadata) -> bool {
+        let had_that_name = metadata.makers.iter().any(|maker| maker.name == self.name);
+        had_that_name || self.hotkey.is_some_and(|hotkey| task.has_holder(&hotkey))
     }
 }

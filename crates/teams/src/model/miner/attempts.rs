@@ -2,6 +2,7 @@
 //! rarely delivers.
 
 use serde::{Deserialize, Serialize};
+use sn17_wire::leaderboard::FailedAttempts;
 
 /// The number of attempts that are remembered. A JSON number holds 53 bits exactly.
 const ATTEMPTS_MAX: u32 = 50;
@@ -28,13 +29,6 @@ impl RecentAttempts {
     pub(super) const fn is_empty(&self) -> bool {
         self.count == 0
     }
-}
-
-/// How many of a generator's latest attempts ended with an error instead of an object.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FailedAttempts {
-    pub failed: u32,
-    pub of: u32,
 }
 
 #[cfg(test)]

@@ -1,30 +1,18 @@
-//! The fields of a new task for which the frozen `CreateTask` has no place.
-
-use std::collections::BTreeMap;
+//! The fields of a new task that only an on-demand network takes: labels, miners, further views and generator options.
 
 use serde_json::{Value, json};
-use sn17_core::task::inputs::{OptionValues, View, read_options};
-use sn17_wire::names::parse_view;
-use sn17_wire::v1::{CreateTask, FieldError, ImageSource, TaskOptions, WrongField};
+use sn17_core::task::inputs::{View, read_options};
 
-use crate::refusal::{Refusal, Words};
+use super::{CreateTask, FieldError, ImageSource, wrong};
+use crate::names::parse_view;
+use crate::v1::{TaskOptions, WrongField};
 
 /// The two names of one field.
 const MINERS_NAMES: [&str; 2] = ["miners", "generators"];
 
-#[derive(Debug, Default)]
-pub(in crate::routes) struct ExtraFields {
-    pub(super) options: TaskOptions,
-    pub(super) views: BTreeMap<View, ImageSource>,
-    /// The request's field `options`.
-    pub(super) generator_options: Option<OptionValues>,
-    /// The name that the request uses for the field `miners`.
-    miners_name: Option<&'static str>,
-}
-
-impl ExtraFields {
-    /// Takes the fields out of a request's JSON.
-    pub(in crate::routes) fn take(request: &mut Value) -> Result<Self, Refusal> {
+impl CreateTask {
+    /// A request with only these fields, which are taken out of a request's JSON.
+    pub(super) fn take_on_demand_fields(request: &mut Value) -> Result<Self, FieldError> {
         let mut fields = Self::default();
         fields.rename_generators(request)?;
         fields.options = TaskOptions::take(request).map_err(|wrong| fields.as_sent(wrong))?;
@@ -46,7 +34,7 @@ impl ExtraFields {
     }
 
     /// Accepts `generators`, which is a batch's name for the field `miners`.
-    fn rename_generators(&mut self, request: &mut Value) -> Result<(), Refusal> {
+    fn rename_generators(&mut self, request: &mut Value) -> Result<(), FieldError> {
         let Some(fields) = request.as_object_mut() else { return Ok(()) };
         for name in MINERS_NAMES {
             if let Some(miners) = fields.remove(name).filter(|value| !value.is_null()) {
@@ -58,7 +46,7 @@ impl ExtraFields {
     }
 
     /// Reads a form's field that is one of [`TaskOptions::FIELDS`], or `generators`.
-    pub(super) fn add_option(&mut self, mut name: &'static str, text: &str) -> Result<(), Refusal> {
+    pub fn add_option(&mut self, mut name: &'static str, text: &str) -> Result<(), FieldError> {
         if MINERS_NAMES.contains(&name) {
             self.use_miners_name(name)?;
             name = "miners";
@@ -66,7 +54,7 @@ impl ExtraFields {
         self.options.add(name, text).map_err(|wrong| self.as_sent(wrong))
     }
 
-    fn use_miners_name(&mut self, name: &'static str) -> Result<(), Refusal> {
+    fn use_miners_name(&mut self, name: &'static str) -> Result<(), FieldError> {
         if self.miners_name.replace(name).is_some_and(|earlier| earlier != name) {
             return Err(wrong("generators", "is the same as `miners`; send only one of the two"));
         }
@@ -74,14 +62,15 @@ impl ExtraFields {
     }
 
     /// Refuses a field under the name that the request uses.
-    fn as_sent(&self, field: WrongField) -> Refusal {
+    fn as_sent(&self, field: WrongField) -> FieldError {
         match self.miners_name {
             Some(name) if field.pointer == "#/miners" => wrong(name, field.detail),
-            Some(_) | None => Refusal::field(field),
+            Some(_) | None => FieldError::Field(field),
         }
     }
 
-    pub(super) fn set_generator_options(&mut self, options: &Value) -> Result<(), Refusal> {
+    /// Reads the field `options`.
+    pub fn set_generator_options(&mut self, options: &Value) -> Result<(), FieldError> {
         let options = read_options(options).map_err(|detail| wrong("options", detail))?;
         match self.generator_options.replace(options) {
             Some(_) => Err(wrong("options", "occurs twice")),
@@ -89,7 +78,8 @@ impl ExtraFields {
         }
     }
 
-    pub(super) fn add_view(&mut self, view: View, image: Vec<u8>) -> Result<(), Refusal> {
+    /// Adds a form's image of this view.
+    pub fn add_view(&mut self, view: View, image: Vec<u8>) -> Result<(), FieldError> {
         match self.views.insert(view, ImageSource::Bytes(image)) {
             Some(_) => Err(wrong_view(view.name(), "occurs twice")),
             None => Ok(()),
@@ -97,14 +87,14 @@ impl ExtraFields {
     }
 
     /// Makes the front view the task's image. Returns whether the request has named that view.
-    pub(super) fn move_front(&mut self, task: &mut CreateTask) -> Result<bool, Refusal> {
+    pub fn move_front(&mut self) -> Result<bool, FieldError> {
         let front = self.views.remove(&View::Front);
         let is_named = front.is_some();
-        if is_named && task.image.is_some() {
+        if is_named && self.image.is_some() {
             return Err(wrong_view("front", "is the same as `image`; send only one of the two"));
         }
-        task.image = task.image.take().or(front);
-        if task.image.is_none() && !self.views.is_empty() {
+        self.image = self.image.take().or(front);
+        if self.image.is_none() && !self.views.is_empty() {
             return Err(wrong("views", "add a front view, which the other views require"));
         }
         Ok(is_named)
@@ -112,30 +102,18 @@ impl ExtraFields {
 }
 
 /// Reads a view in every form that `image` may have.
-fn read_image(view: View, image: Value) -> Result<Option<ImageSource>, Refusal> {
+fn read_image(view: View, image: Value) -> Result<Option<ImageSource>, FieldError> {
     let mut request = json!({});
     request["image"] = image;
     match CreateTask::of(request) {
         Ok(task) => Ok(task.image),
         Err(FieldError::Field(WrongField { detail, .. })) => Err(wrong_view(view.name(), detail)),
-        Err(error @ FieldError::Body(_)) => Err(error.into()),
+        Err(error @ FieldError::Body(_)) => Err(error),
     }
 }
 
-/// Names the view in a refusal of its image. A refusal that is not about the image stays as it is.
-pub(super) fn about_view(view: View, refusal: Refusal) -> Refusal {
-    match &refusal.words {
-        Words::Field(field) => wrong_view(view.name(), field.detail.clone()),
-        Words::Client(error) => wrong_view(view.name(), error.detail()),
-        Words::Plain(_) | Words::FileBytes(_) | Words::BodyLimit(_) => refusal,
-    }
-}
-
-fn wrong_view(name: &str, detail: impl Into<String>) -> Refusal {
+/// The error for an image of the view of this name.
+pub fn wrong_view(name: &str, detail: impl Into<String>) -> FieldError {
     let WrongField { pointer, detail } = WrongField::new(name, detail);
-    Refusal::field(WrongField { pointer: pointer.replacen('#', "#/views", 1), detail })
-}
-
-fn wrong(field: &str, detail: impl Into<String>) -> Refusal {
-    Refusal::field(WrongField::new(field, detail))
+    FieldError::Field(WrongField { pointer: pointer.replacen('#', "#/views", 1), detail })
 }
