@@ -16,7 +16,8 @@ use tokio::sync::mpsc;
 
 use crate::codec::{API_KEYS, FORMAT, Table, decode, item_key};
 use crate::embedded::Embedded;
-use crate::formats;
+use crate::folder::name;
+use crate::migrate::steps::brought_forward;
 use crate::open_error::OpenError;
 use crate::rows::durable::DurableRows;
 use crate::rows::{Change, Rows, try_scan};
@@ -82,7 +83,7 @@ pub fn read_dump(mut dump: impl Read, mut visit: impl FnMut(Key, Stored)) -> Por
     let format = read_head(&mut dump).map_err(damaged)?;
     while let Some((row, value)) = read_row(&mut dump).map_err(damaged)? {
         if row.first() == Some(&(Table::Items as u8)) {
-            visit(item_key(&row)?, decode(&formats::brought_forward(&row, &value, format)?)?);
+            visit(item_key(&row)?, decode(&brought_forward(&row, &value, format)?)?);
         }
     }
     Ok(())
@@ -117,9 +118,7 @@ pub fn load_dump(mut dump: impl Read, folder: &Path) -> Result<(), OpenError> {
         |error: io::Error| OpenError::Content(PortError::new(PortErrorKind::Corrupt, described(&error)));
     let closed = |cause| OpenError::Folder { path: folder.to_owned(), cause };
     let format = read_head(&mut dump).map_err(damaged)?;
-    std::fs::create_dir(folder)
-        .and_then(|()| formats::name(folder, format))
-        .map_err(|error| closed(error.into()))?;
+    std::fs::create_dir(folder).and_then(|()| name(folder, format)).map_err(|error| closed(error.into()))?;
     let rows = DurableRows::open(folder, CACHE_BYTES).map_err(closed)?;
     let commit = |page| rows.commit(page).map_err(|error| OpenError::Content(error.into()));
     let (mut page, mut bytes): (Vec<Change>, _) = (Vec::new(), 0);

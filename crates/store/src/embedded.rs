@@ -19,6 +19,7 @@ use tokio::sync::{mpsc, oneshot};
 
 use crate::clock::Clock;
 use crate::codec::{API_KEYS, decode, item_key, owned_position, owned_row};
+use crate::migrate::steps::STEPS;
 use crate::open_error::OpenError;
 use crate::options::Options;
 use crate::purge::NextPurge;
@@ -29,7 +30,7 @@ use crate::sweep::SWEEP_MAX;
 use crate::transact::{look, look_at};
 use crate::windows::CountedUp;
 use crate::writer::{Answer, Batch, Job, Shared};
-use crate::{counters, formats, purge, records, sweep, transact, verify, writer};
+use crate::{counters, opening, purge, records, sweep, transact, verify, writer};
 
 /// Maximum number of jobs queued for the writer. When the queue is full, callers wait until there is room.
 pub(crate) const JOBS_MAX: usize = 4096;
@@ -94,7 +95,7 @@ impl Embedded {
     /// When the folder cannot be opened or read, has a format that this program does not know, or another process has
     /// it open.
     pub fn open(folder: &Path, clock: Clock, options: Options) -> Result<Self, OpenError> {
-        let rows = formats::open(folder, options.cache_bytes, formats::STEPS)?;
+        let rows = opening::open(folder, options.cache_bytes, STEPS)?;
         Self::start(Box::new(rows), clock, options)
     }
 

@@ -9,11 +9,12 @@ use sn17_app::ports::PortResult;
 use tokio::sync::mpsc;
 
 use crate::embedded::JOBS_MAX;
+use crate::migrate::steps::STEPS;
 use crate::recovery::recover;
 use crate::rows::memory::MemoryRows;
 use crate::rows::{Change, Rows, RowsError, Snapshot};
 use crate::writer::{self, Batch, Job, Progress, Shared};
-use crate::{Clock, Embedded, OpenError, Options, formats, verify};
+use crate::{Clock, Embedded, OpenError, Options, opening, verify};
 
 /// What outlasts a crash of the store.
 #[derive(Debug)]
@@ -31,7 +32,7 @@ impl Disk {
     /// Opens the store. All handles of an earlier one must be gone, and its writer.
     pub fn open(&self, clock: Clock, options: Options) -> Result<(Embedded, Writer), OpenError> {
         let rows: Box<dyn Rows> = match &self.folder {
-            Some(folder) => Box::new(formats::open(folder, options.cache_bytes, formats::STEPS)?),
+            Some(folder) => Box::new(opening::open(folder, options.cache_bytes, STEPS)?),
             None => Box::new(self.memory.clone()),
         };
         let crash = Arc::default();

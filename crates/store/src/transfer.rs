@@ -16,11 +16,12 @@ use crate::codec::{
 };
 use crate::index_entries::IndexEntries;
 use crate::messages::Message;
+use crate::migrate::steps::brought_forward;
 use crate::records::{self, NEVER};
 use crate::rows::durable::DurableRows;
 use crate::rows::{Change, Rows, RowsError, try_scan};
 use crate::writer::NEXT_NUMBER_ROW;
-use crate::{Embedded, FORMAT, dump, formats};
+use crate::{Embedded, FORMAT, dump};
 
 /// Indexes are derived from these. Nonces, quota counters and dead letters do not move.
 #[derive(Clone, Debug, PartialEq)]
@@ -73,7 +74,7 @@ pub fn entries(mut dump: impl Read) -> PortResult<impl Iterator<Item = PortResul
 
 fn entry(row: &[u8], value: &[u8], format: u8) -> PortResult<Option<Entry>> {
     let is_in = |table| row.first() == Some(&(table as u8));
-    let value = || formats::brought_forward(row, value, format);
+    let value = || brought_forward(row, value, format);
     Ok(if is_in(Table::Items) {
         Some(Entry::Item(item_key(row)?, decode(&value()?)?))
     } else if is_in(Table::Messages) {

@@ -1,17 +1,28 @@
 //! Opens stores of the current format as a later program would, which knows newer formats.
 
 use std::collections::BTreeMap;
-use std::io::{BufRead as _, BufReader};
+use std::error::Error as _;
+use std::fs::{self, File};
+use std::io::{self, BufRead as _, BufReader, Write as _};
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use sn17_app::ports::{Ledger as _, Nonce, Queue as _};
+use sn17_app::ports::{Ledger as _, Nonce, PortResult, Queue as _};
 use sn17_core::state::{Item, Key};
 use tempfile::TempDir;
 
-use super::*;
+use super::steps::{STEPS, Step};
+use super::upgrade::CACHE_BYTES;
+use super::values::PAGE;
+use crate::codec::{FORMAT, corrupt};
 use crate::conformance::ManualClock;
 use crate::conformance::samples::{create, hotkey, score_effect, session, task, task_id};
-use crate::{Embedded, Options};
+use crate::disk::free_bytes;
+use crate::folder::{NAME_FILE, contents};
+use crate::opening::open;
+use crate::rows::durable::DurableRows;
+use crate::rows::{Rows as _, try_scan};
+use crate::{Embedded, OpenError, Options};
 
 /// Environment variable of the child process that is killed during an upgrade: the folder of its store.
 const KILL_FOLDER: &str = "SN17_KILL_UPGRADE_FOLDER";
@@ -204,7 +215,7 @@ async fn a_killed_upgrade_leaves_the_old_store_and_begins_again() {
     let (root, folder) = store().await;
     let before = files(&folder);
     let mut command = Command::new(std::env::current_exe().unwrap());
-    command.args(["--exact", "formats::tests::a_killed_upgrade_leaves_the_old_store_and_begins_again"]);
+    command.args(["--exact", "migrate::tests::a_killed_upgrade_leaves_the_old_store_and_begins_again"]);
     command.arg("--nocapture").env(KILL_FOLDER, &folder).stdout(Stdio::piped()).stderr(Stdio::null());
     let mut child = command.spawn().unwrap();
     let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
@@ -234,23 +245,5 @@ async fn an_upgrade_cut_off_between_its_last_steps_is_finished() {
         }
         assert_eq!(rows(&open(&folder, CACHE_BYTES, &steps).unwrap()), two_formats_later(&old_rows));
         assert_eq!(names(&root), ["ledger", &format!("ledger-format-{FORMAT}-backup")]);
-    }
-}
-
-#[test]
-fn a_process_that_is_ending_is_waited_for_200_ms() {
-    let folder = tempfile::tempdir().unwrap();
-    File::create(folder.path().join(FJALL_LOCK)).unwrap();
-    for (ends_after_ms, is_locked) in [(200, true), (201, false)] {
-        let (other, mut waited) = (lock(folder.path(), drop).unwrap(), Duration::ZERO);
-        let locked = lock(folder.path(), |pause| {
-            waited += pause;
-            if waited >= Duration::from_millis(ends_after_ms) {
-                other.unlock().unwrap();
-            }
-        });
-        assert_eq!(locked.is_ok(), is_locked, "{ends_after_ms} ms");
-        // Closing is not enough while another test starts a program, which holds a copy of the file for a moment.
-        locked.unwrap_or(other).unlock().unwrap();
     }
 }

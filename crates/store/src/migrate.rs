@@ -1,0 +1,8 @@
+//! Everything that the store knows about earlier formats.
+
+mod scores;
+pub(crate) mod steps;
+#[cfg(test)]
+mod tests;
+pub(crate) mod upgrade;
+pub(crate) mod values;
