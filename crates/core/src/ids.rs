@@ -1,10 +1,12 @@
 //! Identities and instants.
 
 use std::fmt;
+use std::ops::Range;
 use std::str::FromStr;
 
-use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use crate::text::{self, ascii, read_hex, write_hex};
 
 /// A miner's or validator's sr25519 public key, the identity behind an ss58 address.
 ///
@@ -59,7 +61,7 @@ impl Serialize for TaskId {
     /// A UUID string in human-readable formats, a number in others.
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         if serializer.is_human_readable() {
-            serializer.collect_str(self)
+            serializer.serialize_str(ascii(&self.characters()))
         } else {
             serializer.serialize_u128(self.0)
         }
@@ -71,8 +73,7 @@ impl<'de> Deserialize<'de> for TaskId {
         if !deserializer.is_human_readable() {
             return u128::deserialize(deserializer).map(Self);
         }
-        let text = String::deserialize(deserializer)?;
-        text.parse().map_err(D::Error::custom)
+        text::parse(deserializer, str::parse)
     }
 }
 
@@ -108,18 +109,22 @@ impl TaskId {
     }
 }
 
+/// The groups of a UUID: where each group's bytes are in the id, and where its digits begin in the text.
+const GROUPS: [(Range<usize>, usize); 5] = [(0..4, 0), (4..6, 9), (6..8, 14), (8..10, 19), (10..16, 24)];
+
+impl TaskId {
+    fn characters(self) -> [u8; 36] {
+        let (bytes, mut characters) = (self.0.to_be_bytes(), [b'-'; 36]);
+        for (group, start) in GROUPS {
+            write_hex(&bytes[group], &mut characters[start..]);
+        }
+        characters
+    }
+}
+
 impl fmt::Display for TaskId {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let id = self.0;
-        write!(
-            formatter,
-            "{:08x}-{:04x}-{:04x}-{:04x}-{:012x}",
-            id >> 96,
-            id >> 80 & 0xffff,
-            id >> 64 & 0xffff,
-            id >> 48 & 0xffff,
-            id & 0xffff_ffff_ffff
-        )
+        formatter.write_str(ascii(&self.characters()))
     }
 }
 
@@ -129,44 +134,20 @@ impl fmt::Debug for TaskId {
     }
 }
 
-/// What [`HEX_DIGITS`] says of any other byte. Every bit is set, so that it shows in a union of digits.
-const NO_DIGIT: u8 = u8::MAX;
-
-/// The values of hexadecimal digits. A table, because every request has an id or two in it.
-const HEX_DIGITS: [u8; 256] = {
-    let mut digits = [NO_DIGIT; 256];
-    let mut value = 0;
-    while value < 16 {
-        digits[b"0123456789abcdef"[value as usize] as usize] = value;
-        digits[b"0123456789ABCDEF"[value as usize] as usize] = value;
-        value += 1;
-    }
-    digits
-};
-
 impl FromStr for TaskId {
     type Err = ParseTaskIdError;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let bytes: &[u8; 36] = text.as_bytes().try_into().map_err(|_| ParseTaskIdError)?;
-        let mut id = 0;
-        let mut begin = 0;
-        for end in [8, 13, 18, 23, 36] {
-            // Groups fit into 64 bits, which are much cheaper to shift than 128.
-            let mut group = 0_u64;
-            let mut all = 0;
-            for &byte in &bytes[begin..end] {
-                let digit = HEX_DIGITS[usize::from(byte)];
-                all |= digit;
-                group = group << 4 | u64::from(digit);
-            }
-            if all == NO_DIGIT || bytes.get(end).is_some_and(|&byte| byte != b'-') {
+        let characters: &[u8; 36] = text.as_bytes().try_into().map_err(|_| ParseTaskIdError)?;
+        let mut bytes = [0; 16];
+        for (group, start) in GROUPS {
+            let end = start + 2 * group.len();
+            let is_separated = characters.get(end).is_none_or(|next| *next == b'-');
+            if !(is_separated && read_hex(&characters[start..end], &mut bytes[group])) {
                 return Err(ParseTaskIdError);
             }
-            id = id << (4 * (end - begin)) | u128::from(group);
-            begin = end + 1;
         }
-        Ok(Self(id))
+        Ok(Self(u128::from_be_bytes(bytes)))
     }
 }
 
@@ -183,6 +164,17 @@ mod tests {
         assert_eq!(&text[14..15], "7");
         assert!(matches!(&text[19..20], "8" | "9" | "a" | "b"));
         assert_eq!(text.parse(), Ok(early));
+    }
+
+    #[test]
+    fn every_digit_has_its_place() {
+        let (id, text) =
+            (TaskId(0x0123_4567_89ab_cdef_fedc_ba98_7654_3210), "01234567-89ab-cdef-fedc-ba9876543210");
+        assert_eq!((id.to_string().as_str(), text.parse()), (text, Ok(id)));
+        for place in 0..text.len() {
+            let changed = format!("{}+{}", &text[..place], &text[place + 1..]);
+            assert_eq!(changed.parse::<TaskId>(), Err(ParseTaskIdError), "{changed}");
+        }
     }
 
     #[test]

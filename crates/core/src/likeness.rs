@@ -5,6 +5,8 @@ use std::fmt;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use crate::text::{self, ascii, read_hex, write_hex};
+
 /// Minimum similarity of the shapes of two results that count as copies, if their pictures agree too. Measured on 40
 /// generated objects and two real ones: different objects reach at most 0.6; copies with noise of 0.2 % of their size
 /// reach at least 0.84.
@@ -58,38 +60,30 @@ impl fmt::Debug for Sketch {
     }
 }
 
-impl fmt::Display for Sketch {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.iter().try_for_each(|entry| write!(formatter, "{entry:04x}"))
-    }
-}
-
 impl Serialize for Sketch {
     /// 256 hexadecimal digits in human-readable formats, a list of numbers in others.
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        if serializer.is_human_readable() {
-            serializer.collect_str(self)
-        } else {
-            self.0.as_slice().serialize(serializer)
+        if !serializer.is_human_readable() {
+            return self.0.as_slice().serialize(serializer);
         }
+        let mut digits = [0; 256];
+        write_hex(self.0.map(u16::to_be_bytes).as_flattened(), &mut digits);
+        serializer.serialize_str(ascii(&digits))
     }
 }
 
 impl<'de> Deserialize<'de> for Sketch {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let entries = if deserializer.is_human_readable() {
-            let text = String::deserialize(deserializer)?;
-            let (digits, rest) = text.as_bytes().as_chunks::<4>();
-            let entry = |digits: &[u8; 4]| {
-                let is_hex = digits.iter().all(u8::is_ascii_hexdigit);
-                let text = std::str::from_utf8(digits).ok().filter(|_| is_hex)?;
-                u16::from_str_radix(text, 16).ok()
-            };
-            if rest.is_empty() { digits.iter().filter_map(entry).collect() } else { Vec::new() }
-        } else {
-            Vec::<u16>::deserialize(deserializer)?
-        };
-        entries.try_into().map(Self).map_err(|_| D::Error::custom("not a sketch of 64 entries"))
+        const INVALID: &str = "not a sketch of 64 entries";
+        if !deserializer.is_human_readable() {
+            let entries = Vec::<u16>::deserialize(deserializer)?;
+            return entries.try_into().map(Self).map_err(|_| D::Error::custom(INVALID));
+        }
+        text::parse(deserializer, |digits| {
+            let mut entries = [[0; 2]; 64];
+            let is_valid = read_hex(digits.as_bytes(), entries.as_flattened_mut());
+            is_valid.then(|| Self(entries.map(u16::from_be_bytes))).ok_or(INVALID)
+        })
     }
 }
 
