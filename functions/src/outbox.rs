@@ -49,11 +49,41 @@ fn effects_of(record: &EventRecord) -> Vec<(Effect, WorkClass)> {
         tracing::error!(%error, event.id = record.event_id, "a record of the stream cannot be read");
         Vec::new()
     });
-    classify(&effects, text_attribute(record, schema::VALUE))
+    let item = schema::row::item(|name| text_attribute(record, name), None).transpose().unwrap_or_else(|error| {
+        tracing::warn!(%error, event.id = record.event_id, "an item cannot be read, so its effects count as clients' work");
+        None
+    });
+    classify(&effects, item.as_ref().map(|(item, _)| item))
 }
 
 fn text_attribute<'a>(record: &'a EventRecord, name: &str) -> Option<&'a str> {
     let image: &std::collections::HashMap<String, _> = record.change.new_image.as_ref();
     let serde_dynamo::AttributeValue::S(text) = image.get(name)? else { return None };
     Some(text.as_str())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+    use sn17_core::{Hotkey, TaskId};
+
+    use super::*;
+
+    /// LD-1. After an upgrade, the stream still holds rows of the earlier format, whose item is in `v`.
+    #[test]
+    fn a_synthetic_result_is_background_work_in_either_format() {
+        let effect = Effect::Score { task: TaskId(1), hotkey: Hotkey([1; 32]) };
+        let submission = json!({ "Submission": {
+            "kind": "Synthetic", "prompt": { "Text": "a chair" }, "blob": null, "bytes": 0, "sha256": "01".repeat(32),
+            "prompt_sha256": "02".repeat(32), "submit_time": 0, "signature": "", "assigned_at": 1, "submitted_at": 2,
+            "threshold": 0.6, "likeness": null, "state": { "Submitted": { "resends": 0, "resend_at": 3 } },
+        } });
+        for attribute in [schema::ITEM, "v"] {
+            let image = json!({ "fx": { "S": json!([effect]).to_string() }, attribute: { "S": submission.to_string() } });
+            let change = json!({ "ApproximateCreationDateTime": 1, "NewImage": image, "SizeBytes": 1 });
+            let record = json!({ "eventID": "1", "eventName": "INSERT", "awsRegion": "us-east-1", "dynamodb": change });
+            let effects = effects_of(&serde_json::from_value(record).unwrap());
+            assert_eq!(effects, [(effect, WorkClass::Background)], "{attribute}");
+        }
+    }
 }

@@ -6,12 +6,14 @@
 
 mod batches;
 mod competitions;
+mod large_store;
 mod library;
 mod lists;
 mod newer_version;
 mod on_demand;
 mod paid_job;
 mod recorded;
+mod stores;
 mod team;
 
 use std::collections::BTreeMap;

@@ -20,10 +20,9 @@ pub fn effects_in(fx: &str) -> PortResult<Vec<Effect>> {
     serde_json::from_str(fx).map_err(corrupt)
 }
 
-/// Adds their classes to the effects of a stream record. `value` is the record's item as JSON.
-pub fn classify(effects: &[Effect], value: Option<&str>) -> Vec<(Effect, WorkClass)> {
-    let item: Option<Item> = value.and_then(|json| serde_json::from_str(json).ok());
-    effects.iter().map(|effect| (*effect, WorkClass::of(effect, item.as_ref()))).collect()
+/// Adds their classes to the effects of a stream record. `cause` is the record's item.
+pub fn classify(effects: &[Effect], cause: Option<&Item>) -> Vec<(Effect, WorkClass)> {
+    effects.iter().map(|effect| (*effect, WorkClass::of(effect, cause))).collect()
 }
 
 /// Sends the effects of several records to their queues. Returns one result for each record: the first error of its

@@ -28,13 +28,13 @@
 //! | backlog of the scoring queue, for hosts that cannot ask it | `X#backlog` | `X` | none |
 //! | workers that read the clients' queues | `X#backlog-consumers` | their kind | none |
 //! | the stack's release and settings, for edges and workers | `X#settings` | `X` | none |
-//! | store format · newest version that wrote the table; only for `sn17-aws` | `X#format` | `X` · `written-by` | none |
+//! | store format · newest version that wrote the table · unfinished upgrade; only for `sn17-aws` | `X#format` | `X` · `written-by` · `upgrade` | none |
 //!
-//! Attributes: `v` the value as JSON, `rev` its revision, `did` the decision that wrote it, `exp` when it counts as
-//! absent (milliseconds), `ttl` when DynamoDB may delete it (seconds, rounded up), `fx` the effects of that write
-//! (only if there are any; the table's stream delivers them to the queues), `n` the count of a part of a quota window
-//! (a limit of at most 1,000 has one part, a larger one 16) or of the backlog, `at` when hints or the backlog were
-//! read.
+//! Attributes: `i` an item as JSON, `v` any other value as JSON, `rev` the revision, `did` the decision that wrote the
+//! row, `exp` when it counts as absent (milliseconds), `ttl` when DynamoDB may delete it (seconds, rounded up), `fx` the
+//! effects of that write (only if there are any; the table's stream delivers them to the queues), `n` the count of a part
+//! of a quota window (a limit of at most 1,000 has one part, a larger one 16) or of the backlog, `at` when hints or the
+//! backlog were read.
 //!
 //! # Indexes
 //! All are sparse and derived from the item by `sn17_core::index`. They project `exp` besides the keys.
@@ -121,6 +121,7 @@
 //! | list of 32 gateways | 32 KiB |
 
 pub mod index;
+mod migrate;
 pub mod names;
 pub mod row;
 #[cfg(test)]
@@ -131,7 +132,9 @@ pub mod units;
 pub const PARTITION_KEY: &str = "pk";
 /// Sort key of the table.
 pub const SORT_KEY: &str = "sk";
-/// The value as JSON.
+/// An item as JSON. A program that knows only an earlier store format fails on a row with this attribute, instead of misreading it.
+pub const ITEM: &str = "i";
+/// The value of a row that is no item, such as a record, as JSON.
 pub const VALUE: &str = "v";
 pub const REVISION: &str = "rev";
 /// The decision that wrote the item, 32 hexadecimal digits.

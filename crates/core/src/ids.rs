@@ -101,12 +101,6 @@ impl TaskId {
         let variant = 0b10 << 62;
         Self(random & !fixed_bits | version | variant)
     }
-
-    /// Whether release 0.1 derived the id from a client's `Idempotency-Key` (a UUID of version 8). Several tasks can have
-    /// had such an id, one after the other.
-    pub const fn is_derived(self) -> bool {
-        self.0 >> 76 & 0xf == 8
-    }
 }
 
 /// The groups of a UUID: where each group's bytes are in the id, and where its digits begin in the text.

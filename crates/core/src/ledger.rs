@@ -21,8 +21,8 @@ pub const WRITES_MAX: usize = 16;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct DecisionId(pub u128);
 
-/// An item with its storage metadata.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+/// An item with its storage metadata. Each store has its own encoding of the metadata.
+#[derive(Clone, Debug, PartialEq)]
 pub struct Stored {
     /// The revision: 1 for a new item, incremented by each write.
     pub rev: u64,

@@ -45,6 +45,7 @@ pub mod likeness;
 pub mod load;
 pub mod matchmaking;
 pub mod members;
+pub mod migrate;
 pub mod miner;
 pub mod on_demand;
 pub mod originals;

@@ -52,14 +52,6 @@ impl KeyHash {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct RequestName(pub TaskId);
 
-impl RequestName {
-    /// The id that release 0.1 gave to the request's task. If the client used the name again later, the new task got the
-    /// same id.
-    pub const fn task_of_release_0_1(self) -> TaskId {
-        self.0
-    }
-}
-
 impl Key {
     /// Whether `item` has the type that belongs to this key.
     pub const fn names(&self, item: &Item) -> bool {

@@ -11,7 +11,7 @@ use crate::progress::Progress;
 use crate::stack::Stack;
 
 /// Equals `sn17_store::FORMAT`, which `sn17-aws` asserts. xtask uses this crate and must not wait for the store to compile.
-pub const FORMAT: u8 = 7;
+pub const FORMAT: u8 = 8;
 pub const PARTITION: &str = "X#format";
 const SORT: &str = "X";
 const WRITER_SORT: &str = "written-by";

@@ -1,19 +1,22 @@
 //! The encoding of rows: their keys and values.
 //!
-//! A row's key begins with a byte that names its table. Numbers in keys are big-endian, so that rows sort by them. A
-//! value is a byte for the format, followed by postcard. Postcard does not store field names, so a value of another
-//! shape needs a new format. So does a value that an earlier release would misread.
+//! A row's key begins with a byte that names its table. Numbers in keys are big-endian, so that rows sort by them.
+//!
+//! A value is a byte for the format, followed by postcard. An item's value continues with the item as JSON, which names its
+//! fields, so a new optional field needs no new format. Postcard names no fields, so any other change of a value does.
+
+use std::fmt::Display;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sn17_app::ports::{Nonce, PortError, PortErrorKind, PortResult, QuotaWindow};
 use sn17_core::index::OpenPosition;
-use sn17_core::ledger::QueueName;
+use sn17_core::ledger::{DecisionId, QueueName, Stored};
 use sn17_core::state::{DuelNonce, Key, KeyHash, RequestName, ShareName};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
 /// The format that this program reads and writes.
-pub const FORMAT: u8 = 7;
+pub const FORMAT: u8 = 8;
 
 /// A group of rows, by the first byte of their keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,6 +46,10 @@ impl Table {
     /// The bounds of this table's rows, the end excluded.
     pub(crate) const fn range(self) -> ([u8; 1], [u8; 1]) {
         ([self as u8], [self as u8 + 1])
+    }
+
+    pub(crate) fn has(self, row: &[u8]) -> bool {
+        row.first() == Some(&(self as u8))
     }
 }
 
@@ -275,22 +282,53 @@ pub(crate) const fn queue_byte(queue: QueueName) -> u8 {
     }
 }
 
+/// What comes before an item: its revision, the decision that wrote it, and its expiry.
+pub(crate) type ItemHead = (u64, DecisionId, Option<UnixMs>);
+
+/// Encodes a value of any table but [`Table::Items`].
 pub(crate) fn encode<T: Serialize>(value: &T) -> PortResult<Vec<u8>> {
-    let mut bytes = Vec::with_capacity(256);
+    encode_into(Vec::with_capacity(256), value)
+}
+
+pub(crate) fn encode_item(stored: &Stored) -> PortResult<Vec<u8>> {
+    let head: ItemHead = (stored.rev, stored.decision, stored.expires);
+    // Most items fit without a second allocation.
+    let mut bytes = encode_into(Vec::with_capacity(1024), &head)?;
+    serde_json::to_writer(&mut bytes, &stored.item)
+        .map_err(|error| corrupt(format!("cannot write an item: {error}")))?;
+    Ok(bytes)
+}
+
+fn encode_into<T: Serialize>(mut bytes: Vec<u8>, value: &T) -> PortResult<Vec<u8>> {
     bytes.push(FORMAT);
     postcard::to_extend(value, &mut bytes)
         .map_err(|error| corrupt(format!("cannot write a value: {error}")))?;
     Ok(bytes)
 }
 
+/// Decodes a value of any table but [`Table::Items`], or the first fields of a value.
 pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> PortResult<T> {
+    postcard::from_bytes(without_format(bytes)?).map_err(unreadable)
+}
+
+pub(crate) fn decode_item(bytes: &[u8]) -> PortResult<Stored> {
+    let ((rev, decision, expires), json): (ItemHead, _) =
+        postcard::take_from_bytes(without_format(bytes)?).map_err(unreadable)?;
+    // One check of the whole text is faster than a check of each name and string.
+    let item = serde_json::from_str(str::from_utf8(json).map_err(unreadable)?).map_err(unreadable)?;
+    Ok(Stored { rev, decision, expires, item })
+}
+
+fn without_format(bytes: &[u8]) -> PortResult<&[u8]> {
     match bytes.split_first() {
-        Some((&FORMAT, value)) => {
-            postcard::from_bytes(value).map_err(|error| corrupt(format!("cannot read a value: {error}")))
-        }
+        Some((&FORMAT, value)) => Ok(value),
         Some((other, _)) => Err(corrupt(format!("a value has format {other}, this program reads {FORMAT}"))),
         None => Err(corrupt("a value is empty")),
     }
+}
+
+pub(crate) fn unreadable(error: impl Display) -> PortError {
+    corrupt(format!("cannot read a value: {error}"))
 }
 
 /// An error of kind `Corrupt`.
@@ -300,7 +338,45 @@ pub(crate) fn corrupt(message: impl Into<String>) -> PortError {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::{Value, json};
+    use sn17_core::policy::Policy;
+    use sn17_core::state::{Item, Record};
+
     use super::*;
+
+    fn record() -> Stored {
+        // The parser rounds this number wrongly without its feature `float_roundtrip`.
+        let record = Record { average_score: 0.938_874_199_986_457_9, ..Record::fresh(&Policy::default()) };
+        Stored {
+            rev: 7,
+            decision: DecisionId(u128::MAX),
+            expires: Some(UnixMs(5)),
+            item: Item::Record(record),
+        }
+    }
+
+    /// The value of [`record`], after a change to its fields.
+    fn changed(change: impl FnOnce(&mut serde_json::Map<String, Value>)) -> Vec<u8> {
+        let Stored { rev, decision, expires, item } = record();
+        let mut json = json!(item);
+        change(json["Record"].as_object_mut().unwrap());
+        [encode(&(rev, decision, expires)).unwrap(), json.to_string().into_bytes()].concat()
+    }
+
+    #[test]
+    fn an_item_comes_back_unless_its_value_is_cut() {
+        let value = encode_item(&record()).unwrap();
+        assert_eq!(decode_item(&value).unwrap(), record());
+        assert!((0..value.len()).all(|length| decode_item(&value[..length]).is_err()));
+    }
+
+    #[test]
+    fn an_optional_field_needs_no_migration() {
+        let unknown = changed(|fields| drop(fields.insert("streak".to_owned(), json!({ "wins": 3 }))));
+        assert_eq!(decode_item(&unknown).unwrap(), record());
+        assert_eq!(decode_item(&changed(|fields| drop(fields.remove("draws")))).unwrap(), record());
+        assert!(decode_item(&changed(|fields| drop(fields.remove("rating")))).is_err());
+    }
 
     #[test]
     fn item_rows_name_their_items() {

@@ -14,10 +14,11 @@ use sn17_core::ledger::Stored;
 use sn17_core::state::Key;
 use tokio::sync::mpsc;
 
-use crate::codec::{API_KEYS, FORMAT, Table, decode, item_key};
+use crate::codec::{API_KEYS, FORMAT, Table, decode_item, item_key};
 use crate::embedded::Embedded;
 use crate::folder::name;
-use crate::migrate::steps::brought_forward;
+use crate::migrate::steps::{brought_forward, steps_from};
+use crate::migrate::values::bring_forward;
 use crate::open_error::OpenError;
 use crate::rows::durable::DurableRows;
 use crate::rows::{Change, Rows, try_scan};
@@ -59,7 +60,7 @@ impl Embedded {
     pub fn read_items(&self, mut visit: impl FnMut(Key, Stored) -> bool) -> PortResult<()> {
         let (from, to) = Table::Items.range();
         try_scan(&*self.shared().rows.snapshot(), &from, &to, |row, value| {
-            Ok(visit(item_key(row)?, decode(value)?))
+            Ok(visit(item_key(row)?, decode_item(value)?))
         })
     }
 
@@ -82,8 +83,8 @@ pub fn read_dump(mut dump: impl Read, mut visit: impl FnMut(Key, Stored)) -> Por
     let damaged = |error: io::Error| PortError::new(PortErrorKind::Corrupt, described(&error));
     let format = read_head(&mut dump).map_err(damaged)?;
     while let Some((row, value)) = read_row(&mut dump).map_err(damaged)? {
-        if row.first() == Some(&(Table::Items as u8)) {
-            visit(item_key(&row)?, decode(&brought_forward(&row, &value, format)?)?);
+        if Table::Items.has(&row) {
+            visit(item_key(&row)?, decode_item(&brought_forward(&row, &value, format)?)?);
         }
     }
     Ok(())
@@ -109,7 +110,7 @@ pub(crate) fn write(rows: &dyn Rows, mut send: impl FnMut(Vec<u8>) -> bool) -> P
     Ok(())
 }
 
-/// Makes a store of a dump in `folder`, which must not exist. One of an older format is upgraded when it is opened.
+/// Makes a store of a dump in `folder`, which must not exist. A dump of an older format is converted.
 ///
 /// # Errors
 /// If the dump is damaged or cut, or the folder cannot be written. The folder is of no use then.
@@ -118,7 +119,8 @@ pub fn load_dump(mut dump: impl Read, folder: &Path) -> Result<(), OpenError> {
         |error: io::Error| OpenError::Content(PortError::new(PortErrorKind::Corrupt, described(&error)));
     let closed = |cause| OpenError::Folder { path: folder.to_owned(), cause };
     let format = read_head(&mut dump).map_err(damaged)?;
-    std::fs::create_dir(folder).and_then(|()| name(folder, format)).map_err(|error| closed(error.into()))?;
+    let steps = steps_from(format).map_err(OpenError::Content)?;
+    std::fs::create_dir(folder).and_then(|()| name(folder, FORMAT)).map_err(|error| closed(error.into()))?;
     let rows = DurableRows::open(folder, CACHE_BYTES).map_err(closed)?;
     let commit = |page| rows.commit(page).map_err(|error| OpenError::Content(error.into()));
     let (mut page, mut bytes): (Vec<Change>, _) = (Vec::new(), 0);
@@ -130,7 +132,8 @@ pub fn load_dump(mut dump: impl Read, folder: &Path) -> Result<(), OpenError> {
             commit(std::mem::take(&mut page))?;
         }
     }
-    commit(page)
+    commit(page)?;
+    if steps.is_empty() { Ok(()) } else { bring_forward(&rows, format, steps).map_err(OpenError::Content) }
 }
 
 pub(crate) fn described(error: &io::Error) -> String {
@@ -220,6 +223,7 @@ mod tests {
             (with(1, PART_BYTES_MAX + 1, b""), "larger than any can be"),
             (with(1 << 16, 0, b""), "larger than any can be"),
             ([MAGIC, &[FORMAT + 1]].concat(), "use the version that runs the network"),
+            ([MAGIC, &[1]].concat(), "no release has had format 1"),
             (b"<html>Not found</html>".to_vec(), "not an sn17 database dump"),
         ] {
             let folder = tempfile::tempdir().unwrap();

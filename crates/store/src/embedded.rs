@@ -18,7 +18,7 @@ use sn17_core::{TaskId, UnixMs};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::clock::Clock;
-use crate::codec::{API_KEYS, decode, item_key, owned_position, owned_row};
+use crate::codec::{API_KEYS, decode_item, item_key, owned_position, owned_row};
 use crate::migrate::steps::STEPS;
 use crate::open_error::OpenError;
 use crate::options::Options;
@@ -377,7 +377,7 @@ impl Ledger for Embedded {
         let mut keys = Vec::new();
         let (from, to) = API_KEYS;
         try_scan(&*shared.rows.snapshot(), &from, &to, |row, value| {
-            let stored: Stored = decode(value)?;
+            let stored = decode_item(value)?;
             if let Key::ApiKey(hash) = item_key(row)?
                 && !stored.is_expired(now)
             {

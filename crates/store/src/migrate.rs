@@ -1,5 +1,6 @@
 //! Everything that the store knows about earlier formats.
 
+mod format_7;
 mod scores;
 pub(crate) mod steps;
 #[cfg(test)]

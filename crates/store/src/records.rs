@@ -14,8 +14,7 @@ use crate::writer::Batch;
 
 pub(crate) const NEVER: UnixMs = UnixMs(u64::MAX);
 
-/// It begins like the value of a counter, with the expiry and a number. So the sweep of release 0.4 can remove it too, and
-/// the store's format stays the same.
+/// It begins with the expiry, like the value of a counter, so that the sweep can treat both alike.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Value {
     pub(crate) expires: UnixMs,

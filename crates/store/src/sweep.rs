@@ -2,9 +2,8 @@
 
 use sn17_app::ports::PortResult;
 use sn17_core::UnixMs;
-use sn17_core::ledger::Stored;
 
-use crate::codec::{Table, decode, expiring, expiry_row, item_key};
+use crate::codec::{Table, decode, decode_item, expiring, expiry_row, item_key};
 use crate::rows::try_scan;
 use crate::transact::ItemChange;
 use crate::writer::Batch;
@@ -36,9 +35,9 @@ pub(crate) fn sweep(batch: &mut Batch<'_>, now: UnixMs) -> PortResult<usize> {
 fn delete(batch: &mut Batch<'_>, expiry: &[u8]) -> PortResult<()> {
     let (at, row) = expiring(expiry)?;
     let value = batch.get(row)?;
-    if row.first() == Some(&(Table::Items as u8)) {
+    if Table::Items.has(row) {
         let key = item_key(row)?;
-        let stored: Option<Stored> = value.map(|value| decode(&value)).transpose()?;
+        let stored = value.map(|value| decode_item(&value)).transpose()?;
         if let Some(stored) = stored.filter(|stored| stored.expires == Some(at)) {
             ItemChange::new(key, Some(&stored), None)?.stage(batch);
             return Ok(());

@@ -15,7 +15,7 @@ use sn17_core::ledger::{
 };
 use sn17_core::state::Key;
 
-use crate::codec::{Table, corrupt, decode, encode, expiry_row, item_row, owned_row};
+use crate::codec::{Table, corrupt, decode_item, encode, encode_item, expiry_row, item_row, owned_row};
 use crate::index_entries::IndexEntries;
 use crate::messages;
 use crate::records::RecordChange;
@@ -123,7 +123,7 @@ fn load_page(
 }
 
 fn read_item(row: Result<Option<UserValue>, RowsError>) -> PortResult<Option<Stored>> {
-    row?.map(|value| decode(&value)).transpose()
+    row?.map(|value| decode_item(&value)).transpose()
 }
 
 /// Checks every condition, then stages every write. If a condition fails, nothing is staged. `view` is what the decision has
@@ -229,7 +229,7 @@ impl ItemChange {
             rows.extend(old_owned.map(|(owner, position)| (owned_row(&owner, position), None)));
             rows.extend(new_owned.map(|(owner, position)| (owned_row(&owner, position), Some(Vec::new()))));
         }
-        rows.push((row, new.as_ref().map(encode).transpose()?));
+        rows.push((row, new.as_ref().map(encode_item).transpose()?));
         Ok(Self { key, rows, old_places, new_places, new: new.map(Arc::new) })
     }
 

@@ -12,7 +12,8 @@ use sn17_core::ledger::{Effect, Stored};
 use sn17_core::state::Key;
 
 use crate::codec::{
-    Table, corrupt, decode, encode, expiry_row, item_key, item_row, message_row, owned_row, record_row,
+    Table, corrupt, decode, decode_item, encode, encode_item, expiry_row, item_key, item_row, message_row,
+    owned_row, record_row,
 };
 use crate::index_entries::IndexEntries;
 use crate::messages::Message;
@@ -73,13 +74,12 @@ pub fn entries(mut dump: impl Read) -> PortResult<impl Iterator<Item = PortResul
 }
 
 fn entry(row: &[u8], value: &[u8], format: u8) -> PortResult<Option<Entry>> {
-    let is_in = |table| row.first() == Some(&(table as u8));
     let value = || brought_forward(row, value, format);
-    Ok(if is_in(Table::Items) {
-        Some(Entry::Item(item_key(row)?, decode(&value()?)?))
-    } else if is_in(Table::Messages) {
+    Ok(if Table::Items.has(row) {
+        Some(Entry::Item(item_key(row)?, Box::new(decode_item(&value()?)?)))
+    } else if Table::Messages.has(row) {
         Some(Entry::Message(decode::<Message>(&value()?)?.effect))
-    } else if is_in(Table::Records) {
+    } else if Table::Records.has(row) {
         let name = str::from_utf8(&row[1..]).ok().and_then(|name| name.split_once('/'));
         let (kind, id) = name.ok_or_else(|| corrupt("a row has no record's name"))?;
         let records::Value { expires, rev, json } = decode(&value()?)?;
@@ -118,7 +118,7 @@ impl DumpWriter {
                     if let Some((owner, position)) = owned_entry(&key, &stored.item) {
                         put(owned_row(&owner, position), Vec::new());
                     }
-                    (item_row(Table::Items, &key), encode(&stored)?, stored.expires)
+                    (item_row(Table::Items, &key), encode_item(&stored)?, stored.expires)
                 }
                 Entry::Record { kind, id, json: Versioned { rev, value: json }, expires } => {
                     let expires = expires.unwrap_or(NEVER);

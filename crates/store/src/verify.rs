@@ -4,11 +4,9 @@ use std::collections::BTreeMap;
 
 use sn17_app::ports::PortResult;
 use sn17_core::index::owned_entry;
-use sn17_core::ledger::Stored;
-use sn17_core::state::Key;
 
 use crate::codec::{
-    Table, corrupt, decode, expiry_row, item_key, item_row, message_name, owned_position, owned_row,
+    Table, corrupt, decode, decode_item, expiry_row, item_key, item_row, message_name, owned_row,
 };
 use crate::index_entries::IndexEntries;
 use crate::indexes::Unsorted;
@@ -38,9 +36,12 @@ pub(crate) fn verify(batch: &Batch<'_>) -> PortResult<()> {
         match row.first() {
             Some(&byte) if byte == Table::Items as u8 => {
                 let key = item_key(row)?;
-                let stored: Stored = decode(value)?;
+                let stored = decode_item(value)?;
                 let places = IndexEntries::of(&key, &stored.item);
                 expected.extend(stored.expires.map(|at| (expiry_row(at, row), IndexEntries::default())));
+                let owned =
+                    owned_entry(&key, &stored.item).map(|(owner, position)| owned_row(&owner, position));
+                expected.extend(owned.map(|row| (row, IndexEntries::default())));
                 if places.is_some() {
                     expected.insert(item_row(Table::IndexEntries, &key), places);
                     entries.add_item(key, &places);
@@ -51,22 +52,10 @@ pub(crate) fn verify(batch: &Batch<'_>) -> PortResult<()> {
             {
                 expected.insert(expiry_row(decode(value)?, row), IndexEntries::default());
             }
-            Some(&byte) if byte == Table::Owned as u8 => {
-                // Tasks of folders that earlier releases wrote have no such row, but a row without a task is an error.
-                let position = owned_position(row)?;
-                let task = rows.get(&item_row(Table::Items, &Key::Task(position.task)));
-                let stored: Option<Stored> = task.map(|value| decode(value)).transpose()?;
-                let entry = stored.and_then(|stored| owned_entry(&Key::Task(position.task), &stored.item));
-                if entry.is_none_or(|(owner, position)| owned_row(&owner, position) != *row) {
-                    return Err(corrupt(format!(
-                        "the list of an API key's tasks has {position:?}, which is none"
-                    )));
-                }
-            }
             Some(&byte) if byte == Table::IndexEntries as u8 => {
                 found.insert(row.clone(), decode(value)?);
             }
-            Some(&byte) if byte == Table::Expiry as u8 => {
+            Some(&byte) if byte == Table::Expiry as u8 || byte == Table::Owned as u8 => {
                 found.insert(row.clone(), IndexEntries::default());
             }
             Some(&byte) if byte == Table::Messages as u8 => {

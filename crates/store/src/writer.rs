@@ -15,7 +15,7 @@ use sn17_core::state::Key;
 use tokio::sync::mpsc;
 
 use crate::clock::Clock;
-use crate::codec::{Table, decode, encode, item_row};
+use crate::codec::{Table, decode_item, encode, item_row};
 use crate::indexes::Indexes;
 use crate::options::Options;
 use crate::recent::Recent;
@@ -173,11 +173,11 @@ impl<'a> Batch<'a> {
             return Ok(Some(recent));
         }
         let value = self.base.get(&item_row(Table::Items, key))?;
-        value.map(|value| decode(&value).map(Arc::new)).transpose()
+        value.map(|value| decode_item(&value).map(Arc::new)).transpose()
     }
 
     pub(crate) fn put(&mut self, row: Vec<u8>, value: Vec<u8>) {
-        if row.first() == Some(&(Table::Expiry as u8)) && row < self.progress.sweep_from {
+        if Table::Expiry.has(&row) && row < self.progress.sweep_from {
             self.progress.sweep_from.clone_from(&row);
         }
         self.changes.insert(row, Some(value.into()));

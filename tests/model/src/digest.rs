@@ -29,7 +29,8 @@ impl StateDigest {
         for key in std::mem::take(&mut self.touched) {
             match ledger.live(now, &key) {
                 Some(stored) => {
-                    let bytes = postcard::to_vec(&(key, stored))?;
+                    let bytes =
+                        postcard::to_vec(&(key, stored.rev, stored.decision, stored.expires, &stored.item))?;
                     self.items.insert(key, blake3::hash(&bytes));
                 }
                 None => {

@@ -349,7 +349,7 @@ impl Network {
             let entry = |partition, sort| Some(Entry { partition: text(partition)?, sort: text(sort)? });
             let row = Row {
                 place: place.clone(),
-                value: text("v").or(text("n")).or(text("at")).unwrap_or_default(),
+                value: text("i").or(text("v")).or(text("n")).or(text("at")).unwrap_or_default(),
                 rev: text("rev").and_then(|text| text.parse().ok()).unwrap_or_default(),
                 decision: DecisionId(0),
                 expires: text("exp").map(|text| UnixMs(text.parse().expect("a number"))),

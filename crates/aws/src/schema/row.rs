@@ -7,8 +7,8 @@ use sn17_core::state::{Item, Key};
 use super::index::{Entry, due, open, owned};
 use super::names::Place;
 use super::{
-    DECISION, DUE_PARTITION, DUE_SORT, EFFECTS, EXPIRES, OPEN_PARTITION, OPEN_SORT, OWNED_PARTITION,
-    OWNED_SORT, PARTITION_KEY, REVISION, SORT_KEY, TTL, VALUE,
+    DECISION, DUE_PARTITION, DUE_SORT, EFFECTS, EXPIRES, ITEM, OPEN_PARTITION, OPEN_SORT, OWNED_PARTITION,
+    OWNED_SORT, PARTITION_KEY, REVISION, SORT_KEY, TTL, migrate,
 };
 
 /// A value of an attribute.
@@ -83,7 +83,7 @@ impl Row {
         let mut attributes = vec![
             (PARTITION_KEY, Attribute::Text(self.place.partition)),
             (SORT_KEY, Attribute::Text(self.place.sort)),
-            (VALUE, Attribute::Text(self.value)),
+            (ITEM, Attribute::Text(self.value)),
             (REVISION, Attribute::Number(self.rev)),
             (DECISION, Attribute::Text(decision_text(self.decision))),
         ];
@@ -126,24 +126,31 @@ pub fn stored<'a>(key: &Key, field: impl Fn(&'static str) -> Option<&'a str>) ->
         Some(text) => Some(UnixMs(text.parse().ok().ok_or_else(invalid(EXPIRES))?)),
         None => None,
     };
-    let value = field(VALUE).ok_or_else(invalid(VALUE))?;
-    let item: Item = serde_json::from_str(value).map_err(|error| RowError::Value(*key, error))?;
-    let item = item.with_models_named();
+    let (item, expires) =
+        item(field, expires).ok_or_else(invalid(ITEM))?.map_err(|error| RowError::Value(*key, error))?;
     if !key.names(&item) {
-        return Err(RowError::Attribute(*key, VALUE));
+        return Err(RowError::Attribute(*key, ITEM));
     }
     Ok(Stored { rev, decision: DecisionId(decision), expires, item })
+}
+
+/// The item in a row of any store format, and its expiry, given the row's. `None` if the row has no item.
+pub fn item<'a>(
+    field: impl Fn(&'static str) -> Option<&'a str>,
+    expires: Option<UnixMs>,
+) -> Option<serde_json::Result<(Item, Option<UnixMs>)>> {
+    match field(ITEM) {
+        Some(json) => Some(serde_json::from_str(json).map(|item| (item, expires))),
+        None => migrate::item(field, expires),
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeMap;
 
-    use sn17_core::policy::Policy;
-    use sn17_core::scoring::Metrics;
-    use sn17_core::state::{ApiKey, KeyHash, ModelSet, Record, Submission, SubmissionState, Verdict};
+    use sn17_core::state::{ApiKey, KeyHash};
     use sn17_core::{Hotkey, TaskId};
-    use sn17_store::conformance::samples;
 
     use super::*;
 
@@ -179,37 +186,11 @@ mod tests {
         assert_eq!(back, item);
     }
 
-    /// A table may hold items that an older version of the program wrote.
+    /// A program of format 7 reads an item from `v`, and fails without that attribute.
     #[test]
-    fn items_written_before_there_were_duels_are_read() {
-        let record = Record::fresh(&Policy::default());
-        let items = [
-            (Item::Session(samples::session(5)), "Session", &["duels", "passes", "passes_at"][..]),
-            (Item::Record(record), "Record", &["draws"]),
-            (Item::Task(samples::task(UnixMs(5), 4)), "Task", &["judging"]),
-        ];
-        for (item, variant, later) in items {
-            let mut value = serde_json::to_value(&item).unwrap();
-            let fields = value[variant].as_object_mut().unwrap();
-            for name in later {
-                assert!(fields.remove(*name).is_some(), "{variant}.{name}");
-            }
-            assert_eq!(serde_json::from_value::<Item>(value).unwrap(), item);
-        }
-    }
-
-    #[test]
-    fn a_synthetic_score_of_release_0_1_names_its_models() {
-        let (now, models) = (UnixMs(5), ModelSet::Synthetic);
-        let verdict = Verdict { score: 0.8, metrics: Metrics::default(), synthetic: true, models };
-        let state = SubmissionState::Accepted(verdict);
-        let item = Item::Submission(Submission { state, ..samples::submission(now, now) });
-        let key = Key::Submission(TaskId(1), Hotkey([1; 32]));
-        let new = Stored { item, ..api_key().1 };
-        let mut attributes = text_of(Row::new(&key, &new, &[], 4).unwrap().attributes());
-        let old = attributes[VALUE].replace(",\"models\":\"synthetic\"", "");
-        assert_ne!(attributes.insert(VALUE, old.clone()), Some(old));
-        assert_eq!(stored(&key, |name| attributes.get(name).map(String::as_str)).unwrap(), new);
+    fn a_new_row_has_nothing_that_an_earlier_release_could_misread() {
+        let (key, item) = api_key();
+        assert!(!text_of(Row::new(&key, &item, &[], 4).unwrap().attributes()).contains_key("v"));
     }
 
     #[test]
@@ -217,7 +198,7 @@ mod tests {
         let (key, item) = api_key();
         let good = text_of(Row::new(&key, &item, &[], 4).unwrap().attributes());
         assert!(!good.contains_key(EFFECTS));
-        for (name, bad) in [(REVISION, "x"), (DECISION, "-"), (EXPIRES, "1.5"), (VALUE, "{}")] {
+        for (name, bad) in [(REVISION, "x"), (DECISION, "-"), (EXPIRES, "1.5"), (ITEM, "{}")] {
             let mut attributes = good.clone();
             attributes.insert(name, bad.to_owned());
             let error = stored(&key, |name| attributes.get(name).map(String::as_str)).unwrap_err();

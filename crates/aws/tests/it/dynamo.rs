@@ -1,5 +1,6 @@
 //! DynamoDB to test against: dynoxide in this process, or the engine that `SN17_AWS_ENDPOINT` names.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -346,26 +347,31 @@ impl Harness for DynamoHarness {
     async fn verify(&self) -> PortResult<()> {
         let found = self.client.scan().table_name(&self.options.table).send().await;
         for attributes in found.expect("the table can be scanned").items() {
-            let field = |name: &str| match attributes.get(name) {
-                Some(AttributeValue::S(text) | AttributeValue::N(text)) => Some(text.as_str()),
-                _ => None,
-            };
-            let text = |name| field(name).expect("every item has a key").to_owned();
-            let Some(key) = (Place { partition: text(PARTITION_KEY), sort: text(SORT_KEY) }).key() else {
-                continue;
-            };
-            let item = stored(&key, field).expect("every item can be read");
-            let row = Row::new(&key, &item, &[], self.options.shards).expect("an item is a row");
-            let derived = row.attributes();
-            for name in DERIVED {
-                let expected = derived.iter().find(|(derived, _)| *derived == name);
-                let expected = expected.map(|(_, attribute)| match attribute {
-                    Attribute::Text(text) => text.clone(),
-                    Attribute::Number(number) => number.to_string(),
-                });
-                assert_eq!(field(name).map(str::to_owned), expected, "`{name}` of {key:?}");
-            }
+            assert_index_entries_are_derived(attributes, self.options.shards);
         }
         Ok(())
+    }
+}
+
+/// If the row is an item's, checks that the item can be read, and that the row has the index entries that are derived from it.
+pub(crate) fn assert_index_entries_are_derived(attributes: &HashMap<String, AttributeValue>, shards: u16) {
+    let field = |name: &str| match attributes.get(name) {
+        Some(AttributeValue::S(text) | AttributeValue::N(text)) => Some(text.as_str()),
+        _ => None,
+    };
+    let text = |name| field(name).expect("every item has a key").to_owned();
+    let Some(key) = (Place { partition: text(PARTITION_KEY), sort: text(SORT_KEY) }).key() else {
+        return;
+    };
+    let item = stored(&key, field).expect("every item can be read");
+    let row = Row::new(&key, &item, &[], shards).expect("an item is a row");
+    let derived = row.attributes();
+    for name in DERIVED {
+        let expected = derived.iter().find(|(derived, _)| *derived == name);
+        let expected = expected.map(|(_, attribute)| match attribute {
+            Attribute::Text(text) => text.clone(),
+            Attribute::Number(number) => number.to_string(),
+        });
+        assert_eq!(field(name).map(str::to_owned), expected, "`{name}` of {key:?}");
     }
 }

@@ -155,7 +155,7 @@ impl World {
             let entry = |partition, sort| Some(Entry { partition: text(partition)?, sort: text(sort)? });
             let row = Row {
                 place,
-                value: text("v").expect("every item has a value"),
+                value: text("i").expect("every item has a value"),
                 rev: text("rev").expect("every item has a revision").parse().expect("a number"),
                 decision: DecisionId(0),
                 expires: text("exp").map(|text| UnixMs(text.parse().expect("a number"))),

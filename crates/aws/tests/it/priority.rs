@@ -51,7 +51,7 @@ impl Stack {
 
 async fn dispatch(queue: &PriorityQueue, effect: Effect, kind: TaskKind) {
     let item = Item::Submission(Submission { kind, ..submission(UnixMs(0), UnixMs(1)) });
-    let record = classify(&[effect], Some(&serde_json::to_string(&item).unwrap()));
+    let record = classify(&[effect], Some(&item));
     send_all(queue, &[record]).await.remove(0).unwrap();
 }
 

@@ -1,6 +1,6 @@
 //! The tables and the buckets that releases have written, served by this version.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::fs;
 use std::path::Path;
 use std::sync::Arc;
@@ -38,6 +38,7 @@ use crate::blobs::Strict;
 use crate::dynamo::{self, Engine};
 
 const ADMIN_KEY: &str = "what the operators of the tests show at the door";
+const SHARDS: u16 = 4;
 
 /// A stack as it was saved.
 struct Release {
@@ -419,7 +420,9 @@ impl Stack {
                 .unwrap()
                 .iter()
                 .map(|(name, value)| (name.clone(), attribute(value)));
-            client.put_item().table_name(&table).set_item(Some(item.collect())).send().await.unwrap();
+            let item: HashMap<_, _> = item.collect();
+            dynamo::assert_index_entries_are_derived(&item, SHARDS);
+            client.put_item().table_name(&table).set_item(Some(item)).send().await.unwrap();
         }
 
         let s3 = Strict::start().await;
@@ -431,7 +434,7 @@ impl Stack {
 
         let now = release.now;
         let host = Host { now: Arc::new(move || now), ..native::host() };
-        let options = LedgerOptions { shards: 4, ..LedgerOptions::new(&table) };
+        let options = LedgerOptions { shards: SHARDS, ..LedgerOptions::new(&table) };
         let ports = Ports {
             ledger: Arc::new(DynamoLedger::new(client, options, host.clone(), s3.clients.sleep())),
             blobs: Arc::new(native::blobs(&s3.bucket, &s3.clients, &host)),

@@ -1,6 +1,7 @@
 //! By which models scores were made, in what release 0.1 has stored.
 
 use serde_json::Value;
+use sn17_core::migrate;
 use sn17_core::state::{Item, ModelSet};
 
 use crate::arena::arena;
@@ -43,8 +44,7 @@ fn scores_that_release_0_1_has_stored_name_their_models() {
             let mut old = value.clone();
             without_models(&mut old);
             named += usize::from(old != value);
-            let item: Item = serde_json::from_value(old).unwrap();
-            assert_eq!(item.with_models_named(), stored.item);
+            assert_eq!(migrate::item(&old.to_string(), None).unwrap().0, stored.item);
         }
         assert_eq!(named, 6, "four submissions, a duel and a task");
     }

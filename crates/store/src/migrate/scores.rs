@@ -1,27 +1,24 @@
 //! Format 5: each stored score names the models that made it, right after `synthetic`, and a miner's record ends with the
 //! time of its last synthetic result.
 //!
-//! Types of the core stand here for their shapes in format 4. If one of them changes, its old shape must be kept here.
+//! The parts that format 4 shares with format 7 are read with the types of that format.
 
 use std::collections::BTreeSet;
 
 use serde::de::DeserializeOwned;
 use sn17_app::ports::PortResult;
-use sn17_core::judging::Likeness;
 use sn17_core::ledger::{DecisionId, Stored};
-use sn17_core::scoring::Metrics;
-use sn17_core::state::{
-    Holder, Item, Key, KeyHash, Origin, Prompt, SubmissionState, TaskKind, TaskRank, Verdict,
-};
+use sn17_core::state::{Item, Key, KeyHash, SubmissionState, Verdict};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
-use crate::codec::{DUEL, RECORD, SUBMISSION, TASK, Table, corrupt, decode, encode, item_key, item_row};
+use super::format_7::{Holder, Likeness, Metrics, Origin, Prompt, Sha256, TaskKind, TaskRank};
+use crate::codec::{
+    DUEL, RECORD, SUBMISSION, TASK, Table, corrupt, decode_item, encode_item, item_key, item_row,
+};
 use crate::rows::{Rows, try_scan};
 
 /// What comes before an item: revision, decision, expiry, and the number of the item's kind.
 type Head = (u64, DecisionId, Option<UnixMs>, u32);
-/// The 32 bytes of a SHA-256 hash are stored like those of an API key's.
-type Sha256 = KeyHash;
 
 /// The format that this file leads to.
 pub(super) const FORMAT: u8 = 5;
@@ -44,7 +41,7 @@ pub(super) fn find_synthetic_rewards(rows: &dyn Rows) -> PortResult<()> {
             let results = record.accepted.accepted_secs().iter().rev();
             let last = results.copied().find(|secs| !real.contains(&(hotkey, *secs)));
             record.last_synthetic = Some(last.unwrap_or_default());
-            changes.push((item_row(Table::Items, &key), Some(encode(&stored)?.into())));
+            changes.push((item_row(Table::Items, &key), Some(encode_item(&stored)?.into())));
         }
         Ok(())
     })?;
@@ -59,7 +56,7 @@ fn for_each(
 ) -> PortResult<()> {
     let table = Table::Items as u8;
     try_scan(&*rows.snapshot(), &[table, kind], &[table, kind + 1], |row, value| {
-        visit(item_key(row)?, decode(value)?)?;
+        visit(item_key(row)?, decode_item(value)?)?;
         Ok(true)
     })
 }
@@ -151,76 +148,40 @@ impl Rewriter<'_> {
 #[cfg(test)]
 mod tests {
     use sn17_core::policy::Policy;
-    use sn17_core::state::{Duel, DuelNonce, Entry, ModelSet, Record, Side, Submission, Task, TaskResult};
+    use sn17_core::scoring;
+    use sn17_core::state::{ModelSet, Record, Submission};
 
     use super::*;
-    use crate::conformance::samples::{duel, hotkey, judged, score_effect, submission, task, task_id};
+    use crate::codec::encode;
+    use crate::conformance::samples::{hotkey, score_effect, submission, task_id};
+    use crate::migrate::format_7::tests::{SAMPLES, value};
     use crate::rows::memory::MemoryRows;
 
     const NOW: UnixMs = UnixMs(1_750_000_000_000);
 
-    /// Items with scores of synthetic models and of `models`.
-    fn items(models: ModelSet) -> Vec<(Key, Item)> {
-        let result = |synthetic| TaskResult {
-            hotkey: hotkey(1),
-            uid: 1,
-            rating: 1500.0,
-            score: 0.8,
-            standing: TaskRank::Won,
-            contends: true,
-            submit_time: -1,
-            blob: "submissions/one".to_owned(),
-            bytes: 1_500_000,
-            synthetic,
-            models,
-        };
-        let verdict = |synthetic| Verdict { score: 0.8, metrics: Metrics::default(), synthetic, models };
-        let entry = |synthetic| Entry::Delivered { score: 0.8, sha256: [7; 32], synthetic, models };
-        let side = |entry| Side { entry, ..duel(NOW).left };
-        let reason = || "it is empty".to_owned();
-        let states = [
-            SubmissionState::Submitted { resends: 1, resend_at: NOW },
-            SubmissionState::Accepted(verdict(true)),
-            SubmissionState::Rejected { reason: reason(), verdict: Some(verdict(true)) },
-            SubmissionState::Rejected { reason: reason(), verdict: None },
-            SubmissionState::Empty,
-            SubmissionState::Failed { reason: reason() },
-        ];
-        let submissions = states.map(|state| Item::Submission(Submission { state, ..submission(NOW, NOW) }));
-        let pairs = [
-            (entry(true), entry(true)),
-            (Entry::Awaited, entry(true)),
-            (entry(true), Entry::Missing { reason: reason() }),
-        ];
-        let duels = pairs.map(|(left, right)| {
-            Item::Duel(Duel { left: side(left), right: side(right), state: judged(NOW), ..duel(NOW) })
-        });
-        let results = vec![result(true), result(true)];
-        let task = Item::Task(Task { results, ..task(NOW, 4) });
-        let (id, nonce) = (task_id(NOW, 1), DuelNonce(5));
-        let mut items = vec![(Key::Task(id), task)];
-        items.extend(submissions.map(|item| (Key::Submission(id, hotkey(1)), item)));
-        items.extend(duels.map(|item| (Key::Duel(nonce), item)));
-        items
-    }
-
-    fn value(item: &Item) -> Vec<u8> {
-        let head = (7_u64, DecisionId(u128::MAX), Some(NOW));
-        encode(&(head, item)).unwrap().split_off(1)
-    }
-
     #[test]
     fn scores_of_format_4_name_their_models() {
         let mut added = 0;
-        for ((key, item), (_, other)) in items(ModelSet::Synthetic).into_iter().zip(items(ModelSet::Open)) {
-            // What depends on the models is what format 4 does not have.
-            let (new, other) = (value(&item), value(&other));
-            let old: Vec<u8> =
-                new.iter().zip(&other).filter(|(one, other)| one == other).map(|(byte, _)| *byte).collect();
-            added += new.len() - old.len();
-            assert_eq!(with_models(&item_row(Table::Items, &key), &old).unwrap(), new, "{item:?}");
+        for (name, kind) in [("Task", TASK), ("Submission", SUBMISSION), ("Duel", DUEL)] {
+            // Format 4 has no scores of the open models.
+            let is_sample = |json: &&str| {
+                json.starts_with(&format!("{{\"{name}\"")) && !json.contains(r#""models":"open""#)
+            };
+            for json in SAMPLES.lines().filter(is_sample) {
+                // What depends on the models is what format 4 does not have.
+                let (new, other) =
+                    (value(json), value(&json.replace(r#""models":"synthetic""#, r#""models":"open""#)));
+                let old: Vec<u8> = new
+                    .iter()
+                    .zip(&other)
+                    .filter(|(one, other)| one == other)
+                    .map(|(byte, _)| *byte)
+                    .collect();
+                added += new.len() - old.len();
+                assert_eq!(with_models(&[Table::Items as u8, kind], &old).unwrap(), new, "{json}");
+            }
         }
-        assert_eq!(added, 8);
+        assert_eq!(added, 9);
     }
 
     #[test]
@@ -228,7 +189,8 @@ mod tests {
         let rows = MemoryRows::default();
         let put = |key: Key, item: Item| {
             let stored = Stored { rev: 1, decision: DecisionId(0), expires: None, item };
-            rows.commit(vec![(item_row(Table::Items, &key), Some(encode(&stored).unwrap().into()))]).unwrap();
+            rows.commit(vec![(item_row(Table::Items, &key), Some(encode_item(&stored).unwrap().into()))])
+                .unwrap();
         };
         // The submission for the last result of miner 3 is gone.
         for (number, submissions, accepted) in [
@@ -238,7 +200,7 @@ mod tests {
         ] {
             for (secs, synthetic) in submissions.iter().copied() {
                 let models = ModelSet::known_by(synthetic);
-                let verdict = Verdict { score: 0.8, metrics: Metrics::default(), synthetic, models };
+                let verdict = Verdict { score: 0.8, metrics: scoring::Metrics::default(), synthetic, models };
                 let state = SubmissionState::Accepted(verdict);
                 let submission = Submission { state, ..submission(UnixMs::from_secs(secs), NOW) };
                 put(Key::Submission(task_id(NOW, secs), hotkey(number)), Item::Submission(submission));

@@ -2,16 +2,17 @@
 
 use sn17_app::ports::PortResult;
 
-use super::scores;
+use super::{format_7, scores};
 use crate::codec::{FORMAT, TASK, Table, corrupt};
 use crate::folder::NAME_FILE;
 
 /// Converts one row's value from one format to the next. Takes the row's key, and the value without its format byte.
 pub(crate) type Step = fn(row: &[u8], value: &[u8]) -> PortResult<Vec<u8>>;
 
-/// The upgrade steps, one per format, beginning with the step from [`FIRST`]. Every change to the shape or meaning
-/// of a stored value needs a new step at the end.
-pub(crate) const STEPS: &[Step] = &[with_loans, with_webhook, scores::with_models, with_extras, unchanged];
+/// The upgrade steps, one per format, beginning with the step from [`FIRST`]. Every change to the meaning of a
+/// stored value needs a new step at the end, and so does every change to its shape other than an item's new optional field.
+pub(crate) const STEPS: &[Step] =
+    &[with_loans, with_webhook, scores::with_models, with_extras, unchanged, format_7::with_named_fields];
 const _: () = assert!(after(FIRST, STEPS) == FORMAT, "a new step makes a new format");
 
 /// The first released format. That release did not yet write a format file.
@@ -48,10 +49,15 @@ pub(crate) const fn after(format: u8, steps: &[Step]) -> u8 {
     format + steps.len() as u8
 }
 
+/// The steps that lead from `format` to today's.
+pub(crate) fn steps_from(format: u8) -> PortResult<&'static [Step]> {
+    let steps = format.checked_sub(FIRST).and_then(|done| STEPS.get(usize::from(done)..));
+    steps.ok_or_else(|| corrupt(format!("no release has had format {format}")))
+}
+
 /// A value of any format that this program reads, in today's.
 pub(crate) fn brought_forward(row: &[u8], value: &[u8], format: u8) -> PortResult<Vec<u8>> {
-    let steps = format.checked_sub(FIRST).and_then(|done| STEPS.get(usize::from(done)..));
-    step(row, value, format, steps.ok_or_else(|| corrupt(format!("no release has had format {format}")))?)
+    step(row, value, format, steps_from(format)?)
 }
 
 pub(super) fn step(row: &[u8], value: &[u8], format: u8, steps: &[Step]) -> PortResult<Vec<u8>> {

@@ -176,6 +176,16 @@ async fn an_unknown_format_is_refused_and_no_file_changes() {
 }
 
 #[tokio::test]
+async fn a_program_of_the_previous_format_refuses_the_store_before_it_writes() {
+    let (root, folder) = store().await;
+    let before = files(root.path());
+    let refused = open(&folder, CACHE_BYTES, &STEPS[..STEPS.len() - 1]).err().unwrap();
+    let reason = refused.source().unwrap().to_string();
+    assert!(reason.starts_with(&format!("it has format {FORMAT} ")), "{reason}");
+    assert_eq!(files(root.path()), before);
+}
+
+#[tokio::test]
 async fn a_step_that_fails_leaves_the_old_store() {
     let (root, folder) = store().await;
     let before = files(root.path());
@@ -190,7 +200,7 @@ async fn an_upgrade_without_room_does_not_begin() {
     let (root, folder) = store().await;
     let free = free_bytes(&folder).unwrap();
     // The file is sparse, so it takes no disk space itself.
-    File::create(folder.join("sparse")).unwrap().set_len(free).unwrap();
+    File::create(folder.join("sparse")).unwrap().set_len(free / 4).unwrap();
     let refused = open(&folder, CACHE_BYTES, &and(&[add_a])).err().unwrap();
     assert!(refused.source().unwrap().to_string().contains(" MB of disk, and "), "{refused:?}");
     assert_eq!(names(&root), ["ledger"]);

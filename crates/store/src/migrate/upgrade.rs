@@ -6,10 +6,8 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::scores;
 use super::steps::{Step, after};
 use super::values::bring_forward;
-use crate::codec::FORMAT;
 use crate::disk::free_bytes;
 use crate::folder::{NAME_FILE, contents, name};
 use crate::rows::durable::DurableRows;
@@ -17,6 +15,10 @@ use crate::rows::durable::DurableRows;
 /// Size of the cache for blocks read from disk during an upgrade, in bytes. It is small, as each row is read only
 /// once.
 pub(super) const CACHE_BYTES: u64 = 8 << 20;
+
+/// The free space that an upgrade needs, in sizes of the old store: one for the copy, three for the items as JSON, and one for
+/// compactions.
+const SPACE_FACTOR: u64 = 5;
 
 pub(crate) type Failure = Box<dyn Error + Send + Sync>;
 
@@ -45,9 +47,10 @@ pub(crate) fn upgrade(folder: &Path, format: u8, steps: &[Step]) -> Result<(), F
     let to = after(format, steps);
     let bytes = contents(folder)?.iter().map(|(_, metadata)| metadata.len()).sum::<u64>();
     let megabytes = bytes.div_ceil(1_000_000);
-    // Space for the copy, and for writing every row in it once more.
-    let needed = 2 * megabytes;
-    if let Some(free) = free_bytes(folder).map(|free| free / 1_000_000).filter(|free| *free < needed) {
+    let needed = SPACE_FACTOR * megabytes;
+    // `folder` may be a link to another disk than the draft's.
+    let free = draft.parent().and_then(free_bytes).map(|free| free / 1_000_000);
+    if let Some(free) = free.filter(|free| *free < needed) {
         return Err(
             format!("the upgrade to format {to} needs {needed} MB of disk, and {free} are free").into()
         );
@@ -81,9 +84,6 @@ fn write_draft(folder: &Path, draft: &Path, format: u8, steps: &[Step]) -> Resul
     let rows = DurableRows::open(draft, CACHE_BYTES)?;
     rows.check_commits(folder)?;
     bring_forward(&rows, format, steps)?;
-    if format < scores::FORMAT && after(format, steps) == FORMAT {
-        scores::find_synthetic_rewards(&rows)?;
-    }
     drop(rows);
     for (path, _) in contents(draft)? {
         File::open(path)?.sync_all()?;
