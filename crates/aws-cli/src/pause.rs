@@ -12,6 +12,7 @@ use sn17_core::task::model::Schedule;
 use sn17_deploy::generators::records;
 use sn17_deploy::stack::Stack;
 use sn17_deploy::target::Target;
+use sn17_deploy::upgrade;
 
 use crate::cloud::Cloud;
 use crate::table::Table;
@@ -44,11 +45,9 @@ pub(crate) fn run(arguments: &PauseArgs) -> anyhow::Result<()> {
     } else {
         check_release(stack)?;
     }
-    begin(
-        cloud,
-        &Table::new(cloud, stack.output("TableName")?),
-        if arguments.hard { 0 } else { arguments.wait },
-    )?;
+    let table = &Table::new(cloud, stack.output("TableName")?);
+    upgrade::keep_paused(&cloud.account, &table.name)?;
+    begin(cloud, table, if arguments.hard { 0 } else { arguments.wait })?;
     println!("{0} is paused, and sets no weights, until `sn17-aws resume --stack {0}`", stack.name);
     Ok(())
 }
@@ -62,16 +61,16 @@ pub(crate) fn resume(target: &Target) -> anyhow::Result<()> {
         "{} has an unfinished restore: run `sn17-aws restore` again",
         stack.name
     );
+    upgrade::abandon(&cloud.account, stack)?;
     end(cloud, stack, table)?;
     records::wake(&cloud.account, stack)?;
     println!("{} is running", stack.name);
     Ok(())
 }
 
-/// The functions of a stack without this parameter ignore the mode, and would keep writing.
 pub(crate) fn check_release(stack: &Stack) -> anyhow::Result<()> {
     anyhow::ensure!(
-        stack.parameters.contains_key("WeightsVersionKey"),
+        upgrade::can_pause(stack),
         "{} cannot be paused yet: deploy this release first",
         stack.name
     );

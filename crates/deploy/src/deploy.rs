@@ -1,6 +1,6 @@
 //! The command `deploy`: from credentials to a network that has scored a task.
 //!
-//! It keeps no state of its own. Each step looks at what is there, so a run that was broken off is completed by the next.
+//! It keeps no state on this machine. Each step looks at what is there, so a run that was broken off is completed by the next.
 
 mod dry_run;
 
@@ -14,7 +14,7 @@ use serde_json::json;
 use crate::account::Account;
 use crate::edges::Edge;
 use crate::generators::{GeneratorArgs, Report, Update};
-use crate::parameters::{GENERATOR_KEYS, GENERATORS, HOTKEY_SECRET, Parameters, Values, Worker};
+use crate::parameters::{GENERATOR_KEYS, GENERATORS, HOTKEY_SECRET, Parameters, Values};
 use crate::plan::{HOTKEY, Plan};
 use crate::policy::{self, POLICY, Wishes};
 use crate::progress::Progress;
@@ -190,7 +190,7 @@ impl DeployArgs {
         ));
         lines.extend(plan.edge_warning().map(|warning| format!("warning  {warning}")));
         lines.extend(reminders(account, &stack)?);
-        let unscored = (plan.parameters.worker() == Worker::None).then_some("nothing scores");
+        let unscored = (!plan.parameters.has_scorers()).then_some("nothing scores");
         let emulated = (account.emulator.is_some() && !plan.parameters.has_scoring_function())
             .then_some("the emulator runs no containers");
         let generators = generators.map(Update::into_report);

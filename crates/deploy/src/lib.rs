@@ -35,5 +35,6 @@ pub mod source;
 pub mod stack;
 pub mod table_format;
 pub mod target;
+pub mod upgrade;
 mod worker_image;
 mod workers;

@@ -10,6 +10,7 @@ use crate::sdk::rows;
 /// The parameter with which a stack sets weights.
 pub(crate) const HOTKEY_SECRET: &str = "WeightsHotkeySecretArn";
 pub(crate) const SUBTENSOR: &str = "Subtensor";
+pub(crate) const ROLL_BACK: &str = "RollBack";
 pub const GENERATORS: &str = "Generators";
 pub const GENERATOR_KEYS: &str = "GeneratorKeysSecretArn";
 
@@ -80,6 +81,11 @@ impl Parameters {
     /// The template's condition `HasScorer`.
     pub(crate) fn has_scoring_function(&self) -> bool {
         self.worker() == Worker::Lambda || self.get("Worker") == "GPU"
+    }
+
+    /// Whether anything in the stack scores submissions.
+    pub(crate) fn has_scorers(&self) -> bool {
+        self.worker() != Worker::None
     }
 
     /// The template's condition `HasPrompts`.
@@ -224,6 +230,8 @@ pub mod tests {
     pub(crate) fn parameters(present: &str, named: &str) -> anyhow::Result<Parameters> {
         let template = json!({ "Parameters": {
             "Worker": { "Type": "String", "Default": "auto", "AllowedValues": ["auto", "Lambda", "CPU", "GPU", "GPU-only", "none"] },
+            "Stage": { "Type": "String", "Default": "dev" },
+            "RollBack": { "Type": "String", "Default": "on-alarms" },
             "WorkerImage": { "Type": "String", "Default": "", "MaxLength": 5 },
             "Domains": { "Type": "String", "Default": "" },
             "CertificateArn": { "Type": "String", "Default": "" },

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use crate::account::Account;
 use crate::architecture::Architecture;
-use crate::parameters::{Parameters, SUBTENSOR, Values};
+use crate::parameters::{Parameters, ROLL_BACK, SUBTENSOR, Values};
 use crate::policy::Defaults;
 use crate::progress::Progress;
 use crate::quotas::FitOptions;
@@ -18,6 +18,7 @@ use crate::sam::Change;
 use crate::sn17::Sn17;
 use crate::source::{Code, Source};
 use crate::stack::{self, Stack};
+use crate::upgrade::Upgrade;
 use crate::worker_image::{WORKER_IMAGE, WorkerImage};
 use crate::{budget, hotkey, model_checks, models, quotas, revision, sam, table_format, target, workers};
 
@@ -36,7 +37,9 @@ pub struct Plan<'a> {
     /// The stack as it is, if it has resources.
     pub(crate) present: Option<Stack>,
     /// Whether the stack was last deployed by an earlier release.
-    is_upgrade: bool,
+    is_new_release: bool,
+    /// Set if the stack's table has an earlier store format.
+    pub(crate) upgrade: Option<Upgrade<'a>>,
     /// The containers' image, if this deployment provides it.
     pub(crate) image: Option<WorkerImage>,
     pub template: Value,
@@ -95,7 +98,7 @@ impl<'a> Plan<'a> {
             named.insert(budget::IN_STACK.to_owned(), "false".to_owned());
         }
         let present = find_stack()?;
-        let is_upgrade = if let Some(present) = &present {
+        let is_new_release = if let Some(present) = &present {
             table_format::check(account, present, progress)?
         } else {
             target::check_new_stack_name(stack, &account.region)?;
@@ -114,16 +117,31 @@ impl<'a> Plan<'a> {
         let values =
             present.as_ref().map(|stack| present_values(account, stack)).transpose()?.unwrap_or_default();
         let mut parameters = Parameters::new(&template, values, named)?;
+        let upgrade =
+            present.as_ref().map(|stack| Upgrade::find(account, stack, progress)).transpose()?.flatten();
+        if let Some(upgrade) = &upgrade {
+            upgrade.keep_roll_back(&mut parameters)?;
+        }
         let image = WorkerImage::plan(account, stack, &mut parameters)?;
-        if is_upgrade {
+        if is_new_release {
             workers::check_upgrade(&parameters, image.is_some())?;
         }
         for note in workers::prepare(account, &mut parameters)? {
             progress.say("workers", &note);
         }
         model_checks::check_parameters(&parameters)?;
-        let plan =
-            Self { source, account, stack, progress, present, is_upgrade, image, template, parameters };
+        let plan = Self {
+            source,
+            account,
+            stack,
+            progress,
+            present,
+            is_new_release,
+            upgrade,
+            image,
+            template,
+            parameters,
+        };
         if let Some(warning) = plan.edge_warning() {
             progress.say("warning", &warning);
         }
@@ -132,7 +150,7 @@ impl<'a> Plan<'a> {
 
     /// What an upgrade does to the stack's edges.
     pub(crate) fn edge_warning(&self) -> Option<String> {
-        (self.is_upgrade && !self.parameters.get("EdgeUrl").is_empty()).then(|| {
+        (self.is_new_release && !self.parameters.get("EdgeUrl").is_empty()).then(|| {
             format!(
                 "once the stack is upgraded, its edges respond with 503 until they run sn17 {} too: run `{} edge deploy` for a \
                  Worker, or start Spin from this release",
@@ -199,14 +217,22 @@ impl<'a> Plan<'a> {
             // A function that changes its models needs them as soon as it is updated.
             models::upload(account, folder, &uri, progress)?;
         }
-        let is_prod = |parameters: &Parameters| parameters.get("Stage") == "prod";
-        if is_prod(&self.parameters) && self.parameters.before().is_none() {
-            // A protected table would block the rollback of a first deployment.
-            let mut unprotected = parameters.clone();
-            unprotected.insert(TABLE_PROTECTION.to_owned(), "false".to_owned());
-            sam::deploy(account, Change { stack, template, parameters: &unprotected, bucket }, progress)?;
+        let change = Change { stack, template, parameters: &parameters, bucket };
+        let Some(upgrade) = &self.upgrade else { return self.deploy(change, models) };
+        upgrade.begin(&self.parameters)?;
+        let upgraded = self.deploy(change, models).and_then(|stack| upgrade.finish(&stack).map(|()| stack));
+        upgraded.with_context(|| upgrade.unfinished())
+    }
+
+    /// Creates or updates the stack, and uploads the `models` in this folder.
+    fn deploy(&self, change: Change<'_>, models: Option<PathBuf>) -> anyhow::Result<Stack> {
+        let Self { account, stack, progress, .. } = *self;
+        if let Some((name, value)) = interim_parameter(&self.parameters, self.upgrade.is_some()) {
+            let mut parameters = change.parameters.clone();
+            parameters.insert(name.to_owned(), value.to_owned());
+            sam::deploy(account, Change { parameters: &parameters, ..change }, progress)?;
         }
-        sam::deploy(account, Change { stack, template, parameters: &parameters, bucket }, progress)?;
+        sam::deploy(account, change, progress)?;
         let stack = Stack::get(account, stack)?;
         table_format::write(account, &stack, table_format::FORMAT)?;
         table_format::note_writer(account, &stack.output("TableName")?, table_format::OWN_VERSION)?;
@@ -250,6 +276,23 @@ impl<'a> Plan<'a> {
     }
 }
 
+fn is_prod(parameters: &Parameters) -> bool {
+    parameters.get("Stage") == "prod"
+}
+
+/// A parameter that needs another value while the functions are deployed. A second update then sets the wanted value.
+fn interim_parameter(parameters: &Parameters, changes_format: bool) -> Option<(&'static str, &'static str)> {
+    if !is_prod(parameters) {
+        None
+    } else if parameters.before().is_none() {
+        // A protected table would block the rollback of a first deployment.
+        Some((TABLE_PROTECTION, "false"))
+    } else {
+        // The pause's own responses raise the alarms, and the old functions cannot read what the new functions have written.
+        (changes_format && parameters.get(ROLL_BACK) != "never").then_some((ROLL_BACK, "never"))
+    }
+}
+
 /// The stack's parameters. CloudFormation masks `Subtensor` even if it is empty, so only the resources show a chain.
 fn present_values(account: &Account, stack: &Stack) -> anyhow::Result<Values> {
     let mut values = stack.parameters.clone();
@@ -259,4 +302,25 @@ fn present_values(account: &Account, stack: &Stack) -> anyhow::Result<Values> {
         nodes.clear();
     }
     Ok(values)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::parameters::tests::parameters;
+
+    #[test]
+    fn no_alarm_rolls_back_a_new_format() {
+        let interim = |present, named, changes_format| {
+            interim_parameter(&parameters(present, named).unwrap(), changes_format)
+        };
+        assert_eq!(interim("Stage=prod", "", true), Some((ROLL_BACK, "never")));
+        assert_eq!(
+            interim("Stage=prod RollBack=never", "RollBack=on-alarms", true),
+            Some((ROLL_BACK, "never"))
+        );
+        assert_eq!(interim("Stage=prod RollBack=never", "", true), None);
+        assert_eq!([interim("Stage=prod", "", false), interim("Stage=dev", "", true)], [None, None]);
+        assert_eq!(interim("", "Stage=prod", false), Some((TABLE_PROTECTION, "false")));
+    }
 }

@@ -17,14 +17,34 @@ const SORT: &str = "X";
 const WRITER_SORT: &str = "written-by";
 pub(crate) const OWN_VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// Fails unless this release can read a table whose row has the value `format`.
-pub fn ensure_supported(table: &str, format: &str) -> anyhow::Result<()> {
-    anyhow::ensure!(
-        format.parse().is_ok_and(|format: u8| format <= FORMAT),
-        "the table {table} has format {format}, and this release reads up to {FORMAT}: use the release that deployed the \
-         stack, or restore an earlier backup into a new stack"
-    );
-    Ok(())
+/// Parses the value of a format's row. Fails unless this release can read a table of that format.
+pub fn ensure_supported(table: &str, format: &str) -> anyhow::Result<u8> {
+    format.parse().ok().filter(|format| *format <= FORMAT).with_context(|| {
+        format!(
+            "the table {table} has format {format}, and this release reads up to {FORMAT}: use the release that deployed the \
+             stack, or restore an earlier backup into a new stack"
+        )
+    })
+}
+
+/// The table's format, if one is recorded. Fails unless this release can read that format.
+pub(crate) fn read(account: &Account, table: &str) -> anyhow::Result<Option<u8>> {
+    read_row(account, table, SORT)?["v"]["S"]
+        .as_str()
+        .map(|format| ensure_supported(table, format))
+        .transpose()
+}
+
+/// Whether the settings that the stack's sweeper has last published are of this release.
+pub(crate) fn runs_this_release(account: &Account, table: &str) -> anyhow::Result<bool> {
+    let key = json!({ "pk": { "S": "X#settings" }, "sk": { "S": "X" } });
+    let row = account.sdk.call(
+        "dynamodb",
+        "get_item",
+        json!({ "TableName": table, "Key": key, "ConsistentRead": true }),
+    )?;
+    let settings = serde_json::from_str::<Value>(row["Item"]["v"]["S"].as_str().unwrap_or_default());
+    Ok(settings.is_ok_and(|settings| settings["release"] == OWN_VERSION))
 }
 
 /// Fails if a release with a later format has deployed the stack. A table without the row has an earlier format.
@@ -32,9 +52,7 @@ pub fn ensure_supported(table: &str, format: &str) -> anyhow::Result<()> {
 pub(crate) fn check(account: &Account, stack: &Stack, progress: Progress) -> anyhow::Result<bool> {
     // A stack whose creation did not finish has no outputs, and no data.
     let Ok(table) = stack.output("TableName") else { return Ok(false) };
-    if let Some(format) = read_row(account, &table, SORT)?["v"]["S"].as_str() {
-        ensure_supported(&table, format)?;
-    }
+    read(account, &table)?;
     let Some(writer) = writer(account, &table)? else { return Ok(true) };
     if is_newer(&writer, OWN_VERSION) {
         progress.say("warning", &downgrade_warning(&table, &writer));
@@ -52,15 +70,8 @@ pub fn note_writer(account: &Account, table: &str, version: &str) -> anyhow::Res
     if !replaces_writer(version, writer(account, table)?.as_deref()) {
         return Ok(());
     }
-    let mut item = key(WRITER_SORT);
-    // A backup checks the format in every row of this partition.
-    item["v"] = json!({ "S": FORMAT.to_string() });
-    item["version"] = json!({ "S": version });
-    account
-        .sdk
-        .call("dynamodb", "put_item", json!({ "TableName": table, "Item": item }))
-        .with_context(|| format!("cannot record the version in the table {table}: run the command again"))?;
-    Ok(())
+    write_row(account, table, WRITER_SORT, json!({ "version": { "S": version } }))
+        .with_context(|| format!("cannot record the version in the table {table}: run the command again"))
 }
 
 fn replaces_writer(version: &str, recorded: Option<&str>) -> bool {
@@ -81,12 +92,12 @@ fn downgrade_warning(table: &str, writer: &str) -> String {
     )
 }
 
-fn key(sort: &str) -> Value {
+pub(crate) fn key(sort: &str) -> Value {
     json!({ "pk": { "S": PARTITION }, "sk": { "S": sort } })
 }
 
 /// Returns null if the table has no such row.
-fn read_row(account: &Account, table: &str, sort: &str) -> anyhow::Result<Value> {
+pub(crate) fn read_row(account: &Account, table: &str, sort: &str) -> anyhow::Result<Value> {
     let request = json!({ "TableName": table, "Key": key(sort), "ConsistentRead": true });
     let response = account
         .sdk
@@ -95,14 +106,20 @@ fn read_row(account: &Account, table: &str, sort: &str) -> anyhow::Result<Value>
     Ok(response["Item"].clone())
 }
 
+/// Writes a row with these attributes. Every row names a format, because a backup checks all rows of the partition.
+pub(crate) fn write_row(account: &Account, table: &str, sort: &str, attributes: Value) -> anyhow::Result<()> {
+    let mut item = key(sort);
+    item["v"] = json!({ "S": FORMAT.to_string() });
+    for (name, value) in attributes.as_object().into_iter().flatten() {
+        item[name] = value.clone();
+    }
+    account.sdk.call("dynamodb", "put_item", json!({ "TableName": table, "Item": item })).map(drop)
+}
+
 pub fn write(account: &Account, stack: &Stack, format: u8) -> anyhow::Result<()> {
     let table = stack.output("TableName")?;
-    let item = json!({ "pk": { "S": PARTITION }, "sk": { "S": SORT }, "v": { "S": format.to_string() } });
-    account
-        .sdk
-        .call("dynamodb", "put_item", json!({ "TableName": table, "Item": item }))
-        .with_context(|| format!("cannot record the format of the table {table}: run the command again"))?;
-    Ok(())
+    write_row(account, &table, SORT, json!({ "v": { "S": format.to_string() } }))
+        .with_context(|| format!("cannot record the format of the table {table}: run the command again"))
 }
 
 #[cfg(test)]

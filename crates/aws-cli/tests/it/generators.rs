@@ -15,14 +15,14 @@ const WRONG_KEY: &str = "key-that-the-service-rejects";
 const PRESET: &str = include_str!("../../../generator/presets/meshy.json");
 
 /// Meshy's API, with a job that never ends.
-fn start_meshy() -> MockService {
+pub(crate) fn start_meshy() -> MockService {
     let service = MockService::start(meshy::API, Vec::new());
     service.set_status(|_| Status::Running);
     service
 }
 
 #[track_caller]
-fn wait_for_poll(service: &MockService) {
+pub(crate) fn wait_for_poll(service: &MockService) {
     let polls = service.jobs().first().map_or(0, |job| job.polls);
     until(|| service.jobs().first().is_some_and(|job| job.polls > polls));
 }

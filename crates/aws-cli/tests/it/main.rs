@@ -12,4 +12,5 @@ mod on_demand;
 mod operator;
 mod production;
 mod prop_list;
+mod upgrading;
 mod workers;

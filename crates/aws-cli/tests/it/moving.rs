@@ -1,7 +1,6 @@
 //! Networks of a release move between `serve` and a stack.
 
 use serde_json::{Value, json};
-use sn17_store::{Clock, Embedded, Options};
 
 use crate::network::Network;
 use crate::operator::Operator;
@@ -93,7 +92,7 @@ fn a_released_folder_moves_to_a_stack_and_back_though_each_step_is_killed() {
     operator.fails("sn17-aws backup second", "already exists");
     operator.fails("sn17-aws restore second", "moved is not changed");
     operator.succeeds("sn17 restore second --data back", "next: sn17 serve --data back");
-    verify_indexes(&operator, "back");
+    operator.verify_indexes("back");
     assert_eq!(OF_FOLDER.visit(&operator.serve("back")), before);
 
     operator.succeeds("sn17-aws pause --hard", "is paused");
@@ -124,33 +123,13 @@ fn a_key_that_one_stack_has_revoked_stays_revoked_in_the_next() {
 fn the_released_table_is_backed_up_for_serve_and_a_deleted_file_comes_back() {
     let operator = Operator::of("released", "eu-central-1").with_released("803c31f-aws");
     operator.succeeds("sn17-aws deploy Worker=none --policy policy.json", "nobody gets alarms");
-    let (stack, sdk, parsed) =
-        (operator.stack(), &operator.account.sdk, |text: &str| serde_json::from_str::<Value>(text).unwrap());
+    let (stack, sdk, names) = (operator.stack(), &operator.account.sdk, operator.load_released_stack());
     let [table, bucket, secret] =
         ["Table", "Bucket", "ApiKeySecret"].map(|id| stack.physical_id(&operator.account, id).unwrap());
-    for line in operator.read("table.jsonl").lines() {
-        sdk.call("dynamodb", "put_item", json!({ "TableName": table, "Item": parsed(line)["Item"] }))
-            .unwrap();
-    }
-    let objects = parsed(&operator.read("objects.json"));
-    let names: Vec<&str> =
-        objects.as_array().unwrap().iter().map(|object| object["Key"].as_str().unwrap()).collect();
-    for name in &names {
-        sdk.call(
-            "s3",
-            "upload_file",
-            json!({ "Bucket": bucket, "Key": name, "Filename": operator.path("bucket").join(name) }),
-        )
-        .unwrap();
-    }
-    operator
-        .account
-        .set_secret(&secret, parsed(&operator.read("stack.json"))["ApiKeySecret"].as_str().unwrap())
-        .unwrap();
 
     operator.succeeds("sn17-aws backup whole", "whole is written and checked");
     operator.succeeds("sn17 restore whole --data data", "is restored");
-    verify_indexes(&operator, "data");
+    operator.verify_indexes("data");
     let served = operator.serve("data");
     let ratings = &OF_TABLE.visit(&served)["ratings"];
     assert_eq!(ratings[0]["rating"], 1_662.236_729_916_490_7);
@@ -167,10 +146,4 @@ fn the_released_table_is_backed_up_for_serve_and_a_deleted_file_comes_back() {
     );
     std::fs::remove_file(operator.path("mended/blobs").join(kept)).unwrap();
     operator.fails("sn17-aws restore mended", "nothing is restored");
-}
-
-fn verify_indexes(operator: &Operator, data: &str) {
-    let store =
-        Embedded::open(&operator.path(data).join("ledger"), Clock::system(), Options::default()).unwrap();
-    sn17_program::runtime().unwrap().block_on(store.verify()).unwrap();
 }

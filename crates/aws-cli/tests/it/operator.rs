@@ -7,17 +7,19 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-use serde_json::json;
+use serde_json::{Value, json};
+use sn17_aws::schema::row::{Attribute, Row};
 use sn17_deploy::account::Account;
 use sn17_deploy::emulator_proxy;
 use sn17_deploy::stack::Stack;
+use sn17_store::{Clock, Embedded, Options};
 use sn17_test_support::harness::{self, Process};
 
 use crate::network::Network;
 
 pub(crate) struct Operator {
     pub(crate) account: Account,
-    release: PathBuf,
+    pub(crate) release: PathBuf,
     home: tempfile::TempDir,
     stack: &'static str,
     /// Environment variables to set or to unset for all commands.
@@ -92,9 +94,8 @@ impl Operator {
         }
         if let ["sn17-aws", action, ..] = words[..] {
             command.args(["--stack", self.stack]);
-            command.args(
-                matches!(action, "deploy" | "restore").then(|| format!("--s3-bucket={}-code", self.stack)),
-            );
+            let needs_bucket = matches!(action, "deploy" | "restore") && !line.contains("--s3-bucket");
+            command.args(needs_bucket.then(|| format!("--s3-bucket={}-code", self.stack)));
         }
         command
     }
@@ -136,6 +137,48 @@ impl Operator {
         Stack::get(&self.account, self.stack).unwrap()
     }
 
+    pub(crate) fn table(&self) -> String {
+        self.stack().output("TableName").unwrap()
+    }
+
+    pub(crate) fn put_row(&self, row: &Value) {
+        self.account
+            .sdk
+            .call("dynamodb", "put_item", json!({ "TableName": self.table(), "Item": row }))
+            .unwrap();
+    }
+
+    /// Gives the stack the rows, the files and the secret of the released stack in the folder. Returns the files' names.
+    pub(crate) fn load_released_stack(&self) -> Vec<String> {
+        let parsed = |text: &str| serde_json::from_str::<Value>(text).unwrap();
+        let [bucket, secret] =
+            ["Bucket", "ApiKeySecret"].map(|id| self.stack().physical_id(&self.account, id).unwrap());
+        for line in self.read("table.jsonl").lines() {
+            self.put_row(&parsed(line)["Item"]);
+        }
+        let objects = parsed(&self.read("objects.json"));
+        let names: Vec<String> = objects
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|object| object["Key"].as_str().unwrap().to_owned())
+            .collect();
+        for name in &names {
+            let file = json!({ "Bucket": bucket, "Key": name, "Filename": self.path("bucket").join(name) });
+            self.account.sdk.call("s3", "upload_file", file).unwrap();
+        }
+        self.account
+            .set_secret(&secret, parsed(&self.read("stack.json"))["ApiKeySecret"].as_str().unwrap())
+            .unwrap();
+        names
+    }
+
+    pub(crate) fn verify_indexes(&self, data: &str) {
+        let store =
+            Embedded::open(&self.path(data).join("ledger"), Clock::system(), Options::default()).unwrap();
+        sn17_program::runtime().unwrap().block_on(store.verify()).unwrap();
+    }
+
     pub(crate) fn deployed(&self) -> Network {
         let stack = self.stack();
         let url =
@@ -154,4 +197,13 @@ impl Operator {
             admin_key: self.read(&format!("{data}/admin-key")).trim().to_owned(),
         }
     }
+}
+
+/// A row as the Python SDK takes it.
+pub(crate) fn attributes(row: Row) -> Value {
+    let typed = |(name, attribute)| match attribute {
+        Attribute::Text(text) => (name, json!({ "S": text })),
+        Attribute::Number(number) => (name, json!({ "N": number.to_string() })),
+    };
+    row.attributes().into_iter().map(typed).collect()
 }

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use sn17_app::Switches;
-use sn17_aws::schema::row::{Attribute, Row};
+use sn17_aws::schema::row::Row;
 use sn17_core::ledger::{DecisionId, Stored, View};
 use sn17_core::policy::Policy;
 use sn17_core::state::{Item, Key, Leaderboard, Neuron, Record};
@@ -10,7 +10,7 @@ use sn17_core::{Hotkey, ss58};
 use sn17_deploy::stack::Stack;
 use sn17_test_support::chain_node::{Chain, FakeNode, Reveal, WireNeuron, scale};
 
-use crate::operator::Operator;
+use crate::operator::{Operator, attributes};
 
 const CERTIFICATE: &str = "000000000000:certificate/0a1b2c3d-0000-4000-8000-000000000017";
 
@@ -102,10 +102,10 @@ fn check_weights(operator: &Operator, stack: &Stack, node: &FakeNode) {
     let weights = &operator.deployed().json("/admin/status", "")["weights"];
     assert_eq!(weights["expire_at"].as_u64().unwrap() - weights["set_at"].as_u64().unwrap(), 5000 * 12);
 
-    let_a_miner_earn(operator, stack, true);
+    let_a_miner_earn(operator, true);
     fails("synthetic models");
     assert!(node.submitted().is_empty());
-    let_a_miner_earn(operator, stack, false);
+    let_a_miner_earn(operator, false);
     assert!(invoke("Weights").unwrap()["sent"].is_string());
     // Subnet 17, the one uid 1 with the whole weight, version key 0.
     assert!(hex::encode(&node.submitted()[0]).ends_with("110004010004ffff0000000000000000"));
@@ -131,7 +131,7 @@ fn check_weights(operator: &Operator, stack: &Stack, node: &FakeNode) {
 }
 
 /// Writes the record of uid 1 with a result, and the leaderboard that the sweeper would make of it.
-fn let_a_miner_earn(operator: &Operator, stack: &Stack, is_synthetic: bool) {
+fn let_a_miner_earn(operator: &Operator, is_synthetic: bool) {
     let (now, policy, hotkey) =
         ((sn17_aws::native::host().now)(), Policy::default(), Hotkey(WireNeuron::at(1).hotkey));
     let mut record =
@@ -139,15 +139,7 @@ fn let_a_miner_earn(operator: &Operator, stack: &Stack, is_synthetic: bool) {
     record.accepted.accept(now, now, &policy.rewards);
     let put = |key, item| {
         let stored = Stored { rev: now.0, decision: DecisionId(1), expires: None, item };
-        let row =
-            Row::new(&key, &stored, &[], 4).unwrap().attributes().into_iter().map(|(name, attribute)| {
-                match attribute {
-                    Attribute::Text(text) => (name, json!({ "S": text })),
-                    Attribute::Number(number) => (name, json!({ "N": number.to_string() })),
-                }
-            });
-        let input = json!({ "TableName": stack.output("TableName").unwrap(), "Item": Value::from_iter(row) });
-        operator.account.sdk.call("dynamodb", "put_item", input).unwrap();
+        operator.put_row(&attributes(Row::new(&key, &stored, &[], 4).unwrap()));
         stored
     };
     let mut view = View::default();

@@ -18,6 +18,7 @@ use crate::sam::Change;
 use crate::sn17::Sn17;
 use crate::source::Source;
 use crate::stack::Stack;
+use crate::upgrade::Upgrade;
 use crate::{estimate, front, hotkey};
 
 const VERSION: &str = "AWS::Lambda::Version";
@@ -44,7 +45,8 @@ pub(super) fn run(
     let resources = resource_changes(&plan, arguments, &sn17, !key_changes.is_empty())?;
     let has_front = arguments.front || Stack::find(account, &front::stack_name(name))?.is_some();
     let costs = cost_lines(&plan.parameters, &sn17, has_front, edge(account, &plan, arguments)?)?;
-    let mut other_steps = nested_stack_lines(&resources);
+    let mut other_steps = Vec::from_iter(plan.upgrade.is_some().then(Upgrade::preview));
+    other_steps.extend(nested_stack_lines(&resources));
     other_steps.extend(other_lines(arguments, &plan.parameters));
     other_steps.extend(
         plan.image.is_some().then(|| "build and push the workers' image, unless it is up to date".to_owned()),

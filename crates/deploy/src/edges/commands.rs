@@ -20,7 +20,7 @@ use crate::plan::Plan;
 use crate::progress::Progress;
 use crate::source::Source;
 use crate::stack::Stack;
-use crate::table_format::OWN_VERSION;
+use crate::table_format::{OWN_VERSION, runs_this_release};
 use crate::target::Target;
 
 const EDGE_URL: &str = "EdgeUrl";
@@ -158,18 +158,12 @@ fn check_stack(account: &Account, network: &Stack, command: &str) -> anyhow::Res
         shards.parse().is_ok_and(|shards: u32| shards <= SHARDS_MAX),
         "the stack has Shards={shards}, and an edge supports at most {SHARDS_MAX}"
     );
-    let key = json!({ "pk": { "S": "X#settings" }, "sk": { "S": "X" } });
-    let request = json!({ "TableName": network.output("TableName")?, "Key": key, "ConsistentRead": true });
-    let runs_this_release = || {
-        let row = account.sdk.call("dynamodb", "get_item", request.clone())?;
-        let settings = serde_json::from_str::<Value>(row["Item"]["v"]["S"].as_str().unwrap_or_default());
-        anyhow::Ok(settings.is_ok_and(|settings| settings["release"] == OWN_VERSION))
-    };
-    if !runs_this_release()? {
+    let table = &network.output("TableName")?;
+    if !runs_this_release(account, table)? {
         network.invoke(account, "Sweeper")?;
     }
     anyhow::ensure!(
-        runs_this_release()?,
+        runs_this_release(account, table)?,
         "the stack {} does not run sn17 {OWN_VERSION}, and an edge must run its stack's release: run `{command} deploy` first, or \
          use the stack's release",
         network.name
