@@ -10,6 +10,7 @@ use sn17_teams::decisions::pending::{self, PendingWork, Work};
 use sn17_teams::model::asset::Asset;
 use sn17_teams::model::batch::BatchListing;
 use sn17_teams::model::keys;
+use sn17_teams::model::task::TaskWithMetadata;
 
 use crate::App;
 use crate::ports::PortResult;
@@ -33,7 +34,9 @@ pub(crate) async fn refresh_versions(app: &App, task: TaskId, assets: &[AssetId]
 /// Does the pending work of a task that a client has changed, if there is any.
 pub(crate) async fn update_assets(app: &App, task: TaskId) -> PortResult<()> {
     let Some(seen) = pending_work(app, &Work::Task(task).key()).await? else { return Ok(()) };
-    let assets = transact(app, move |tx| Ok(tx.task(task)?.map(|task| assets_of(&task.metadata)))).await?;
+    let assets =
+        transact(app, move |tx| Ok(TaskWithMetadata::load(tx, task)?.map(|task| assets_of(&task.metadata))))
+            .await?;
     refresh_versions(app, task, &assets.unwrap_or_default()).await?;
     finish_work(app, seen, None).await
 }

@@ -7,6 +7,7 @@ pub(crate) mod expiry;
 pub(crate) mod exports;
 pub(crate) mod input_images;
 pub(crate) mod meshes;
+pub(crate) mod migrate;
 pub(crate) mod names;
 pub(crate) mod pictures;
 pub(crate) mod removal_limit;

@@ -70,8 +70,9 @@ pub use miners::submissions::committing::SubmitNotes;
 pub use miners::submissions::{CONVERSION_ADVICE, SubmitAnswer, SubmitError, SubmitOutcome, TakenSubmission};
 pub use operations::generated_images::{ImageOccasion, ImageOutcome};
 pub use operations::generated_texts::PromptModelsNote;
+pub use operations::migrate::PolicyTraces;
 pub use operations::network_info::NetworkInfo;
-pub use operations::policy_kind::{PolicyKind, PolicyTraces};
+pub use operations::policy_kind::PolicyKind;
 pub use operations::public_url::PublicUrl;
 pub use operations::status::models::ModelUsage;
 pub use operations::status::weights::ChainWeights;
@@ -93,7 +94,6 @@ pub use scoring::judging::{
 };
 pub use scoring::scorer::{Scored, Scorer, ScoringJob};
 pub use scoring::settling::{Conclusion, Examined};
-pub use sn17_core::judging::ranking;
 pub use sn17_core::load::fleet::FleetRules;
 pub use sn17_core::load::slowdown_controller::OverloadResponse;
 pub use sn17_teams::decisions::library::labels::LabelChange;

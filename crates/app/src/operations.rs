@@ -5,6 +5,7 @@ mod fleet;
 pub(crate) mod generated_images;
 pub(crate) mod generated_texts;
 mod health;
+pub(crate) mod migrate;
 pub(crate) mod network_info;
 mod pending;
 pub(crate) mod policy_kind;

@@ -3,7 +3,7 @@
 pub(crate) mod canaries;
 pub(crate) mod dead_letters;
 pub(crate) mod judging;
-mod measurements;
+mod migrate;
 mod repeats;
 pub(crate) mod scorer;
 pub(crate) mod settling;

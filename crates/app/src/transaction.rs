@@ -109,7 +109,7 @@ pub(crate) async fn look_up<R: Send + 'static>(
 
 /// A task as its last commit has left it. A plain read may lag behind.
 pub(crate) async fn latest_task(app: &App, id: TaskId) -> PortResult<Option<Task>> {
-    transact(app, move |tx| Ok(tx.task_item(id)?.cloned())).await
+    transact(app, move |tx| Ok(tx.task(id)?.cloned())).await
 }
 
 async fn run(app: &App, decider: Arc<Decider>) -> PortResult<Vec<Event>> {

@@ -8,7 +8,6 @@ use serde_json::json;
 use sn17_app::Mode;
 use sn17_core::Hotkey;
 use sn17_core::state::{Key, Task};
-use sn17_core::task::model::Schedule;
 use sn17_deploy::generators::records;
 use sn17_deploy::stack::Stack;
 use sn17_deploy::target::Target;
@@ -114,7 +113,7 @@ impl Queue {
     fn read(table: &Table<'_>, unfinished: &[Key]) -> anyhow::Result<Self> {
         let mut queue = Self { tasks: BTreeSet::new(), in_work: BTreeMap::new() };
         for (key, task) in table.tasks(unfinished)? {
-            if !Schedule::of(&task).is_queued() {
+            if !task.schedule.is_queued() {
                 continue;
             }
             queue.tasks.insert(key);

@@ -13,8 +13,7 @@ use sn17_aws::ledger::LedgerOptions;
 use sn17_aws::native;
 use sn17_aws::queue::{QueueUrls, SqsQueue};
 use sn17_aws::settings::key_secret_text;
-use sn17_core::state::{Item, Key};
-use sn17_core::task::model::Retention;
+use sn17_core::state::{Item, Key, Retention};
 use sn17_core::teams::{Membership, Team};
 use sn17_deploy::deploy::DeployArgs;
 use sn17_deploy::parameters::Values;
@@ -169,7 +168,7 @@ fn ensure_empty(table: &Table<'_>) -> anyhow::Result<()> {
                     (_, Item::ApiKey(api_key)) if api_key.owner != SMOKE_OWNER => Some("API keys"),
                     (_, Item::Task(task)) => {
                         used_keys.insert(task.owner);
-                        (Retention::of(&task) != Retention::Expires).then_some("kept tasks")
+                        (task.retention != Retention::Expires).then_some("kept tasks")
                     }
                     (_, Item::Roster(roster)) if roster.block.is_none() && !roster.neurons.is_empty() => {
                         Some("miners")

@@ -106,7 +106,7 @@
 //!
 //! | item | bytes at most |
 //! | --- | --- |
-//! | task | 17 KiB; 92 KiB with all its files to deliver |
+//! | task | 22 KiB; 97 KiB with all its files to deliver |
 //! | submission | 5 KiB |
 //! | session | 3 KiB |
 //! | record (1,024 results in the window) | 13 KiB |

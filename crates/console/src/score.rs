@@ -4,12 +4,12 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::Args;
-use sn17_app::ranking::{Doubt, Ranking};
 use sn17_app::{LoadedPrompt, Scored, ScoringJob};
 use sn17_core::acceptance::Assessment;
 use sn17_core::policy::{SubmissionRules, TaskRules};
 use sn17_core::scoring::{MetricRules, Metrics};
 use sn17_core::settle::Finding;
+use sn17_core::state::{Doubt, Ranking};
 use sn17_input_file::{PICTURE_BYTES_MAX, read_within};
 use sn17_jobs::{DeviceArgs, JobError, measure};
 use sn17_list_file::prompt_set::pictures::fitted;

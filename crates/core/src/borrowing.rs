@@ -6,7 +6,7 @@
 use crate::TaskId;
 use crate::ledger::{Effect, View};
 use crate::policy::TaskRules;
-use crate::state::{BorrowedTask, Item, Key, KeyHash, Origin, Prompt, Task};
+use crate::state::{BorrowedTask, Item, Key, KeyHash, Priority, Prompt, Task};
 use crate::task::NewTask;
 use crate::transaction::event::{Event, Stage};
 use crate::transaction::{Decision, Transaction};
@@ -34,13 +34,17 @@ pub fn borrow(tx: &mut Transaction<'_>, new: &BorrowedTask, prompt: &Prompt) -> 
     if view.task(id).is_some() {
         return Ok(true);
     }
-    let request =
-        NewTask { id, prompt: prompt.clone(), owner: KeyHash::GATEWAY, origin: Origin::Api, webhook: None };
+    let request = NewTask::new(id, prompt.clone(), KeyHash::GATEWAY);
     let deadline_secs = policy.gateways.deadline_secs;
     let assignable_secs = policy.tasks.assignable_secs.min(deadline_secs);
-    let task = Task::new(&request, false, now, &TaskRules { deadline_secs, assignable_secs, ..policy.tasks });
-    let timer = Effect::Timer { task: id, at: task.closes() };
-    tx.create_item(Key::Task(id), Item::Task(task)).causing([timer]);
+    let task = Task::new(
+        &request,
+        Priority::Normal,
+        now,
+        &TaskRules { deadline_secs, assignable_secs, ..policy.tasks },
+    );
+    let timer = task.clock().map(|clock| Effect::Timer { task: id, at: clock.closes() });
+    tx.create_item(Key::Task(id), Item::Task(task)).causing(timer);
     tx.put_item(Key::Borrowed, Item::Borrowed(view.borrowed().iter().chain([new]).cloned().collect()));
     tx.emit(Event::stage(id, Stage::Created { began: now }));
     Ok(true)

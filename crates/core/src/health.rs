@@ -6,8 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::UnixMs;
 use crate::record::Record;
-use crate::state::TaskKind;
-use crate::task::CANCELLED;
+use crate::state::{CANCELLED, TaskKind};
 use crate::transaction::event::{Event, Stage};
 
 pub const PERIOD_SECS: u64 = 600;

@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::state::{DuelNonce, DuelState, Item, Key, KeyHash, SubmissionState, Task, TaskState};
+use crate::state::{DuelNonce, DuelState, Item, Key, KeyHash, Schedule, SubmissionState, Task, TaskState};
 use crate::{TaskId, UnixMs};
 
 pub use crate::state::OpenPosition;
@@ -65,7 +65,12 @@ pub fn open_queue(task: &Task) -> Option<OpenQueue> {
 pub fn due_entry(item: &Item) -> Option<UnixMs> {
     match item {
         Item::Task(task) => match task.state {
-            TaskState::Open => Some(task.due()),
+            TaskState::Open => Some(match task.schedule {
+                Schedule::Clock(clock) => clock.due(),
+                Schedule::Queued(queued) => queued_due_entry(
+                    queued.reviewed_from().map_or(queued.timeout, |from| from.min(queued.timeout)),
+                ),
+            }),
             TaskState::Success { .. } | TaskState::Failure { .. } | TaskState::Cancelled { .. } => None,
         },
         Item::Submission(submission) => match submission.state {
@@ -98,6 +103,12 @@ pub fn due_entry(item: &Item) -> Option<UnixMs> {
     }
 }
 
+/// Where the calendar lists a queued task that needs a review from `time` on: two years later, which is beyond any deadline that a
+/// policy allows. A competition's sweep therefore never reads queued tasks, and an on-demand network's sweep asks equally far ahead.
+pub const fn queued_due_entry(time: UnixMs) -> UnixMs {
+    time.plus_secs(2 * 365 * 24 * 3600)
+}
+
 /// The entry of `item` in the list of judged duels; none unless it is a duel that ended with a verdict.
 pub fn judged_entry(key: &Key, item: &Item) -> Option<DuelNonce> {
     let (Key::Duel(nonce), Item::Duel(duel)) = (key, item) else {
@@ -113,18 +124,4 @@ pub fn owned_entry(key: &Key, item: &Item) -> Option<(KeyHash, OpenPosition)> {
     };
     let position = OpenPosition { created: value.created, task: *task };
     (!value.owner.is_gateway()).then_some((value.owner, position))
-}
-
-impl Task {
-    /// Whether the task is served only after the tasks of other API keys. Such a task is assignable until its deadline
-    /// and all others for a shorter time, which is how the two are told apart. For a task of a batch, `assignable_until`
-    /// is one millisecond after the deadline.
-    pub fn is_surplus(&self) -> bool {
-        self.assignable_until == self.deadline || self.assignable_until == self.deadline.plus_ms(1)
-    }
-
-    /// The latest end of an open task: its deadline, or earlier once it has an accepted result.
-    pub fn due(&self) -> UnixMs {
-        self.first_result_due.map_or(self.deadline, |due| due.min(self.deadline))
-    }
 }

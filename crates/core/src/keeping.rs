@@ -54,14 +54,14 @@ pub fn check(view: &View, task: &Task, needed: u64, now: UnixMs, rules: &TaskRul
     if task.state == TaskState::Open || task.results.is_empty() {
         return Err(NotKept::NoResult);
     }
-    let own = task.extras().kept.map_or(0, |kept| kept.bytes);
+    let own = task.retention.kept().map_or(0, |kept| kept.bytes);
     let free = rules.kept_bytes_max.saturating_sub(view.kept_bytes(task.owner, now).saturating_sub(own));
     if needed > free { Err(NotKept::Full { needed, free }) } else { Ok(()) }
 }
 
 /// Loads the items that change with a shared or kept task.
 pub fn load_beside<'a>(tx: &Transaction<'a>, task: &Task) -> Decision<&'a View> {
-    let keys = [task.share_key(), task.extras().kept.map(|_| Key::Storage(task.owner))];
+    let keys = [task.share_key(), task.retention.kept().map(|_| Key::Storage(task.owner))];
     tx.load_keys(keys.into_iter().flatten())
 }
 

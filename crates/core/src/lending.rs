@@ -68,7 +68,7 @@ impl Task {
 
     /// Whether the task can be lent to this validator now.
     pub fn is_lendable(&self, validator: &Hotkey, now: UnixMs, policy: &Policy) -> bool {
-        let is_open = self.state == TaskState::Open && now < self.due() && now <= self.assignable_until;
+        let is_open = !self.is_over(now) && !self.is_too_old(now);
         let is_taken = self.has_loan(validator) || self.has_holder(validator);
         policy.tasks.organic_route.has_validators()
             // A task from another gateway goes no further, or it could come back in a circle.
@@ -84,7 +84,7 @@ impl Task {
             || self.has_loan(validator)
             || self.has_holder(validator)
             || self.is_fully_lent(policy)
-            || now > self.assignable_until
+            || self.is_too_old(now)
     }
 
     /// Whether as many validators have had the task as may.
@@ -191,7 +191,7 @@ pub fn lend(tx: &mut Transaction<'_>, tasks: &[TaskId], validator: Hotkey) -> De
 fn add_loan(tx: &mut Transaction<'_>, view: &View, id: TaskId, task: &Task, validator: Hotkey) {
     let mut task = task.clone();
     task.loans.push(Loan { validator, lent_at: tx.now, miner: None, finished: false });
-    tx.put_task_item(id, task);
+    tx.put_task(id, task);
     tx.emit(Event::assigned(view, id, TaskKind::Organic, validator, tx.now));
 }
 
@@ -225,12 +225,13 @@ pub fn take_back(tx: &mut Transaction<'_>, returned: &Returned) -> Decision<Retu
         submitted_at: now,
         threshold: policy.submissions.threshold,
         likeness: None,
+        measurement: None,
         state: SubmissionState::Submitted {
             resends: 0,
             resend_at: now.plus_secs(policy.submissions.resend_secs),
         },
     };
-    tx.put_task_item(id, task);
+    tx.put_task(id, task);
     tx.emit(Event::submitted(id, validator, &submission));
     tx.create_item(Key::Submission(id, validator), Item::Submission(submission))
         .expiring(now.plus_secs(policy.submissions.lifetime_secs))

@@ -9,14 +9,14 @@ use crate::transaction::{Decision, Transaction};
 use crate::{Hotkey, miner};
 
 /// Registers a member at the lowest free uid, unless the member has a uid.
-pub fn admit(tx: &mut Transaction<'_>, hotkey: Hotkey) -> Decision<()> {
+pub fn admit(tx: &mut Transaction<'_>, hotkey: Hotkey, is_key_replaced: bool) -> Decision<()> {
     let mut roster = roster_of(tx)?;
     let listed = roster.neurons.iter().find(|neuron| neuron.hotkey == hotkey).cloned();
     let neuron = listed.unwrap_or_else(|| {
         insert(&mut roster.neurons, Neuron { uid: 0, hotkey, coldkey: None, stake: 0.0, incentive: 0.0 })
     });
     let is_strong = miner::strong_uids(&roster.neurons, tx.policy.miners.strong_miners).contains(&neuron.uid);
-    miner::register(tx, &neuron, is_strong)?;
+    miner::register_with(tx, &neuron, is_strong, |session| session.is_key_replaced = is_key_replaced)?;
     tx.put_item(Key::Roster, Item::Roster(roster));
     Ok(())
 }

@@ -13,7 +13,7 @@ use crate::policy::Policy;
 use crate::state::{Assignment, Item, Key, Neuron, Record, Roster, Session, TaskKind};
 use crate::task::parts::{self, Part};
 use crate::transaction::{Decision, Transaction};
-use crate::window::{ResultWindow, RewardRules};
+use crate::window::RewardRules;
 use crate::{Hotkey, UnixMs, duel};
 
 /// A miner's figures, which are part of every reply to a submission.
@@ -47,15 +47,7 @@ impl Figures {
 impl Record {
     /// The record of a newly registered miner.
     pub fn fresh(policy: &Policy) -> Self {
-        Self {
-            rating: policy.glicko.initial,
-            average_score: policy.rewards.average_initial,
-            accepted: ResultWindow::default(),
-            duels: 0,
-            wins: 0,
-            draws: 0,
-            last_synthetic: Some(0),
-        }
+        Self::new(policy.glicko.initial, policy.rewards.average_initial)
     }
 
     /// When the last result was received that synthetic models may have scored, in Unix seconds; 0 if there is none.
@@ -85,6 +77,7 @@ impl Session {
             passes: 0,
             passes_at: UnixMs(0),
             cursor: None,
+            is_key_replaced: false,
         }
     }
 
@@ -156,20 +149,32 @@ pub fn departed(old: &Roster, new: &Roster) -> Vec<Hotkey> {
     old.neurons.iter().filter(has_left).map(|neuron| neuron.hotkey).collect()
 }
 
-/// Updates the session of a registered neuron, or creates one with a new record.
+/// Updates the session of a registered neuron, or creates a session with a new record.
 pub fn register(tx: &mut Transaction<'_>, neuron: &Neuron, strong: bool) -> Decision<()> {
+    register_with(tx, neuron, strong, |_| {})
+}
+
+/// Like [`register`], with a further change of the session.
+pub fn register_with(
+    tx: &mut Transaction<'_>,
+    neuron: &Neuron,
+    strong: bool,
+    change: impl FnOnce(&mut Session),
+) -> Decision<()> {
     let Neuron { uid, hotkey, stake, .. } = *neuron;
     let view = tx.load_keys([Key::Session(hotkey), Key::Record(hotkey)])?;
-    match view.session(&hotkey) {
-        Some((_, session)) => {
+    let stored = view.session(&hotkey).map(|(_, session)| session);
+    let mut session = match stored {
+        Some(stored) => {
             // When `strong` changes, so do the tasks that the miner may take, and some may lie before its cursor.
-            let cursor = session.cursor.filter(|_| session.strong == strong);
-            let updated = Session { uid, strong, stake, cursor, ..session.clone() };
-            if updated != *session {
-                tx.put_session(hotkey, updated);
-            }
+            let cursor = stored.cursor.filter(|_| stored.strong == strong);
+            Session { uid, strong, stake, cursor, ..stored.clone() }
         }
-        None => tx.put_session(hotkey, Session::fresh(neuron, strong)),
+        None => Session::fresh(neuron, strong),
+    };
+    change(&mut session);
+    if stored != Some(&session) {
+        tx.put_session(hotkey, session);
     }
     if view.record(&hotkey).is_none() {
         tx.create_item(Key::Record(hotkey), Item::Record(Record::fresh(tx.policy)));

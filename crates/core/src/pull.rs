@@ -136,7 +136,7 @@ pub fn pull(tx: &mut Transaction<'_>, pull: &Pull, owners: &Owners) -> Decision<
     let (id, kind, prompt, seed) = match choice {
         Choice::Client(id, task) => {
             add_holder(tx, id, task, hotkey, session.strong)?;
-            (id, TaskKind::Organic, &task.prompt, task.extras().seed)
+            (id, TaskKind::Organic, &task.prompt, task.seed)
         }
         // Writing the duel would reveal it by the response time (DU-3). The session drops the duel from its list, so the miner
         // gets the duel only once.
@@ -182,9 +182,9 @@ fn repeat(tx: &Transaction<'_>, held: &Assignment) -> Decision<Pulled> {
     if held.kind != TaskKind::Organic {
         return Ok(pulled);
     }
-    let task = tx.task_item(held.task)?;
+    let task = tx.task(held.task)?;
     let is_withdrawn = task.is_none_or(|task| task.state.failure().is_some());
-    Ok(Pulled { seed: task.and_then(|task| task.extras().seed), is_withdrawn, ..pulled })
+    Ok(Pulled { seed: task.and_then(|task| task.seed), is_withdrawn, ..pulled })
 }
 
 /// Gives the miner a copy of a client's task. A task that has a doubtful result waits for the miner (TK-3).
@@ -197,7 +197,7 @@ fn add_holder(
 ) -> Decision<()> {
     let mut task = task::assign(task, hotkey, is_strong, tx.now);
     let timer = first_result::end_for_new_miner(tx, id, &task)?.and_then(|end| task.end_wait_at(id, end));
-    tx.put_task_item(id, task).causing(timer);
+    tx.put_task(id, task).causing(timer);
     Ok(())
 }
 

@@ -6,7 +6,6 @@ use crate::acceptance::Assessment;
 use crate::clock_jumps::rollback_ms;
 use crate::cooldown::cooldown_until;
 use crate::judging::Likeness;
-use crate::judging::ranking::Ranking;
 use crate::ledger::Effect;
 use crate::load::slowdown::Slowdown;
 use crate::miner::shortfalls;
@@ -14,8 +13,8 @@ use crate::policy::Policy;
 use crate::repeats::{self, Meaning, Profile};
 use crate::scoring::Metrics;
 use crate::state::{
-    Entry, Item, Key, ModelSet, Record, Session, Submission, SubmissionState, Task, TaskKind, TaskRank,
-    TaskResult, Verdict,
+    Entry, Item, Key, Measurement, ModelSet, Ranking, Record, Session, Submission, SubmissionState, Task,
+    TaskKind, TaskResult, Verdict,
 };
 use crate::task::first_result;
 use crate::task::parts::{self, Part, Wait};
@@ -98,7 +97,10 @@ pub struct Settlement {
     pub slowdown: Option<Slowdown>,
     pub finding: Finding,
     pub remarks: Remarks,
+    /// Orders the results of an on-demand network's task.
     pub ranking: Option<Ranking>,
+    /// For a competition's built-in judge.
+    pub measurement: Option<Measurement>,
     pub note: Note,
 }
 
@@ -113,6 +115,7 @@ impl Settlement {
             finding,
             remarks: Remarks::default(),
             ranking: None,
+            measurement: None,
             note: Note::default(),
         }
     }
@@ -172,13 +175,11 @@ pub fn settle(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<Opt
         _ => {}
     }
 
-    let result = result_of(&submission, hotkey, record, session, policy);
+    let result = result_of(&submission, settlement, record, session, policy);
     let mut wait = Wait::default();
     if let Some((task, result)) = task.filter(|task| task.awaits(hotkey, now)).zip(result.as_ref()) {
         let is_rationed = settlement.slowdown.as_ref().is_some_and(Slowdown::is_rationed);
         wait = first_result::wait(tx, task, result, &submission, is_rationed)?;
-        // Before the part is finished, which may end the task and pick its best result.
-        store_ranking(tx, settlement)?;
     }
     // By now the session may have the cooldown of a later task, so the history gets the cooldown of this submission.
     let cooldown =
@@ -208,7 +209,7 @@ pub fn settle(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<Opt
     tx.emit(Event::scored(id, maker, &submission, settlement.began, now));
     let has_queued_comparison = task
         .zip(changed.as_ref())
-        .is_some_and(|(before, after)| after.judging && !before.judging && after.queue_times().is_none());
+        .is_some_and(|(before, after)| after.judging && !before.judging && !after.schedule.is_queued());
     Ok(Some(Settled { submission, task: changed, has_queued_comparison }))
 }
 
@@ -261,7 +262,14 @@ fn with_verdict(submission: &Submission, settlement: &Settlement, policy: &Polic
         }
         Finding::Failed { reason } => (SubmissionState::Failed { reason: reason.clone() }, None),
     };
-    Submission { state, likeness, threshold, ..submission.clone() }
+    // A synthetic task's submission must stay within one write unit of DynamoDB.
+    let is_compared = submission.kind != TaskKind::Synthetic && matches!(state, SubmissionState::Accepted(_));
+    let measurement = settlement
+        .measurement
+        .clone()
+        .filter(|measured| is_compared && measured.ranking.is_finite())
+        .map(Box::new);
+    Submission { state, likeness, measurement, threshold, ..submission.clone() }
 }
 
 /// RW-1: rejects an accepted result if it repeats a result that counts in the miner's window. Returns whether it does.
@@ -296,15 +304,6 @@ fn penalise(
     tx.put_session(hotkey, Session { cooldown_until: running.max(penalised), ..session });
 }
 
-fn store_ranking(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<()> {
-    let Some(ranking) = settlement.ranking.as_ref().filter(|_| tx.policy.judges_by_stored_metrics()) else {
-        return Ok(());
-    };
-    let Some(mut task) = tx.task(settlement.task)? else { return Ok(()) };
-    task.metadata.rankings.insert(settlement.hotkey, ranking.clone());
-    tx.put_metadata(&task)
-}
-
 /// The window entry has the time of receipt, so that slow scoring costs the miner nothing.
 fn credit(
     tx: &mut Transaction<'_>,
@@ -327,7 +326,7 @@ fn credit(
 
 fn result_of(
     submission: &Submission,
-    hotkey: Hotkey,
+    settlement: &Settlement,
     record: Option<&Record>,
     session: Option<&Session>,
     policy: &Policy,
@@ -336,17 +335,21 @@ fn result_of(
         return None;
     };
     Some(TaskResult {
-        hotkey,
-        uid: session.map_or(TaskResult::NO_UID, |session| session.uid),
+        uid: session.map(|session| session.uid),
         rating: record.map_or(policy.glicko.initial.rating, |record| record.rating.rating),
-        score: verdict.score.min(1.0),
-        standing: TaskRank::NotJudged,
-        contends: true,
+        ranking: settlement
+            .ranking
+            .clone()
+            .filter(|ranking| policy.judges_by_stored_metrics() && ranking.is_finite()),
         submit_time: submission.submit_time,
-        blob: submission.blob.clone()?,
-        bytes: submission.bytes,
         synthetic: verdict.synthetic,
         models: verdict.models,
+        ..TaskResult::new(
+            settlement.hotkey,
+            verdict.score.min(1.0),
+            submission.blob.clone()?,
+            submission.bytes,
+        )
     })
 }
 

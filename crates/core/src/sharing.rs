@@ -17,9 +17,9 @@ pub fn share(tx: &mut Transaction<'_>, id: TaskId, result: Option<u8>, name: Sha
     let chosen =
         results.find(|(index, one)| result.map_or(task.best() == Some(one), |wanted| wanted == *index));
     let Some((result, _)) = chosen else { return Ok(false) };
-    let (earlier, mut task) = (task.extras().shared, task.clone());
-    task.extras_mut().shared = Some(Shared { name: earlier.map_or(name, |earlier| earlier.name), result });
-    tx.put_task_item(id, task);
+    let (earlier, mut task) = (task.shared, task.clone());
+    task.shared = Some(Shared { name: earlier.map_or(name, |earlier| earlier.name), result });
+    tx.put_task(id, task);
     if earlier.is_none() {
         tx.create_item(Key::Share(name), Item::Share(id)).with_expiry(stored.expires);
     }
@@ -28,11 +28,11 @@ pub fn share(tx: &mut Transaction<'_>, id: TaskId, result: Option<u8>, name: Sha
 
 /// Takes a result back. Its address is never used again.
 pub fn unshare(tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
-    let Some(mut task) = tx.task_item(id)?.cloned() else { return Ok(()) };
+    let Some(mut task) = tx.task(id)?.cloned() else { return Ok(()) };
     let Some(key) = task.share_key() else { return Ok(()) };
     tx.load_keys([key])?;
-    task.extras_mut().shared = None;
-    tx.put_task_item(id, task);
+    task.shared = None;
+    tx.put_task(id, task);
     tx.delete_item(key);
     Ok(())
 }
@@ -48,6 +48,6 @@ impl View {
 impl Task {
     /// The key of its public result, if it has one.
     pub fn share_key(&self) -> Option<Key> {
-        self.extras().shared.map(|shared| Key::Share(shared.name))
+        self.shared.map(|shared| Key::Share(shared.name))
     }
 }

@@ -2,15 +2,22 @@
 //!
 //! Every store holds the same items. Indexes are derived from them ([`crate::index`]) and never written separately, so
 //! a task and its queue entry cannot disagree.
+//!
+//! An item is stored as JSON, so a new field with `#[serde(default)]` needs no migration. Skip its default value when writing,
+//! because AWS charges by the kilobyte.
 
+mod deliveries;
 mod duels;
-mod extras;
-mod in_library;
 mod leaderboard;
 mod lending;
+mod measurements;
 mod models;
 mod prompts;
-pub(crate) mod task_state;
+mod request;
+mod retention;
+mod schedule;
+mod shares;
+mod task;
 mod verdicts;
 
 use serde::{Deserialize, Serialize};
@@ -22,16 +29,20 @@ use crate::scoring::Metrics;
 use crate::window::ResultWindow;
 use crate::{Hotkey, TaskId, UnixMs};
 
+pub use deliveries::{Delivery, Try, Webhook};
 pub use duels::{
     Duel, DuelNonce, DuelState, Entry, History, Matchmaker, PendingDuel, RatingChange, RatingPoint, Side,
 };
-pub use extras::{Delivery, Extras, Kept, ShareName, Shared, Try};
-pub use in_library::derived_seed;
 pub use leaderboard::{Leaderboard, Standings};
 pub use lending::{BorrowedTask, Loan};
+pub use measurements::{Doubt, Measurement, Ranking};
 pub use models::ModelSet;
 pub use prompts::{PromptBatch, PromptShelf};
-pub use task_state::TaskState;
+pub use request::{Origin, Priority, Prompt};
+pub use retention::{Kept, LibraryAdmission, Retention};
+pub use schedule::{Clock, Queued, Schedule};
+pub use shares::{ShareName, Shared};
+pub use task::{CANCELLED, Holder, Task, TaskRank, TaskResult, TaskState};
 pub use verdicts::{PastVerdict, Thumbnail, VerdictPage};
 
 /// Keyed BLAKE3 hash of an API key. The key itself is never stored.
@@ -169,153 +180,6 @@ pub enum Item {
     Thumbnail(Thumbnail),
 }
 
-/// A prompt: text, or a picture kept in the blob store.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Prompt {
-    /// A text prompt.
-    Text(String),
-    /// A PNG, JPEG or WebP picture.
-    Image {
-        /// The blob that holds the picture.
-        blob: String,
-        /// SHA-256 of those bytes.
-        #[serde(with = "crate::text::bytes32")]
-        sha256: [u8; 32],
-    },
-}
-
-/// The program a client used, as stated in its `x-client-origin` header.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Origin {
-    /// Direct use of the API, or no such header.
-    #[default]
-    Api,
-    /// The Blender add-on.
-    Blender,
-    /// The Unity plug-in.
-    Unity,
-    /// The Discord bot.
-    Discord,
-    /// The web page, `gen.404.xyz`.
-    Web,
-}
-
-/// A client's task: its prompt, the miners that work on it, and their results.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Task {
-    /// The prompt to make an object from.
-    pub prompt: Prompt,
-    /// Hash of the API key that created the task.
-    pub owner: KeyHash,
-    /// The client's program.
-    pub origin: Origin,
-    /// When it was accepted.
-    pub created: UnixMs,
-    /// The task is assigned to no further miner after this instant.
-    pub assignable_until: UnixMs,
-    /// The task ends at this instant, with the results it has by then (TK-1).
-    pub deadline: UnixMs,
-    /// How many miners may work on the task. One additional miner, a strong one, may do so if none of them is strong
-    /// (AS-2).
-    pub copies: u8,
-    /// The miners that the task was assigned to, in order.
-    pub holders: Vec<Holder>,
-    /// The accepted results, in the order in which they were accepted.
-    pub results: Vec<TaskResult>,
-    /// When the best result becomes final; set by the first accepted result.
-    pub first_result_due: Option<UnixMs>,
-    /// Whether the judge has been asked to compare results and has not answered yet.
-    #[serde(default)]
-    pub judging: bool,
-    /// Open or ended.
-    pub state: TaskState,
-    /// The validators that the task was lent to, in order.
-    #[serde(default)]
-    pub loans: Vec<Loan>,
-    /// The client's server that is told of the task's end.
-    #[serde(default)]
-    pub webhook: Option<Webhook>,
-    /// What only some tasks have; see [`Task::extras`].
-    #[serde(default)]
-    pub extras: Option<Box<Extras>>,
-}
-
-/// A client's server that is told of a task's end.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Webhook {
-    /// Its URL.
-    pub url: String,
-    /// What the message is signed with. It is kept here, so that whoever sends the message needs no secret of its own.
-    pub secret: String,
-}
-
-/// A miner's assignment to a client's task.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Holder {
-    /// The miner.
-    pub hotkey: Hotkey,
-    /// Whether the miner was strong when it pulled the task.
-    pub strong: bool,
-    /// When it pulled.
-    pub assigned_at: UnixMs,
-    /// Whether the miner has finished its part, with an accepted result or without.
-    pub finished: bool,
-}
-
-/// An accepted result of a client's task.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct TaskResult {
-    /// The miner, or the validator that returned it (see [`Task::loans`]).
-    pub hotkey: Hotkey,
-    /// The miner's uid at the time of the verdict; [`Self::NO_UID`] if it was not registered here.
-    pub uid: u16,
-    /// Its Glicko-2 rating at the time of the verdict.
-    pub rating: f64,
-    /// The score, at most 1.
-    pub score: f64,
-    /// How the result compared with the task's other results.
-    pub standing: TaskRank,
-    /// Whether the result is still to be compared with another one.
-    #[serde(default)]
-    pub contends: bool,
-    /// The miner's signed submission time, nanoseconds since the epoch.
-    pub submit_time: i64,
-    /// The blob that holds the SPZ file.
-    pub blob: String,
-    /// Its size in bytes.
-    pub bytes: u64,
-    /// Whether the score was made with synthetic model weights.
-    pub synthetic: bool,
-    /// The models that made the score.
-    #[serde(default)]
-    pub models: ModelSet,
-}
-
-impl TaskResult {
-    /// Stands for the uid of a miner that is not registered in this network. No subnet has so many neurons.
-    pub const NO_UID: u16 = u16::MAX;
-
-    /// The uid and the rating that the miner had; none if it was not registered here.
-    pub fn registration(&self) -> Option<(u16, f64)> {
-        (self.uid != Self::NO_UID).then_some((self.uid, self.rating))
-    }
-}
-
-/// How a result compares with the others of the same task. The first variant ranks best.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum TaskRank {
-    /// Won its last comparison.
-    Won,
-    /// Drew its last comparison.
-    Drew,
-    /// Not compared yet.
-    NotJudged,
-    /// Lost a comparison, or drew with a result that has lost.
-    Lost,
-    /// A copy of another miner's earlier result.
-    Duplicate,
-}
-
 /// One miner's submission for one task, and the verdict on it (SB-1: at most one per miner and task).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Submission {
@@ -346,6 +210,9 @@ pub struct Submission {
     pub threshold: f64,
     /// Fingerprints that identify copies; set when the splat was examined for the judge.
     pub likeness: Option<Likeness>,
+    /// For a competition's built-in judge. Only duels and clients' tasks are measured, so the miner must never see this (DU-3).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub measurement: Option<Box<Measurement>>,
     /// The state of the submission.
     pub state: SubmissionState,
 }
@@ -477,6 +344,9 @@ pub struct Session {
     pub passes_at: UnixMs,
     /// A position in the queues of open tasks. The miner can get no task up to here, so its pulls search after it.
     pub cursor: Option<OpenPosition>,
+    /// Whether the miner's first key, which is its identity, can no longer sign. Every signed request reads the session anyway.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub is_key_replaced: bool,
 }
 
 /// A registered miner's rating and results.
@@ -496,9 +366,24 @@ pub struct Record {
     #[serde(default)]
     pub draws: u32,
     /// When the last accepted result that synthetic models have scored was received, in Unix seconds; 0 if there was none.
-    /// None if nobody knows, as in records of release 0.1.
-    #[serde(default)]
+    /// None if nobody knows.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_synthetic: Option<u64>,
+}
+
+impl Record {
+    /// A record without results and duels.
+    pub fn new(rating: Rating, average_score: f64) -> Self {
+        Self {
+            rating,
+            average_score,
+            accepted: ResultWindow::default(),
+            duels: 0,
+            wins: 0,
+            draws: 0,
+            last_synthetic: Some(0),
+        }
+    }
 }
 
 /// An API key's owner and quotas.
@@ -548,4 +433,8 @@ pub struct Neuron {
     pub stake: f64,
     /// The incentive, in 0 to 1. The miners with the highest are strong.
     pub incentive: f64,
+}
+
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }

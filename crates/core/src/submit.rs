@@ -346,6 +346,7 @@ fn new_submission(
         submitted_at: now,
         threshold: policy.submissions.threshold,
         likeness: None,
+        measurement: None,
         state,
     }
 }

@@ -4,7 +4,6 @@
 pub mod call_limit;
 pub mod creation;
 pub mod deletion;
-pub mod depths;
 mod early_end;
 pub mod ending;
 mod extra_wait;
@@ -14,19 +13,19 @@ pub mod inputs;
 pub mod judge_wait;
 pub mod knockout;
 pub mod metadata;
-pub mod model;
+pub mod order;
 pub mod parts;
 pub mod results;
 pub mod source_mesh;
-pub mod stored;
-pub mod times;
-
-use std::cmp::Ordering;
+mod times;
 
 use crate::ledger::{Stored, View};
 use crate::policy::{Policy, TaskRules};
-pub use crate::state::task_state::CANCELLED;
-use crate::state::{Holder, Item, Key, KeyHash, Origin, Prompt, Task, TaskResult, TaskState, Webhook};
+use crate::random::mix;
+use crate::state::{
+    Clock, Delivery, Holder, Item, Key, KeyHash, LibraryAdmission, Origin, Priority, Prompt, Retention,
+    Schedule, Task, TaskState, Webhook,
+};
 use crate::{Hotkey, TaskId, UnixMs};
 
 /// A client's request for a task.
@@ -42,6 +41,17 @@ pub struct NewTask {
     pub origin: Origin,
     /// The client's server that is told of the task's end.
     pub webhook: Option<Webhook>,
+    /// The seed for the miners' generators.
+    pub seed: Option<u32>,
+    /// The files of the best result that go to the client's own storage.
+    pub deliveries: Vec<Delivery>,
+}
+
+impl NewTask {
+    /// A request through the API, without options.
+    pub const fn new(id: TaskId, prompt: Prompt, owner: KeyHash) -> Self {
+        Self { id, prompt, owner, origin: Origin::Api, webhook: None, seed: None, deliveries: Vec::new() }
+    }
 }
 
 impl View {
@@ -56,38 +66,56 @@ impl View {
 }
 
 impl Task {
-    /// An open task that ends by the clock (TK-1). A surplus task is beyond its API key's `turn_tasks`: miners get the task only when no
-    /// other task is available, but until its deadline, because their alternative is a synthetic task.
-    pub fn new(new: &NewTask, is_surplus: bool, now: UnixMs, rules: &TaskRules) -> Self {
-        let deadline = now.plus_secs(rules.deadline_secs);
-        // Nobody gets a task at its deadline, and only a surplus task says that it is assignable then.
-        let before_deadline = UnixMs(deadline.0.saturating_sub(1));
-        let assignable_until =
-            if is_surplus { deadline } else { now.plus_secs(rules.assignable_secs).min(before_deadline) };
+    /// An open task that ends by the clock (TK-1). Miners get a [surplus](Self::is_surplus) task until its deadline, because their
+    /// alternative is a synthetic task.
+    pub fn new(new: &NewTask, priority: Priority, now: UnixMs, rules: &TaskRules) -> Self {
+        let mut clock = Clock::starting(now, rules);
+        if priority != Priority::Normal {
+            clock.assignable_until = clock.deadline;
+        }
         Self {
             prompt: new.prompt.clone(),
             owner: new.owner,
             origin: new.origin,
             created: now,
-            assignable_until,
-            deadline,
+            schedule: Schedule::Clock(clock),
+            priority,
+            retention: Retention::Expires,
+            seed: new.seed,
             copies: rules.copies,
             holders: Vec::new(),
+            loans: Vec::new(),
             results: Vec::new(),
-            first_result_due: None,
             judging: false,
             state: TaskState::Open,
-            loans: Vec::new(),
             webhook: new.webhook.clone(),
-            extras: None,
+            webhook_tries: Vec::new(),
+            deliveries: new.deliveries.clone(),
+            resends: 0,
+            shared: None,
         }
+    }
+
+    /// Whether miners get the task only when no task of normal priority is available.
+    pub fn is_surplus(&self) -> bool {
+        self.priority != Priority::Normal
+    }
+
+    /// The seed that a miner gets: the client's seed, or in the library a seed that can be computed again later. That seed differs
+    /// between miners, because two miners with the same generator would make the same object.
+    ///
+    /// An adopted task gets no such seed. A miner finds its paid job by task and seed, and would pay again if the seed changed.
+    pub fn seed_for(&self, id: TaskId, hotkey: &Hotkey) -> Option<u32> {
+        let is_derived =
+            matches!(self.retention, Retention::Library { admission: LibraryAdmission::AtCreation, .. });
+        self.seed.or_else(|| is_derived.then(|| derived_seed(id, hotkey)))
     }
 
     /// Whether the task can be assigned to this miner now (AS-2). It must be open and recent enough, never assigned to
     /// this hotkey, and have a place left: one of the copies or, if no strong miner has it, the extra place for a
     /// strong one.
     pub fn is_assignable(&self, hotkey: &Hotkey, strong: bool, now: UnixMs) -> bool {
-        let is_open = self.state == TaskState::Open && now < self.due() && now <= self.assignable_until;
+        let is_open = !self.is_over(now) && !self.is_too_old(now);
         is_open && !self.has_holder(hotkey) && !self.has_loan(hotkey) && self.has_place(strong)
     }
 
@@ -96,60 +124,17 @@ impl Task {
         self.holders.iter().any(|holder| holder.hotkey == *hotkey)
     }
 
-    /// The best accepted result so far: best standing, then highest rating, highest score and earliest submission. On demand
-    /// the score comes before the rating. Once the task has succeeded, only a person's choice changes that.
-    pub fn best(&self) -> Option<&TaskResult> {
-        self.results.iter().min_by(|a, b| self.order(a, b))
-    }
-
-    /// Like [`Self::judges_order`], but a result that came after the task's end never displaces the one that its client was given.
-    pub fn order(&self, a: &TaskResult, b: &TaskResult) -> Ordering {
-        let is_chosen = |result: &TaskResult| matches!(self.state, TaskState::Success { best, .. } if best == result.hotkey);
-        is_chosen(b).cmp(&is_chosen(a)).then_with(|| self.judges_order(a, b))
-    }
-
-    /// Like [`best_first`], but on demand the score comes before the miner's rating. Nobody games the score there, and the rating
-    /// also counts failures, which say nothing of an object that was delivered.
-    pub fn judges_order(&self, a: &TaskResult, b: &TaskResult) -> Ordering {
-        if self.queue_times().is_none() {
-            return best_first(a, b);
-        }
-        a.standing.cmp(&b.standing).then(b.score.total_cmp(&a.score)).then_with(|| best_first(a, b))
-    }
-
     /// The state at `now`. An open task past its end counts as ended, even if that has not been written yet.
     pub fn state_at(&self, now: UnixMs) -> TaskState {
-        if self.state == TaskState::Open && now >= self.due() {
-            self.outcome(self.due())
-        } else {
-            self.state.clone()
+        match self.due() {
+            Some(due) if self.state == TaskState::Open && now >= due => self.outcome(due),
+            Some(_) | None => self.state.clone(),
         }
-    }
-
-    /// The results that the client may read, best first; empty unless the task has ended in success.
-    pub fn readable_results(&self, now: UnixMs) -> Vec<&TaskResult> {
-        if !matches!(self.state_at(now), TaskState::Success { .. }) {
-            return Vec::new();
-        }
-        let mut results: Vec<&TaskResult> = self.results.iter().collect();
-        results.sort_by(|a, b| self.order(a, b));
-        results
     }
 
     fn has_place(&self, strong: bool) -> bool {
         let has_copy_left = self.holders.len() < usize::from(self.copies);
         has_copy_left || (strong && !self.holders.iter().any(|holder| holder.strong))
-    }
-
-    /// When the task is deleted if it ends at `now`. BL-1: that is computed from when the task was due to end, not from when
-    /// its end was written, so that it never outlives the blobs of its results.
-    pub fn expires_after(&self, now: UnixMs, policy: &Policy) -> UnixMs {
-        now.min(self.due()).plus_secs(policy.tasks.lifetime_secs)
-    }
-
-    /// The first instant at which nobody can take the task any more.
-    pub fn closes(&self) -> UnixMs {
-        self.assignable_until.plus_ms(1).min(self.deadline)
     }
 
     /// Whether the task needs to wait for no further result and the judge has finished: everybody who has the task is done,
@@ -178,7 +163,7 @@ impl Task {
         } else {
             !self.is_fully_lent(policy)
         };
-        now < self.closes() && has_place
+        !self.has_closed(now) && has_place
     }
 
     /// The state in which the results so far would end the task.
@@ -202,18 +187,16 @@ impl Task {
     }
 }
 
-/// Orders a task's results, the best first.
-pub fn best_first(a: &TaskResult, b: &TaskResult) -> Ordering {
-    a.standing
-        .cmp(&b.standing)
-        .then(b.rating.total_cmp(&a.rating))
-        .then(b.score.total_cmp(&a.score))
-        .then(a.submit_time.cmp(&b.submit_time))
-}
-
 /// Assigns the task to a miner; the caller has checked [`Task::is_assignable`].
 pub fn assign(task: &Task, hotkey: Hotkey, strong: bool, now: UnixMs) -> Task {
     let mut assigned = task.clone();
     assigned.holders.push(Holder { hotkey, strong, assigned_at: now, finished: false });
     assigned
+}
+
+/// The seed has 31 bits, which every service takes. Stored objects name their seeds by this function, so it must never change.
+pub fn derived_seed(id: TaskId, hotkey: &Hotkey) -> u32 {
+    let bytes = id.0.to_le_bytes().into_iter().chain(hotkey.0);
+    let hash = bytes.fold(0, |hash, byte| mix(hash ^ u64::from(byte)));
+    (hash >> 33) as u32
 }

@@ -56,7 +56,7 @@ pub enum NotResent {
 impl Task {
     /// The file that is to be uploaded next, with its index.
     pub fn next_delivery(&self) -> Option<(usize, &Delivery)> {
-        let mut deliveries = self.extras().deliveries.iter().enumerate();
+        let mut deliveries = self.deliveries.iter().enumerate();
         deliveries
             .find(|(_, delivery)| !delivery.is_over)
             .filter(|_| matches!(self.state, TaskState::Success { .. }))
@@ -65,13 +65,13 @@ impl Task {
 
 /// Stores an attempt in its task, and queues what follows: another attempt, the next file, or the webhook.
 pub fn record_attempt(tx: &mut Transaction<'_>, id: TaskId, sent: &Sent) -> Decision<()> {
-    let Some(before) = tx.task_item(id)? else { return Ok(()) };
+    let Some(before) = tx.task(id)? else { return Ok(()) };
     let Sent { delivery, attempt, ref tried, retry_after_secs } = *sent;
     let again = next_try(attempt, tried.at, retry_after_secs).map(|at| (attempt + 1, at));
     let mut task = before.clone();
     let next = if let Some(index) = delivery {
         // A message that came twice must not start what follows twice.
-        let open = task.extras_mut().deliveries.get_mut(index).filter(|delivery| !delivery.is_over);
+        let open = task.deliveries.get_mut(index).filter(|delivery| !delivery.is_over);
         let Some(delivery) = open else { return Ok(()) };
         // A signature that is wrong or has expired stays so.
         let may_pass = matches!(tried.answer, Err(_) | Ok(408 | 429 | 500..));
@@ -80,19 +80,17 @@ pub fn record_attempt(tx: &mut Transaction<'_>, id: TaskId, sent: &Sent) -> Deci
         let has_more = task.webhook.is_some() || task.next_delivery().is_some();
         again.or(has_more.then_some((if attempt == LAST_ATTEMPT { attempt } else { 0 }, tried.at)))
     } else {
-        let tries = &mut task.extras_mut().webhook_tries;
+        let tries = &mut task.webhook_tries;
         tries.push(tried.clone());
         tries.drain(..tries.len().saturating_sub(TRIES_MAX));
         again.filter(|_| !tries.iter().any(|tried| matches!(tried.answer, Ok(200..300 | 410))))
     };
     let notify = next.map(|(attempt, at)| Effect::Notify { task: id, attempt, at });
-    tx.put_task_item(id, task).causing(notify);
+    tx.put_task(id, task).causing(notify);
 
-    let file = delivery
-        .and_then(|index| before.extras().deliveries.get(index))
-        .map(|delivery| delivery.file.clone());
+    let file = delivery.and_then(|index| before.deliveries.get(index)).map(|delivery| delivery.file.clone());
     // A client can ask for a webhook again after a successful attempt.
-    let is_repeat = file.is_none() && before.extras().webhook_tries.iter().any(is_success);
+    let is_repeat = file.is_none() && before.webhook_tries.iter().any(is_success);
     if let Some(ended) = before.state.ended().filter(|_| is_success(tried) && !is_repeat) {
         tx.emit(Event::stage(id, Stage::Delivered { file, duration_ms: tried.at.ms_since(ended) }));
     }
@@ -105,20 +103,20 @@ const fn is_success(attempt: &Try) -> bool {
 
 /// Queues one more try of the files that have not arrived, and of the webhook.
 pub fn resend(tx: &mut Transaction<'_>, id: TaskId) -> Decision<Result<(), NotResent>> {
-    let Some(mut task) = tx.task_item(id)?.filter(|task| task.state != TaskState::Open).cloned() else {
+    let Some(mut task) = tx.task(id)?.filter(|task| task.state != TaskState::Open).cloned() else {
         return Ok(Err(NotResent::Open));
     };
-    let extras = task.extras_mut();
-    if extras.resends >= RESENDS_MAX {
+
+    if task.resends >= RESENDS_MAX {
         return Ok(Err(NotResent::TooOften));
     }
-    extras.resends += 1;
-    extras.deliveries.iter_mut().for_each(|delivery| delivery.is_over = delivery.has_arrived());
+    task.resends += 1;
+    task.deliveries.iter_mut().for_each(|delivery| delivery.is_over = delivery.has_arrived());
     if task.webhook.is_none() && task.next_delivery().is_none() {
         return Ok(Err(NotResent::Nothing));
     }
     let notify = Effect::Notify { task: id, attempt: LAST_ATTEMPT, at: tx.now };
-    tx.put_task_item(id, task).causing([notify]);
+    tx.put_task(id, task).causing([notify]);
     Ok(Ok(()))
 }
 

@@ -3,13 +3,12 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use sn17_app::ranking::{self, Ranking};
 use sn17_app::{Judge, JudgeError, JudgeKind, LoadedPrompt, Question, Scored, Scorer as _};
-use sn17_core::judging::Answer;
+use sn17_core::judging::{Answer, ranking};
 use sn17_core::policy::Policy;
 use sn17_core::scoring::score;
 use sn17_core::settle::Finding;
-use sn17_core::state::Verdict;
+use sn17_core::state::{Ranking, Verdict};
 
 use crate::ScoringProcess;
 

@@ -3,13 +3,12 @@
 use std::sync::mpsc::{Receiver, sync_channel};
 
 use bytes::Bytes;
-use sn17_app::ranking::{Measurement, Ranking};
 use sn17_app::{LoadedPrompt, Scored, ScoringJob};
 use sn17_core::language::by_quality;
 use sn17_core::repeats::{Meaning, Profile};
 use sn17_core::scoring::{Calibration, MetricRules, Metrics, RawViews};
 use sn17_core::settle::{Finding, Remarks};
-use sn17_core::state::ModelSet;
+use sn17_core::state::{Measurement, ModelSet, Ranking};
 use sn17_picture::Picture;
 use sn17_render::{
     BBOX_DEFAULT, Frame, Framed, RenderBudget, RenderError, Renderer, SCORING_SIZE_PX, Scene, Surface, View,

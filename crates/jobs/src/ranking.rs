@@ -1,7 +1,7 @@
 //! Turns the models' findings into a result's ranking.
 
-use sn17_app::ranking::{Doubt, Measurement, Ranking};
 use sn17_core::scoring::Metrics;
+use sn17_core::state::{Doubt, Measurement, Ranking};
 use sn17_score::details::{Details, ForRanking, WrongColour};
 
 /// Returns `None` if a model has failed. JSON cannot store a number that is not finite.

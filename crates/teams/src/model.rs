@@ -18,3 +18,4 @@ pub mod miner;
 pub mod pause;
 pub mod report;
 pub mod stack_generator;
+pub mod task;

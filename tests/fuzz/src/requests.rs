@@ -60,7 +60,7 @@ impl Target {
         assert!(app.share(ended, None).await.expect("the store answers"));
         let caller = app.authenticate(&network.api_key).await.ok().flatten().expect("the key is valid");
         let task = app.task_of(&caller, ended).await.ok().flatten().expect("it is the caller's");
-        let share = task.extras().shared.expect("it is shared").name;
+        let share = task.shared.expect("it is shared").name;
 
         let text = LoadedPrompt::Text("a blue table".to_owned());
         let open = network.add_task(text).await.expect("the policy allows it");

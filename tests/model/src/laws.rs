@@ -14,8 +14,8 @@ use sn17_core::library::filing;
 use sn17_core::policy::Policy;
 use sn17_core::pull::PullReply;
 use sn17_core::state::{
-    Assignment, Duel, DuelState, Entry, Item, Key, Prompt, Record, Session, Submission, SubmissionState,
-    Task, TaskKind, TaskState,
+    Assignment, Duel, DuelState, Entry, Item, Key, Prompt, Record, Retention, Session, Submission,
+    SubmissionState, Task, TaskKind, TaskState,
 };
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
@@ -77,7 +77,7 @@ pub struct Laws {
 
 /// LB-1: whether an ended task of the library has changed in nothing but the places and the size of its files.
 fn is_only_filed(id: TaskId, old: &Task, new: &Task) -> bool {
-    if !old.is_in_library() || old.state.ended().is_none() {
+    if !old.retention.is_library() || old.state.ended().is_none() {
         return false;
     }
     let mut filed = old.clone();
@@ -87,8 +87,8 @@ fn is_only_filed(id: TaskId, old: &Task, new: &Task) -> bool {
     if let Prompt::Image { blob, .. } = &mut filed.prompt {
         *blob = filing::prompt_blob(id);
     }
-    if let Some(kept) = filed.extras.as_mut().and_then(|extras| extras.kept.as_mut()) {
-        kept.bytes = new.library_bytes();
+    if let Retention::Library { bytes, .. } = &mut filed.retention {
+        *bytes = new.retention.library_bytes();
     }
     filed == *new
 }
@@ -372,7 +372,7 @@ impl Laws {
             TaskState::Success { ended, .. }
             | TaskState::Failure { ended, .. }
             | TaskState::Cancelled { ended }
-                if ended > task.deadline =>
+                if task.clock().is_some_and(|clock| ended > clock.deadline) =>
             {
                 broken("TK-1", format!("task {id} ended after its deadline"))
             }

@@ -7,7 +7,6 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use futures_util::stream;
 use sn17_app::ports::{Delivery, Receipt};
-use sn17_app::ranking::{Measurement, Ranking};
 use sn17_app::{
     AddTask, AssignedTask, Caller, Disposition, KeyLimits, LoadedPrompt, Previews, PullAnswer, Scored,
     Scorer, ScoringJob, Sender, SubmitOutcome,
@@ -18,7 +17,7 @@ use sn17_core::ledger::{Effect, LoadSpec, OpenPage};
 use sn17_core::repeats::Profile;
 use sn17_core::scoring::Metrics;
 use sn17_core::settle::{Finding, Remarks};
-use sn17_core::state::{ModelSet, Origin, SubmissionState};
+use sn17_core::state::{Measurement, ModelSet, Origin, Ranking, SubmissionState};
 use sn17_scaling::costs::{Operation, VERDICT_MS};
 use sn17_store::conformance::work;
 

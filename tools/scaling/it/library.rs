@@ -36,7 +36,7 @@ pub(crate) async fn measure() -> [Operation; 3] {
     let object = Operation { name: team::OBJECT, ..network.measure("").await };
 
     let found = app.find_tasks(&caller, &TaskFilter::default(), None, 20).await.expect("a page");
-    assert_eq!(found.tasks.iter().filter(|details| details.task.library_bytes() > 0).count(), 20);
+    assert_eq!(found.tasks.iter().filter(|details| details.task.retention.library_bytes() > 0).count(), 20);
     let page = network.measure(team::PAGE).await;
 
     let filter = TaskFilter { words: vec!["astrolabe".to_owned()], ..TaskFilter::default() };

@@ -7,7 +7,7 @@ use sn17_aws::schema::index::shard_of;
 use sn17_core::index::{OpenPosition, OpenQueue, open_entry, open_queue};
 use sn17_core::ledger::{DecisionId, Effect, Stored, Write};
 use sn17_core::policy::Policy;
-use sn17_core::state::{Item, Key, KeyHash, Origin, Prompt, Task};
+use sn17_core::state::{Item, Key, KeyHash, Prompt, Task};
 use sn17_core::task::creation::{self, AcceptedRequest};
 use sn17_core::task::{self, NewTask};
 use sn17_core::transaction::{Snapshot, Transaction};
@@ -49,7 +49,7 @@ pub fn fresh_position(id: TaskId) -> OpenPosition {
 /// A task as it is accepted, by the rules themselves.
 pub fn fresh(id: TaskId, policy: &Policy) -> (Stored, Vec<Effect>) {
     let prompt = Prompt::Text("a small wooden chair with three legs".to_owned());
-    let new = NewTask { id, prompt, owner: KeyHash([3; 32]), origin: Origin::Api, webhook: None };
+    let new = NewTask::new(id, prompt, KeyHash([3; 32]));
     let mut snapshot = Snapshot::default();
     snapshot.items.insert(Key::Task(id), None);
     let mut tx = Transaction::new(&snapshot, fresh_position(id).created, policy);

@@ -16,6 +16,7 @@ use sn17_teams::model::batch::estimate::{self, Estimate, Estimator};
 use sn17_teams::model::batch::responses::{DroppedRow, PlanResponse, PlannedRow, RowAction};
 use sn17_teams::model::batch::row::{self, ValidRow};
 use sn17_teams::model::keys;
+use sn17_teams::model::task::TaskWithMetadata;
 use sn17_wire::v1::GeneratorList;
 
 use super::error::BatchError;
@@ -113,7 +114,7 @@ async fn upgrade_assets(app: &App, assets: &mut [Asset]) -> PortResult<()> {
     for (place, asset) in assets.iter().enumerate() {
         let Some(id) = asset.task_with_unknown_settings() else { continue };
         lookups.push((place, move |tx: &mut Transaction<'_>| {
-            Ok(tx.task(id)?.as_ref().map(GeneratorSettings::of_task))
+            Ok(TaskWithMetadata::load(tx, id)?.as_ref().map(GeneratorSettings::of_task))
         }));
     }
     for (place, used) in look_up(app, lookups).await? {

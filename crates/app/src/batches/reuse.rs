@@ -5,6 +5,7 @@ use sn17_teams::decisions::asset::wishes;
 use sn17_teams::decisions::batch::loans::{self, Offers};
 use sn17_teams::decisions::batch::plan::{Loan, RowPlan};
 use sn17_teams::decisions::batch::submission;
+use sn17_teams::model::task::TaskWithMetadata;
 
 use crate::ports::PortResult;
 use crate::transaction::look_up;
@@ -24,8 +25,9 @@ async fn keep_own_tasks(app: &App, plans: &mut [RowPlan<'_>]) -> PortResult<()> 
         let asked = plans[place].request.settings();
         lookups.push((place, move |tx: &mut Transaction<'_>| {
             // Only the task knows whether a generator's address and its name are the same generator.
-            let is_fulfilled = tx.task(id)?.is_some_and(|task| asked.are_fulfilled_by_task(&task));
-            Ok(is_fulfilled || tx.task_item(id)?.is_none_or(wishes::has_begun))
+            let is_fulfilled =
+                TaskWithMetadata::load(tx, id)?.is_some_and(|task| asked.are_fulfilled_by_task(&task));
+            Ok(is_fulfilled || tx.task(id)?.is_none_or(wishes::has_begun))
         }));
     }
     for (place, _) in look_up(app, lookups).await?.into_iter().filter(|(_, stays)| *stays) {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use sn17_core::library::id::AssetId;
-use sn17_core::state::{Extras, Prompt, Task};
+use sn17_core::state::{Prompt, Task};
 use sn17_core::task::inputs::View;
 use sn17_core::task::metadata::TaskMetadata;
 use sn17_core::{TaskId, ss58};
@@ -57,7 +57,7 @@ impl App {
         let seed = match seed {
             AgainSeed::Same => used_seed(id, &task, &metadata)?,
             AgainSeed::New => None,
-            AgainSeed::Requested => task.extras().seed,
+            AgainSeed::Requested => task.seed,
         };
         let prompt = match &task.prompt {
             Prompt::Text(text) => LoadedPrompt::Text(text.clone()),
@@ -73,7 +73,7 @@ impl App {
             views,
             generator_options: metadata.inputs.options.clone(),
             results: (!has_default_count).then_some(task.copies),
-            extras: Extras { seed, ..Extras::default() },
+            seed,
             ..AddTask::new(prompt, task.origin)
         };
         if self.policy.has_entries() {
@@ -126,6 +126,6 @@ pub(super) fn used_seed(id: TaskId, task: &Task, metadata: &TaskMetadata) -> Res
             warnings::used_seed(id, task, metadata, &best.hotkey).map(Some).ok_or(AgainError::NoSeed)
         }
         // Without a result there is nothing to reproduce, so any seed will do.
-        None => Ok(task.holders.first().map_or(task.extras().seed, |first| task.seed_for(id, &first.hotkey))),
+        None => Ok(task.holders.first().map_or(task.seed, |first| task.seed_for(id, &first.hotkey))),
     }
 }

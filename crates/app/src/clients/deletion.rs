@@ -5,7 +5,6 @@ use sn17_core::library::filing;
 use sn17_core::library::id::AssetId;
 use sn17_core::state::{Key, Task};
 use sn17_core::task::metadata::assets_of;
-use sn17_core::task::model::Retention;
 use sn17_core::task::{deletion, ending};
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId};
@@ -76,8 +75,8 @@ pub(crate) async fn delete_any_task(app: &App, id: TaskId) -> PortResult<bool> {
 
 fn begin_deletion(tx: &mut Transaction<'_>, id: TaskId) -> Decision<Option<PendingWork>> {
     let work = Work::TaskDeletion(id);
-    match tx.task_item(id)? {
-        Some(task) if Retention::of(task).is_library() => pending::add(tx, work).map(Some),
+    match tx.task(id)? {
+        Some(task) if task.retention.is_library() => pending::add(tx, work).map(Some),
         Some(_) => Ok(None),
         None => tx.get(&work.key()),
     }
@@ -99,7 +98,7 @@ async fn delete_with_files(app: &App, id: TaskId) -> PortResult<bool> {
             .extend(transact(app, move |tx| deletion::forget_submission(tx, id, hotkey)).await?.map(BlobKey));
     }
     let mut assets = Vec::new();
-    if Retention::of(&task).is_library() {
+    if task.retention.is_library() {
         // Read after the submissions, because concurrent archiving moves these blob names from the submissions to the metadata.
         let metadata = metadata_of(app, id, &task).await?;
         assets = assets_of(&metadata);
@@ -118,7 +117,7 @@ async fn delete_with_files(app: &App, id: TaskId) -> PortResult<bool> {
     // The timer of the task's end may have copied the prompt into its versions again.
     forget_versions(app, id, &assets).await?;
     // The task may have been kept or archived during the deletion.
-    if let Some(kept) = deleted.filter(|deleted| Retention::of(deleted) != Retention::of(&task)) {
+    if let Some(kept) = deleted.filter(|deleted| deleted.retention != task.retention) {
         delete_blobs(app, &[blobs_of(&kept), archived_blobs(id, &kept)].concat()).await?;
     }
     Ok(true)

@@ -7,12 +7,13 @@ use sn17_core::ledger::{LoadSpec, Stored};
 use sn17_core::library::Maker;
 use sn17_core::state::{Item, Key, KeyHash, Task, TaskResult, TaskState, Verdict};
 use sn17_core::task::metadata::TaskMetadata;
-use sn17_core::task::model::Retention;
+use sn17_core::task::order::Merits;
 use sn17_core::task::results::RejectedResult;
 use sn17_core::{Hotkey, TaskId, UnixMs, index, ss58};
 use sn17_teams::decisions::queue::allowed_miners::find_miner;
 use sn17_teams::decisions::source_meshes::SourceMeshOffer;
 use sn17_teams::decisions::warnings::used_seed;
+use sn17_teams::model::task::complete_results;
 use sn17_wire::v1::{Waiting, Warning};
 
 use crate::clients::warnings::warnings_of;
@@ -54,7 +55,7 @@ pub struct TaskDetails {
     pub viewer: KeyHash,
     /// Whether the judge cannot separate the best result from another result.
     pub is_too_close: bool,
-    /// The results' miners, best first. Empty if the order of [`Task::order`] applies.
+    /// The results' miners, best first. Empty if their [`Merits`] are their scores.
     pub result_order: Vec<Hotkey>,
     pub warnings: Vec<Warning>,
 }
@@ -123,6 +124,7 @@ pub(crate) async fn details_of(
         return Ok(None);
     }
     let now = app.now();
+    complete_results(&mut task, &metadata);
     task.state = app.task_state(id, &task, now).await?;
     let ahead = match index::open_entry(id, &Item::Task(task.clone())) {
         Some((queue, position)) if task.holders.is_empty() && task.loans.is_empty() => {
@@ -131,11 +133,11 @@ pub(crate) async fn details_of(
         Some(_) | None => None,
     };
     // An overdue task that is not finalised yet reports the expiry that it is about to get.
-    let is_expiring = task.state != TaskState::Open && !Retention::of(&task).is_library();
+    let is_expiring = task.state != TaskState::Open && !task.retention.is_library();
     let expires = expires.or_else(|| is_expiring.then(|| task.expires_after(now, &app.policy)));
     let withholds_files = withholds_files(app, &task);
     let is_too_close = are_results_too_close(app, &task, &metadata);
-    let result_order = result_order(app, &task, &metadata);
+    let result_order = result_order(app, &task);
     let warnings = warnings_of(app, id, &task, &metadata).await?;
     Ok(Some(TaskDetails {
         id,
@@ -158,29 +160,28 @@ pub(crate) async fn details_of(
 }
 
 fn are_results_too_close(app: &App, task: &Task, metadata: &TaskMetadata) -> bool {
-    let ranked = metadata.rankings.applied_to(task, &app.policy);
-    is_too_close(ranked.as_ref().unwrap_or(task), metadata.votes.as_ref(), app.policy.close_scores())
+    is_too_close(task, &Merits::of(task, &app.policy), metadata.votes.as_ref(), app.policy.close_scores())
 }
 
-fn result_order(app: &App, task: &Task, metadata: &TaskMetadata) -> Vec<Hotkey> {
-    let ranked = metadata.rankings.applied_to(task, &app.policy);
-    if ranked.is_none() && metadata.depths.is_empty() {
+fn result_order(app: &App, task: &Task) -> Vec<Hotkey> {
+    let merits = Merits::of(task, &app.policy);
+    if merits.are_scores() {
         return Vec::new();
     }
-    let results = metadata.depths.best_first(ranked.as_ref().unwrap_or(task));
-    results.into_iter().map(|result| task.maker(result)).collect()
+    task.best_first(&merits).into_iter().map(|result| task.maker(result)).collect()
 }
 
 async fn with_verdicts(app: &App, details: Option<TaskDetails>) -> PortResult<Option<TaskDetails>> {
-    let Some(details) = details else { return Ok(None) };
+    let Some(mut details) = details else { return Ok(None) };
     let verdicts = load_verdicts(app, details.id, &details.task.results, app.now()).await?;
     let rejected = app.rejected_results(details.id, &details.task).await?;
     let mut metadata = metadata_of(app, details.id, &details.task).await?;
+    complete_results(&mut details.task, &metadata);
     let source_meshes = offers_and_gaps(app, details.id, &details.task, &mut metadata).await?;
     let warnings = warnings_of(app, details.id, &details.task, &metadata).await?;
     let waiting = waiting_of(app, &[(details.id, &details.task, &metadata)]).await?.remove(&details.id);
     let is_too_close = are_results_too_close(app, &details.task, &metadata);
-    let result_order = result_order(app, &details.task, &metadata);
+    let result_order = result_order(app, &details.task);
     let mut details = TaskDetails {
         verdicts,
         rejected,

@@ -4,16 +4,16 @@ use std::sync::Arc;
 
 use sn17_core::ledger::LoadSpec;
 use sn17_core::record::keys;
-use sn17_core::state::{Key, ModelSet, Origin, Task, TaskState};
+use sn17_core::state::{CANCELLED, Key, ModelSet, Origin, Task, TaskState};
+use sn17_core::task::failure_reason;
 use sn17_core::task::metadata::MeshMode;
-use sn17_core::task::{self, failure_reason};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_teams::model::access::Caller;
 
 use crate::App;
 use crate::files::blobs::later;
 use crate::files::pictures::Picture;
-use crate::library::metadata::metadata_of;
+use crate::library::metadata::completed;
 use crate::ports::{BlobKey, BlobRead, PortResult};
 use crate::slowdown::is_slowed;
 
@@ -76,7 +76,7 @@ impl App {
         Ok(match self.task_state(id, task, now).await? {
             TaskState::Open => open_status(self, task),
             TaskState::Failure { reason, .. } => TaskStatus::Failure { reason },
-            TaskState::Cancelled { .. } => TaskStatus::Failure { reason: task::CANCELLED.to_owned() },
+            TaskState::Cancelled { .. } => TaskStatus::Failure { reason: CANCELLED.to_owned() },
             TaskState::Success { .. } => match task.best() {
                 Some(best) => TaskStatus::Success {
                     hotkey: task.maker(best),
@@ -117,11 +117,12 @@ impl App {
     /// Up to `max` results of an ended task, best first. Results can be read repeatedly (BL-1). The best result's blob is
     /// opened now, and the other blobs are opened lazily.
     pub async fn results(&self, id: TaskId, task: &Task, max: usize) -> PortResult<Vec<ResultFile>> {
-        let mut results = task.readable_results(self.now());
-        // The metadata orders only the losers, so most downloads save the read.
-        if max > 1 && results.len() > 2 {
-            results = metadata_of(self, id, task).await?.depths.best_first(task);
+        let mut task = task.clone();
+        // Depths order only the losers, so most downloads save the read.
+        if max > 1 && task.results.len() > 2 {
+            task = completed(self, id, task).await?;
         }
+        let results = task.readable_results(self.now());
         let mut files = Vec::new();
         for result in results.into_iter().take(max) {
             let key = BlobKey(result.blob.clone());

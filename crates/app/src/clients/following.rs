@@ -6,6 +6,7 @@ use sn17_core::task::metadata::assets_of;
 use sn17_teams::decisions::asset::{links, store, wishes};
 use sn17_teams::decisions::pending::{self, NewLabels, Work};
 use sn17_teams::model::asset::Status;
+use sn17_teams::model::task::TaskWithMetadata;
 
 use crate::App;
 use crate::assets::{finish_work, pending_work, refresh_versions};
@@ -28,7 +29,9 @@ pub(crate) async fn update_tasks(app: &App, id: AssetId) -> PortResult<()> {
 
 /// Does the pending work of the assets that have a task as a version.
 pub(crate) async fn update_tasks_beside(app: &App, task: TaskId) -> PortResult<()> {
-    let assets = transact(app, move |tx| Ok(tx.task(task)?.map(|task| assets_of(&task.metadata)))).await?;
+    let assets =
+        transact(app, move |tx| Ok(TaskWithMetadata::load(tx, task)?.map(|task| assets_of(&task.metadata))))
+            .await?;
     for asset in assets.unwrap_or_default() {
         update_tasks(app, asset).await?;
     }

@@ -5,6 +5,7 @@ use sn17_core::library::LabelError;
 use sn17_core::library::id::AssetId;
 use sn17_teams::decisions::asset::changes;
 use sn17_teams::decisions::library::labels::{self, LabelChange};
+use sn17_teams::model::task::TaskWithMetadata;
 
 use crate::assets::all_assets;
 use crate::clients::following::update_tasks;
@@ -38,7 +39,7 @@ impl App {
 
 /// The asset that a task is named after, and that asset's file name under the new name.
 async fn asset_with_new_file(app: &App, id: TaskId, name: &str) -> PortResult<Option<(AssetId, String)>> {
-    let task = transact(app, move |tx| tx.task(id)).await?;
+    let task = transact(app, move |tx| TaskWithMetadata::load(tx, id)).await?;
     let Some(link) = task.and_then(|task| task.metadata.versions.first().copied()) else { return Ok(None) };
     let siblings = match link.asset.batch {
         Some(batch) => all_assets(app, batch).await?,

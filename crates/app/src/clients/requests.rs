@@ -11,12 +11,11 @@ use sn17_core::disk::DISK_FULL;
 use sn17_core::library::{Asker, Fullness, Maker};
 use sn17_core::on_demand::attendance::kind_of;
 use sn17_core::scoring::PromptKind;
-use sn17_core::state::{Extras, Origin, Prompt, RequestName, Task, Webhook};
+use sn17_core::state::{Delivery, Origin, Priority, Prompt, RequestName, Task, Webhook};
 use sn17_core::task::NewTask;
 use sn17_core::task::creation::{self, AcceptedRequest};
 use sn17_core::task::inputs::{OptionValues, TaskInputs, View};
 use sn17_core::task::metadata::TaskMetadata;
-use sn17_core::task::model::Priority;
 use sn17_core::{TaskId, UnixMs};
 use sn17_teams::decisions::asset::versions::{self, Predecessor};
 use sn17_teams::decisions::queue::allowed_miners;
@@ -54,8 +53,10 @@ pub struct AddTask {
     pub idempotency_key: Option<String>,
     /// The URL to notify when the task ends.
     pub webhook: Option<String>,
-    /// The seed and the deliveries.
-    pub extras: Extras,
+    /// The seed for the miners' generators.
+    pub seed: Option<u32>,
+    /// The files of the best result that go to the client's own storage.
+    pub deliveries: Vec<Delivery>,
     /// Whether `/get_result` responds with a mesh, as the upstream plug-ins expect in their mesh modes.
     pub has_mesh_mode: bool,
     pub options: TaskOptions,
@@ -76,7 +77,8 @@ impl AddTask {
             results: None,
             idempotency_key: None,
             webhook: None,
-            extras: Extras::default(),
+            seed: None,
+            deliveries: Vec::new(),
             has_mesh_mode: false,
             options: TaskOptions::default(),
             predecessor: None,
@@ -182,7 +184,6 @@ impl App {
             None => None,
         };
         let results = request.results;
-        let extras = request.extras.clone();
         let miners = request.options.miners.clone();
         let inputs = request.inputs();
         let made = match earlier {
@@ -202,7 +203,7 @@ impl App {
         if !caller.sees(&first) {
             return Err(AddTaskError::InFormerTeam);
         }
-        let is_same = creation::is_same_request(&first, &new, results, &extras, &self.policy)
+        let is_same = creation::is_same_request(&first, &new, results, &self.policy)
             && Box::pin(has_same_metadata(self, &miners, &inputs, made, &first)).await?;
         if is_same { Ok(made) } else { Err(AddTaskError::OtherRequest) }
     }
@@ -226,7 +227,15 @@ fn new_task(app: &App, caller: &Caller, request: &AddTask, now: UnixMs) -> NewTa
     let webhook = request.webhook.clone().map(|url| Webhook { url, secret: secret() });
     let id = TaskId::new(now, app.random());
     let prompt = described(&request.prompt, || prompt_key(id).0);
-    NewTask { id, prompt, owner: caller.task_owner, origin: request.origin, webhook }
+    NewTask {
+        id,
+        prompt,
+        owner: caller.task_owner,
+        origin: request.origin,
+        webhook,
+        seed: request.seed,
+        deliveries: request.deliveries.clone(),
+    }
 }
 
 /// The task that an earlier request with this idempotency key created, if the task still exists.
@@ -301,7 +310,7 @@ async fn check_and_store(
     now: UnixMs,
 ) -> Result<AcceptedRequest, AddTaskError> {
     let inputs = request.inputs();
-    let AddTask { prompt, views, extras, has_mesh_mode, options, results, is_bulk, .. } = request;
+    let AddTask { prompt, views, has_mesh_mode, options, results, is_bulk, .. } = request;
     if app.ports.blobs.disk_space().is_some_and(|disk| disk.is_full()) {
         return Err(AddTaskError::DiskFull);
     }
@@ -354,8 +363,6 @@ async fn check_and_store(
         is_assignable_to_deadline: is_limited,
         miners,
         is_for_library: library.is_some(),
-        seed: extras.seed,
-        deliveries: extras.deliveries,
         has_mesh_mode,
         metadata,
     };

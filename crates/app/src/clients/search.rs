@@ -9,8 +9,7 @@ use sn17_core::ledger::{LoadSpec, Stored};
 use sn17_core::library::{Shelving, fold};
 use sn17_core::record::{self, keys};
 use sn17_core::state::{Item, Key, KeyHash};
-use sn17_core::task::metadata::TaskMetadata;
-use sn17_core::task::stored::may_have_metadata;
+use sn17_core::task::metadata::{TaskMetadata, may_have_metadata};
 use sn17_core::{TaskId, UnixMs, ss58};
 use sn17_teams::decisions::library::search::{MinerFilter, TaskFilter, VoteFilter};
 

@@ -2,7 +2,6 @@
 
 use sn17_core::ledger::LoadSpec;
 use sn17_core::state::{Key, ShareName, Task, TaskResult};
-use sn17_core::task::model::Retention;
 use sn17_core::{TaskId, UnixMs, sharing};
 
 use crate::App;
@@ -43,15 +42,15 @@ impl App {
         let read = |key| self.ports.ledger.read(self.now(), LoadSpec::keys([key]));
         let Some(id) = read(Key::Share(name)).await?.shared_task(name) else { return Ok(None) };
         Ok(read(Key::Task(id)).await?.task(id).and_then(|(stored, task)| {
-            let shared = task.extras().shared.filter(|shared| shared.name == name)?;
+            let shared = task.shared.filter(|shared| shared.name == name)?;
             let result = task.results.get(usize::from(shared.result))?.clone();
             let expires = stored.expires.unwrap_or_else(|| task.expires_after(self.now(), &self.policy));
-            let expires = (!Retention::of(task).is_library()).then_some(expires);
+            let expires = (!task.retention.is_library()).then_some(expires);
             Some(SharedResult { id, task: task.clone(), result, expires })
         }))
     }
 }
 
 pub(super) async fn is_trashed(app: &App, id: TaskId, task: &Task) -> PortResult<bool> {
-    Ok(Retention::of(task).is_library() && metadata_of(app, id, task).await?.trashed.is_some())
+    Ok(task.retention.is_library() && metadata_of(app, id, task).await?.trashed.is_some())
 }

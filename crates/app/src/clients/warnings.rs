@@ -6,6 +6,7 @@ use sn17_core::state::Task;
 use sn17_core::task::metadata::TaskMetadata;
 use sn17_core::{TaskId, ss58};
 use sn17_teams::decisions::warnings::{self, TaskWarning};
+use sn17_teams::model::task::complete_results;
 use sn17_wire::v1::Warning;
 
 use crate::App;
@@ -36,7 +37,9 @@ pub(crate) async fn load_warnings(app: &App, id: TaskId, task: &Task) -> PortRes
     }
     let mut metadata = metadata_of(app, id, task).await?;
     offers_and_gaps(app, id, task, &mut metadata).await?;
-    warnings_of(app, id, task, &metadata).await
+    let mut task = task.clone();
+    complete_results(&mut task, &metadata);
+    warnings_of(app, id, &task, &metadata).await
 }
 
 fn to_wire(TaskWarning { code, message, hotkey }: TaskWarning) -> Warning {

@@ -15,7 +15,8 @@ use sn17_core::{Hotkey, TaskId, UnixMs};
 
 use crate::App;
 use crate::competition::duels::judged_duels;
-use crate::files::blobs::{blob_if_any, former_blob};
+use crate::files::blobs::blob_if_any;
+use crate::files::migrate::former_blob;
 use crate::files::pictures::{Picture, submission_picture};
 use crate::ports::{BlobKey, BlobRead, PortResult};
 use crate::records::{self, ONLY, Record};

@@ -5,7 +5,6 @@ use sn17_core::library::filing::{self, Plan};
 use sn17_core::state::{Prompt, Task};
 use sn17_core::task::inputs::View;
 use sn17_core::task::metadata::TaskMetadata;
-use sn17_core::task::model::Retention;
 use sn17_core::{Hotkey, TaskId, ss58};
 
 use crate::App;
@@ -60,7 +59,7 @@ impl App {
         task: &Task,
         hotkey: Hotkey,
     ) -> PortResult<Option<BlobRead>> {
-        let archived = Retention::of(task).is_library().then(|| filing::splat_blob(id, &hotkey));
+        let archived = task.retention.is_library().then(|| filing::splat_blob(id, &hotkey));
         let result = task.results.iter().find(|result| result.hotkey == hotkey);
         let kept = result.and_then(|result| kept_image_key(&result.blob));
         let kept = kept.or_else(|| kept_image_key(&archived?));

@@ -29,14 +29,6 @@ pub(crate) async fn fetch(blobs: &dyn Blobs, key: &BlobKey, bytes_max: u64) -> P
     whole(blobs.get(key).await?, &key.0, bytes_max, |_| true).await
 }
 
-/// Reads a blob that releases up to 0.4 used instead of a record. Returns `None` if the blob is missing or corrupt.
-pub(crate) async fn former_blob(blobs: &dyn Blobs, name: &str) -> PortResult<Option<Bytes>> {
-    match fetch(blobs, &BlobKey(name.to_owned()), crate::records::VALUE_BYTES_MAX as u64).await {
-        Err(error) if matches!(error.kind, PortErrorKind::NotFound | PortErrorKind::Corrupt) => Ok(None),
-        found => found.map(Some),
-    }
-}
-
 /// Like [`fetch`], for a blob that is already open. `name` appears in errors. Fails with `Throttled` if `has_room`
 /// returns false for the blob's size.
 pub(crate) async fn whole(

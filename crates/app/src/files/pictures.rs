@@ -1,6 +1,7 @@
 //! The pictures of a submission: what they are, and where they are stored.
 
 mod bundle;
+mod migrate;
 
 use bytes::Bytes;
 use sn17_core::state::TaskResult;
@@ -54,15 +55,13 @@ pub(crate) fn bundle_key(task: TaskId, hotkey: Hotkey) -> BlobKey {
     BlobKey(format!("previews/{task}/{}.pictures", ss58::encode(&hotkey)))
 }
 
-/// The blob in which earlier releases store one picture of a submission.
-fn single_key(task: TaskId, hotkey: Hotkey, picture: Picture) -> BlobKey {
-    BlobKey(format!("previews/{task}/{}.{}", ss58::encode(&hotkey), picture.name()))
-}
-
-/// Every blob that a release may have written for the pictures of a submission.
+/// Every blob that may hold the pictures of a submission.
 pub(crate) fn preview_keys(task: TaskId, hotkey: Hotkey) -> impl Iterator<Item = BlobKey> {
     let pictures = [Picture::Front, Picture::Grid, Picture::Neutral, Picture::Turntable];
-    pictures.map(|picture| single_key(task, hotkey, picture)).into_iter().chain([bundle_key(task, hotkey)])
+    pictures
+        .map(|picture| migrate::single_key(task, hotkey, picture))
+        .into_iter()
+        .chain([bundle_key(task, hotkey)])
 }
 
 /// The blob of a picture that lies beside a kept or filed splat. None for any other splat.
@@ -102,7 +101,7 @@ pub(crate) async fn submission_picture(
     let key = bundle_key(task, hotkey);
     match blob_if_any(app, &key).await? {
         Some(bundle) => bundle::unpack(key, bundle, picture).await.map(Some),
-        None => blob_if_any(app, &single_key(task, hotkey, picture)).await,
+        None => blob_if_any(app, &migrate::single_key(task, hotkey, picture)).await,
     }
 }
 

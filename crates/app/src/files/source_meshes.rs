@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use sn17_core::record::keys;
 use sn17_core::state::{Key, Task, TaskResult};
-use sn17_core::task::metadata::TaskMetadata;
+use sn17_core::task::metadata::{TaskMetadata, has_labels};
+use sn17_core::task::results;
 use sn17_core::task::source_mesh::SourceMesh;
-use sn17_core::task::{results, stored};
 use sn17_core::{Hotkey, TaskId, UnixMs, ss58};
 use sn17_teams::decisions::source_meshes::{self, SourceMeshOffer};
 
@@ -73,7 +73,7 @@ pub(crate) async fn offers_and_gaps(
 
 /// Stores the mesh gaps in the task's metadata, which lists read and which lives as long as the task.
 pub(crate) async fn store_mesh_gaps(app: &App, id: TaskId, task: &Task) -> PortResult<()> {
-    if !stored::has_labels(task, &app.policy) {
+    if !has_labels(task, &app.policy) {
         return Ok(());
     }
     let owner = task.owner;

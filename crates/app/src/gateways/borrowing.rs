@@ -129,7 +129,7 @@ impl App {
                 TaskState::Failure { reason, .. } => return Ok(Some(BorrowedResult::Failure { reason })),
                 TaskState::Cancelled { .. } => {
                     return Ok(Some(BorrowedResult::Failure {
-                        reason: sn17_core::task::CANCELLED.to_owned(),
+                        reason: sn17_core::state::CANCELLED.to_owned(),
                     }));
                 }
                 TaskState::Success { .. } => {
@@ -146,7 +146,7 @@ impl App {
             }
             rev = rev.max(stored.rev);
             // It ends by itself at its due time, which no revision announces.
-            self.ports.ledger.watch(&Key::Task(id), rev, task.due().min(until)).await?;
+            self.ports.ledger.watch(&Key::Task(id), rev, task.due_or(until)).await?;
         }
     }
 

@@ -3,7 +3,6 @@
 use serde::{Deserialize, Serialize};
 use sn17_core::index::OpenPosition;
 use sn17_core::state::{Item, KeyHash};
-use sn17_core::task::model::Retention;
 use sn17_teams::decisions::library::retention;
 
 use crate::App;
@@ -41,7 +40,7 @@ impl App {
         let page = self.ports.ledger.tasks_of(self.now(), &cursor.owner, cursor.before, PAGE_TASKS).await?;
         for (position, stored) in &page {
             if let Item::Task(task) = &stored.item
-                && !Retention::of(task).is_library()
+                && !task.retention.is_library()
             {
                 let id = position.task;
                 transact(self, move |tx| retention::adopt(tx, id)).await?;

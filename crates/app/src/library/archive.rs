@@ -3,10 +3,10 @@
 use sn17_core::library::filing::{self, Filed, LooseObject, Plan};
 use sn17_core::state::Task;
 use sn17_core::task::metadata::assets_of;
-use sn17_core::task::model::Retention;
 use sn17_core::task::source_mesh::{MeshStage, SourceMesh};
 use sn17_core::{TaskId, UnixMs};
 use sn17_teams::decisions::library::archive::{self, ArchivedCopies};
+use sn17_teams::model::task::TaskWithMetadata;
 use sn17_wire::v1::LibraryState;
 
 use crate::App;
@@ -22,7 +22,7 @@ use crate::transaction::{transact, transact_at};
 /// Every blob that archiving may have written for this task, even in an attempt that a crash interrupted.
 pub(crate) fn archived_blobs(id: TaskId, task: &Task) -> Vec<BlobKey> {
     let mut blobs = Vec::new();
-    if !Retention::of(task).is_library() {
+    if !task.retention.is_library() {
         return blobs;
     }
     blobs.push(BlobKey(filing::prompt_blob(id)));
@@ -47,8 +47,8 @@ pub(crate) async fn archive_task(app: &App, id: TaskId) -> PortResult<()> {
 }
 
 async fn try_to_archive(app: &App, id: TaskId) -> PortResult<Attempt<()>> {
-    let task = transact(app, move |tx| tx.task(id)).await?;
-    let Some((ended, task)) = task.as_ref().and_then(|task| task.state.ended()).zip(task) else {
+    let task = transact(app, move |tx| TaskWithMetadata::load(tx, id)).await?;
+    let Some((ended, task)) = task.as_ref().and_then(|task| task.item.state.ended()).zip(task) else {
         return Ok(Attempt::Done(()));
     };
     // Before the commit below, after which no sweep would repeat a refresh that a crash has interrupted (BT-2).

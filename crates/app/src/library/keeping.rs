@@ -2,8 +2,7 @@
 
 use sn17_core::keeping::{self, NotKept};
 use sn17_core::ledger::LoadSpec;
-use sn17_core::state::{Key, KeyHash, Prompt, Task};
-use sn17_core::task::model::Retention;
+use sn17_core::state::{Key, KeyHash, Prompt, Retention, Task};
 use sn17_core::{Hotkey, TaskId};
 use sn17_teams::decisions::library::retention::{self, KeepOutcome, KeptCopies};
 use sn17_wire::v1::Storage;
@@ -56,11 +55,10 @@ pub(crate) async fn keep_late_source_meshes(app: &App, owner: KeyHash, id: TaskI
 
 /// Archives a task in the library. For a kept task, copies the results that arrived late, if the storage quota allows.
 pub(crate) async fn keep_late_results(app: &App, id: TaskId, task: &Task) -> PortResult<()> {
-    if Retention::of(task).is_library() {
+    if task.retention.is_library() {
         return archive_task(app, id).await;
     }
-    let may_have_late_results =
-        app.policy.presence_rules().is_some() && Retention::of(task) != Retention::Expires;
+    let may_have_late_results = app.policy.presence_rules().is_some() && task.retention != Retention::Expires;
     if may_have_late_results && let Err(reason) = keep_files(app, task.owner, id).await? {
         tracing::warn!(task.id = %id, %reason, "a late result could not be kept with its task");
     }
@@ -82,7 +80,7 @@ async fn try_to_keep_files(
 
     let view = app.ports.ledger.read(now, LoadSpec::keys([Key::Task(id), Key::Storage(owner)])).await?;
     let Some((_, task)) = view.task(id) else { return Ok(Attempt::Done(Err(NotKept::NoResult))) };
-    if Retention::of(task).is_library() {
+    if task.retention.is_library() {
         return archive_task(app, id).await.map(|()| Attempt::Done(Ok(())));
     }
     store_mesh_gaps(app, id, task).await?;

@@ -6,8 +6,8 @@ use futures_util::future::try_join_all;
 use sn17_core::TaskId;
 use sn17_core::record::{self, keys};
 use sn17_core::state::{KeyHash, Task};
-use sn17_core::task::metadata::TaskMetadata;
-use sn17_core::task::stored;
+use sn17_core::task::metadata::{TaskMetadata, has_labels, may_have_metadata};
+use sn17_teams::model::task::complete_results;
 
 use crate::App;
 use crate::ports::PortResult;
@@ -24,16 +24,23 @@ pub(crate) fn as_stored(value: &impl serde::Serialize) -> String {
 impl App {
     /// Whether a task can have a name and tags. A task in the library keeps both if the network becomes a competition.
     pub fn takes_labels(&self, task: &Task) -> bool {
-        stored::has_labels(task, &self.policy)
+        has_labels(task, &self.policy)
     }
 }
 
 /// Returns empty metadata if the task has no record.
 pub(crate) async fn metadata_of(app: &App, id: TaskId, task: &Task) -> PortResult<TaskMetadata> {
-    if !stored::may_have_metadata(task, &app.policy) {
+    if !may_have_metadata(task, &app.policy) {
         return Ok(TaskMetadata::default());
     }
     Ok(app.record(&keys::metadata(task.owner, id).id).await?.unwrap_or_default())
+}
+
+/// The task, with what only its metadata may know about [the order of its results](complete_results).
+pub(crate) async fn completed(app: &App, id: TaskId, mut task: Task) -> PortResult<Task> {
+    let metadata = metadata_of(app, id, &task).await?;
+    complete_results(&mut task, &metadata);
+    Ok(task)
 }
 
 /// The metadata of consecutive tasks of one owner. Usually takes one call to the store.

@@ -5,8 +5,7 @@ use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _};
 use sn17_core::ledger::{Effect, LoadSpec, View};
 use sn17_core::originals::WITHIN_SECS;
-use sn17_core::state::{Key, Task, TaskState};
-use sn17_core::task::model::Retention;
+use sn17_core::state::{Key, Retention, Task, TaskState};
 use sn17_core::task::results;
 use sn17_core::task::source_mesh::{MeshStage, SourceMesh};
 use sn17_core::{Hotkey, TaskId, UnixMs};
@@ -155,9 +154,9 @@ async fn request_upload_or_check(app: &App, task: TaskId, mesh: &SourceMesh) -> 
 }
 
 async fn retain(app: &App, id: TaskId, task: &Task, hotkey: Hotkey) -> PortResult<Next> {
-    match Retention::of(task) {
+    match task.retention {
         Retention::Library { .. } => archive_source_mesh(app, id, hotkey).await,
-        Retention::Kept { .. } => keep_late_source_meshes(app, task.owner, id).await.map(|()| Next::Done),
+        Retention::Kept(_) => keep_late_source_meshes(app, task.owner, id).await.map(|()| Next::Done),
         Retention::Expires => Ok(Next::Done),
     }
 }
@@ -198,7 +197,7 @@ async fn source_mesh_of_ticket(
         && app.policy.waits_for_originals()
         && let Some((_, stored)) = view.task(task)
     {
-        if !Retention::of(stored).is_library() && stored.state != TaskState::Open {
+        if !stored.retention.is_library() && stored.state != TaskState::Open {
             return Err(SourceMeshError::Ticket);
         }
         renew_source_meshes(app, task, as_of).await?;

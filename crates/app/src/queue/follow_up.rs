@@ -3,9 +3,8 @@
 //! The commit is durable whatever happens here, so errors are only logged. A timer, the sweep or a later pull repeats the work.
 
 use sn17_core::miner::shortfalls;
-use sn17_core::state::Task;
+use sn17_core::state::{Retention, Task};
 use sn17_core::task::ending;
-use sn17_core::task::model::Retention;
 use sn17_core::transaction::event::Event;
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId};
@@ -78,7 +77,7 @@ async fn end_unless_improvable(app: &App, id: TaskId, idle: &Task) -> PortResult
 /// Ends a task that is due, and charges its poor results. Returns the task's previous state if the task is kept or in the library.
 pub(crate) async fn finalise(app: &App, id: TaskId) -> PortResult<Option<Task>> {
     let (retained, to_review) = transact_and_follow_up(app, move |tx| {
-        let retained = tx.task_item(id)?.filter(|task| Retention::of(task) != Retention::Expires);
+        let retained = tx.task(id)?.filter(|task| task.retention != Retention::Expires);
         ending::finalise(tx, id)?;
         Ok((retained.cloned(), shortfalls::task_to_review(tx, id)?))
     })

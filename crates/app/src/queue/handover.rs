@@ -3,7 +3,6 @@
 use sn17_core::index::OpenPosition;
 use sn17_core::on_demand::clockless;
 use sn17_core::pull::search::{PAGE, SEARCH_MAX};
-use sn17_core::task::model::Schedule;
 use sn17_core::{TaskId, UnixMs};
 use sn17_teams::decisions::queue::handover;
 
@@ -18,7 +17,7 @@ use crate::roster::find_sessions;
 /// A competition gives a task only minutes to find a miner, so waiting tasks are handed over only while no other task waits.
 pub(super) async fn hand_over_to_competition(app: &App) -> PortResult<bool> {
     let mut left = open_tasks_after(app, None, SEARCH_MAX).await?.tasks;
-    left.retain(|_, task| Schedule::of(task).is_queued());
+    left.retain(|_, task| task.schedule.is_queued());
     if left.is_empty() {
         return Ok(false);
     }

@@ -11,7 +11,6 @@ use sn17_core::policy::OnDemandRules;
 use sn17_core::record::keys;
 use sn17_core::state::{Task, TaskState};
 use sn17_core::task::metadata::TaskMetadata;
-use sn17_core::task::model::Schedule;
 use sn17_core::{Hotkey, TaskId, UnixMs, ss58};
 use sn17_teams::decisions::queue::allowed_miners;
 use sn17_teams::decisions::queue::waiting::Explainer;
@@ -135,7 +134,7 @@ pub(crate) async fn waiting_of(
 async fn waiting_in_competition(app: &App, open: Vec<(TaskId, &Task)>) -> BTreeMap<TaskId, Waiting> {
     let mut waiting = BTreeMap::new();
     for (id, task) in open {
-        if Schedule::of(task).is_queued() {
+        if task.schedule.is_queued() {
             waiting.insert(id, Waiting::for_competition());
         } else if let Some(lack) = lack_of_miners(app, task).await {
             waiting.insert(id, lack);

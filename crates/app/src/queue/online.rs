@@ -30,7 +30,8 @@ pub(super) async fn lack_of_miners(app: &App, task: &Task) -> Option<Waiting> {
     let is_waiting = task.holders.is_empty()
         && !app.policy.tasks.organic_route.has_validators()
         && app.now() >= task.created.plus_secs(PATIENCE_SECS);
-    (is_waiting && !is_any_online(app).await).then(|| Waiting::without_miners(task.closes()))
+    let closes = task.clock()?.closes();
+    (is_waiting && !is_any_online(app).await).then(|| Waiting::without_miners(closes))
 }
 
 /// A failed search must not fail the client's request.

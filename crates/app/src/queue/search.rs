@@ -7,8 +7,7 @@ use sn17_core::on_demand::cursor::Line;
 use sn17_core::on_demand::{Choice, Crowd};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::pull::search::{PAGE, SEARCH_MAX};
-use sn17_core::state::{KeyHash, Task};
-use sn17_core::task::model::Priority;
+use sn17_core::state::{KeyHash, Priority, Task};
 use sn17_teams::model::miner::overtaking::Cursors;
 use sn17_teams::model::miner::status::MinerStatus;
 
@@ -106,7 +105,7 @@ impl Searcher<'_> {
     /// Looks for a task that has a higher priority than the one in `oldest`, which may have stopped reading too early (TK-2).
     async fn find_overtaking(&self, oldest: &Search, cursors: &mut Cursors) -> PortResult<Option<Search>> {
         let is_rotating = self.is_rotating();
-        let priority = match oldest.found_item().map(|(_, task)| Priority::of(task)) {
+        let priority = match oldest.found_item().map(|(_, task)| task.priority) {
             None | Some(Priority::Normal) => return Ok(None),
             Some(Priority::Low) if is_rotating => return Ok(None),
             Some(priority) => priority,
@@ -175,7 +174,7 @@ impl Searcher<'_> {
             line.with_ids().filter(|(id, task)| self.considers(scope, *id, task)).collect();
         // If low-priority tasks also came last in a rotation, one failing task would block all older low-priority tasks.
         if !self.is_rotating() {
-            tasks.sort_by_key(|(_, task)| Priority::of(task));
+            tasks.sort_by_key(|(_, task)| task.priority);
         }
         tasks
     }
@@ -183,7 +182,7 @@ impl Searcher<'_> {
     fn considers(&self, scope: Scope, id: TaskId, task: &Task) -> bool {
         let Scope::Overtaking(priority) = scope else { return true };
         // A task that may have failed already waits for its turn in the rotation, or the task would block the batch.
-        Priority::of(task) == priority && !(self.is_rotating() && self.miner.failures.may_include(id))
+        task.priority == priority && !(self.is_rotating() && self.miner.failures.may_include(id))
     }
 
     fn is_rotating(&self) -> bool {

@@ -3,14 +3,13 @@
 use std::sync::Arc;
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use sn17_core::index::queued_due_entry;
 use sn17_core::ledger::LoadSpec;
 use sn17_core::on_demand::clockless;
 use sn17_core::on_demand::uptime::{RENEWED_FROM_SECS, Round, Uptime};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::pull::search::SEARCH_MAX;
 use sn17_core::state::{Key, Task, TaskState};
-use sn17_core::task::model::Schedule;
-use sn17_core::task::stored;
 use sn17_core::{TaskId, UnixMs};
 use sn17_teams::decisions::queue::review::{self, POSTPONED_SECS_MAX, Reviewed};
 
@@ -116,7 +115,7 @@ async fn visit_page(app: &App, round: Round) -> PortResult<Option<Round>> {
     let page = open_tasks_after(app, round.after, SEARCH_MAX).await?;
     let mut tasks = page.tasks;
     tasks.retain(|position, task| {
-        page.seen_to.is_none_or(|end| *position <= end) && Schedule::of(task).is_queued()
+        page.seen_to.is_none_or(|end| *position <= end) && task.schedule.is_queued()
     });
     let visit =
         |(position, task): (sn17_core::index::OpenPosition, Task)| visit(app, position.task, task, round);
@@ -141,7 +140,7 @@ async fn review_due_tasks(
     items_max: usize,
     rules: &OnDemandRules,
 ) -> PortResult<Reviewed> {
-    let due = app.ports.ledger.due(stored::queued_due_time(horizon.max(app.now())), items_max).await?;
+    let due = app.ports.ledger.due(queued_due_entry(horizon.max(app.now())), items_max).await?;
     let task_of = |key: Key| if let Key::Task(id) = key { Some(id) } else { None };
     let ids: Vec<TaskId> = due.into_iter().filter_map(|due| task_of(due.key)).collect();
     let mut outcome = Reviewed::Ordinary;

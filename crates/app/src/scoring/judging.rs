@@ -6,12 +6,13 @@ mod rounds;
 mod trouble;
 
 use bytes::Bytes;
+use futures_util::future::try_join;
 use sn17_core::duel::{self, Ruled, Ruling};
 use sn17_core::glicko::Outcome;
-use sn17_core::judging::ranking::{self, Ranking, Rankings};
-use sn17_core::judging::{Answer, agreed, confirmed, unless_card};
+use sn17_core::judging::{Answer, agreed, confirmed, ranking, unless_card};
 use sn17_core::ledger::{Contest, Effect, LoadSpec};
-use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, Key, Prompt, TaskState, Verdict};
+use sn17_core::migrate::order::may_lack_rankings;
+use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, Key, Measurement, Prompt, Ranking, Verdict};
 use sn17_core::task::judge_wait;
 use sn17_core::task::knockout::{self, Comparison};
 use sn17_core::transaction::event::Judging;
@@ -20,10 +21,10 @@ use sn17_teams::decisions::ratings;
 
 use crate::competition::duels::publish_duel;
 use crate::files::pictures::{Picture, whole_picture};
-use crate::library::metadata::metadata_of;
+use crate::library::metadata::completed;
 use crate::ports::{Delivery, Disposition, PortError, PortErrorKind, PortResult};
 use crate::queue::follow_up::transact_and_follow_up;
-use crate::scoring::measurements;
+use crate::scoring::migrate;
 use crate::scoring::settling::scoring_prompt;
 use crate::transaction::transact;
 use crate::{App, LoadedPrompt};
@@ -39,7 +40,6 @@ pub use trouble::advice;
 pub const AWAY_SECS: u64 = 15;
 
 /// One of the two results, with its measurements.
-#[derive(Clone, Copy)]
 struct Entrant {
     hotkey: Hotkey,
     score: f64,
@@ -47,13 +47,21 @@ struct Entrant {
     sides: Option<f64>,
     /// What was measured when it was scored; none for results that another validator has scored.
     verdict: Option<Verdict>,
+    measurement: Option<Box<Measurement>>,
 }
 
 /// The pictures of one result.
-struct Exhibit {
-    entrant: Entrant,
+struct Exhibit<'a> {
+    entrant: &'a Entrant,
     grid: Bytes,
-    neutral: Option<Bytes>,
+    /// `None` if the result needs no confirmation.
+    neutral: Option<Neutral>,
+}
+
+enum Neutral {
+    Picture(Bytes),
+    /// A competition's scorer has made no picture, because it took the judge for the built-in judge.
+    LeftOut,
 }
 
 #[derive(Clone, Debug)]
@@ -223,7 +231,7 @@ async fn compare_sides(
         return Ok(Ok(Weighing::draw(Ground::Same, "both miners made the same object")));
     };
     let rounds = judge.map(|judge| Rounds { app, judge, seed: nonce.0, waiting_task: None });
-    compare(app, duel.task, &duel.prompt, entrants, &Rankings::default(), rounds).await
+    compare(app, duel.task, &duel.prompt, &entrants, [None, None], rounds).await
 }
 
 async fn weigh_results(
@@ -237,14 +245,16 @@ async fn weigh_results(
     let view = app.ports.ledger.read(began, LoadSpec::keys([Key::Task(id)])).await?;
     let Some((_, task)) = view.task(id) else { return Ok(Weighed::Over(Disposition::Done)) };
     // The judge's answers cost money, and nothing depends on them once the task has ended.
-    let contest = task.contest().filter(|_| task.state_at(app.now()) == TaskState::Open);
-    let Some(contest) = contest else { return Ok(Weighed::Over(Disposition::Done)) };
-    let rankings = if app.policy.judges_by_stored_metrics() {
-        metadata_of(app, id, task).await?.rankings
-    } else {
-        Rankings::default()
-    };
-    let contest = rankings.contest(task, &app.policy).unwrap_or(contest);
+    if !task.has_contest() || task.is_over(app.now()) {
+        return Ok(Weighed::Over(Disposition::Done));
+    }
+    let mut task = task.clone();
+    if may_lack_rankings(&task, &app.policy) {
+        task = completed(app, id, task).await?;
+    }
+    let Some(contest) = task.contest(&app.policy) else { return Ok(Weighed::Over(Disposition::Done)) };
+    let rankings =
+        contest.map(|result| result.ranking.as_ref().filter(|_| app.policy.judges_by_stored_metrics()));
     let pair = contest.map(|result| result.hotkey);
     let scores = contest.map(|result| result.score);
     let is_awaited = judge.is_some_and(|judge| judge.kind() != JudgeKind::BuiltIn);
@@ -254,7 +264,7 @@ async fn weigh_results(
             let seed = task.created.secs();
             let rounds =
                 judge.map(|judge| Rounds { app, judge, seed, waiting_task: is_awaited.then_some(id) });
-            let compared = compare(app, id, &task.prompt, entrants, &rankings, rounds).await?;
+            let compared = compare(app, id, &task.prompt, &entrants, rankings, rounds).await?;
             if is_awaited && let Err(cause) = &compared {
                 rounds::limit_wait(app, id, cause, attempt).await;
             }
@@ -297,6 +307,7 @@ async fn load_entrants(
         score: scores[at],
         sides: likeness[at].map(|likeness| likeness.sides),
         verdict: submissions[at].and_then(|submission| submission.state.verdict().copied()),
+        measurement: submissions[at].and_then(|submission| submission.measurement.clone()),
     };
     Ok(Some([entrant(0), entrant(1)]))
 }
@@ -308,18 +319,19 @@ async fn compare(
     app: &App,
     task: TaskId,
     prompt: &Prompt,
-    [left, right]: [Entrant; 2],
-    rankings: &Rankings,
+    [left, right]: &[Entrant; 2],
+    rankings: [Option<&Ranking>; 2],
     rounds: Option<Rounds<'_>>,
 ) -> PortResult<Compared> {
-    let rankings = [rankings.of(left.hotkey), rankings.of(right.hotkey)];
     let Some(rounds) = rounds else { return Ok(Ok(compare_metrics(app, left, right, rankings))) };
     // The built-in judge would run the models again, on views that depend on how each object is turned.
     if rounds.judge.kind() == JudgeKind::BuiltIn && left.verdict.and(right.verdict).is_some() {
         if app.policy.judges_by_stored_metrics() {
             return Ok(Ok(compare_metrics(app, left, right, rankings)));
         }
-        if let Some(stored) = measurements::rankings(app, task, [left.hotkey, right.hotkey]).await? {
+        let (one, other) =
+            try_join(measurement_of(app, task, left), measurement_of(app, task, right)).await?;
+        if let Some(stored) = one.zip(other).and_then(|(one, other)| one.paired_with(other)) {
             return Ok(Ok(compare_metrics(app, left, right, stored.each_ref().map(Some))));
         }
     }
@@ -337,7 +349,14 @@ async fn compare(
     Ok(ask_about(rounds, &prompt, &first, &second).await)
 }
 
-fn compare_metrics(app: &App, left: Entrant, right: Entrant, rankings: [Option<&Ranking>; 2]) -> Weighing {
+async fn measurement_of(app: &App, task: TaskId, entrant: &Entrant) -> PortResult<Option<Measurement>> {
+    match entrant.measurement.as_deref() {
+        Some(measurement) => Ok(Some(measurement.clone())),
+        None => migrate::measurement(app, task, entrant.hotkey).await,
+    }
+}
+
+fn compare_metrics(app: &App, left: &Entrant, right: &Entrant, rankings: [Option<&Ranking>; 2]) -> Weighing {
     let Some((first, second)) = left.verdict.zip(right.verdict) else {
         return Weighing::draw(Ground::Judge, "another validator scored one of the results");
     };
@@ -351,14 +370,20 @@ fn compare_metrics(app: &App, left: Entrant, right: Entrant, rankings: [Option<&
     }
 }
 
-async fn ask_about(rounds: Rounds<'_>, prompt: &LoadedPrompt, first: &Exhibit, second: &Exhibit) -> Compared {
+async fn ask_about(
+    rounds: Rounds<'_>,
+    prompt: &LoadedPrompt,
+    first: &Exhibit<'_>,
+    second: &Exhibit<'_>,
+) -> Compared {
     let Rounds { app, judge, .. } = rounds;
     let rules = &app.policy.judge;
     let is_checked = rules.neutral && judge.kind() != JudgeKind::BuiltIn;
     let neutral = first.neutral.as_ref().zip(second.neutral.as_ref()).filter(|_| is_checked);
-    let shown = neutral.filter(|(first, second)| {
-        !measurements::is_placeholder(first) && !measurements::is_placeholder(second)
-    });
+    let shown = match neutral {
+        Some((Neutral::Picture(first), Neutral::Picture(second))) => Some((first, second)),
+        Some(_) | None => None,
+    };
     // A win does not count without its confirmation, so both rounds must fit.
     rounds.reserve_time(if shown.is_some() { 2 } else { 1 }).await?;
     if judge.kind() != JudgeKind::BuiltIn {
@@ -373,7 +398,7 @@ async fn ask_about(rounds: Rounds<'_>, prompt: &LoadedPrompt, first: &Exhibit, s
     if neutral.is_none() || decided == Outcome::Draw {
         return Ok(plain);
     }
-    // Placeholders confirm nothing, so only a clear lead in the score lets the win stand.
+    // Without both pictures, only a clear lead in the score lets the win stand.
     let mut on_neutral = Outcome::Draw;
     if let Some((first, second)) = shown {
         rounds.reserve_time(1).await?;
@@ -403,14 +428,20 @@ async fn ask_both_ways(rounds: Rounds<'_>, prompt: &LoadedPrompt, pictures: [&By
     }
 }
 
-async fn load_exhibit(app: &App, task: TaskId, entrant: Entrant) -> PortResult<Exhibit> {
+async fn load_exhibit<'a>(app: &App, task: TaskId, entrant: &'a Entrant) -> PortResult<Exhibit<'a>> {
     let read = |picture| whole_picture(app, task, entrant.hotkey, picture);
     let grid = read(Picture::Grid).await?.ok_or_else(|| {
         let miner = sn17_core::ss58::encode(&entrant.hotkey);
         PortError::new(PortErrorKind::NotFound, format!("no images of {miner} for task {task}"))
     })?;
     let neutral = if app.policy.judge.neutral { read(Picture::Neutral).await? } else { None };
-    Ok(Exhibit { entrant, grid, neutral: neutral.filter(|picture| !picture.is_empty()) })
+    let neutral = match neutral {
+        // Only a scorer that looks for tricks measures the sides.
+        Some(picture) if picture.is_empty() => entrant.sides.map(|_| Neutral::LeftOut),
+        Some(picture) if migrate::is_placeholder(&picture) => Some(Neutral::LeftOut),
+        picture => picture.map(Neutral::Picture),
+    };
+    Ok(Exhibit { entrant, grid, neutral })
 }
 
 impl Weighing {

@@ -10,7 +10,7 @@ use sn17_core::settle::Finding;
 use sn17_core::state::{Prompt, Submission};
 use sn17_core::{Hotkey, TaskId, UnixMs, ss58};
 
-use crate::files::blobs::former_blob;
+use crate::files::migrate::former_blob;
 use crate::ports::PortResult;
 use crate::records::{Record, VALUE_BYTES_MAX};
 use crate::transaction::transact;

@@ -2,9 +2,9 @@
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use sn17_core::judging::ranking::{Measurement, Ranking};
 use sn17_core::scoring::MetricRules;
 use sn17_core::settle::{Finding, Remarks};
+use sn17_core::state::{Measurement, Ranking};
 use sn17_core::{Hotkey, TaskId};
 
 use crate::LoadedPrompt;

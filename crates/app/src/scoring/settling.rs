@@ -14,7 +14,6 @@ use crate::miners::verdicts::verdict_note;
 use crate::ports::{BlobKey, Delivery, Disposition, PortErrorKind, PortResult};
 use crate::process::pace::note_pace;
 use crate::queue::follow_up::transact_and_follow_up;
-use crate::scoring::measurements;
 use crate::scoring::repeats::{Received, note_profile};
 use crate::scoring::scorer::{Scored, Scorer, ScoringJob};
 use crate::scoring::source_meshes::check_source_mesh;
@@ -87,10 +86,8 @@ impl App {
     pub async fn conclude(&self, conclusion: &Conclusion) -> PortResult<Disposition> {
         let Conclusion { task, hotkey, began, received, scored, disposition } = conclusion;
         let Scored { finding, remarks, ranking, for_judge, previews, thumbnail } = scored;
-        let for_judges = previews.as_ref().filter(|_| self.policy.looks_for_tricks());
-        let with_measurement = for_judges.map(|previews| measurements::embed(previews, for_judge.as_ref()));
         // The verdict is committed even if its pictures cannot be stored.
-        if let Some(previews) = with_measurement.as_ref().or(previews.as_ref())
+        if let Some(previews) = previews
             && let Err(error) = keep_previews(self, *task, *hotkey, previews).await
         {
             tracing::warn!(task.id = %task, %error, "the images of a submission are lost");
@@ -108,6 +105,7 @@ impl App {
             finding: finding.clone(),
             remarks,
             ranking: ranking.clone(),
+            measurement: for_judge.clone(),
             note,
         };
         commit_settlement(self, settlement).await?;
@@ -135,6 +133,7 @@ impl App {
             finding,
             remarks: Remarks::default(),
             ranking: None,
+            measurement: None,
             note: verdict_note(self, thumbnail),
         };
         commit_settlement(self, settlement).await

@@ -285,7 +285,9 @@ async fn a_judge_that_prefers_the_first_picture_decides_nothing() {
 #[tokio::test]
 async fn results_that_were_scored_without_looking_for_tricks_need_no_neutral_pictures() {
     let world = World::new(|_| {}).await;
-    world.duel([0.7, 0.7], ["good barn", "barn"], [Some(""), Some("")]).await;
+    world.submission_of(LEFT, "good barn", Some(""), None, 1.0).await;
+    world.submission_of(RIGHT, "barn", Some(""), None, 1.0).await;
+    world.awaiting([delivered(0.7, 1), delivered(0.7, 2)]).await;
     let judge = Reader::new(obedient);
     world.deliver(1, &judge).await;
     assert_eq!((world.outcome().await, judge.asked().len()), (Outcome::Left, 2));

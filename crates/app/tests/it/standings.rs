@@ -46,17 +46,15 @@ fn earned(number: u8, now: UnixMs) -> MinerStanding {
         uid: neuron(number).uid,
         hotkey: samples::hotkey(number),
         record: Record {
-            rating: Rating {
-                rating: 1500.0 + figure,
-                deviation: 80.0 - figure,
-                volatility: 0.06 + figure / 1e3,
-            },
-            average_score: 1.0 / (1.0 + figure),
             accepted: (0..u64::from(number)).map(|hour| now.secs() - 600 * hour).collect(),
             duels: number.into(),
             wins: u32::from(number / 2),
             draws: u32::from(number / 3),
             last_synthetic: number.is_multiple_of(2).then_some(now.secs() - 600),
+            ..Record::new(
+                Rating { rating: 1500.0 + figure, deviation: 80.0 - figure, volatility: 0.06 + figure / 1e3 },
+                1.0 / (1.0 + figure),
+            )
         },
         history: History { points: (0..u64::from(number % 5)).map(|nonce| point(nonce + 1)).collect() },
         cooldown_until: now.secs() + u64::from(number),

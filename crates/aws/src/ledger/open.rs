@@ -143,7 +143,7 @@ impl DynamoLedger {
 fn is_out_of_reach(view: &View, position: OpenPosition, now: UnixMs) -> bool {
     let Some((_, task)) = view.task(position.task) else { return true };
     let is_holder = |key: &Key| matches!(key, Key::Session(hotkey) if task.has_holder(hotkey));
-    now > task.assignable_until || view.items().any(|(key, _)| is_holder(key))
+    task.is_too_old(now) || view.items().any(|(key, _)| is_holder(key))
 }
 
 fn position_of(entry: &Attributes) -> PortResult<OpenPosition> {

@@ -11,11 +11,13 @@ use sn17_core::policy::Policy;
 use sn17_core::prompts::shelf::{PromptBatch, PromptShelf, SUBMISSIONS_MAX};
 use sn17_core::scoring::Metrics;
 use sn17_core::state::{
-    Assignment, Block, BorrowedTask, Delivery, Duel, DuelNonce, DuelState, Entry, Extras, History, Holder,
-    Item, Key, KeyHash, Loan, ModelSet, Neuron, Origin, PastVerdict, PendingDuel, Prompt, RatingChange,
-    RatingPoint, Record, Roster, Session, Side, Submission, SubmissionState, Task, TaskKind, TaskRank,
+    Assignment, Block, BorrowedTask, Clock, Delivery, Doubt, Duel, DuelNonce, DuelState, Entry, History,
+    Holder, Item, Key, KeyHash, LibraryAdmission, Loan, Measurement, ModelSet, Neuron, Origin, PastVerdict,
+    PendingDuel, Priority, Prompt, Queued, Ranking, RatingChange, RatingPoint, Record, Retention, Roster,
+    Schedule, Session, ShareName, Shared, Side, Submission, SubmissionState, Task, TaskKind, TaskRank,
     TaskResult, TaskState, Thumbnail, Try, Verdict, VerdictPage, Webhook,
 };
+use sn17_core::task::NewTask;
 use sn17_core::verdicts::{TEXT_BYTES_MAX, THUMBNAIL_BYTES_MAX};
 use sn17_core::window::ResultWindow;
 use sn17_core::{Hotkey, TaskId, UnixMs};
@@ -56,15 +58,18 @@ fn task() -> Item {
     let holder = Holder { hotkey: HOTKEY, strong: false, assigned_at: LATE, finished: false };
     let result = TaskResult {
         hotkey: HOTKEY,
-        uid: u16::MAX,
+        uid: Some(u16::MAX),
         rating: LONG,
         score: LONG,
+        ranking: Some(ranking()),
         standing: TaskRank::NotJudged,
-        contends: false,
+        depth: 16,
+        contends: true,
+        is_accepted_by_vote: false,
         submit_time: i64::MIN,
         blob: blob(),
         bytes: u64::MAX,
-        synthetic: false,
+        synthetic: true,
         models: ModelSet::Synthetic,
     };
     let loan = Loan { validator: HOTKEY, lent_at: LATE, miner: Some(HOTKEY), finished: false };
@@ -73,30 +78,45 @@ fn task() -> Item {
         owner: KeyHash([0xff; 32]),
         origin: Origin::Discord,
         created: LATE,
-        assignable_until: LATE,
-        deadline: LATE,
+        schedule: Schedule::Clock(Clock {
+            first_result_due: Some(LATE),
+            due_without_judge: Some(LATE),
+            ..Clock::new(LATE, LATE)
+        }),
+        priority: Priority::Batch,
+        retention: Retention::Library { admission: LibraryAdmission::AtCreation, bytes: u64::MAX },
+        seed: Some(u32::MAX),
         copies: 16,
         holders: vec![holder; HOLDERS],
         results: vec![result; HOLDERS],
-        first_result_due: Some(LATE),
-        judging: false,
+        judging: true,
         state: TaskState::Failure { ended: LATE, reason: reason() },
         loans: vec![loan; 16],
-        extras: Some(Box::new(extras())),
+        webhook_tries: vec![tried(); 20],
+        deliveries: vec![delivery(); 11],
+        resends: u8::MAX,
+        shared: Some(Shared { name: ShareName::new(u128::MAX), result: 16 }),
         webhook: Some(Webhook { url: "x".repeat(WEBHOOK_BYTES_MAX), secret: "x".repeat(50) }),
     })
 }
 
+fn tried() -> Try {
+    Try { at: LATE, answer: Err("x".repeat(200)) }
+}
+
 /// Every file of a result goes to the longest address.
-fn extras() -> Extras {
-    let tried = Try { at: LATE, answer: Err("x".repeat(200)) };
-    let delivery = Delivery {
+fn delivery() -> Delivery {
+    Delivery {
         file: "turntable.webp".to_owned(),
         url: "x".repeat(6000),
-        tried: Some(tried.clone()),
+        tried: Some(tried()),
         is_over: false,
-    };
-    Extras { deliveries: vec![delivery; 11], webhook_tries: vec![tried; 20], ..Extras::default() }
+    }
+}
+
+fn ranking() -> Ranking {
+    let doubts = vec![Doubt::MissingColour("turquoise".to_owned()), Doubt::WeakMatch];
+    Ranking { alignment: LONG, agreement: LONG, quality: LONG, damage: Some(LONG), doubts }
 }
 
 fn submission() -> Item {
@@ -117,6 +137,7 @@ fn submission() -> Item {
         submitted_at: LATE,
         threshold: LONG,
         likeness: Some(likeness),
+        measurement: Some(Box::new(Measurement { model_version: "open-6".to_owned(), ranking: ranking() })),
         state: SubmissionState::Rejected { reason: reason(), verdict: Some(verdict) },
     })
 }
@@ -142,6 +163,7 @@ fn session() -> Item {
         passes: u32::MAX,
         passes_at: LATE,
         cursor: Some(OpenPosition { created: LATE, task }),
+        is_key_replaced: true,
     })
 }
 
@@ -284,7 +306,7 @@ fn bytes(key: &Key, item: Item) -> usize {
 fn the_largest_items_are_as_documented() {
     let task_id = TaskId(u128::MAX);
     let largest = [
-        (bytes(&Key::Task(task_id), task()), 92),
+        (bytes(&Key::Task(task_id), task()), 97),
         (bytes(&Key::Submission(task_id, HOTKEY), submission()), 5),
         (bytes(&Key::Session(HOTKEY), session()), 3),
         (bytes(&Key::Record(HOTKEY), record()), 13),
@@ -305,4 +327,45 @@ fn the_largest_items_are_as_documented() {
         assert!(bytes * 2 > documented, "{largest:?}");
         assert!(documented * 4 < ITEM_BYTES_MAX, "far below what DynamoDB takes");
     }
+}
+
+/// DynamoDB charges a write by the started kilobyte, and an on-demand task is written several times.
+#[test]
+fn a_usual_task_stays_within_its_write_units() {
+    const NOW: UnixMs = UnixMs(1_800_000_000_000);
+    const MEASURED: f64 = 0.804_949_143_628_468_7;
+    let id = TaskId(u128::MAX);
+    let bytes = |task: &Task| {
+        let stored =
+            Stored { rev: 5, decision: DecisionId(u128::MAX), expires: None, item: Item::Task(task.clone()) };
+        item_bytes(&Row::new(&Key::Task(id), &stored, &[], 4).unwrap().attributes())
+    };
+    let new =
+        NewTask::new(id, Prompt::Text("a small wooden chair with three legs".to_owned()), KeyHash([3; 32]));
+    let holder = Holder { hotkey: HOTKEY, strong: false, assigned_at: NOW, finished: false };
+    let mut task = Task {
+        schedule: Schedule::Queued(Queued { last_progress: Some(NOW), ..Queued::until(NOW) }),
+        retention: Retention::Library { admission: LibraryAdmission::AtCreation, bytes: 0 },
+        holders: vec![holder.clone()],
+        ..Task::new(&new, Priority::Batch, NOW, &Policy::default().tasks)
+    };
+    assert!(bytes(&task) <= 1024, "with one miner: {}", bytes(&task));
+
+    let ranking = Ranking {
+        alignment: MEASURED,
+        agreement: MEASURED,
+        quality: MEASURED,
+        damage: Some(0.0),
+        doubts: Vec::new(),
+    };
+    let result = TaskResult {
+        uid: Some(1),
+        rating: 1_662.236_729_916_490_7,
+        ranking: Some(ranking),
+        submit_time: 1_800_000_000_000_000_000,
+        models: ModelSet::Open,
+        ..TaskResult::new(HOTKEY, MEASURED, blob(), 1_500_000)
+    };
+    (task.holders, task.results, task.judging) = (vec![holder; 2], vec![result; 2], true);
+    assert!(bytes(&task) <= 2048, "with two results: {}", bytes(&task));
 }

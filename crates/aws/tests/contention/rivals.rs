@@ -188,8 +188,7 @@ impl Contest {
             let id = task_id(now, number);
             let prompt = Prompt::Text("a small wooden chair with three legs".to_owned());
             let owner = sn17_core::state::KeyHash([3; 32]);
-            let new =
-                task::NewTask { id, prompt, owner, origin: sn17_core::state::Origin::Api, webhook: None };
+            let new = task::NewTask::new(id, prompt, owner);
             let request = AcceptedRequest::new(new);
             run_decision(&*observer, &|| decision_id().0, now, policy, move |tx| {
                 creation::create(tx, &request)

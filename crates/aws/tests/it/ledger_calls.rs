@@ -18,7 +18,7 @@ use sn17_core::policy::Policy;
 use sn17_core::pull::{self, Owners, Pull, PullReply};
 use sn17_core::scoring::Metrics;
 use sn17_core::settle::{self, Finding, Settlement};
-use sn17_core::state::{Duel, DuelNonce, Item, Key, KeyHash, ModelSet, Neuron, Origin, Prompt, Roster};
+use sn17_core::state::{Duel, DuelNonce, Item, Key, KeyHash, ModelSet, Neuron, Prompt, Roster};
 use sn17_core::submit::{self, Payload, ReceivedSubmission, Submit, SubmitReply};
 use sn17_core::task::NewTask;
 use sn17_core::task::creation::{self, AcceptedRequest};
@@ -92,7 +92,7 @@ impl World {
     async fn add_task(&self, id: TaskId) {
         self.ledger.open_tasks().await.expect("a count");
         let prompt = Prompt::Text("a small wooden chair with three legs".to_owned());
-        let new = NewTask { id, prompt, owner: KeyHash([3; 32]), origin: Origin::Api, webhook: None };
+        let new = NewTask::new(id, prompt, KeyHash([3; 32]));
         let request = AcceptedRequest::new(new);
         self.decide(move |tx| creation::create(tx, &request)).await;
     }

@@ -19,8 +19,6 @@ use sn17_core::ledger::LoadSpec;
 use sn17_core::load::slowdown::Slowdown;
 use sn17_core::prompts::generated_images::GeneratedImages;
 use sn17_core::state::Key;
-use sn17_core::task::metadata::TaskMetadata;
-use sn17_core::task::stored;
 use sn17_core::{TaskId, UnixMs, ss58};
 use sn17_http::{AdminKey, HttpOptions};
 use sn17_store::conformance::ManualClock;
@@ -533,7 +531,7 @@ fn read(root: &Path, file: &str) -> Value {
     parsed(&fs::read(root.join(file)).unwrap())
 }
 
-/// Converting a released task to the model and back changes nothing.
+/// A converted task loses nothing when it is written again.
 async fn assert_tasks_round_trip(ledger: &dyn Ledger, root: &Path) {
     let table = fs::read_to_string(root.join("table.jsonl")).unwrap();
     let ids: BTreeSet<TaskId> =
@@ -541,7 +539,10 @@ async fn assert_tasks_round_trip(ledger: &dyn Ledger, root: &Path) {
     let view = ledger.read(UnixMs(0), LoadSpec::keys(ids.iter().copied().map(Key::Task))).await.unwrap();
     let tasks: Vec<_> = ids.into_iter().filter_map(|id| Some((id, view.task(id)?.1))).collect();
     assert!(tasks.len() >= 2, "{tasks:?}");
-    for (id, task) in tasks {
-        assert_eq!(&stored::encode(stored::decode(id, task.clone(), TaskMetadata::default())), task);
+    for (_, task) in tasks {
+        assert_eq!(
+            &serde_json::from_str::<sn17_core::state::Task>(&serde_json::to_string(task).unwrap()).unwrap(),
+            task
+        );
     }
 }

@@ -1,11 +1,10 @@
 //! Compares the objects of two reports, prompt by prompt.
 
-use sn17_app::ranking::{self, Ranking};
 use sn17_app::{Judge, JudgeError, JudgeKind, Question, advice};
 use sn17_core::glicko::Outcome;
-use sn17_core::judging::unless_card;
+use sn17_core::judging::{ranking, unless_card};
 use sn17_core::policy::Policy;
-use sn17_core::state;
+use sn17_core::state::{self, Ranking};
 use sn17_program::terminal::printable;
 
 use super::duel::{Duel, name};

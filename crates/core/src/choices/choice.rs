@@ -89,15 +89,6 @@ impl Choices {
     pub fn preferred(&self) -> Option<Hotkey> {
         self.made.iter().rev().find_map(|choice| choice.opinion.preferred())
     }
-
-    /// The task whose best result is the preferred one, or else the judge's. Every download follows from that.
-    pub fn applied_to(&self, task: &Task) -> Task {
-        let mut task = task.clone();
-        if let TaskState::Success { best, .. } = &mut task.state {
-            *best = self.preferred().unwrap_or(self.judges_best);
-        }
-        task
-    }
 }
 
 /// Whether people can choose among the results of a task.
@@ -108,9 +99,9 @@ pub const fn can_be_chosen(task: &Task) -> bool {
 /// The number of results that a choice compares, in the order of their arrival. One may arrive while a person looks at the others,
 /// so the client's word counts as far as it can be true.
 pub fn candidates(task: &Task, opinion: Opinion, results_seen: Option<usize>) -> usize {
-    let preferred = task.results.iter().position(|result| Some(result.hotkey) == opinion.preferred());
+    let preferred = task.scored_results().position(|result| Some(result.hotkey) == opinion.preferred());
     let least = preferred.map_or(0, |position| position + 1).max(2);
-    results_seen.unwrap_or(usize::MAX).max(least).min(task.results.len())
+    results_seen.unwrap_or(usize::MAX).max(least).min(task.scored_results().count())
 }
 
 /// The choices without that of an account. None may be left.

@@ -2,6 +2,7 @@
 
 use super::choice::Choices;
 use crate::state::{Task, TaskRank, TaskResult, TaskState};
+use crate::task::order::Merits;
 
 /// A rating with its uncertainty, in points.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -19,16 +20,21 @@ impl Estimate {
     }
 }
 
-/// Whether the judge's best result of a succeeded task has a rival that it has not beaten: one that it drew with, or whose score is
+/// Whether the judge's best result of a succeeded task has a rival that it has not beaten: one that it drew with, or whose merit is
 /// less than `close_scores` behind.
-pub fn is_too_close(task: &Task, choices: Option<&Choices>, close_scores: Option<f64>) -> bool {
+pub fn is_too_close(
+    task: &Task,
+    merits: &Merits,
+    choices: Option<&Choices>,
+    close_scores: Option<f64>,
+) -> bool {
     let TaskState::Success { best, .. } = task.state else { return false };
     let judges_best = choices.map_or(best, |choices| choices.judges_best);
     let Some(best) = task.results.iter().find(|result| result.hotkey == judges_best) else { return false };
     let is_rival = |other: &TaskResult| {
         let is_beaten = matches!(other.standing, TaskRank::Lost | TaskRank::Duplicate);
         let have_drawn = best.standing == TaskRank::Drew && other.standing == TaskRank::Drew;
-        let has_close_score = close_scores.is_some_and(|close| best.score - other.score < close);
+        let has_close_score = close_scores.is_some_and(|close| merits.get(best) - merits.get(other) < close);
         !is_beaten && (have_drawn || has_close_score)
     };
     task.results.iter().filter(|other| other.hotkey != best.hotkey).any(is_rival)

@@ -76,7 +76,7 @@ impl Tally {
     fn apply_task(&mut self, task: &Task, choices: &Choices, operation: Operation) {
         let rating: Vec<_> = choices.made.iter().filter(|choice| choice.rates_miners).collect();
         for choice in &rating {
-            let seen = task.results.iter().take(choice.candidates).map(|result| result.hotkey);
+            let seen = task.scored_results().take(choice.candidates).map(|result| result.hotkey);
             // A validator's result was made by somebody else.
             let candidates: Vec<Hotkey> = seen.filter(|hotkey| !task.has_loan(hotkey)).collect();
             // Five people who look at the same two objects say no more about their generators than one task can.

@@ -1,15 +1,12 @@
 //! Orders the results of a task by how well they follow the whole prompt (ADR 57).
 //!
 //! A score decides acceptance, so it is lenient, and it includes two similarity metrics that say nothing about which result is
-//! better. Model sets since `open-5` therefore also report a [`Ranking`]. Results without a ranking are ordered by their scores.
+//! better. The open model set therefore also reports a [`Ranking`]. Results without a ranking are ordered by their scores.
 
-use serde::{Deserialize, Serialize};
-
-use crate::Hotkey;
 use crate::judging::{Answer, Worst, by_metrics};
 use crate::policy::Policy;
 use crate::scoring::MetricRules;
-use crate::state::{Task, TaskResult, Verdict};
+use crate::state::{Doubt, Ranking, Verdict};
 
 /// The difference in damage that is clearly visible. A model set's manifest scales its detector to this unit.
 pub const CLEAR_DAMAGE: f64 = 1.0;
@@ -18,57 +15,6 @@ pub const CLEAR_DAMAGE: f64 = 1.0;
 /// in agreement therefore only draws.
 const CONTESTED_MARGINS: f64 = 3.0;
 
-/// The measurements that compare a result with other results for the same prompt.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Ranking {
-    /// The alignment of the metrics, which mostly says whether the result shows the right subject.
-    pub alignment: f64,
-    /// The alignment, adjusted for the colours, materials and parts that the prompt requests. It has no upper or lower limit.
-    pub agreement: f64,
-    /// The quality after the judge's penalties for flaws, from 0 to 1.
-    pub quality: f64,
-    /// How damaged the result looks: 0 unless damage is likely, and without an upper limit. Model sets since `open-6` report it, in
-    /// the unit [`CLEAR_DAMAGE`].
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub damage: Option<f64>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub doubts: Vec<Doubt>,
-}
-
-/// A reason to look at an accepted result before using it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Doubt {
-    /// The result lacks the colour that this word of the prompt names.
-    MissingColour(String),
-    /// Most of the result has colours that the prompt image lacks.
-    ForeignColours,
-    /// The alignment is just high enough for acceptance.
-    WeakMatch,
-}
-
-impl Doubt {
-    /// The code of the warning. `docs/clients/api.md` lists the codes.
-    pub const fn code(&self) -> &'static str {
-        match self {
-            Self::MissingColour(_) | Self::ForeignColours => "wrong_colour",
-            Self::WeakMatch => "doubtful_match",
-        }
-    }
-
-    pub fn message(&self) -> String {
-        match self {
-            Self::MissingColour(colour) => {
-                format!("the prompt asks for {colour}, but the result seems to have another colour there")
-            }
-            Self::ForeignColours => "the result's main colours are not in the prompt image".to_owned(),
-            Self::WeakMatch => {
-                "the result matches the prompt only weakly, and may show something else".to_owned()
-            }
-        }
-    }
-}
-
 impl Ranking {
     /// The score's formula without the similarity metrics.
     pub fn merit(&self, rules: &MetricRules) -> f64 {
@@ -76,7 +22,7 @@ impl Ranking {
     }
 
     /// A ranking does not name its model set, but only one of two rankings has a damage after a switch to or from `open-6`.
-    const fn is_comparable_with(&self, other: &Self) -> bool {
+    pub(crate) const fn is_comparable_with(&self, other: &Self) -> bool {
         self.damage.is_some() == other.damage.is_some()
     }
 
@@ -111,74 +57,6 @@ pub fn merits(rankings: &[&Ranking], policy: &Policy) -> Vec<f64> {
         merits[own] = merits[own].min(cap.unwrap_or(f64::INFINITY));
     }
     merits
-}
-
-/// What a competition's scorer measures for the built-in judge, from the views along the object's own axes.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Measurement {
-    /// Such as `open-5`. A verdict does not tell the versions of a model set apart.
-    pub model_version: String,
-    pub ranking: Ranking,
-}
-
-impl Measurement {
-    /// Both rankings, or `None` if they come from different models and therefore cannot be compared.
-    pub fn paired_with(self, other: Self) -> Option<[Ranking; 2]> {
-        (self.model_version == other.model_version).then_some([self.ranking, other.ranking])
-    }
-}
-
-/// The rankings of a task's accepted results, by miner.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(transparent)]
-pub struct Rankings(Vec<(Hotkey, Ranking)>);
-
-impl Rankings {
-    pub const fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
-    pub fn of(&self, hotkey: Hotkey) -> Option<&Ranking> {
-        self.0.iter().find(|(miner, _)| *miner == hotkey).map(|(_, ranking)| ranking)
-    }
-
-    pub(crate) fn insert(&mut self, hotkey: Hotkey, ranking: Ranking) {
-        self.0.retain(|(miner, _)| *miner != hotkey);
-        self.0.push((hotkey, ranking));
-    }
-
-    /// A copy of the task with each result's merit in place of its score, for the functions that order results. As
-    /// for the judge, a result with a clearly lower alignment than another comes after the rest, whatever its merit, and damage
-    /// gains nothing.
-    ///
-    /// Returns `None` unless every result has a ranking that can be compared with the others. A change of the model set can leave a
-    /// task with results of several kinds, and a merit cannot be compared with a score.
-    pub fn applied_to(&self, task: &Task, policy: &Policy) -> Option<Task> {
-        let rankings: Vec<&Ranking> =
-            task.results.iter().map(|result| self.of(result.hotkey)).collect::<Option<_>>()?;
-        if !rankings.iter().all(|ranking| ranking.is_comparable_with(rankings[0])) {
-            return None;
-        }
-        let best_alignment = rankings.iter().map(|ranking| ranking.alignment).reduce(f64::max)?;
-        let merits = merits(&rankings, policy);
-        let lowest_merit = merits.iter().copied().reduce(f64::min)?;
-        let mut ranked = task.clone();
-        for ((result, ranking), merit) in ranked.results.iter_mut().zip(&rankings).zip(merits) {
-            let lag = best_alignment - ranking.alignment;
-            let lags_clearly = lag > 0.0 && lag >= policy.judge.agreement_lead_min;
-            result.score = if lags_clearly { lowest_merit - lag } else { merit };
-        }
-        Some(ranked)
-    }
-
-    /// Like [`Task::contest`], with the higher merit first. After a draw, only the first result meets the next one.
-    pub fn contest<'a>(&self, task: &'a Task, policy: &Policy) -> Option<[&'a TaskResult; 2]> {
-        let ranked = self.applied_to(task, policy)?;
-        let mut pair = ranked.contest()?;
-        pair.sort_by(|one, other| other.score.total_cmp(&one.score));
-        let [first, second] = pair.map(|it| task.results.iter().find(|result| result.hotkey == it.hotkey));
-        Some([first?, second?])
-    }
 }
 
 /// The built-in judge's answer. The judge uses the rankings if both results have one, and otherwise the metrics.

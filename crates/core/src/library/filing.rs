@@ -63,7 +63,7 @@ impl Plan {
     /// None unless the task is in the library and has ended.
     pub fn of(tx: &Transaction<'_>, id: TaskId) -> Decision<Option<Self>> {
         let view = tx.load_keys([Key::Task(id)])?;
-        let is_ready = |task: &Task| task.is_in_library() && task.state != TaskState::Open;
+        let is_ready = |task: &Task| task.retention.is_library() && task.state != TaskState::Open;
         let Some((stored, task)) = view.task(id).filter(|(_, task)| is_ready(task)) else {
             return Ok(None);
         };

@@ -6,7 +6,6 @@
 use crate::UnixMs;
 use crate::policy::Policy;
 use crate::state::{Task, TaskState};
-use crate::task::model::Priority;
 
 /// A wait in the clients' queue is long from this fraction of the time for which a task waits after its first result.
 const PATIENCE_DIVISOR: u64 = 3;
@@ -51,11 +50,8 @@ impl QueuedResult<'_> {
         }
         let has_waited_a_pass = waited_ms > patience_ms + self.queue_length.saturating_mul(REQUEUE_MS);
         // Newer results pass too, so the same result could be unlucky again and again.
-        let has_time = task.deadline.ms_since(now) > now.ms_since(task.created);
-        if Priority::of(task) != Priority::Normal && has_waited_a_pass && has_time {
-            Triage::Yield
-        } else {
-            Triage::Score
-        }
+        let has_time =
+            task.clock().is_none_or(|clock| clock.deadline.ms_since(now) > now.ms_since(task.created));
+        if task.is_surplus() && has_waited_a_pass && has_time { Triage::Yield } else { Triage::Score }
     }
 }

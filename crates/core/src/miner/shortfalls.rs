@@ -29,8 +29,8 @@ struct Entrant {
 /// The task as this decision leaves it, if a timer should [review](review_task) the task now. Every task has a timer at its closing
 /// time, so an earlier timer would only repeat the reads.
 pub fn task_to_review(tx: &Transaction<'_>, id: TaskId) -> Decision<Option<Task>> {
-    let task = tx.latest_task_item(id)?;
-    let has_closed = |task: &&Task| tx.now.plus_secs(CLOCK_MARGIN_SECS) >= task.closes();
+    let task = tx.latest_task(id)?;
+    let has_closed = |task: &&Task| task.has_closed(tx.now.plus_secs(CLOCK_MARGIN_SECS));
     let has_rivals = |task: &&Task| matches!(task.state, TaskState::Success { .. }) && task.results.len() > 1;
     Ok(task.filter(has_closed).filter(has_rivals).filter(|_| charges_shortfalls(tx)).cloned())
 }

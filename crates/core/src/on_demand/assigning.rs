@@ -113,15 +113,14 @@ pub fn add_holder(tx: &mut Transaction<'_>, id: TaskId, task: &Task, hotkey: Hot
     let (now, policy) = (tx.now, tx.policy);
     // Without a strong holder the task stays in a queue, where a replacement finds it.
     let mut task = task::assign(task, hotkey, false, now);
+    task.set_progress(Some(now));
     let mut timer = None;
-    if task.queue_times().is_some() {
-        task.set_progress(Some(now));
-    } else if task.first_result_due.is_some() {
+    if let Some(clock) = task.clock_mut().filter(|clock| clock.first_result_due.is_some()) {
         // A miner that comes after the first result gets its full time, or its work would be paid for nothing.
-        task.first_result_due = Some(now.plus_secs(policy.tasks.first_result_secs));
-        timer = Some(Effect::Timer { task: id, at: task.due() });
+        clock.first_result_due = Some(now.plus_secs(policy.tasks.first_result_secs));
+        timer = Some(Effect::Timer { task: id, at: clock.due() });
     }
-    tx.put_task_item(id, task).causing(timer);
+    tx.put_task(id, task).causing(timer);
 }
 
 /// Puts a task back in the queue, as if the miner had never got it.
@@ -131,7 +130,7 @@ pub fn remove_holder(tx: &mut Transaction<'_>, id: TaskId, task: &Task, hotkey: 
     if clockless::needs_a_miner(&task) {
         task.set_progress(None);
     }
-    tx.put_task_item(id, task);
+    tx.put_task(id, task);
 }
 
 fn hash(seed: u64, bytes: &[u8]) -> u64 {

@@ -1,16 +1,15 @@
-//! Keeps a task [without a clock](crate::task::times) in the queue, after a stop of the network and after a change of policy.
+//! Keeps a task [without a clock](Schedule::Queued) in the queue, after a stop of the network and after a change of policy.
 
 use super::uptime::Downtime;
 use crate::ledger::Stored;
-use crate::state::{Item, Key, Task, TaskState};
-use crate::task::times::QueueTimes;
+use crate::state::{Clock, Item, Key, Priority, Queued, Schedule, Task, TaskState};
 use crate::transaction::{Decision, Transaction};
 use crate::{Hotkey, TaskId, UnixMs};
 
 /// Whether a task was accepted by a competition, and can still be saved from its clock. One of another
 /// gateway keeps the deadline of that gateway.
 pub fn is_adoptable(task: &Task, now: UnixMs) -> bool {
-    task.queue_times().is_none() && !task.owner.is_gateway() && task.state_at(now) == TaskState::Open
+    !task.schedule.is_queued() && !task.owner.is_gateway() && task.state_at(now) == TaskState::Open
 }
 
 /// Takes the clock from a task that [is adoptable](is_adoptable).
@@ -18,8 +17,8 @@ pub fn adopt(tx: &mut Transaction<'_>, id: TaskId, queue_secs: u64) -> Decision<
     let now = tx.now;
     change(tx, id, |task| {
         if is_adoptable(task, now) {
-            let progress = (!task.holders.is_empty()).then_some(now);
-            task.set_queue_times(QueueTimes { waits_until: now.plus_secs(queue_secs), progress });
+            task.schedule = Schedule::Queued(Queued::until(now.plus_secs(queue_secs)));
+            task.set_progress((!task.holders.is_empty()).then_some(now));
         }
     })
 }
@@ -27,11 +26,13 @@ pub fn adopt(tx: &mut Transaction<'_>, id: TaskId, queue_secs: u64) -> Decision<
 /// Gives a task the time back for which the network was off.
 pub fn make_up_for(tx: &mut Transaction<'_>, id: TaskId, downtime: Downtime) -> Decision<()> {
     change(tx, id, |task| {
-        let Some(times) = task.queue_times() else { return };
+        let Some(queued) = task.queued() else { return };
         let lost_since = |time: UnixMs| downtime.until.ms_since(downtime.since.max(time));
-        task.set_queue_times(QueueTimes {
-            waits_until: times.waits_until.plus_ms(lost_since(task.created)),
-            progress: times.progress.map(|progress| progress.plus_ms(lost_since(progress))),
+        let shifted = |time: UnixMs| time.plus_ms(lost_since(time));
+        task.schedule = Schedule::Queued(Queued {
+            timeout: queued.timeout.plus_ms(lost_since(task.created)),
+            last_progress: queued.last_progress.map(shifted),
+            next_review: queued.next_review.map(shifted),
         });
     })
 }
@@ -42,15 +43,16 @@ pub fn make_up_for(tx: &mut Transaction<'_>, id: TaskId, downtime: Downtime) -> 
 pub fn hand_to_competition(tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
     let (now, rules) = (tx.now, &tx.policy.tasks);
     change(tx, id, |task| {
-        if task.queue_times().is_none() {
+        if !task.schedule.is_queued() {
             return;
         }
         if needs_a_miner(task) {
             task.created = now;
         }
-        task.deadline = now.plus_secs(rules.deadline_secs);
-        task.assignable_until = now.plus_secs(rules.assignable_secs).min(UnixMs(task.deadline.0 - 1));
-        task.first_result_due = (!task.results.is_empty()).then(|| now.plus_secs(rules.first_result_secs));
+        let first_result_due = (!task.results.is_empty()).then(|| now.plus_secs(rules.first_result_secs));
+        task.schedule = Schedule::Clock(Clock { first_result_due, ..Clock::starting(now, rules) });
+        // The task has only minutes from now on, so it must not wait behind all other tasks.
+        task.priority = Priority::Normal;
     })
 }
 
@@ -89,11 +91,11 @@ pub fn renew_submissions(
 
 /// Writes what `edit` makes of an open task, if that is anything new.
 fn change(tx: &mut Transaction<'_>, id: TaskId, edit: impl FnOnce(&mut Task)) -> Decision<()> {
-    let Some(old) = tx.task_item(id)?.filter(|task| task.state == TaskState::Open) else { return Ok(()) };
+    let Some(old) = tx.task(id)?.filter(|task| task.state == TaskState::Open) else { return Ok(()) };
     let mut new = old.clone();
     edit(&mut new);
     if new != *old {
-        tx.put_task_item(id, new);
+        tx.put_task(id, new);
     }
     Ok(())
 }

@@ -35,17 +35,17 @@ impl Crowd {
 
     /// Whether a task without a clock has waited long enough: for a miner, or with a result for further ones.
     fn is_time_up(&self, task: &Task, policy: &Policy) -> bool {
-        let Some(times) = task.queue_times() else { return false };
-        match times.progress.filter(|_| !task.results.is_empty()) {
-            Some(progress) => self.now >= progress.plus_secs(policy.tasks.first_result_secs),
-            None => self.now >= times.waits_until,
+        let Some(queued) = task.queued() else { return false };
+        match queued.reviewed_from().filter(|_| !task.results.is_empty()) {
+            Some(since) => self.now >= since.plus_secs(policy.tasks.first_result_secs),
+            None => self.now >= queued.timeout,
         }
     }
 
     fn awaits(&self, id: TaskId, task: &Task, holder: &Holder, is_time_up: bool) -> bool {
         let lacks_results = task.results.len() < usize::from(task.copies);
         let has_result = !task.results.is_empty();
-        let is_within_wait = task.queue_times().is_none_or(|times| self.now < times.waits_until);
+        let is_within_wait = task.queued().is_none_or(|queued| self.now < queued.timeout);
         match self.progress(id, holder) {
             Progress::OnTime => lacks_results,
             // Ending the task would cancel a job that has cost money.
@@ -64,13 +64,12 @@ impl Crowd {
         if !task.results.is_empty() {
             return self.miners.iter().any(|miner| self.suits(id, task, miner) && self.comes_soon(miner));
         }
-        let is_assignable = self.now <= task.assignable_until;
-        if is_assignable && self.takers(id, task).next().is_some() {
+        if !task.is_too_old(self.now) && self.takers(id, task).next().is_some() {
             return true;
         }
         // Its miners were removed before they had tried. The operator is probably about to add others.
         let was_tried = task.holders.iter().any(|holder| self.find(holder.hotkey).is_some());
-        task.queue_times().is_some() && !was_tried
+        task.schedule.is_queued() && !was_tried
     }
 
     fn comes_soon(&self, miner: &Presence) -> bool {
@@ -84,7 +83,7 @@ impl Crowd {
     /// Ends a task that the crowd [is done with](Self::is_done_with), unless a result is being scored. The reason of a failure quotes
     /// the generators. Returns whether the task has ended.
     pub fn end(&self, tx: &mut Transaction<'_>, id: TaskId, errors: &GeneratorErrors) -> Decision<bool> {
-        let Some(task) = tx.task_item(id)?.filter(|task| self.is_done_with(id, task, tx.policy)) else {
+        let Some(task) = tx.task(id)?.filter(|task| self.is_done_with(id, task, tx.policy)) else {
             return Ok(false);
         };
         let view = tx.load_keys(task.holders.iter().map(|holder| Key::Submission(id, holder.hotkey)))?;
@@ -121,12 +120,12 @@ impl Crowd {
     /// Whether no miner of the network could ever take a task that has just been accepted.
     pub fn is_hopeless(&self, id: TaskId, task: &Task) -> bool {
         let is_untouched = task.state == TaskState::Open && task.holders.is_empty();
-        is_untouched && task.queue_times().is_some() && self.takers(id, task).next().is_none()
+        is_untouched && task.schedule.is_queued() && self.takers(id, task).next().is_none()
     }
 
     /// Fails a task that [is hopeless](Self::is_hopeless).
     pub fn refuse(&self, tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
-        let Some(task) = tx.task_item(id)?.filter(|task| self.is_hopeless(id, task)) else { return Ok(()) };
+        let Some(task) = tx.task(id)?.filter(|task| self.is_hopeless(id, task)) else { return Ok(()) };
         ending::end(tx, id, task.clone(), Ending::Failed(self.why_untaken(id, task)))
     }
 
@@ -146,7 +145,7 @@ impl Crowd {
             _ if has_takers && takers.all(|miner| self.now >= miner.until) => {
                 "no generator took the task in time: every generator for this kind of prompt is offline"
             }
-            _ if has_takers || self.now > task.assignable_until => "no generator took the task in time",
+            _ if has_takers || task.is_too_old(self.now) => "no generator took the task in time",
             _ if self.registered().next().is_none() => {
                 "no generator is online: ask the operator to start or check the generators"
             }

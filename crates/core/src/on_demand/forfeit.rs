@@ -47,8 +47,9 @@ impl Forfeit {
         if matches!(task.state, TaskState::Cancelled { .. }) {
             return Vec::new();
         }
-        let has_result = |miner: Hotkey| task.results.iter().any(|result| result.hotkey == miner);
-        let pair_with = |other: Hotkey| match (has_result(hotkey), has_result(other)) {
+
+        let pair_with = |other: Hotkey| match (task.has_scored_result(hotkey), task.has_scored_result(other))
+        {
             (true, false) => Some(Self { task: id, winner: hotkey, loser: other }),
             (false, true) => Some(Self { task: id, winner: other, loser: hotkey }),
             (true, true) | (false, false) => None,

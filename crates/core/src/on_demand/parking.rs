@@ -8,8 +8,7 @@ use crate::state::{Task, TaskState};
 
 /// Whether a task has ended, but an object would still be added to it.
 pub fn takes_late_object(task: &Task) -> bool {
-    task.queue_times().is_some()
-        && matches!(task.state, TaskState::Success { .. } | TaskState::Failure { .. })
+    task.schedule.is_queued() && matches!(task.state, TaskState::Success { .. } | TaskState::Failure { .. })
 }
 
 /// Whether the miner has taken the task, and has neither a verdict nor a used-up attempt.

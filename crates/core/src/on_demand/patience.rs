@@ -79,7 +79,7 @@ impl<'a> BetterMiners<'a> {
 
 /// When a task stops waiting for a miner.
 pub(super) fn end_of_wait(task: &Task) -> UnixMs {
-    task.queue_times().map_or(task.assignable_until, |times| times.waits_until)
+    task.clock().map_or_else(|| task.schedule.fails_at(), |clock| clock.assignable_until)
 }
 
 impl Crowd {

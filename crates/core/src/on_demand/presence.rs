@@ -247,7 +247,7 @@ impl Presence {
 
     /// Whether it could get a task now, if that has a place.
     pub(super) fn suits(&self, task: &Task, now: UnixMs) -> bool {
-        let is_open = task.state_at(now) == TaskState::Open && now <= task.assignable_until;
+        let is_open = task.state_at(now) == TaskState::Open && !task.is_too_old(now);
         is_open && self.could_ever_take(task) && self.kinds_now().has(&task.prompt)
     }
 }

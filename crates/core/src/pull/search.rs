@@ -270,7 +270,7 @@ fn cursor_behind(
     now: UnixMs,
 ) -> Option<OpenPosition> {
     let is_behind = |(position, task): &&Candidate<'_>| {
-        let is_out_of_reach = task.has_holder(hotkey) || now > task.assignable_until;
+        let is_out_of_reach = task.has_holder(hotkey) || task.is_too_old(now);
         is_out_of_reach && may_pass(*position, seen_to, now)
     };
     let leading = candidates.iter().take_while(is_behind);

@@ -5,10 +5,12 @@ use crate::ledger::Effect;
 use crate::library::Shelving;
 use crate::policy::{Policy, TaskRules};
 use crate::record::keys;
-use crate::state::{Delivery, Extras, Item, Key, Prompt, RequestName, Task, Webhook};
+use crate::state::{
+    Delivery, Item, Key, LibraryAdmission, Priority, Prompt, Queued, RequestName, Retention, Schedule, Task,
+    Webhook,
+};
+use crate::task::NewTask;
 use crate::task::metadata::{MeshMode, TaskMetadata};
-use crate::task::model::{LibraryAdmission, Priority, Retention, Schedule};
-use crate::task::{NewTask, stored};
 use crate::transaction::event::{Event, Stage};
 use crate::transaction::{Decision, Transaction};
 
@@ -31,8 +33,7 @@ pub struct AcceptedRequest {
     /// The number of registered miners, if the task's times [depend on it](Policy::tasks_among).
     pub miners: Option<usize>,
     pub is_for_library: bool,
-    pub seed: Option<u32>,
-    pub deliveries: Vec<Delivery>,
+
     pub has_mesh_mode: bool,
     pub metadata: TaskMetadata,
 }
@@ -49,8 +50,7 @@ impl AcceptedRequest {
             is_assignable_to_deadline: false,
             miners: None,
             is_for_library: false,
-            seed: None,
-            deliveries: Vec::new(),
+
             has_mesh_mode: false,
             metadata: TaskMetadata::default(),
         }
@@ -77,20 +77,16 @@ pub fn create(tx: &mut Transaction<'_>, request: &AcceptedRequest) -> Decision<T
         return Ok(existing);
     }
 
-    let item = Task::new(&request.task, request.priority != Priority::Normal, tx.now, &rules);
-    let timer = Effect::Timer { task: id, at: item.closes() };
-    let mut task = stored::decode(id, item, request.metadata.clone());
-    task.priority = request.priority;
-    task.seed = request.seed;
-    task.notifications.deliveries.clone_from(&request.deliveries);
+    let mut task = Task::new(&request.task, request.priority, tx.now, &rules);
     if let Some(secs) = queue_secs {
-        task.schedule = Schedule::Queued { timeout: tx.now.plus_secs(secs), last_progress: None };
+        task.schedule = Schedule::Queued(Queued::until(tx.now.plus_secs(secs)));
     }
+    let mut metadata = request.metadata.clone();
     let latest_end = tx.now.plus_secs(rules.deadline_secs);
     if request.is_for_library {
         task.retention = Retention::Library { admission: LibraryAdmission::AtCreation, bytes: 0 };
     } else {
-        task.metadata.archival = Shelving::Expiring(latest_end.plus_secs(rules.lifetime_secs));
+        metadata.archival = Shelving::Expiring(latest_end.plus_secs(rules.lifetime_secs));
     }
 
     if request.has_mesh_mode {
@@ -98,12 +94,12 @@ pub fn create(tx: &mut Transaction<'_>, request: &AcceptedRequest) -> Decision<T
         tx.create(&keys::mesh_mode(id), &MeshMode { until });
     }
     if tx.policy.has_entries() {
-        task.metadata.requested_results = request.results.filter(|results| *results > 1);
-        task.metadata.index(&task.prompt);
-        tx.create(&keys::metadata(task.owner, id), &task.metadata);
+        metadata.requested_results = request.results.filter(|results| *results > 1);
+        metadata.index(&task.prompt);
+        tx.create(&keys::metadata(task.owner, id), &metadata);
     }
-    tx.create_item(Key::Task(id), Item::Task(stored::encode(task)))
-        .causing(queue_secs.is_none().then_some(timer));
+    let timer = task.clock().map(|clock| Effect::Timer { task: id, at: clock.closes() });
+    tx.create_item(Key::Task(id), Item::Task(task)).causing(timer);
     tx.emit(Event::stage(id, Stage::Created { began: tx.now }));
     Ok(id)
 }
@@ -115,21 +111,21 @@ pub fn find(tx: &Transaction<'_>, name: RequestName) -> Decision<Option<TaskId>>
         Some(Item::Request(task)) => *task,
         Some(_) | None => name.task_of_release_0_1(),
     };
-    Ok(tx.task_item(first)?.map(|_| first))
+    Ok(tx.task(first)?.map(|_| first))
 }
 
 /// Whether a request that repeats an idempotency key matches the first task, apart from the allowed miners.
-pub fn is_same_request(
-    first: &Task,
-    repeated: &NewTask,
-    results: Option<u8>,
-    extras: &Extras,
-    policy: &Policy,
-) -> bool {
+pub fn is_same_request(first: &Task, repeated: &NewTask, results: Option<u8>, policy: &Policy) -> bool {
     is_same_prompt(&first.prompt, &repeated.prompt)
         && first.copies == copies_for(results, policy)
         && webhook_url(first.webhook.as_ref()) == webhook_url(repeated.webhook.as_ref())
-        && first.extras().is_same_request(extras)
+        && first.seed == repeated.seed
+        && destinations(&first.deliveries).eq(destinations(&repeated.deliveries))
+}
+
+/// A presigned URL has another query each time that it is made, so only its place is compared.
+fn destinations(deliveries: &[Delivery]) -> impl Iterator<Item = (&str, &str)> {
+    deliveries.iter().map(|delivery| (delivery.file.as_str(), delivery.place()))
 }
 
 /// Returns the task that this request has already created. Otherwise, claims the idempotency key for the new task.
@@ -139,7 +135,7 @@ fn find_or_claim(
     rules: &TaskRules,
 ) -> Decision<Option<TaskId>> {
     let Some(name) = accepted.idempotency_key else {
-        return Ok(tx.task_item(accepted.task.id)?.map(|_| accepted.task.id));
+        return Ok(tx.task(accepted.task.id)?.map(|_| accepted.task.id));
     };
     let existing = find(tx, name)?;
     if existing.is_none() {

@@ -3,10 +3,8 @@
 use crate::library::quota;
 use crate::record::keys;
 use crate::state::{Item, Key, Prompt, Submission, SubmissionState, Task, TaskState};
-use crate::task::metadata::{DeletedTask, assets_of};
-use crate::task::model::Retention;
+use crate::task::metadata::{DeletedTask, assets_of, may_have_metadata};
 use crate::task::source_mesh::Expiry;
-use crate::task::stored;
 use crate::transaction::{Decision, Transaction};
 use crate::{Hotkey, TaskId, keeping};
 
@@ -15,7 +13,7 @@ const LAST_REPORT_SECS: u64 = 24 * 3600;
 
 /// Deletes an ended task with its metadata, and frees its storage. Returns the task, or `None` if the task is open or gone.
 pub fn delete(tx: &mut Transaction<'_>, id: TaskId) -> Decision<Option<Task>> {
-    let Some(deleted) = tx.task_item(id)?.filter(|task| task.state_at(tx.now) != TaskState::Open) else {
+    let Some(deleted) = tx.task(id)?.filter(|task| task.state_at(tx.now) != TaskState::Open) else {
         return Ok(None);
     };
     keeping::load_beside(tx, deleted)?;
@@ -23,10 +21,10 @@ pub fn delete(tx: &mut Transaction<'_>, id: TaskId) -> Decision<Option<Task>> {
     if let Some(share) = deleted.share_key() {
         tx.delete_item(share);
     }
-    if let Some(kept) = deleted.extras().kept.filter(|_| !deleted.is_in_library()) {
+    if let Some(kept) = deleted.retention.kept() {
         keeping::recount(tx, deleted.owner, Some(kept), None)?;
     }
-    if stored::may_have_metadata(deleted, tx.policy) {
+    if may_have_metadata(deleted, tx.policy) {
         let key = keys::metadata(deleted.owner, id);
         let assets = tx.get(&key)?.as_ref().map(assets_of).unwrap_or_default();
         if !assets.is_empty() && deleted.holders.iter().any(|holder| !holder.finished) {
@@ -35,11 +33,8 @@ pub fn delete(tx: &mut Transaction<'_>, id: TaskId) -> Decision<Option<Task>> {
         }
         tx.delete(&key)?;
     }
-    let retention = Retention::of(deleted);
-    if let Retention::Library { bytes, .. } = retention {
-        quota::resize(tx, 0, bytes)?;
-    }
-    if retention.is_library() || tx.policy.waits_for_originals() {
+    quota::resize(tx, 0, deleted.retention.library_bytes())?;
+    if deleted.retention.is_library() || tx.policy.waits_for_originals() {
         release_source_meshes(tx, id)?;
     }
     Ok(Some(deleted.clone()))

@@ -2,12 +2,13 @@
 
 use crate::ledger::Effect;
 use crate::load::slowdown::Slowdown;
-use crate::record::{ONLY, RecordKey, keys};
+use crate::record::{ONLY, RecordKey};
 use crate::state::{Submission, Task, TaskState};
 use crate::task::failure_reason;
+use crate::task::order::Merits;
 use crate::transaction::event::{Event, Stage};
 use crate::transaction::{Decision, Transaction};
-use crate::{Hotkey, TaskId, UnixMs};
+use crate::{Hotkey, TaskId, UnixMs, migrate};
 
 /// The last moments before its end in which a task gets no new timer, in milliseconds. Otherwise a timer that fires early,
 /// because two hosts' clocks differ, would be set again and again. The sweep ends such a task.
@@ -33,16 +34,17 @@ impl Ending<'_> {
 /// Ends an open task, with the changes that the caller has made to `task`. An overdue task ends as of the time when it was due.
 pub fn end(tx: &mut Transaction<'_>, id: TaskId, mut task: Task, ending: Ending<'_>) -> Decision<()> {
     let now = tx.now;
-    let ended = now.min(task.due());
-    task.state = match (ending, task.best()) {
-        (Ending::ByResults { .. }, Some(best)) => {
-            TaskState::Success { ended, best: best_by_rankings(tx, id, &task)?.unwrap_or(best.hotkey) }
+    let ended = task.due_or(now);
+    task.state = match ending {
+        Ending::ByResults { settled } => {
+            migrate::order::complete_rankings(tx, id, &mut task)?;
+            match task.best_first(&Merits::of(&task, tx.policy)).first() {
+                Some(best) => TaskState::Success { ended, best: best.hotkey },
+                None => TaskState::Failure { ended, reason: explain_failure(tx, id, &task, ended, settled)? },
+            }
         }
-        (Ending::ByResults { settled }, None) => {
-            TaskState::Failure { ended, reason: explain_failure(tx, id, &task, ended, settled)? }
-        }
-        (Ending::Failed(reason), _) => TaskState::Failure { ended, reason },
-        (Ending::Cancelled, _) => TaskState::Cancelled { ended },
+        Ending::Failed(reason) => TaskState::Failure { ended, reason },
+        Ending::Cancelled => TaskState::Cancelled { ended },
     };
     let stage = Stage::Ended {
         reason: task.state.failure().map(str::to_owned),
@@ -54,12 +56,12 @@ pub fn end(tx: &mut Transaction<'_>, id: TaskId, mut task: Task, ending: Ending<
 
     let has_news = task.webhook.is_some() || task.next_delivery().is_some();
     let notify = has_news.then_some(Effect::Notify { task: id, attempt: 0, at: now });
-    if task.is_in_library() {
+    if task.retention.is_library() {
         // The timer has the task's files archived.
-        tx.put_task_item(id, task).causing([Effect::Timer { task: id, at: now }]).causing(notify);
+        tx.put_task(id, task).causing([Effect::Timer { task: id, at: now }]).causing(notify);
     } else {
         let expires = task.expires_after(now, tx.policy);
-        tx.put_task_item(id, task).expiring(expires).causing(notify);
+        tx.put_task(id, task).expiring(expires).causing(notify);
     }
     Ok(())
 }
@@ -71,20 +73,21 @@ pub fn end(tx: &mut Transaction<'_>, id: TaskId, mut task: Task, ending: Ending<
 /// the others need no second timer.
 pub fn finalise(tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
     let now = tx.now;
-    let Some(task) = tx.task_item(id)?.filter(|task| task.state == TaskState::Open) else { return Ok(()) };
-    let has_closed = now >= task.closes();
-    if now >= task.due() || (has_closed && task.is_all_work_done(now, tx.policy)) {
+    let Some(task) = tx.task(id)?.filter(|task| task.state == TaskState::Open) else { return Ok(()) };
+    let Some(clock) = task.clock() else { return Ok(()) };
+    let has_closed = now >= clock.closes();
+    if now >= clock.due() || (has_closed && task.is_all_work_done(now, tx.policy)) {
         return end(tx, id, task.clone(), Ending::BY_RESULTS);
     }
-    if has_closed && task.due() == task.deadline && task.deadline.ms_since(now) >= TIMER_MS_MIN {
-        tx.put_task_item(id, task.clone()).causing([Effect::Timer { task: id, at: task.deadline }]);
+    if has_closed && clock.due() == clock.deadline && clock.deadline.ms_since(now) >= TIMER_MS_MIN {
+        tx.put_task(id, task.clone()).causing([Effect::Timer { task: id, at: clock.deadline }]);
     }
     Ok(())
 }
 
 /// Ends a task that [could go to](Task::could_go_to) no miner. Changes nothing if a miner has taken the task all the same.
 pub fn end_early(tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
-    match tx.task_item(id)? {
+    match tx.task(id)? {
         Some(task) if task.waits_for_miners(tx.now, tx.policy) => {
             end(tx, id, task.clone(), Ending::BY_RESULTS)
         }
@@ -108,25 +111,7 @@ pub fn fail(tx: &mut Transaction<'_>, id: TaskId, reason: &str) -> Decision<()> 
 
 /// A task, if it has not ended by now.
 pub fn open_task<'a>(tx: &Transaction<'a>, id: TaskId) -> Decision<Option<&'a Task>> {
-    Ok(tx.task_item(id)?.filter(|task| task.state_at(tx.now) == TaskState::Open))
-}
-
-/// Breaks the judge's tie by the results' [rankings](crate::judging::ranking). `None` leaves the choice to [`Task::best`].
-fn best_by_rankings(tx: &Transaction<'_>, id: TaskId, task: &Task) -> Decision<Option<Hotkey>> {
-    if !tx.policy.judges_by_stored_metrics() || !has_tie(task) {
-        return Ok(None);
-    }
-    let metadata = tx.get_latest(&keys::metadata(task.owner, id))?;
-    let Some(ranked) = metadata.and_then(|metadata| metadata.rankings.applied_to(task, tx.policy)) else {
-        return Ok(None);
-    };
-    Ok(ranked.best().map(|best| best.hotkey))
-}
-
-/// Whether several results share the best standing. Other tasks save the read of their metadata.
-fn has_tie(task: &Task) -> bool {
-    let best = task.results.iter().map(|result| result.standing).min();
-    task.results.iter().filter(|result| Some(result.standing) == best).count() > 1
+    Ok(tx.task(id)?.filter(|task| task.state_at(tx.now) == TaskState::Open))
 }
 
 fn explain_failure(

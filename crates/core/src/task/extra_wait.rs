@@ -17,7 +17,7 @@ impl Task {
     pub(super) fn drop_extra_wait(&mut self, id: TaskId, now: UnixMs, policy: &Policy) -> Option<Effect> {
         let end = now.plus_secs(policy.tasks.first_result_secs);
         let has_extra_wait =
-            self.queue_times().is_none() && self.first_result_due.is_some_and(|due| due > end);
+            self.clock().and_then(|clock| clock.first_result_due).is_some_and(|due| due > end);
         if !has_extra_wait || self.is_worked_on() {
             return None;
         }
@@ -26,7 +26,8 @@ impl Task {
 
     /// Sets the end of the wait for further results, and returns its timer. The deadline has a timer of its own.
     pub(crate) fn end_wait_at(&mut self, id: TaskId, at: UnixMs) -> Option<Effect> {
-        self.first_result_due = Some(at);
-        (at < self.deadline).then_some(Effect::Timer { task: id, at })
+        let clock = self.clock_mut()?;
+        clock.first_result_due = Some(at);
+        (at < clock.deadline).then_some(Effect::Timer { task: id, at })
     }
 }

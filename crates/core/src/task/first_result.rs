@@ -46,7 +46,8 @@ pub(crate) fn wait(
 
 /// The later end of a task that has just got a further miner. `None` if the end stays.
 pub(crate) fn end_for_new_miner(tx: &Transaction<'_>, id: TaskId, task: &Task) -> Decision<Option<UnixMs>> {
-    let Some(due) = task.first_result_due.filter(|due| due.ms_since(tx.now) >= COMMIT_MARGIN_MS) else {
+    let due = task.clock().and_then(|clock| clock.first_result_due);
+    let Some(due) = due.filter(|due| due.ms_since(tx.now) >= COMMIT_MARGIN_MS) else {
         return Ok(None);
     };
     let Some(first) = first_result(tx, id, task)? else { return Ok(None) };

@@ -7,9 +7,9 @@
 //! A task without a deadline needs no postponement: it waits for the judge for `first_result_secs` after its latest result.
 
 use crate::ledger::Effect;
+use crate::state::{Clock, Task};
+use crate::task::ending::open_task;
 use crate::task::first_result::{self, COMMIT_MARGIN_MS};
-use crate::task::model::{Schedule, TaskModel};
-use crate::task::{ending, stored};
 use crate::transaction::{Decision, Transaction};
 use crate::{TaskId, UnixMs};
 
@@ -17,8 +17,8 @@ use crate::{TaskId, UnixMs};
 ///
 /// Returns false if the responses cannot arrive before the task ends. The requests must not be paid for in that case.
 pub fn extend(tx: &mut Transaction<'_>, id: TaskId, response_ms: u64) -> Decision<bool> {
-    let Some(mut task) = open_task(tx, id)? else { return Ok(false) };
-    let Schedule::Deadline { deadline, first_result_due: Some(due), .. } = task.schedule else {
+    let Some(task) = open_task(tx, id)? else { return Ok(false) };
+    let Some(clock @ Clock { deadline, first_result_due: Some(due), .. }) = task.clock() else {
         return Ok(true);
     };
     // The gateway that lent a task does not wait for this network's judge.
@@ -31,19 +31,14 @@ pub fn extend(tx: &mut Transaction<'_>, id: TaskId, response_ms: u64) -> Decisio
         return Ok(false);
     }
     if end > due {
-        task.metadata.due_without_judge.get_or_insert(due);
-        reschedule(tx, task, end)?;
+        reschedule(tx, id, task, end, clock.due_without_judge.or(Some(due)));
     }
     Ok(true)
 }
 
 /// Gives the workers time to finish their duels and begin the queued comparison. Stops waiting if no comparison is queued.
 pub fn await_next(tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
-    if tx.task_item(id)?.is_some_and(|item| item.judging) {
-        extend(tx, id, 0).map(drop)
-    } else {
-        abandon(tx, id)
-    }
+    if tx.task(id)?.is_some_and(|item| item.judging) { extend(tx, id, 0).map(drop) } else { abandon(tx, id) }
 }
 
 /// Keeps waiting for a rate-limited judge only if the retry is soon.
@@ -51,32 +46,32 @@ pub fn await_next(tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
 /// Such retries are not counted and each extends the task, so the limit is measured from the task's original end.
 pub fn await_retry(tx: &mut Transaction<'_>, id: TaskId, retry_after_secs: u64) -> Decision<()> {
     let Some(task) = open_task(tx, id)? else { return Ok(()) };
-    let Some(due) = task.metadata.due_without_judge else { return Ok(()) };
+    let Some(due) = task.clock().and_then(|clock| clock.due_without_judge) else { return Ok(()) };
     let limit = due.min(tx.now).plus_secs(tx.policy.judge.visibility_secs.into());
     if tx.now.plus_secs(retry_after_secs) < limit { Ok(()) } else { abandon(tx, id) }
 }
 
 /// Stops waiting for the judge. The task ends at its original time, or now if that time has passed.
 pub fn abandon(tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
-    let Some(mut task) = open_task(tx, id)? else { return Ok(()) };
-    let Some(due) = task.metadata.due_without_judge.take() else { return Ok(()) };
-    let Some(item) = tx.task_item(id)? else { return Ok(()) };
+    let Some(task) = open_task(tx, id)? else { return Ok(()) };
+    let Some(due) = task.clock().and_then(|clock| clock.due_without_judge) else { return Ok(()) };
     // A miner may have taken the task meanwhile, and still has its extra time (TK-3).
-    let for_miners = first_result::end_for_later_miners(tx, id, item)?;
+    let for_miners = first_result::end_for_later_miners(tx, id, task)?;
     let end = due.max(tx.now).max(for_miners.unwrap_or_default());
-    reschedule(tx, task, end)
-}
-
-fn open_task(tx: &Transaction<'_>, id: TaskId) -> Decision<Option<TaskModel>> {
-    if ending::open_task(tx, id)?.is_some() { tx.task(id) } else { Ok(None) }
-}
-
-fn reschedule(tx: &mut Transaction<'_>, mut task: TaskModel, end: UnixMs) -> Decision<()> {
-    // A task loses its deadline if the network becomes an on-demand network.
-    let Schedule::Deadline { first_result_due, .. } = &mut task.schedule else { return Ok(()) };
-    *first_result_due = Some(end);
-    let timer = Effect::Timer { task: task.id, at: end };
-    tx.put_metadata(&task)?;
-    tx.put_task_item(task.id, stored::encode(task)).causing([timer]);
+    reschedule(tx, id, task, end, None);
     Ok(())
+}
+
+fn reschedule(
+    tx: &mut Transaction<'_>,
+    id: TaskId,
+    task: &Task,
+    end: UnixMs,
+    due_without_judge: Option<UnixMs>,
+) {
+    let mut task = task.clone();
+    if let Some(clock) = task.clock_mut() {
+        *clock = Clock { first_result_due: Some(end), due_without_judge, ..*clock };
+    }
+    tx.put_task(id, task).causing([Effect::Timer { task: id, at: end }]);
 }

@@ -1,25 +1,38 @@
 //! Orders a task's results by the judge's verdicts.
 //!
 //! The judge compares each new result with the *leader*, which is the best result so far. A result's [`TaskRank`] says only whether
-//! the result has lost. The depths in the task's metadata order the losers.
+//! the result has lost. Its depth orders the losers.
 
 #[cfg(test)]
 mod tests;
 
 use crate::glicko::Outcome;
 use crate::ledger::{Contest, Effect};
+use crate::policy::Policy;
 use crate::state::{Task, TaskRank, TaskResult};
 use crate::task::ending::{self, Ending};
+use crate::task::order::Merits;
 use crate::transaction::event::{Event, Judging, Stage};
 use crate::transaction::{Decision, Transaction};
-use crate::{Hotkey, TaskId};
+use crate::{Hotkey, TaskId, migrate};
 
 impl Task {
-    /// The next two results to compare, the better one first; none if fewer than two are still to be compared.
-    pub fn contest(&self) -> Option<[&TaskResult; 2]> {
-        let mut waiting: Vec<&TaskResult> = self.results.iter().filter(|result| result.contends).collect();
-        waiting.sort_by(|a, b| self.judges_order(a, b));
-        waiting.first_chunk().copied()
+    /// The next two results to compare. `None` if fewer than two are still to be compared.
+    ///
+    /// After a draw, only the first result meets the next result. So the higher merit comes first if the results have rankings.
+    pub fn contest(&self, policy: &Policy) -> Option<[&TaskResult; 2]> {
+        let merits = Merits::of(self, policy);
+        let mut waiting = self.best_first(&merits).into_iter().filter(|result| result.contends);
+        let mut pair = [waiting.next()?, waiting.next()?];
+        if !merits.are_scores() {
+            pair.sort_by(|one, other| merits.get(other).total_cmp(&merits.get(one)));
+        }
+        Some(pair)
+    }
+
+    /// Whether two results are still to be compared.
+    pub fn has_contest(&self) -> bool {
+        self.results.iter().filter(|result| result.contends).count() > 1
     }
 
     fn result_mut(&mut self, hotkey: &Hotkey) -> Option<&mut TaskResult> {
@@ -72,22 +85,23 @@ fn record_verdict(
     }
     let mut task = before.clone();
     rank(&mut task, pair, comparison);
-    task.judging = task.contest().is_some();
+    task.judging = task.has_contest();
 
     let has_leader_lost = losers(&task).any(|loser| Some(loser) == leader);
-    if has_leader_lost
-        && losers(before).next().is_some()
-        && let Some(mut model) = tx.task(id)?
-    {
-        model.metadata.depths.increase(losers(before));
-        tx.put_metadata(&model)?;
+    if has_leader_lost && losers(before).next().is_some() {
+        migrate::order::complete_depths(tx, id, &mut task)?;
+        for result in
+            task.results.iter_mut().filter(|result| losers(before).any(|loser| loser == result.hotkey))
+        {
+            result.depth = result.depth.saturating_add(1);
+        }
     }
     if task.is_all_work_done(now, policy) {
         ending::end(tx, id, task, Ending::BY_RESULTS)?;
     } else {
         let timer = task.drop_extra_wait(id, now, policy);
         let judge = task.judging.then_some(Effect::Judge(Contest::Task(id)));
-        tx.put_task_item(id, task).causing(timer).causing(judge);
+        tx.put_task(id, task).causing(timer).causing(judge);
     }
     Ok(true)
 }

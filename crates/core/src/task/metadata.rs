@@ -1,15 +1,15 @@
-//! What is stored beside a task, in a record that the library searches.
+//! What only teams know about a task. The library searches these records without reading the tasks.
 
 use serde::{Deserialize, Serialize};
 
 use crate::choices::Choices;
-use crate::judging::ranking::Rankings;
 use crate::library::id::AssetId;
 use crate::library::{Asker, Labels, Maker, Progress, Shelving, fold};
+use crate::migrate::order::{OldDepths, OldRankings};
+use crate::policy::Policy;
 use crate::spending::{self, Charge};
-use crate::state::Prompt;
+use crate::state::{Prompt, Task};
 use crate::task::call_limit::CallLimit;
-use crate::task::depths::Depths;
 use crate::task::inputs::TaskInputs;
 use crate::{Hotkey, UnixMs};
 
@@ -67,15 +67,12 @@ pub struct TaskMetadata {
     /// The warnings that miners sent with their submissions.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<MinerWarning>,
-    /// Empty in a competition, and for model sets that report no rankings.
-    #[serde(default, skip_serializing_if = "Rankings::is_empty")]
-    pub rankings: Rankings,
-    /// Orders the results that have lost a comparison.
-    #[serde(default, skip_serializing_if = "Depths::is_empty")]
-    pub depths: Depths,
-    /// When the task would have ended, while the task waits for a vision model.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub due_without_judge: Option<UnixMs>,
+    /// Only a migration reads this field. Each result has its own ranking.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub rankings: OldRankings,
+    /// Only a migration reads this field. Each result has its own depth.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub depths: OldDepths,
     /// The miners whose generators did not use the seed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unseeded: Vec<Hotkey>,
@@ -181,4 +178,14 @@ pub struct MeshMode {
 pub struct DeletedTask {
     pub assets: Vec<AssetId>,
     pub until: UnixMs,
+}
+
+/// Whether a task can have a name and tags. A task in the library keeps both if the network becomes a competition.
+pub const fn has_labels(task: &Task, policy: &Policy) -> bool {
+    policy.has_entries() || task.retention.is_library()
+}
+
+/// False if the task certainly has no metadata, which saves a read in a competition. There, only a task with several results can have votes.
+pub const fn may_have_metadata(task: &Task, policy: &Policy) -> bool {
+    has_labels(task, policy) || task.results.len() > 1
 }

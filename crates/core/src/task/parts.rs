@@ -1,7 +1,7 @@
 //! Records that a miner or a validator has finished its part of a client's task.
 
 use crate::ledger::{Contest, Effect};
-use crate::state::{Submission, Task, TaskResult, TaskState};
+use crate::state::{Submission, Task, TaskResult};
 use crate::task::ending::{self, Ending};
 use crate::transaction::{Decision, Transaction};
 use crate::{Hotkey, TaskId, UnixMs};
@@ -39,11 +39,7 @@ impl Task {
         let holder = self.holders.iter().find(|holder| holder.hotkey == hotkey);
         let is_finished =
             holder.map(|holder| holder.finished).or(self.loan(&hotkey).map(|loan| loan.finished));
-        is_finished == Some(false) && (!self.is_over(now) || self.queue_times().is_some())
-    }
-
-    fn is_over(&self, now: UnixMs) -> bool {
-        self.state != TaskState::Open || now >= self.due()
+        is_finished == Some(false) && (!self.is_over(now) || self.schedule.is_queued())
     }
 
     fn mark_finished(&mut self, hotkey: Hotkey) {
@@ -60,7 +56,7 @@ impl Task {
 ///
 /// Returns the changed task, or `None` if the task does not [await](Task::awaits) the part.
 pub fn finish(tx: &mut Transaction<'_>, id: TaskId, part: Part<'_>) -> Decision<Option<Task>> {
-    let Some(before) = tx.task_item(id)?.filter(|task| task.awaits(part.hotkey, tx.now)) else {
+    let Some(before) = tx.task(id)?.filter(|task| task.awaits(part.hotkey, tx.now)) else {
         return Ok(None);
     };
     let mut task = before.clone();
@@ -70,7 +66,7 @@ pub fn finish(tx: &mut Transaction<'_>, id: TaskId, part: Part<'_>) -> Decision<
     } else {
         finish_in_time(tx, id, task, part)?;
     }
-    Ok(tx.latest_task_item(id)?.cloned())
+    Ok(tx.latest_task(id)?.cloned())
 }
 
 fn finish_in_time(tx: &mut Transaction<'_>, id: TaskId, mut task: Task, part: Part<'_>) -> Decision<()> {
@@ -80,13 +76,13 @@ fn finish_in_time(tx: &mut Transaction<'_>, id: TaskId, mut task: Task, part: Pa
     if let Some(result) = result {
         task.results.push(result);
         task.set_progress(Some(now));
-        if task.first_result_due.is_none() {
+        if task.clock().is_some_and(|clock| clock.first_result_due.is_none()) {
             let at = now.plus_secs(policy.tasks.first_result_secs).plus_secs(wait.extra_secs);
             timer = task.end_wait_at(id, at);
         }
     }
     // One request to the judge at a time: its answer triggers the next request.
-    let asks_judge = policy.judge.enabled && !task.judging && task.contest().is_some();
+    let asks_judge = policy.judge.enabled && !task.judging && task.has_contest();
     task.judging |= asks_judge;
     let is_served = wait.expects_no_more_miners && task.waits_for_miners(now, policy);
     if is_served || task.is_all_work_done(now, policy) {
@@ -94,15 +90,15 @@ fn finish_in_time(tx: &mut Transaction<'_>, id: TaskId, mut task: Task, part: Pa
         return ending::end(tx, id, task, Ending::ByResults { settled });
     }
     let timer = timer.or_else(|| task.drop_extra_wait(id, now, policy));
-    tx.put_task_item(id, task).causing(timer).causing(asks_judge.then_some(Effect::Judge(Contest::Task(id))));
+    tx.put_task(id, task).causing(timer).causing(asks_judge.then_some(Effect::Judge(Contest::Task(id))));
     Ok(())
 }
 
 /// A result that comes after its task's end is compared with no other result, and does not change the task's state.
 fn finish_late(tx: &mut Transaction<'_>, id: TaskId, mut task: Task, result: Option<TaskResult>) {
     // The timer has the result's files copied to those that are kept. The library also keeps rejected results.
-    let must_be_kept = task.is_in_library() || (result.is_some() && task.extras().kept.is_some());
+    let must_be_kept = task.retention.is_library() || (result.is_some() && task.retention.kept().is_some());
     let timer = must_be_kept.then_some(Effect::Timer { task: id, at: tx.now });
     task.results.extend(result.map(|result| TaskResult { contends: false, ..result }));
-    tx.put_task_item(id, task).causing(timer);
+    tx.put_task(id, task).causing(timer);
 }

@@ -1,16 +1,9 @@
 //! Which results a client may download.
 
-use std::borrow::Cow;
-
 use crate::ledger::{LoadSpec, View};
 use crate::policy::Policy;
-use crate::state::{Holder, Key, SubmissionState, Task, TaskRank, TaskResult, TaskState, Verdict};
-use crate::task::model::Retention;
+use crate::state::{Holder, Key, SubmissionState, Task, TaskResult, TaskState, Verdict};
 use crate::{Hotkey, TaskId, UnixMs};
-
-/// Marks a result that a vote has accepted after the scorer rejected it, because the frozen [`TaskResult`] has no field for that.
-/// Clients never see the rating of a result without a uid.
-const OVERRULED_RATING: f64 = -1.0;
 
 /// A result that was rejected or could not be scored. On demand, the client gets the files anyway: somebody paid for them.
 #[derive(Clone, Debug)]
@@ -27,23 +20,8 @@ pub struct RejectedResult {
 impl RejectedResult {
     /// The result that a vote adds to the task. `None` if the splat could not be rendered, because only the scorer may open such a file.
     pub fn overruled(&self) -> Option<TaskResult> {
-        self.verdict.map(|_| TaskResult { rating: OVERRULED_RATING, ..self.result.clone() })
+        self.verdict.map(|_| TaskResult { is_accepted_by_vote: true, ..self.result.clone() })
     }
-}
-
-/// Whether a result is among its task's results only because of a vote.
-pub fn is_overruled(result: &TaskResult) -> bool {
-    result.uid == TaskResult::NO_UID && result.rating.total_cmp(&OVERRULED_RATING).is_eq()
-}
-
-/// The task with only the results that the scorer accepted. All ratings are computed from this task (CH-2).
-pub fn as_judged(task: &Task) -> Cow<'_, Task> {
-    if !task.results.iter().any(is_overruled) {
-        return Cow::Borrowed(task);
-    }
-    let mut judged = task.clone();
-    judged.results.retain(|result| !is_overruled(result));
-    Cow::Owned(judged)
 }
 
 /// A competition withholds the files of an open task, so that no miner can submit a copy.
@@ -83,18 +61,13 @@ fn rejected_result(view: &View, id: TaskId, number: usize, holder: &Holder) -> O
             return None;
         }
     };
+    let score = verdict.map_or(0.0, |verdict| verdict.score);
     let result = TaskResult {
-        hotkey: holder.hotkey,
-        uid: TaskResult::NO_UID,
-        rating: 0.0,
-        score: verdict.map_or(0.0, |verdict| verdict.score),
-        standing: TaskRank::NotJudged,
         contends: false,
         submit_time: submission.submit_time,
-        blob: submission.blob.clone()?,
-        bytes: submission.bytes,
         synthetic: verdict.is_some_and(|verdict| verdict.synthetic),
         models: verdict.map(|verdict| verdict.models).unwrap_or_default(),
+        ..TaskResult::new(holder.hotkey, score, submission.blob.clone()?, submission.bytes)
     };
     Some(RejectedResult { number, reason, verdict, result })
 }
@@ -104,5 +77,5 @@ fn is_accepted(task: &Task, hotkey: Hotkey) -> bool {
 }
 
 fn delivers_rejected(task: &Task, policy: &Policy) -> bool {
-    policy.delivers_refused_results() || Retention::of(task).is_library()
+    policy.delivers_refused_results() || task.retention.is_library()
 }

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::task::metadata::{MeshGap, TaskMetadata};
-use crate::{Hotkey, UnixMs};
+use crate::{Hotkey, UnixMs, migrate};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SourceMesh {
@@ -17,7 +17,7 @@ pub struct SourceMesh {
     /// When the check is requested again.
     #[serde(default)]
     pub check_due: Option<UnixMs>,
-    /// When the mesh was announced. `None` in records of releases up to 0.6.0.
+    /// When the mesh was announced. `None` if that is unknown.
     #[serde(default)]
     pub announced: Option<UnixMs>,
     /// Distinguishes a deleted task from an expired task, whose mesh the miner must keep.
@@ -37,7 +37,7 @@ pub enum MeshStage {
 
 /// A later expiry is greater.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(from = "UnixMs", into = "UnixMs")]
+#[serde(from = "Option<UnixMs>", into = "Option<UnixMs>")]
 pub enum Expiry {
     At(UnixMs),
     Never,
@@ -49,6 +49,18 @@ impl Expiry {
             Self::At(time) => Some(time),
             Self::Never => None,
         }
+    }
+}
+
+impl From<Option<UnixMs>> for Expiry {
+    fn from(time: Option<UnixMs>) -> Self {
+        time.filter(|time| *time != migrate::NEVER).map_or(Self::Never, Self::At)
+    }
+}
+
+impl From<Expiry> for Option<UnixMs> {
+    fn from(expiry: Expiry) -> Self {
+        expiry.time()
     }
 }
 
@@ -85,5 +97,17 @@ impl TaskMetadata {
             self.mesh_gaps.retain(|(hotkey, _)| *hotkey != mesh.hotkey);
             self.mesh_gaps.extend(mesh.gap().map(|gap| (mesh.hotkey, gap)));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_mesh_that_never_expires_is_read_in_either_format() {
+        assert_eq!(serde_json::to_string(&[Expiry::At(UnixMs(5)), Expiry::Never]).unwrap(), "[5,null]");
+        let read: [Expiry; 3] = serde_json::from_str("[5,null,18446744073709551615]").unwrap();
+        assert_eq!(read, [Expiry::At(UnixMs(5)), Expiry::Never, Expiry::Never]);
     }
 }

@@ -87,15 +87,6 @@ impl<'a> Transaction<'a> {
         self.changes.items.extend(self.items.get(&key).map(|old| Write::delete(key, old)));
     }
 
-    /// Changes the expiry of an item that is loaded, or that this decision has written.
-    pub fn set_expiry(&mut self, key: Key, expiry: Option<UnixMs>) {
-        if let Some(write) = self.changes.items.iter_mut().find(|write| write.key == key) {
-            Staged(write).with_expiry(expiry);
-        } else if let Some(old) = self.items.get(&key).filter(|old| old.expires != expiry) {
-            self.put_item(key, old.item.clone()).with_expiry(expiry);
-        }
-    }
-
     /// The new value of an item, if this decision has written the item.
     pub fn staged(&self, key: Key) -> Option<&Item> {
         match &self.changes.items.iter().find(|write| write.key == key)?.change {

@@ -24,7 +24,7 @@ fn five_results(world: &mut World) -> (TaskId, Vec<Hotkey>) {
 
 impl World {
     fn compare(&mut self, id: TaskId, comparison: Comparison) -> [Hotkey; 2] {
-        let pair = self.task(id).contest().expect("two results wait").map(|result| result.hotkey);
+        let pair = self.task(id).contest(&self.policy).expect("two results wait").map(|result| result.hotkey);
         self.compare_pair(id, pair, comparison);
         pair
     }
@@ -49,7 +49,7 @@ fn the_best_two_meet_and_the_winner_stays() {
     assert_eq!(world.compare(task, Comparison::Judged(Outcome::Right)), [miners[3], miners[1]]);
     assert_eq!(world.compare(task, Comparison::Judged(Outcome::Draw)), [miners[1], miners[0]]);
     assert_eq!(world.judging, [Contest::Task(task); 3], "each answer brought the next request");
-    assert!(world.task(task).contest().is_none() && !world.task(task).judging);
+    assert!(!world.task(task).has_contest() && !world.task(task).judging);
     let standings: Vec<TaskRank> = miners[..4].iter().map(|miner| world.standing(task, miner)).collect();
     assert_eq!(standings, [TaskRank::Drew, TaskRank::Drew, TaskRank::Lost, TaskRank::Lost]);
     assert_eq!(world.task(task).best().map(|best| best.hotkey), Some(miners[1]));
@@ -83,7 +83,8 @@ fn an_answer_that_comes_twice_or_too_late_changes_nothing() {
     assert_eq!(world.rows, rows, "the loser is out already");
     world.advance(world.policy.tasks.first_result_secs);
     let rows = world.rows.clone();
-    let rest = world.task(task).contest().expect("three had not met").map(|result| result.hotkey);
+    let rest =
+        world.task(task).contest(&world.policy).expect("three had not met").map(|result| result.hotkey);
     world.compare_pair(task, rest, Comparison::Judged(Outcome::Right));
     assert_eq!(world.rows, rows, "the task has ended with its best result");
 }

@@ -51,7 +51,7 @@ fn a_validators_result_ends_the_task_and_is_its_miners() {
     assert_eq!(ended.state, TaskState::Success { ended: world.now, best: VALIDATOR });
     assert_eq!(ended.loan(&VALIDATOR).and_then(|loan| loan.miner), Some(miner));
     let best = ended.best().expect("a result");
-    assert_eq!((best.uid, best.rating), (world.session(&miner).uid, 1500.0));
+    assert_eq!(best.registration(), Some((world.session(&miner).uid, 1500.0)));
     assert_eq!(
         (world.figures(&miner).reward, world.cooldown_left(&miner)),
         (reward, cooldown),

@@ -11,6 +11,7 @@ mod fair_play;
 mod ledger;
 mod lending;
 mod matchmaking;
+mod migrate;
 mod models;
 mod pace;
 mod patience;

@@ -38,14 +38,16 @@ fn scores_that_release_0_1_has_stored_name_their_models() {
             assert!(world.settle(hotkey, task, &scored_by(models, score)));
         }
         let mut named = 0;
-        // Release 0.1 kept no pages of verdicts.
-        for stored in world.rows.values().filter(|stored| !matches!(stored.item, Item::Verdicts(_))) {
+        // Release 0.1 kept no pages of verdicts. A task had another shape, which `migrate.rs` tests.
+        for stored in
+            world.rows.values().filter(|stored| !matches!(stored.item, Item::Verdicts(_) | Item::Task(_)))
+        {
             let value = serde_json::to_value(&stored.item).unwrap();
             let mut old = value.clone();
             without_models(&mut old);
             named += usize::from(old != value);
             assert_eq!(migrate::item(&old.to_string(), None).unwrap().0, stored.item);
         }
-        assert_eq!(named, 6, "four submissions, a duel and a task");
+        assert_eq!(named, 5, "four submissions and a duel");
     }
 }

@@ -9,7 +9,7 @@ use sn17_core::on_demand::cursor::{Cursors, Line};
 use sn17_core::on_demand::{Abilities, Crowd, Presence};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::random::SplitMix;
-use sn17_core::state::Task;
+use sn17_core::state::{Clock, Schedule, Task};
 use sn17_core::{TaskId, UnixMs};
 
 use crate::world::{START, World, hotkey};
@@ -51,7 +51,8 @@ fn line_of(count: u128, copies: u8, wait_secs: u64) -> Line {
     let mut world = World::new();
     let id = world.add_task("a chair");
     let assignable_until = START.plus_secs(wait_secs);
-    let task = Task { copies, assignable_until, deadline: assignable_until.plus_secs(1), ..world.task(id) };
+    let schedule = Schedule::Clock(Clock::new(assignable_until, assignable_until.plus_secs(1)));
+    let task = Task { copies, schedule, ..world.task(id) };
     let placed = |place| (OpenPosition { created: START, task: TaskId(place) }, task.clone());
     Line { tasks: (0..count).map(placed).collect(), ..Line::default() }
 }

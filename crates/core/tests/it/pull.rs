@@ -5,7 +5,7 @@ use sn17_core::index::{OpenQueue, open_queue};
 use sn17_core::policy::{FairPlayRules, MinerRules, Policy};
 use sn17_core::pull::search::SEARCH_MAX;
 use sn17_core::pull::{self, Pull, PullReply};
-use sn17_core::state::{Item, Key, KeyHash, Origin, Prompt, Task, TaskKind, TaskState};
+use sn17_core::state::{Item, Key, KeyHash, Prompt, Task, TaskKind, TaskState};
 use sn17_core::task::NewTask;
 use sn17_core::transaction::Transaction;
 use sn17_core::{Hotkey, TaskId, UnixMs};
@@ -461,13 +461,7 @@ fn a_task_is_assignable_for_300_seconds() {
 
 /// A task committed apart from the others' order.
 fn late_task(created: UnixMs, words: &str) -> NewTask {
-    NewTask {
-        id: TaskId::new(created, 99),
-        prompt: Prompt::Text(words.to_owned()),
-        owner: KeyHash([1; 32]),
-        origin: Origin::Api,
-        webhook: None,
-    }
+    NewTask::new(TaskId::new(created, 99), Prompt::Text(words.to_owned()), KeyHash([1; 32]))
 }
 
 /// Adds tasks, so many seconds apart, and lets the miner have and pass each.

@@ -1,7 +1,7 @@
 //! Requests that a client repeats.
 
 use sn17_core::TaskId;
-use sn17_core::state::{Key, KeyHash, Origin, Prompt, RequestName};
+use sn17_core::state::{Key, KeyHash, Prompt, RequestName};
 use sn17_core::task::NewTask;
 use sn17_core::task::creation::{self, AcceptedRequest};
 use sn17_core::transaction::Transaction;
@@ -13,13 +13,7 @@ const NAME: RequestName = RequestName(TaskId(17 << 64));
 /// The task of a request, with a new id for each try.
 fn new_task(world: &mut World) -> NewTask {
     world.ids += 1;
-    NewTask {
-        id: TaskId::new(world.now, world.ids),
-        prompt: Prompt::Text("a red barn".to_owned()),
-        owner: KeyHash([1; 32]),
-        origin: Origin::Api,
-        webhook: None,
-    }
+    NewTask::new(TaskId::new(world.now, world.ids), Prompt::Text("a red barn".to_owned()), KeyHash([1; 32]))
 }
 
 /// Sends the request; the answer is its task, and whether this call has made it.

@@ -1,10 +1,10 @@
 //! What a verdict changes, and what it leaves alone.
 
 use sn17_core::settle::{self, Settlement};
-use sn17_core::state::SubmissionState;
+use sn17_core::state::{Measurement, ModelSet, Ranking, SubmissionState};
 use sn17_core::transaction::Transaction;
 
-use crate::world::{World, failed, invalid, scored};
+use crate::world::{World, failed, invalid, scored, scored_by};
 
 const HOUR: u64 = 3600;
 
@@ -256,4 +256,37 @@ fn sb_1_parallel_verdicts_count_once() {
     let settled = world.race(&[|tx: &mut Transaction<'_>| Ok(settle::settle(tx, &settlement)?.is_some()); 5]);
     assert_eq!(settled, [true, false, false, false, false]);
     assert_eq!(world.figures(&alice).accepted, 1);
+}
+
+#[test]
+fn only_a_finite_measurement_of_an_accepted_result_that_may_be_compared_is_stored() {
+    for (is_for_client, score, quality, is_stored) in [
+        (true, 0.8, 0.5, true),
+        (true, 0.8, f64::NAN, false),
+        (true, 0.1, 0.5, false),
+        (false, 0.8, 0.5, false),
+    ] {
+        let mut world = World::new();
+        let alice = world.weak_miner();
+        if is_for_client {
+            world.add_task("a red barn");
+        }
+        let task = world.take(&alice);
+        world.submit(&alice, task);
+        let ranking = Ranking { alignment: 1.0, agreement: 1.0, quality, damage: None, doubts: Vec::new() };
+        let settlement = Settlement {
+            ranking: Some(ranking.clone()),
+            measurement: Some(Measurement { model_version: "open-6".to_owned(), ranking }),
+            ..Settlement::new(task, alice, world.now, scored_by(ModelSet::Open, score))
+        };
+
+        let settled = world.transact(|tx| settle::settle(tx, &settlement)).unwrap();
+
+        assert_eq!(world.submission(&alice, task).measurement.is_some(), is_stored);
+        let mut results = settled.task.iter().flat_map(|task| &task.results);
+        assert!(
+            results.all(|result| result.ranking.is_none()),
+            "a ranking would reorder a competition's results"
+        );
+    }
 }

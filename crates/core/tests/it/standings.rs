@@ -60,13 +60,12 @@ fn earned() -> MinerStanding {
         uid: 0,
         hotkey: hotkey(0),
         record: Record {
-            rating: Rating { rating: 1612.3, deviation: 71.9, volatility: 0.0599 },
-            average_score: 0.871,
             accepted: [START.secs() - HOUR, START.secs() - 60].into_iter().collect(),
             duels: 40,
             wins: 21,
             draws: 7,
             last_synthetic: Some(0),
+            ..Record::new(Rating { rating: 1612.3, deviation: 71.9, volatility: 0.0599 }, 0.871)
         },
         history: History { points: vec![point(1), point(2)] },
         cooldown_until: START.secs() + 120,

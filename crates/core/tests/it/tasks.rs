@@ -1,10 +1,11 @@
 //! A client's task from acceptance to its end.
 
 use sn17_core::index::open_entry;
-use sn17_core::state::{Item, Key, ModelSet, Origin, TaskRank, TaskResult, TaskState, Webhook};
+use sn17_core::state::{Item, Key, Task, TaskRank, TaskResult, TaskState, Webhook};
+use sn17_core::task::NewTask;
 use sn17_core::task::deletion::delete;
 use sn17_core::task::ending::cancel;
-use sn17_core::task::{CANCELLED, NewTask, best_first};
+use sn17_core::task::order::Merits;
 use sn17_core::transaction::Transaction;
 use sn17_core::{Hotkey, TaskId, pull};
 
@@ -236,16 +237,14 @@ fn tk_1_accepting_a_task_again_changes_nothing() {
     let task = world.add_task("a red barn");
     let before = world.task(task);
     let again = NewTask {
-        id: task,
-        prompt: before.prompt.clone(),
-        owner: before.owner,
         origin: before.origin,
         webhook: before.webhook.clone(),
+        ..NewTask::new(task, before.prompt.clone(), before.owner)
     };
     world.advance(5);
     world.add_task_at(&again, world.now);
     assert_eq!(world.task(task), before);
-    assert_eq!(before.deadline, created.plus_secs(600));
+    assert_eq!(before.schedule.fails_at(), created.plus_secs(600));
     assert_eq!(world.timers.len(), 1);
 }
 
@@ -321,7 +320,7 @@ fn tk_1_a_timer_that_fires_again_and_again_sets_no_second_one() {
     let alice = world.weak_miner();
     assert_eq!(world.take(&alice), task);
     world.advance(301);
-    let deadline = world.task(task).deadline;
+    let deadline = world.task(task).schedule.fails_at();
     assert_eq!(world.timers, [(deadline, task)], "alice may still finish");
     world.advance_ms(298_001);
     for _ in 0..3 {
@@ -449,19 +448,13 @@ fn bl_1_a_result_stays_readable_for_a_day_after_the_end() {
 #[test]
 fn the_best_result_has_the_best_standing_rating_score_and_time_in_this_order() {
     let result = |number, standing, rating, score, submit_time| TaskResult {
-        hotkey: hotkey(number),
-        uid: number,
+        uid: Some(number),
         rating,
-        score,
         standing,
-        contends: true,
         submit_time,
-        blob: String::from("splat"),
-        bytes: 1,
-        synthetic: false,
-        models: ModelSet::Original,
+        ..TaskResult::new(hotkey(number), score, String::from("splat"), 1)
     };
-    let mut results = [
+    let results = vec![
         result(9, TaskRank::Lost, 3000.0, 1.0, 1),
         result(8, TaskRank::NotJudged, 1400.0, 0.9, 1),
         result(7, TaskRank::NotJudged, 1500.0, 0.8, 1),
@@ -470,8 +463,10 @@ fn the_best_result_has_the_best_standing_rating_score_and_time_in_this_order() {
         result(4, TaskRank::Drew, 1000.0, 0.6, 9),
         result(3, TaskRank::Won, 900.0, 0.6, 9),
     ];
-    results.sort_by(best_first);
-    let order: Vec<u16> = results.iter().map(|result| result.uid).collect();
+    let mut world = World::new();
+    let id = world.add_task("a red barn");
+    let task = Task { results, ..world.task(id) };
+    let order: Vec<u16> = task.best_first(&Merits::SCORES).iter().filter_map(|result| result.uid).collect();
     assert_eq!(order, [3, 4, 5, 6, 7, 8, 9]);
 }
 
@@ -483,7 +478,7 @@ fn bl_1_a_task_ended_late_expires_by_when_it_was_due() {
     assert_eq!(world.take(&alice), task);
     world.submit(&alice, task);
     world.score(&alice, task, 0.8);
-    let due = world.task(task).due();
+    let due = world.task(task).due().unwrap();
     world.timers.clear();
     world.advance(3600);
     world.sweep();
@@ -503,9 +498,6 @@ fn a_cancelled_task_ends_at_once_and_its_miner_is_paid_all_the_same() {
         world.transact(|tx| cancel(tx, task));
         assert_eq!(world.task(task).state, TaskState::Cancelled { ended: now });
     }
-    let released = serde_json::json!({ "Failure": { "ended": now, "reason": CANCELLED } });
-    assert_eq!(serde_json::to_value(world.task(task).state).unwrap(), released, "it is stored as ever");
-    assert_eq!(serde_json::from_value::<TaskState>(released).unwrap(), world.task(task).state);
     assert_ne!(world.take(&idle), task, "nobody else gets it");
     world.deliver(&miner, task, 0.9);
     assert_eq!(world.record(&miner).accepted.accepted_secs().len(), 1);
@@ -520,7 +512,7 @@ fn a_client_with_a_server_is_told_once_of_the_end() {
     let wish = world.task(quiet).prompt;
     let (url, secret) = ("https://client.example/ended".to_owned(), "whsec_".to_owned());
     let webhook = Some(Webhook { url, secret });
-    let new = NewTask { id, prompt: wish, owner: world.task(quiet).owner, origin: Origin::Api, webhook };
+    let new = NewTask { webhook, ..NewTask::new(id, wish, world.task(quiet).owner) };
     world.add_task_at(&new, world.now);
     assert_eq!(world.notified, []);
     world.advance(700);

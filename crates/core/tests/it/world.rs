@@ -11,12 +11,11 @@ use sn17_core::record::{RecordName, RecordWrite};
 use sn17_core::scoring::{MetricRules, Metrics};
 use sn17_core::settle::{self, Finding, Settlement};
 use sn17_core::state::{
-    Item, Key, KeyHash, ModelSet, Neuron, Origin, Prompt, Record, Roster, Session, Submission,
+    Item, Key, KeyHash, ModelSet, Neuron, Priority, Prompt, Record, Roster, Session, Submission,
     SubmissionState, Task,
 };
 use sn17_core::submit::{self, Payload, ReceivedSubmission, Submit, SubmitReply};
 use sn17_core::task::creation::{self, AcceptedRequest};
-use sn17_core::task::model::Priority;
 use sn17_core::task::{NewTask, ending};
 use sn17_core::transaction::event::Judging;
 use sn17_core::{Hotkey, TaskId, UnixMs, duel};
@@ -306,13 +305,7 @@ impl World {
 
     fn new_task(&mut self, words: &str) -> NewTask {
         self.ids += 1;
-        NewTask {
-            id: TaskId::new(self.now, self.ids),
-            prompt: Prompt::Text(words.to_owned()),
-            owner: KeyHash([1; 32]),
-            origin: Origin::Api,
-            webhook: None,
-        }
+        NewTask::new(TaskId::new(self.now, self.ids), Prompt::Text(words.to_owned()), KeyHash([1; 32]))
     }
 
     /// A miner has submitted for a task that is deleted since, and then gets another task with the same id. Release 0.1

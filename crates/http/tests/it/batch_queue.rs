@@ -3,7 +3,7 @@
 use axum::http::Method;
 use serde_json::{Value, json};
 use sn17_app::KeyLimits;
-use sn17_core::task::stored::queued_due_time;
+use sn17_core::index::queued_due_entry;
 use sn17_teams::model::miner::status::MinerStatus;
 
 use crate::choice::{address, pull_saying, rated_pair};
@@ -81,7 +81,7 @@ async fn open_tasks(world: &World) -> u64 {
 
 /// The number of tasks that the next sweep reads.
 async fn due_tasks(world: &World) -> usize {
-    world.app.ports().ledger.due(queued_due_time(world.app.now()), 10_000).await.unwrap().len()
+    world.app.ports().ledger.due(queued_due_entry(world.app.now()), 10_000).await.unwrap().len()
 }
 
 fn assert_lacks_slow_result(task: &Value, reason: &str) {

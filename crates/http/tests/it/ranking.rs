@@ -2,11 +2,11 @@
 
 use serde_json::{Value, json};
 use sn17_app::ports::Queue as _;
-use sn17_app::ranking::{Doubt, Ranking};
 use sn17_app::{Scored, Scorer, ScoringJob};
 use sn17_core::ledger::QueueName;
 use sn17_core::policy::Policy;
 use sn17_core::ss58;
+use sn17_core::state::{Doubt, Ranking};
 use sn17_store::conformance::work;
 
 use crate::on_demand::{ask, judge_all, present, pull, submit, task};

@@ -9,9 +9,8 @@ use sn17_core::keeping::FOLDER as KEPT;
 use sn17_core::ledger::Stored;
 use sn17_core::library::filing::FOLDER as FILED;
 use sn17_core::state::{
-    Duel, DuelNonce, DuelState, Entry, Item, Key, Prompt, SubmissionState, Task, TaskKind,
+    Duel, DuelNonce, DuelState, Entry, Item, Key, Prompt, Retention, SubmissionState, Task, TaskKind,
 };
-use sn17_core::task::model::Retention;
 use sn17_core::{Hotkey, TaskId, UnixMs, ss58};
 use sn17_program::host::SystemClock;
 
@@ -104,10 +103,10 @@ impl Inventory {
         if let Prompt::Image { blob, sha256 } = &task.prompt {
             self.files.insert(blob.clone(), Content { bytes: None, sha256: Some(*sha256) });
         }
-        let retention = Retention::of(task);
+        let retention = task.retention;
         self.kept.extend(match retention {
             Retention::Expires => None,
-            Retention::Kept { bytes, .. } => Some((format!("{KEPT}{id}"), bytes)),
+            Retention::Kept(kept) => Some((format!("{KEPT}{id}"), kept.bytes)),
             Retention::Library { bytes, .. } => Some((format!("{FILED}{id}"), bytes)),
         });
         for result in &task.results {

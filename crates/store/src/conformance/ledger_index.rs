@@ -8,7 +8,7 @@ use sn17_core::{TaskId, UnixMs};
 
 use super::Harness;
 use super::samples::{
-    add_task, api_key, commit, create, holder, hotkey, read, submission, task, task_id, update,
+    add_task, api_key, clock_of, commit, create, holder, hotkey, read, submission, task, task_id, update,
 };
 
 const FIRST_PAGE: OpenPage = OpenPage { queue: OpenQueue::Anyone, after: None, limit: 10 };
@@ -167,7 +167,9 @@ pub async fn due_comes_longest_overdue_first(harness: &mut impl Harness) {
     let waiting = submission(now, now.plus_secs(30));
     create(&*ledger, now, first, Item::Submission(waiting)).await;
     let ids = [task_id(now, 2), task_id(now, 1)];
-    add_task(&*ledger, now, ids[1], Task { deadline: now.plus_secs(700), ..task(now, 1) }).await;
+    let mut later = task(now, 1);
+    clock_of(&mut later).deadline = now.plus_secs(700);
+    add_task(&*ledger, now, ids[1], later).await;
     add_task(&*ledger, now, ids[0], task(now, 1)).await;
     assert_eq!(due_keys(&*ledger, now.plus_ms(29_999)).await, []);
     assert_eq!(due_keys(&*ledger, now.plus_secs(30)).await, [first]);
@@ -186,7 +188,8 @@ pub async fn due_times_move_with_the_task(harness: &mut impl Harness) {
     let (ledger, now) = (harness.ledger(), harness.now());
     let id = task_id(now, 1);
     add_task(&*ledger, now, id, task(now, 1)).await;
-    update_task(&*ledger, now, id, move |task| task.first_result_due = Some(now.plus_secs(40))).await;
+    update_task(&*ledger, now, id, move |task| clock_of(task).first_result_due = Some(now.plus_secs(40)))
+        .await;
     assert_eq!(due_keys(&*ledger, now.plus_secs(39)).await, []);
     assert_eq!(due_keys(&*ledger, now.plus_secs(40)).await, [Key::Task(id)]);
     assert_eq!(due_keys(&*ledger, now.plus_secs(4000)).await, [Key::Task(id)]);

@@ -9,13 +9,14 @@ use sn17_app::{App, Host, KeySecret, Ports, PromptBook};
 use sn17_core::glicko::{Outcome, Rating};
 use sn17_core::leaderboard::{Leaderboard, Standings};
 use sn17_core::ledger::{Contest, DecisionId, Effect, LoadSpec, Step, Stored, View, Write};
-use sn17_core::policy::Policy;
+use sn17_core::policy::{Policy, TaskRules};
 use sn17_core::prompts::shelf::{PromptBatch, PromptShelf};
 use sn17_core::state::{
     ApiKey, Duel, DuelNonce, DuelState, Entry, History, Holder, Item, Key, KeyHash, Matchmaker, ModelSet,
-    Origin, PastVerdict, Prompt, RatingChange, RatingPoint, Session, Side, Submission, SubmissionState, Task,
-    TaskKind, TaskState, Thumbnail, VerdictPage,
+    Neuron, PastVerdict, Priority, Prompt, RatingChange, RatingPoint, Schedule, Session, Side, Submission,
+    SubmissionState, Task, TaskKind, Thumbnail, VerdictPage,
 };
+use sn17_core::task::NewTask;
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
 use super::ManualClock;
@@ -66,23 +67,16 @@ pub fn task_id(created: UnixMs, number: u64) -> TaskId {
 
 /// An open task for `copies` miners that is due in ten minutes.
 pub fn task(created: UnixMs, copies: u8) -> Task {
-    Task {
-        prompt: Prompt::Text("a small wooden chair with three legs".to_owned()),
-        owner: KeyHash([3; 32]),
-        origin: Origin::Api,
-        created,
-        assignable_until: created.plus_secs(300),
-        deadline: created.plus_secs(600),
-        copies,
-        holders: Vec::new(),
-        results: Vec::new(),
-        first_result_due: None,
-        judging: false,
-        state: TaskState::Open,
-        loans: Vec::new(),
-        webhook: None,
-        extras: None,
-    }
+    let prompt = Prompt::Text("a small wooden chair with three legs".to_owned());
+    let new = NewTask::new(task_id(created, 0), prompt, KeyHash([3; 32]));
+    let schedule =
+        Schedule::Clock(sn17_core::state::Clock::new(created.plus_secs(300), created.plus_secs(600)));
+    Task { schedule, copies, ..Task::new(&new, Priority::Normal, created, &TaskRules::default()) }
+}
+
+/// The times of a sample task, which a test may change.
+pub const fn clock_of(task: &mut Task) -> &mut sn17_core::state::Clock {
+    task.clock_mut().expect("a sample task ends by the clock")
 }
 
 /// A miner that has been given a copy of a task.
@@ -92,20 +86,8 @@ pub fn holder(number: u8, strong: bool, assigned_at: UnixMs) -> Holder {
 
 /// The session of a miner without a task. Tests use its cooldown to tell versions of the item apart.
 pub fn session(cooldown_until: u64) -> Session {
-    Session {
-        uid: 7,
-        strong: false,
-        stake: 1.5,
-        assignment: None,
-        cooldown_until,
-        violations: 0,
-        violation_at: UnixMs(0),
-        last_pull: UnixMs(0),
-        duels: Vec::new(),
-        passes: 0,
-        passes_at: UnixMs(0),
-        cursor: None,
-    }
+    let neuron = Neuron { uid: 7, hotkey: hotkey(7), coldkey: None, stake: 1.5, incentive: 0.0 };
+    Session { cooldown_until, ..Session::fresh(&neuron, false) }
 }
 
 /// A submission that waits for its verdict until `resend_at`.
@@ -123,6 +105,7 @@ pub fn submission(submitted_at: UnixMs, resend_at: UnixMs) -> Submission {
         submitted_at,
         threshold: 0.6,
         likeness: None,
+        measurement: None,
         state: SubmissionState::Submitted { resends: 0, resend_at },
     }
 }

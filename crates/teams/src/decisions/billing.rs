@@ -6,13 +6,13 @@ use sn17_core::scoring::PromptKind;
 use sn17_core::spending::{Charge, MicroUsd, MinerBill, Spending, Spent, TASK_CALLS_MAX};
 use sn17_core::state::Key;
 use sn17_core::task::metadata::assets_of;
-use sn17_core::task::model::TaskModel;
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId};
 
 use crate::decisions::asset::versions;
 use crate::model::bill::Bill;
 use crate::model::list_prices::ListPrices;
+use crate::model::task::TaskWithMetadata;
 use crate::model::{cost, keys};
 
 /// A miner's paid calls for one task.
@@ -32,7 +32,7 @@ pub fn charge(tx: &mut Transaction<'_>, calls: PaidCalls) -> Decision<Vec<AssetI
     if bill.total.has_counted(spent) {
         return Ok(Vec::new());
     }
-    if let Some(item) = tx.task_item(id)?
+    if let Some(item) = tx.task(id)?
         && !item.has_holder(&hotkey)
         && !has_returned(tx, id, hotkey)?
     {
@@ -41,14 +41,15 @@ pub fn charge(tx: &mut Transaction<'_>, calls: PaidCalls) -> Decision<Vec<AssetI
     let prices = tx.get(&keys::miner_status(hotkey))?.map(|status| status.list_prices).unwrap_or_default();
     let priced = |kind| PricedCalls { hotkey, spent, kind, prices: &prices };
     let mut assets = Vec::new();
-    match tx.task(id)? {
+    match TaskWithMetadata::load(tx, id)? {
         Some(mut task) => {
             let before = cost::of_task(&task.metadata);
-            if let Some(new) = priced(kind_of(&task.prompt)).count(&mut bill, &mut task.metadata.charges) {
+            if let Some(new) = priced(kind_of(&task.item.prompt)).count(&mut bill, &mut task.metadata.charges)
+            {
                 task.metadata.unpriced_calls = cost::sum([before, new.cost()]).unpriced_calls;
                 charge_requester(tx, &task, new)?;
                 assets = assets_of(&task.metadata);
-                tx.put_task(task)?;
+                task.save(tx)?;
             }
         }
         // The requester and the prompt of a deleted task are unknown, so only the miner and the asset are charged, at the price
@@ -110,7 +111,7 @@ fn has_returned(tx: &Transaction<'_>, id: TaskId, hotkey: Hotkey) -> Decision<bo
     Ok(tx.get(&keys::generator_errors(id))?.is_some_and(|errors| errors.strikes(hotkey).is_some()))
 }
 
-fn charge_requester(tx: &mut Transaction<'_>, task: &TaskModel, new: Bill<Spending>) -> Decision<()> {
+fn charge_requester(tx: &mut Transaction<'_>, task: &TaskWithMetadata, new: Bill<Spending>) -> Decision<()> {
     let Some(account) = task.metadata.requester.as_ref().and_then(|requester| requester.account) else {
         return Ok(());
     };

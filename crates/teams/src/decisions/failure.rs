@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use sn17_core::state::derived_seed;
+use sn17_core::task::derived_seed;
 use sn17_core::{Hotkey, TaskId};
 
 use crate::model::category::Category;

@@ -5,6 +5,8 @@ use sn17_core::state::{Prompt, Task};
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId};
 
+use crate::model::task::TaskWithMetadata;
+
 /// The route to which a miner sends the image, before it submits the object.
 pub const SUBMIT_IMAGE_PATH: &str = "/SubmitImage";
 
@@ -15,10 +17,10 @@ pub fn is_expected(task: &Task, hotkey: Hotkey) -> bool {
 
 /// Records a stored image. Returns false if the task no longer exists, so that nothing would delete the image.
 pub fn record(tx: &mut Transaction<'_>, id: TaskId, hotkey: Hotkey) -> Decision<bool> {
-    let Some(mut task) = tx.task(id)? else { return Ok(false) };
+    let Some(mut task) = TaskWithMetadata::load(tx, id)? else { return Ok(false) };
     if !task.metadata.generated_images.contains(&hotkey) {
         task.metadata.generated_images.push(hotkey);
-        tx.put_metadata(&task)?;
+        task.save_metadata(tx)?;
     }
     Ok(true)
 }

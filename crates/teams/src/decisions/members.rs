@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 
 use sn17_core::ledger::View;
-use sn17_core::miner::{self, sessions};
 use sn17_core::state::Key;
 use sn17_core::transaction::event::Event;
 use sn17_core::transaction::{Decision, Transaction};
-use sn17_core::{Hotkey, TaskId, members, ss58};
+use sn17_core::{Hotkey, TaskId, members, miner, ss58};
 use sn17_wire::metagraph::NEURONS_MAX;
 
 use crate::model::keys;
@@ -188,7 +187,6 @@ pub fn remove(tx: &mut Transaction<'_>, name: &str) -> Decision<()> {
 /// Removes a miner that has left the metagraph.
 pub fn deregister(tx: &mut Transaction<'_>, hotkey: Hotkey) -> Decision<()> {
     delete_records(tx, hotkey)?;
-    tx.load_keys([Key::Session(hotkey), Key::Record(hotkey)])?;
     miner::deregister(tx, hotkey)
 }
 
@@ -263,9 +261,7 @@ fn store_signer(tx: &mut Transaction<'_>, name: &str, member: JoinedMember) -> M
 fn register(tx: &mut Transaction<'_>, name: &str, member: JoinedMember) -> Decision<()> {
     let (hotkey, is_key_replaced) = (member.hotkey, !member.signer.is_identity());
     tx.put(&keys::member(name), &Member::Joined(member))?;
-    members::admit(tx, hotkey)?;
-    sessions::set_key_replaced(tx, hotkey, is_key_replaced);
-    Ok(())
+    members::admit(tx, hotkey, is_key_replaced)
 }
 
 fn is_in_roster(view: &View, hotkey: Hotkey) -> bool {

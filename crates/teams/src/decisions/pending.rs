@@ -7,9 +7,10 @@ use serde::{Deserialize, Serialize};
 use sn17_core::library::id::{AssetId, BatchId};
 use sn17_core::record::{Record, RecordKey};
 use sn17_core::state::KeyHash;
-use sn17_core::task::model::TaskModel;
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{TaskId, UnixMs};
+
+use crate::model::task::TaskWithMetadata;
 
 /// How long the sweep leaves new work to the request that has caused it.
 pub const REQUEST_SECS: u64 = 15;
@@ -85,7 +86,7 @@ pub fn add(tx: &mut Transaction<'_>, work: Work) -> Decision<PendingWork> {
 }
 
 /// Has a task's assets copy the change that this commit makes to the task.
-pub(crate) fn update_assets(tx: &mut Transaction<'_>, task: &TaskModel) -> Decision<()> {
+pub(crate) fn update_assets(tx: &mut Transaction<'_>, task: &TaskWithMetadata) -> Decision<()> {
     if task.metadata.versions.is_empty() { Ok(()) } else { add(tx, Work::Task(task.id)).map(drop) }
 }
 

@@ -11,7 +11,6 @@ use sn17_core::on_demand::parking::{is_unfinished_holder, takes_late_object};
 use sn17_core::on_demand::{self, Performance};
 use sn17_core::state::{Key, Task, TaskState};
 use sn17_core::task::knockout::{self, Comparison};
-use sn17_core::task::results::as_judged;
 use sn17_core::transaction::event::{Event, Judging};
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId, UnixMs};
@@ -34,7 +33,7 @@ pub fn compare(
         return Ok(());
     }
     // A copy, a failed judge and a validator's result say nothing about these miners.
-    let is_lent = tx.task_item(id)?.is_some_and(|task| pair.iter().any(|hotkey| task.has_loan(hotkey)));
+    let is_lent = tx.task(id)?.is_some_and(|task| pair.iter().any(|hotkey| task.has_loan(hotkey)));
     let is_rated = comparison != Comparison::Same && !is_lent;
     match judging.outcome {
         Some(outcome) if is_rated => on_demand::rate(tx, pair, outcome),
@@ -52,7 +51,7 @@ pub(crate) fn finish_attempt(
     mut performance: Performance,
 ) -> Decision<()> {
     if let Some(task) = changed {
-        performance.note_forfeits(&as_judged(task), id, hotkey);
+        performance.note_forfeits(task, id, hotkey);
     }
     if performance.has_forfeits() {
         tx.emit(Event::ForfeitsPending(hotkey));
@@ -114,18 +113,17 @@ fn take_next_loss(view: &View, miner: &mut MinerStatus, now: UnixMs) -> Option<(
             return true;
         }
         let Some((_, task)) = view.task(loss.task) else { return false };
-        let task = &*as_judged(task);
         let ended = match task.state {
             TaskState::Open => return true,
             TaskState::Cancelled { .. } => return false,
             TaskState::Success { ended, .. } | TaskState::Failure { ended, .. } => ended,
         };
-        if task.results.iter().any(|result| result.hotkey == loser) {
+        if task.has_scored_result(loser) {
             return false;
         }
         let takes_more = takes_late_object(task) && now < ended.plus_secs(LATE_SECS_MAX);
         let may_still_deliver = takes_more && is_unfinished_holder(task, loser);
-        if !may_still_deliver && let Some(result) = task.results.get(loss.rated_results) {
+        if !may_still_deliver && let Some(result) = task.scored_results().nth(loss.rated_results) {
             let forfeit = Forfeit { task: loss.task, winner: result.hotkey, loser };
             // A validator's result was made by somebody else.
             next = (!task.has_loan(&result.hotkey)).then_some((forfeit, loss.rated_results == 0));

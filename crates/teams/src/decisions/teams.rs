@@ -126,7 +126,7 @@ pub fn move_key(tx: &mut Transaction<'_>, hash: KeyHash, team: Option<&Team>) ->
 pub fn move_task(tx: &mut Transaction<'_>, id: TaskId, key: &FoundKey) -> Decision<bool> {
     let account = key.membership.account;
     let team = key.membership.library();
-    let Some(task) = tx.task_item(id)?.filter(|task| task.owner == account) else { return Ok(false) };
+    let Some(task) = tx.task(id)?.filter(|task| task.owner == account) else { return Ok(false) };
     if let Some(mut metadata) = tx.get(&keys::metadata(account, id))? {
         // If the task is older than its metadata, only the task's owner identified the requester until now.
         metadata
@@ -143,12 +143,12 @@ pub fn move_task(tx: &mut Transaction<'_>, id: TaskId, key: &FoundKey) -> Decisi
         }
     }
     // A kept task takes its bytes along, even beyond the team's limit. The library's storage quota is the whole network's.
-    if let Some(kept) = task.extras().kept.filter(|_| !task.is_in_library()) {
+    if let Some(kept) = task.retention.kept() {
         tx.load_keys([account, team].map(Key::Storage))?;
         keeping::recount(tx, account, Some(kept), None)?;
         keeping::recount(tx, team, None, Some(kept))?;
     }
-    tx.put_task_item(id, Task { owner: team, ..task.clone() });
+    tx.put_task(id, Task { owner: team, ..task.clone() });
     Ok(true)
 }
 

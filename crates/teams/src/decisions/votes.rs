@@ -1,6 +1,6 @@
 //! Casts and withdraws votes. The task's best result, its votes and the tally change in one commit (CH-1).
 //!
-//! The released API and `sn17-core` call a vote a "choice".
+//! The API and the stored records call a vote a "choice".
 
 mod overruling;
 
@@ -8,13 +8,12 @@ use sn17_core::TaskId;
 use sn17_core::choices::{self, CHOOSERS_MAX, Choice, Choices, NotChosen, Opinion};
 use sn17_core::record::keys;
 use sn17_core::state::{Task, TaskState};
-use sn17_core::task::model::TaskModel;
-use sn17_core::task::results::as_judged;
-use sn17_core::task::stored;
+use sn17_core::task::metadata::has_labels;
 use sn17_core::transaction::{Decision, Transaction};
 
 use crate::decisions::pending;
 use crate::model::access::Caller;
+use crate::model::task::TaskWithMetadata;
 
 pub use overruling::NotOverruled;
 
@@ -52,8 +51,7 @@ pub fn cast(
     {
         return Ok(Err(rejection.into()));
     }
-    let judged = as_judged(item);
-    let first_result = judged.best().or(task.work.results.first());
+    let first_result = item.best().or(task.item.results.first());
     let Some(judges_best) = first_result.map(|result| result.hotkey) else {
         return Ok(Err(NotChosen::NotSucceeded.into()));
     };
@@ -79,9 +77,14 @@ pub fn withdraw(tx: &mut Transaction<'_>, caller: &Caller, id: TaskId) -> Decisi
 }
 
 /// Whether the task's state and number of results allow this vote.
-fn check(tx: &Transaction<'_>, item: &Task, task: &TaskModel, opinion: Opinion) -> Result<(), NotChosen> {
+fn check(
+    tx: &Transaction<'_>,
+    item: &Task,
+    task: &TaskWithMetadata,
+    opinion: Opinion,
+) -> Result<(), NotChosen> {
     // Only a task in the library can turn from a failure into a success, because its files and metadata never expire.
-    let is_in_library = task.retention.is_library();
+    let is_in_library = task.item.retention.is_library();
     match (&item.state, opinion) {
         (TaskState::Open, _) => return Err(NotChosen::Open),
         (TaskState::Success { .. }, _) => {}
@@ -99,27 +102,24 @@ fn check(tx: &Transaction<'_>, item: &Task, task: &TaskModel, opinion: Opinion) 
         return if is_in_library { Ok(()) } else { Err(NotChosen::NotAccepted) };
     }
     // A competition reads the metadata of a task only if the task has several results.
-    let needs_several = opinion == Opinion::Equal || !stored::has_labels(item, tx.policy);
+    let needs_several = opinion == Opinion::Equal || !has_labels(item, tx.policy);
     if needs_several && item.results.len() < 2 { Err(NotChosen::OneResult) } else { Ok(()) }
 }
 
 /// A vote rates miners only if it compares results that the scorer accepted.
 fn vote_of(tx: &Transaction<'_>, caller: &Caller, item: &Task, ballot: Ballot) -> Choice {
-    let judged = as_judged(item);
-    let overruled = item.results.len() - judged.results.len();
+    let scored = item.scored_results().count();
+    let overruled = item.results.len() - scored;
     let results_seen = ballot.results_seen.map(|seen| seen.saturating_sub(overruled));
-    let is_about_accepted = ballot
-        .opinion
-        .preferred()
-        .is_none_or(|miner| judged.results.iter().any(|result| result.hotkey == miner));
+    let is_about_accepted = ballot.opinion.preferred().is_none_or(|miner| item.has_scored_result(miner));
     Choice {
         account: caller.account,
         owner: caller.key.owner.clone(),
         opinion: ballot.opinion,
         is_blind: ballot.is_blind,
         at: tx.now,
-        candidates: choices::candidates(&judged, ballot.opinion, results_seen),
-        rates_miners: tx.policy.rates_by_choices() && is_about_accepted && judged.results.len() > 1,
+        candidates: choices::candidates(item, ballot.opinion, results_seen),
+        rates_miners: tx.policy.rates_by_choices() && is_about_accepted && scored > 1,
     }
 }
 
@@ -127,21 +127,26 @@ fn visible_task<'a>(
     tx: &Transaction<'a>,
     caller: &Caller,
     id: TaskId,
-) -> Decision<Option<(&'a Task, TaskModel)>> {
-    let Some(item) = tx.task_item(id)?.filter(|item| caller.sees(item)) else { return Ok(None) };
-    Ok(tx.task(id)?.map(|task| (item, task)))
+) -> Decision<Option<(&'a Task, TaskWithMetadata)>> {
+    let Some(item) = tx.task(id)?.filter(|item| caller.sees(item)) else { return Ok(None) };
+    Ok(TaskWithMetadata::load(tx, id)?.map(|task| (item, task)))
 }
 
-fn replace_votes(tx: &mut Transaction<'_>, item: &Task, mut task: TaskModel, votes: Choices) -> Decision<()> {
+fn replace_votes(
+    tx: &mut Transaction<'_>,
+    item: &Task,
+    mut task: TaskWithMetadata,
+    votes: Choices,
+) -> Decision<()> {
     if task.metadata.votes.as_ref() == Some(&votes) {
         return Ok(());
     }
     let mut tally = tx.get(&keys::vote_tally())?.unwrap_or_default();
-    tally.replace(&as_judged(item), task.metadata.votes.as_ref(), &votes);
+    tally.replace(item, task.metadata.votes.as_ref(), &votes);
     tx.put_if_changed(&keys::vote_tally(), &tally)?;
     overruling::remove_unwanted_results(tx, &mut task, &votes)?;
     overruling::update_state(&mut task, &votes);
     task.metadata.votes = Some(votes).filter(|votes| !votes.made.is_empty());
     pending::update_assets(tx, &task)?;
-    tx.put_task(task)
+    task.save(tx)
 }

@@ -5,10 +5,11 @@ use sn17_core::on_demand::GeneratorErrors;
 use sn17_core::on_demand::parking::takes_late_object;
 use sn17_core::policy::Policy;
 use sn17_core::spending::has_paid;
-use sn17_core::state::{Task, TaskState};
+use sn17_core::state::{Priority, Task, TaskResult, TaskState};
 use sn17_core::task::metadata::{MeshGap, MinerWarning, TaskMetadata};
-use sn17_core::task::model::{Priority, TaskModel};
 use sn17_core::{Hotkey, TaskId, UnixMs};
+
+use crate::model::task::TaskWithMetadata;
 
 /// With an empty submission: the service has deleted the paid job.
 pub const JOB_GONE: &str = "job_gone";
@@ -33,26 +34,30 @@ pub struct TaskWarning {
 }
 
 /// Adds a miner's warning to a task. An ignored seed is worth a warning only if the client chose the seed.
-pub(crate) fn record(task: &mut TaskModel, warning: MinerWarning) {
+pub(crate) fn record(task: &mut TaskWithMetadata, warning: MinerWarning) {
     let metadata = &mut task.metadata;
     let is_about_seed = [SEED_IGNORED, SEED_UNSUPPORTED].contains(&warning.code.as_str());
     if is_about_seed && !metadata.unseeded.contains(&warning.hotkey) {
         metadata.unseeded.push(warning.hotkey);
     }
-    let is_relevant = !is_about_seed || task.seed.is_some();
+    let is_relevant = !is_about_seed || task.item.seed.is_some();
     if is_relevant && !metadata.warnings.contains(&warning) {
         metadata.warnings.push(warning);
     }
 }
 
 /// Records why miners added no result to a task that is ending, if the client counted on their results.
-pub(crate) fn record_missing_results(task: &mut TaskModel, missing: Vec<(Hotkey, String)>, policy: &Policy) {
-    let requested = requested_results(task.work.copies, &task.metadata);
+pub(crate) fn record_missing_results(
+    task: &mut TaskWithMetadata,
+    missing: Vec<(Hotkey, String)>,
+    policy: &Policy,
+) {
+    let requested = requested_results(task.item.copies, &task.metadata);
     let lacks_requested = requested.is_some_and(|requested| {
-        task.work.results.len() < requested && !is_open_ended(requested, &task.metadata, policy)
+        task.item.results.len() < requested && !is_open_ended(requested, &task.metadata, policy)
     });
     // A batch's estimate counts a result from every generator.
-    if !lacks_requested && task.priority != Priority::Batch {
+    if !lacks_requested && task.item.priority != Priority::Batch {
         return;
     }
     for (hotkey, obstacle) in missing {
@@ -98,17 +103,17 @@ pub fn of_task(
             warnings.push(TaskWarning { code, message, hotkey: Some(hotkey) });
         }
     }
-    warnings.extend(doubts(task, metadata));
+    warnings.extend(doubts(task));
     warnings
         .extend(metadata.mesh_gaps.iter().filter_map(|(hotkey, gap)| mesh_warning(task, *hotkey, gap, now)));
     warnings.extend(pending_results(task, metadata, now));
     warnings
 }
 
-fn doubts(task: &Task, metadata: &TaskMetadata) -> Vec<TaskWarning> {
+fn doubts(task: &Task) -> Vec<TaskWarning> {
     let mut warnings = Vec::new();
-    for hotkey in task.results.iter().map(|result| result.hotkey) {
-        for doubt in metadata.rankings.of(hotkey).into_iter().flat_map(|ranking| &ranking.doubts) {
+    for &TaskResult { hotkey, ref ranking, .. } in &task.results {
+        for doubt in ranking.iter().flat_map(|ranking| &ranking.doubts) {
             let (code, message) = (doubt.code().to_owned(), doubt.message());
             warnings.push(TaskWarning { code, message, hotkey: Some(hotkey) });
         }

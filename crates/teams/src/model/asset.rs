@@ -3,6 +3,7 @@
 pub mod editing;
 pub mod field;
 mod fulfilment;
+mod migrate;
 pub mod request;
 
 use std::collections::BTreeMap;

@@ -189,14 +189,8 @@ impl OriginalMiner {
             uid: neuron.uid,
             hotkey: neuron.hotkey,
             record: Record {
-                rating: rating.ok_or(SkipReason::NoRating)?,
-                average_score: self.average_score,
                 accepted: self.observations.iter().copied().collect::<ResultWindow>(),
-                duels: 0,
-                wins: 0,
-                draws: 0,
-                // The original has no synthetic models.
-                last_synthetic: Some(0),
+                ..Record::new(rating.ok_or(SkipReason::NoRating)?, self.average_score)
             },
             history: History::default(),
             cooldown_until: self.cooldown_until,
@@ -292,8 +286,7 @@ mod tests {
         assert_eq!((miner.uid, miner.hotkey), (0, Hotkey([1; 32])));
         let rating = Rating { rating: 1612.25, deviation: 71.5, volatility: 0.0625 };
         let accepted = [1_799_990_000, 1_800_000_050].into_iter().collect();
-        let (duels, wins, draws, last_synthetic) = (0, 0, 0, Some(0));
-        let record = Record { rating, average_score: 0.875, accepted, duels, wins, draws, last_synthetic };
+        let record = Record { accepted, ..Record::new(rating, 0.875) };
         assert_eq!(miner.record, record);
         assert_eq!((miner.cooldown_until, miner.violations), (1_800_000_400, 3));
         assert_eq!((&miner.history, miner.passes), (&History::default(), 0));

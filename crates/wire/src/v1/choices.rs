@@ -151,8 +151,7 @@ impl ChoiceBody {
             blind: choice.is_blind,
             at: super::timestamp(choice.at),
             unseen: task
-                .results
-                .iter()
+                .scored_results()
                 .skip(choice.candidates)
                 .map(|late| ss58::encode(&late.hotkey))
                 .collect(),

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use base64::{Engine as _, alphabet};
 use serde_json::Value;
-use sn17_core::state::{Delivery, Extras};
+use sn17_core::state::Delivery;
 use sn17_core::task::inputs::{OptionValues, View};
 
 use super::{TaskOptions, WrongField};
@@ -52,8 +52,10 @@ pub struct CreateTask {
     pub results: Option<u8>,
     /// The URL of a server that is told of the end.
     pub webhook: Option<String>,
-    /// The seed and the deliveries.
-    pub extras: Extras,
+    /// The seed for the miners' generators.
+    pub seed: Option<u32>,
+    /// The files of the best result that go to the client's own storage.
+    pub deliveries: Vec<Delivery>,
     /// How the task waits, what it is called, and who may make it.
     pub options: TaskOptions,
     /// The images of the object, by view.
@@ -119,8 +121,8 @@ impl CreateTask {
                     let advice = "it must be a whole number without quotes, such as 42, or -1 for any";
                     return Err(FieldError::Body(ClientError::Seed(advice.to_owned())));
                 }
-                ("seed", value) => task.extras.seed = chosen_seed_of(&value).map_err(FieldError::Body)?,
-                ("deliver", value) => task.extras.deliveries = read_deliveries(&value)?,
+                ("seed", value) => task.seed = chosen_seed_of(&value).map_err(FieldError::Body)?,
+                ("deliver", value) => task.deliveries = read_deliveries(&value)?,
                 ("prompt", Value::Array(_)) => {
                     return Err(wrong(&name, SEVERAL_PROMPTS));
                 }

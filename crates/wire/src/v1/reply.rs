@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize, Serializer};
-use sn17_core::state::{Prompt, Task, TaskRank, TaskState, Verdict};
+use sn17_core::state::{Prompt, Retention, Task, TaskRank, TaskState, Verdict};
+use sn17_core::task::order::Merits;
 use sn17_core::{Hotkey, TaskId, UnixMs, ss58};
 
 use super::choices::ChoiceBody;
@@ -193,7 +194,7 @@ impl TaskReply {
         let has_splats = ended.is_some();
         let mut results: Vec<(usize, &sn17_core::state::TaskResult)> =
             task.results.iter().enumerate().collect();
-        results.sort_by(|(_, a), (_, b)| task.order(a, b));
+        results.sort_by(|(_, a), (_, b)| task.order(a, b, &Merits::SCORES));
         let results = results.into_iter().enumerate().map(|(rank, (index, result))| {
             let folder = format!("{url}/results/{}", index + 1);
             let (uid, rating) = result.registration().unzip();
@@ -212,13 +213,13 @@ impl TaskReply {
                 splats: has_splats.then(|| Splats::in_folder(&folder)),
             }
         });
-        let (results, extras) = (results.collect(), task.extras());
-        let tries = extras.webhook_tries.iter().map(TryBody::of).collect();
+        let results = results.collect();
+        let tries = task.webhook_tries.iter().map(TryBody::of).collect();
         Self {
-            seed: extras.seed,
-            kept: extras.kept.is_some(),
-            share: extras.shared.map(SharedResult::of),
-            deliveries: extras
+            seed: task.seed,
+            kept: task.retention != Retention::Expires,
+            share: task.shared.map(SharedResult::of),
+            deliveries: task
                 .deliveries
                 .iter()
                 .map(|delivery| DeliveryBody::of(delivery, &task.state))

@@ -18,7 +18,7 @@ async fn wait_after(took_secs: u64, score: f64, others_secs: Option<f64>) -> u64
     }
     network.pass(took_secs);
     network.deliver(0, score).await;
-    network.task(id).await.due().ms_since(network.app.now()) / 1000
+    network.task(id).await.due().unwrap().ms_since(network.app.now()) / 1000
 }
 
 #[tokio::test]
@@ -63,7 +63,7 @@ async fn tk_3_a_miner_that_comes_after_an_instant_result_gets_its_time_too() {
     let network = Network::of(3).await;
     network.play_round(0.9).await;
     let (id, start) = (network.add_task().await, network.app.now());
-    let due_secs = async || network.task(id).await.due().ms_since(start) / 1000;
+    let due_secs = async || network.task(id).await.due().unwrap().ms_since(start) / 1000;
     network.deliver(0, 0.62).await;
     assert_eq!(due_secs().await, 30, "nobody else works on the task");
     network.pass(10);
@@ -85,7 +85,7 @@ async fn tk_3_neither_a_second_instant_result_nor_a_backdated_one_shuts_out_a_la
     network.deliver(1, 0.62).await;
     network.pass(12);
     network.pull(2).await;
-    assert_eq!(network.task(id).await.due(), start.plus_secs(90));
+    assert_eq!(network.task(id).await.due().unwrap(), start.plus_secs(90));
 }
 
 #[tokio::test]
@@ -100,6 +100,6 @@ async fn tk_3_neither_holding_a_result_nor_signing_ahead_uses_up_the_wait() {
         network.deliver_signed_at(0, score, delivered.plus_secs(55)).await;
         network.pass(24);
         network.pull(1).await;
-        assert_eq!(network.task(id).await.due(), delivered.plus_secs(90), "held for {held_secs} s");
+        assert_eq!(network.task(id).await.due().unwrap(), delivered.plus_secs(90), "held for {held_secs} s");
     }
 }

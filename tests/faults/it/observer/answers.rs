@@ -40,7 +40,8 @@ impl Observer {
 
     /// TK-1: no task is open after its deadline. Returns whether it is worth asking again.
     pub(crate) fn told_open(&mut self, id: TaskId, asked_at: UnixMs) -> bool {
-        let is_in_time = self.task(id).is_some_and(|task| asked_at < task.deadline);
+        let is_in_time =
+            self.task(id).is_some_and(|task| task.clock().is_none_or(|clock| asked_at < clock.deadline));
         self.expect("TK-1", is_in_time || self.deleted.contains(&id), || {
             format!("{id} has not ended by its deadline")
         });

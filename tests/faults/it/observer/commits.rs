@@ -96,7 +96,7 @@ impl Observer {
     fn changed_task(&mut self, world: &World, commit: &Commit, id: TaskId, task: &Task) {
         let is_cancelled = matches!(task.state, TaskState::Cancelled { .. });
         self.expect("TK-1", !is_cancelled || self.cancelled.contains(&id), || format!("{id} is cancelled"));
-        if task.is_in_library() {
+        if task.retention.is_library() {
             self.filed_task(world, commit, id, task);
         }
         for result in &task.results {
@@ -146,7 +146,9 @@ impl Observer {
         let could_have = |task: &Task| {
             let has_place = task.holders.len() < usize::from(task.copies)
                 || is_strong && task.holders.iter().all(|holder| !holder.strong);
-            let is_in_time = commit.now <= task.assignable_until && commit.now < task.due();
+            let is_in_time = task
+                .clock()
+                .is_none_or(|clock| commit.now <= clock.assignable_until && commit.now < clock.due());
             task.state == TaskState::Open && is_in_time && has_place && !task.has_holder(&hotkey)
         };
         let rank = |id: TaskId, task: &Task| (task.is_surplus(), task.created, id);
@@ -167,7 +169,9 @@ impl Observer {
         let is_extra_copy = !task.results.is_empty() || task.holders.iter().any(|holder| !holder.finished);
         if let Some(duel) = self.session(hotkey).and_then(|session| session.next_duel(now)) {
             let is_overdue = duel.pull_until.ms_since(now) <= policy.duels.pull_secs * 500;
-            let is_young = now.ms_since(task.created) * 5 <= task.assignable_until.ms_since(task.created);
+            let is_young = task.clock().is_none_or(|clock| {
+                now.ms_since(task.created) * 5 <= clock.assignable_until.ms_since(task.created)
+            });
             return is_extra_copy || (is_overdue && is_young);
         }
         // The miners of a plan are few, so other tasks' first copies go ahead of an extra copy.

@@ -190,7 +190,7 @@ impl Commit<'_> {
 
     /// TK-1: an ended task stays as it is, and no deadline moves. One without a clock may wait longer, and gain a late result.
     pub(super) fn task(&self, old: &Task, new: &Task) -> Checked {
-        let has_clock = old.queue_times().is_none();
+        let has_clock = !old.schedule.is_queued();
         if !has_clock && old.state != TaskState::Open {
             let only_gains = old.state == new.state && new.results.starts_with(&old.results);
             let keeps_its_best =
@@ -199,17 +199,20 @@ impl Commit<'_> {
                 return self.holders(old, new);
             }
         }
-        let has_moved = if has_clock { old.deadline != new.deadline } else { new.deadline < old.deadline };
+        let (before, after) = (old.schedule.fails_at(), new.schedule.fails_at());
+        let has_moved = old.schedule.is_queued() != new.schedule.is_queued()
+            || if has_clock { after != before } else { after < before };
+        let is_in_time = |ended: UnixMs| !has_clock || ended <= after;
         if old.state != TaskState::Open || has_moved {
             return broken("TK-1", format!("an ended task of {} has changed", old.created.0));
         }
         let ended_well = match &new.state {
             TaskState::Open => true,
             TaskState::Success { ended, best } => {
-                *ended <= new.deadline && new.best().is_some_and(|result| result.hotkey == *best)
+                is_in_time(*ended) && new.best().is_some_and(|result| result.hotkey == *best)
             }
-            TaskState::Cancelled { ended } => *ended <= new.deadline,
-            TaskState::Failure { ended, .. } => *ended <= new.deadline && new.results.is_empty(),
+            TaskState::Cancelled { ended } => is_in_time(*ended),
+            TaskState::Failure { ended, .. } => is_in_time(*ended) && new.results.is_empty(),
         };
         if !ended_well {
             return broken("TK-1", format!("a task of {} ended as {:?}", new.created.0, new.state));

@@ -97,8 +97,9 @@ impl IncentiveLaws {
 
     /// TK-3: a first result starts a wait of `first_result_secs`, and at most `extra_wait_secs` more.
     pub(super) fn wait(&mut self, commit: &Commit<'_>, old: &Task, new: &Task) -> Checked {
-        let is_first = commit.policy.on_demand.is_none() && old.first_result_due.is_none();
-        let Some(due) = new.first_result_due.filter(|_| is_first) else { return Ok(()) };
+        let first_result_due = |task: &Task| task.clock().and_then(|clock| clock.first_result_due);
+        let is_first = commit.policy.on_demand.is_none() && first_result_due(old).is_none();
+        let Some(due) = first_result_due(new).filter(|_| is_first) else { return Ok(()) };
         let usual = commit.now.plus_secs(commit.policy.tasks.first_result_secs);
         if due < usual || due > usual.plus_secs(self.rules.extra_wait_secs) {
             return broken(
@@ -136,7 +137,9 @@ impl IncentiveLaws {
         let may_leave_young = self.rules.duel_share > 0.0 && waiting.iter().any(is_overdue);
         let is_young = |task: &Task| {
             let age = |at: UnixMs| std::time::Duration::from_millis(at.ms_since(task.created));
-            age(now) <= age(task.assignable_until).mul_f64(self.rules.young_task_share)
+            task.clock().is_none_or(|clock| {
+                age(now) <= age(clock.assignable_until).mul_f64(self.rules.young_task_share)
+            })
         };
         let is_displaced =
             |task: &&Task| needs_first_copy(task, hotkey, now) && !(may_leave_young && is_young(task));
@@ -148,7 +151,7 @@ impl IncentiveLaws {
 }
 
 fn needs_first_copy(task: &Task, hotkey: Hotkey, now: UnixMs) -> bool {
-    let has_place = task.holders.len() < usize::from(task.copies) && now <= task.assignable_until;
+    let has_place = task.holders.len() < usize::from(task.copies) && !task.is_too_old(now);
     let is_unattended = task.holders.iter().all(|holder| holder.finished && holder.hotkey != hotkey);
     task.state_at(now) == TaskState::Open && task.results.is_empty() && has_place && is_unattended
 }

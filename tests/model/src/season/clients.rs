@@ -35,11 +35,8 @@ impl Season {
         let id = TaskId::new(self.now, self.random.wide());
         let origins = [Origin::Api, Origin::Blender, Origin::Unity, Origin::Discord, Origin::Web];
         let new = NewTask {
-            id,
-            prompt,
-            owner: KeyHash([id.0.to_le_bytes()[0] % 10; 32]),
             origin: origins[usize::from(id.0.to_le_bytes()[1]) % origins.len()],
-            webhook: None,
+            ..NewTask::new(id, prompt, KeyHash([id.0.to_le_bytes()[0] % 10; 32]))
         };
         let request = AcceptedRequest { miners: Some(self.owners.miners()), ..AcceptedRequest::new(new) };
         self.transact("add", &|tx| creation::create(tx, &request).map(drop))?;

@@ -46,6 +46,7 @@ impl Season {
             finding: self.finding(task, hotkey),
             remarks: Remarks::default(),
             ranking: None,
+            measurement: None,
             note: NOTE,
         };
         let was_pending = self.is_pending(task, hotkey);
@@ -141,7 +142,7 @@ impl Season {
     fn compare_results(&mut self, id: TaskId) -> Result<(), Fault> {
         let policy = self.policy();
         let Some(Item::Task(task)) = self.item(&Key::Task(id)) else { return Ok(()) };
-        let Some(results) = task.contest() else { return Ok(()) };
+        let Some(results) = task.contest(&self.policy()) else { return Ok(()) };
         let pair = results.map(|result| result.hotkey);
         let scores = results.map(|result| result.score);
         // The judge's errors about one task's pairs are independent.

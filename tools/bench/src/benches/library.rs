@@ -12,7 +12,9 @@ use sn17_app::{App, Caller, KeyLimits, LabelChange, LibraryChange};
 use sn17_core::UnixMs;
 use sn17_core::ledger::Effect;
 use sn17_core::policy::Policy;
-use sn17_core::state::{Extras, Holder, Kept, ModelSet, Prompt, Task, TaskRank, TaskResult, TaskState};
+use sn17_core::state::{
+    Holder, LibraryAdmission, ModelSet, Prompt, Retention, Task, TaskRank, TaskResult, TaskState,
+};
 use sn17_http::{HttpOptions, RateLimits, router};
 use sn17_store::conformance::{ManualClock, samples};
 use sn17_store::{Clock, Embedded, Options};
@@ -129,7 +131,7 @@ async fn add_filed(app: &App, caller: &Caller, number: u64) -> anyhow::Result<()
         holders: (1..=MINERS).map(holder).collect(),
         results: (1..=MINERS).map(result).collect(),
         state: TaskState::Success { ended: created, best: samples::hotkey(1) },
-        extras: Some(Box::new(Extras { kept: Some(Kept::NEW_IN_LIBRARY), ..Extras::default() })),
+        retention: Retention::Library { admission: LibraryAdmission::AtCreation, bytes: 0 },
         ..samples::task(created, MINERS)
     };
     let id = samples::task_id(created, number);
@@ -142,16 +144,12 @@ async fn add_filed(app: &App, caller: &Caller, number: u64) -> anyhow::Result<()
 
 fn result(miner: u8) -> TaskResult {
     TaskResult {
-        hotkey: samples::hotkey(miner),
-        uid: miner.into(),
+        uid: Some(miner.into()),
         rating: 1500.0,
-        score: 0.8,
         standing: TaskRank::Drew,
         contends: false,
-        submit_time: 0,
-        blob: SPLAT.to_owned(),
-        bytes: 0,
         synthetic: true,
-        models: ModelSet::known_by(true),
+        models: ModelSet::Synthetic,
+        ..TaskResult::new(samples::hotkey(miner), 0.8, SPLAT.to_owned(), 0)
     }
 }

@@ -20,8 +20,7 @@ use sn17_core::index::OpenQueue;
 use sn17_core::ledger::{DecisionId, Effect, LoadSpec, OpenPage, QueueName, Step, View, Write};
 use sn17_core::state::{Assignment, Item, Key, Submission, SubmissionState, TaskKind};
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_store::conformance::samples::transact;
-use sn17_store::conformance::samples::{hotkey, session, submission, task};
+use sn17_store::conformance::samples::{clock_of, hotkey, session, submission, task, transact};
 use sn17_store::{Clock, Embedded, Options};
 
 /// Miners that pull and settle.
@@ -155,8 +154,9 @@ async fn read(store: &Embedded) {
 async fn add(store: &Embedded) {
     let created = now();
     let key = Key::Task(TaskId::new(created, id().0));
-    let value = sn17_core::state::Task { deadline: created.plus_secs(86_400), ..task(created, 1) };
-    let effect = Effect::Timer { task: TaskId(1), at: value.deadline };
+    let (mut value, deadline) = (task(created, 1), created.plus_secs(86_400));
+    clock_of(&mut value).deadline = deadline;
+    let effect = Effect::Timer { task: TaskId(1), at: deadline };
     let write = Write::create(key, Item::Task(value), None).causing(effect);
     let decide = move |_: &View| Step::Commit { writes: vec![write.clone()], reply: () };
     transact(store, id(), created, LoadSpec::keys([key]), decide).await.unwrap();
@@ -203,7 +203,7 @@ async fn settle(store: &Embedded, miner: u64) {
         let task_key = Key::Task(assignment.task);
         let Some(old_task) = view.get(&task_key) else { return Step::Load(LoadSpec::keys([task_key])) };
         let Item::Task(mut task) = old_task.item.clone() else { panic!("no task") };
-        task.first_result_due = Some(at.plus_secs(30));
+        clock_of(&mut task).first_result_due = Some(at.plus_secs(30));
         let mut idle = session.clone();
         idle.assignment = None;
         let submitted = Submission { state: SubmissionState::Empty, ..submission(at, at) };

@@ -3,12 +3,11 @@
 use anyhow::bail;
 use serde::{Deserialize, Serialize};
 use sn17_app::Scored;
-use sn17_app::ranking::{self, Ranking};
 use sn17_core::acceptance::Assessment;
-use sn17_core::judging::Worst;
+use sn17_core::judging::{Worst, ranking};
 use sn17_core::policy::Policy;
 use sn17_core::settle::Finding;
-use sn17_core::state::Verdict;
+use sn17_core::state::{Ranking, Verdict};
 use sn17_render::{CpuRenderer, RenderBudget};
 use sn17_score::Scorer;
 use sn17_splat::{Splats, SpzDialect};

@@ -1,10 +1,10 @@
 //! Two results for one prompt, of which one is known to be better, and what the network makes of them.
 
 use serde::{Deserialize, Serialize};
-use sn17_app::ranking::{self, Doubt, Ranking, merits};
 use sn17_core::judging::Worst;
+use sn17_core::judging::ranking::{self, merits};
 use sn17_core::policy::Policy;
-use sn17_core::state::Verdict;
+use sn17_core::state::{Doubt, Ranking, Verdict};
 
 use crate::pairs::Kind;
 

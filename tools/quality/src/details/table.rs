@@ -1,7 +1,7 @@
 //! The tables of contests, in Markdown.
 
-use sn17_app::ranking::Doubt;
 use sn17_core::judging::Worst;
+use sn17_core::state::Doubt;
 use sn17_models::Choice;
 
 use super::contest::{Contest, worst};

@@ -5,15 +5,15 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::bail;
-use sn17_app::ranking::{self, Measurement};
 use sn17_app::{Judge as _, LoadedPrompt, Previews, Question, Scored, Scorer as _, ScoringJob};
 use sn17_core::UnixMs;
 use sn17_core::acceptance::Assessment;
 use sn17_core::glicko::Outcome;
+use sn17_core::judging::ranking;
 use sn17_core::policy::Policy;
 use sn17_core::scoring::Metrics;
 use sn17_core::settle::Finding;
-use sn17_core::state::Verdict;
+use sn17_core::state::{Measurement, Verdict};
 use sn17_jobs::{BuiltInJudge, DeviceArgs, ScoringProcess};
 use sn17_render::{BBOX_DEFAULT, Camera, Framed, RenderBudget, SCORING_SIZE_PX, WHITE};
 use sn17_splat::{Splats, SpzDialect};

@@ -10,7 +10,7 @@ use sn17_core::on_demand::{self, Abilities, Crowd, Performance, Presence};
 use sn17_core::policy::{OnDemandRules, Policy};
 use sn17_core::scoring::Metrics;
 use sn17_core::settle::{self, Finding, Settlement};
-use sn17_core::state::{Key, KeyHash, ModelSet, Neuron, Origin, Prompt, Record, Task, Verdict};
+use sn17_core::state::{Key, KeyHash, ModelSet, Neuron, Prompt, Record, Task, Verdict};
 use sn17_core::submit::{self, Payload, ReceivedSubmission, Submit};
 use sn17_core::task::NewTask;
 use sn17_core::task::creation::{self, AcceptedRequest};
@@ -61,13 +61,8 @@ impl Network {
     pub(super) fn add_task(&mut self, copies: u8, randomness: u128) -> Result<TaskId> {
         let now = self.now.plus_secs(TASK_INTERVAL_SECS);
         self.now = now;
-        let new = NewTask {
-            id: TaskId::new(now, randomness),
-            prompt: Prompt::Text("a chair".to_owned()),
-            owner: KeyHash([1; 32]),
-            origin: Origin::Api,
-            webhook: None,
-        };
+        let new =
+            NewTask::new(TaskId::new(now, randomness), Prompt::Text("a chair".to_owned()), KeyHash([1; 32]));
         let request = AcceptedRequest { results: Some(copies), ..AcceptedRequest::new(new) };
         self.transact(|tx| creation::create(tx, &request))
     }
@@ -133,7 +128,7 @@ impl Network {
     fn judge(&mut self, id: TaskId) -> Result<()> {
         let Self { now, policy, .. } = *self;
         let task = self.task(id)?;
-        let Some(contest) = task.contest() else { return Ok(()) };
+        let Some(contest) = task.contest(&self.policy) else { return Ok(()) };
         let pair = contest.map(|result| result.hotkey);
         let outcome = by_metrics(&self.verdict(id, pair[0])?, &self.verdict(id, pair[1])?, &policy.judge)
             .worst

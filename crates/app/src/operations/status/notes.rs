@@ -10,7 +10,7 @@ use sn17_wire::status::JudgeTrouble;
 
 use super::scoring_ms;
 use crate::App;
-use crate::files::blobs::former_blob;
+use crate::files::migrate::former_blob;
 use crate::process::freshness::is_fresh;
 use crate::process::pace::{Pace, results_per_sec};
 use crate::records::Record;

@@ -1,9 +1,9 @@
 //! A competition's built-in judge compares what the scorer has measured.
 
-use sn17_app::ranking::{Measurement, Ranking};
 use sn17_app::{JudgeKind, Previews, Scored, Scorer, ScoringJob};
 use sn17_core::scoring::Metrics;
 use sn17_core::settle::Finding;
+use sn17_core::state::{Measurement, Ranking};
 
 use super::*;
 
@@ -18,7 +18,7 @@ struct Report {
     neutral: &'static str,
 }
 
-const NEUTRAL: &str = "a picture that is longer than the header of a PNG file";
+const NEUTRAL: &str = "grey";
 const BETTER: Report =
     Report { version: Some("open-5"), quality: 0.6, sides: 0.8, shape: 1, neutral: NEUTRAL };
 const WORSE: Report = Report { quality: 0.4, shape: 2, ..BETTER };
@@ -108,8 +108,25 @@ async fn the_judge_measures_both_results_unless_the_same_models_have() {
 }
 
 #[tokio::test]
+async fn the_judge_reads_the_measurements_that_release_0_9_0_has_stored_in_pictures() {
+    // The last four bytes before the chunk's type are the length of its JSON.
+    let png = |quality: &str| {
+        let ranking = format!(r#"{{"alignment":1.0,"agreement":1.0,"quality":{quality}}}"#);
+        format!("{:33}\0\0\0\x54raNk{{\"model_version\":\"open-6\",\"ranking\":{ranking}}}", "")
+    };
+    let world = scored([BETTER, WORSE].map(|report| Report { version: None, ..report })).await;
+    for (hotkey, quality) in [(LEFT, "0.6"), (RIGHT, "0.4")] {
+        let name = format!("previews/{TASK}/{}", ss58::encode(&hotkey));
+        world.app.ports().blobs.delete(&BlobKey(format!("{name}.pictures"))).await.unwrap();
+        world.put(&format!("{name}.grid.png"), "grid").await;
+        world.put(&format!("{name}.neutral.png"), &png(quality)).await;
+    }
+    assert_eq!(duel(&world, JudgeKind::BuiltIn).await, Outcome::Left);
+}
+
+#[tokio::test]
 async fn the_judge_measures_the_separate_pictures_of_earlier_releases() {
-    let world = scored([BETTER, WORSE]).await;
+    let world = scored([Report { version: None, ..BETTER }, WORSE]).await;
     let bundle = BlobKey(format!("previews/{TASK}/{}.pictures", ss58::encode(&LEFT)));
 
     world.app.ports().blobs.delete(&bundle).await.unwrap();

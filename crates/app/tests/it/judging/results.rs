@@ -13,26 +13,20 @@ pub(super) async fn with_changed_task(change: impl FnOnce(&mut Task)) -> World {
     world.submission(RIGHT, "good barn", Some("good grey"), 2).await;
     let now = world.clock.now();
     let result = |hotkey, score| sn17_core::state::TaskResult {
-        hotkey,
-        uid: 1,
+        uid: Some(1),
         rating: 1500.0,
-        score,
-        standing: TaskRank::NotJudged,
-        contends: true,
-        submit_time: 1,
-        blob: "x".to_owned(),
-        bytes: 1,
         synthetic: true,
         models: ModelSet::Synthetic,
+        ..sn17_core::state::TaskResult::new(hotkey, score, "x".to_owned(), 1)
     };
     let mut task = Task {
         prompt: Prompt::Text("a red barn".to_owned()),
         results: vec![result(LEFT, 0.9), result(RIGHT, 0.7)],
         judging: true,
         state: TaskState::Open,
-        first_result_due: Some(now.plus_secs(30)),
         ..samples::task(now, 4)
     };
+    samples::clock_of(&mut task).first_result_due = Some(now.plus_secs(30));
     change(&mut task);
     world.commit(vec![Write::create(Key::Task(TASK), Item::Task(task), None)]).await;
     world

@@ -63,7 +63,9 @@ async fn compare(world: &World, judge: &SlowJudge<'_>) -> Disposition {
 async fn ending(world: &World) -> (u64, Hotkey) {
     let stored = samples::read(&*world.app.ports().ledger, world.clock.now(), Key::Task(TASK)).await.unwrap();
     let Item::Task(task) = stored.item else { panic!("not a task") };
-    let TaskState::Success { ended, best } = task.state_at(task.deadline) else { panic!("no success") };
+    let TaskState::Success { ended, best } = task.state_at(task.schedule.fails_at()) else {
+        panic!("no success")
+    };
     (ended.ms_since(task.created) / 1000, best)
 }
 
@@ -139,8 +141,8 @@ async fn a_lasting_rate_limit_does_not_keep_the_task_open_until_its_deadline() {
 #[tokio::test]
 async fn tk_1_a_round_that_cannot_finish_before_the_deadline_is_not_requested() {
     let world = waiting_task(|task| {
-        task.assignable_until = task.created;
-        task.deadline = task.created.plus_secs(70);
+        samples::clock_of(task).assignable_until = task.created;
+        samples::clock_of(task).deadline = task.created.plus_secs(70);
     })
     .await;
     let judge = SlowJudge::new(&world, 40);
@@ -153,7 +155,7 @@ async fn tk_1_a_round_that_cannot_finish_before_the_deadline_is_not_requested() 
 async fn a_comparison_is_not_begun_if_only_its_first_round_fits() {
     let world = waiting_task(|task| {
         add_third_result(task);
-        task.deadline = task.created.plus_secs(350);
+        samples::clock_of(task).deadline = task.created.plus_secs(350);
     })
     .await;
     world.submission(THIRD, "good good barn", Some("good good grey"), 3).await;

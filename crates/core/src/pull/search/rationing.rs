@@ -44,8 +44,10 @@ impl Search<'_> {
     /// TK-2: whether the task comes after other keys' tasks. Those can fill the capacity, so a task that the network has admitted
     /// joins them before it is too late.
     pub(super) fn goes_last(self, task: &Task) -> bool {
-        let patience_ms = scale(task.deadline.ms_since(task.created), SURPLUS_PATIENCE);
-        task.is_surplus() && (self.rationing.is_none() || self.now < task.created.plus_ms(patience_ms))
+        let is_patient = task.clock().is_none_or(|clock| {
+            self.now < task.created.plus_ms(scale(clock.deadline.ms_since(task.created), SURPLUS_PATIENCE))
+        });
+        task.is_surplus() && (self.rationing.is_none() || is_patient)
     }
 
     /// The search of a sampled pull that has found no second copy. `None` if the pull is not sampled.
@@ -67,5 +69,5 @@ pub(super) fn is_abandoned(task: &Task, now: UnixMs, policy: &Policy) -> bool {
 fn is_hopeless(task: &Task, now: UnixMs, policy: &Policy) -> bool {
     let needed_secs =
         working_secs(policy).saturating_mul(2).min(policy.tasks.deadline_secs / HOPELESS_DIVISOR);
-    now.plus_secs(needed_secs) > task.deadline
+    task.clock().is_some_and(|clock| now.plus_secs(needed_secs) > clock.deadline)
 }

@@ -27,9 +27,10 @@ impl Search<'_> {
     /// A miner could order a task before each pull, and never duel. An overdue duel therefore leaves a young task to the next miner.
     pub(super) fn yields_to_duel(self, task: &Task, pending: PendingDuel) -> bool {
         let Self { now, policy, .. } = self;
-        let young_ms =
-            scale(task.assignable_until.ms_since(task.created), policy.incentives.young_task_share);
-        let is_young = now.ms_since(task.created) < young_ms;
+        let share = policy.incentives.young_task_share;
+        let is_young = task.clock().map_or(share > 0.0, |clock| {
+            now.ms_since(task.created) < scale(clock.assignable_until.ms_since(task.created), share)
+        });
         is_young && is_overdue(pending, now, policy) && self.has_next_miner(task)
     }
 
@@ -37,7 +38,7 @@ impl Search<'_> {
     pub(super) fn has_next_miner(self, task: &Task) -> bool {
         let Self { now, policy, .. } = self;
         !self.has_few_miners()
-            || now.plus_secs(policy.miners.cooldown_secs.saturating_mul(2)) <= task.assignable_until
+            || !task.is_too_old(now.plus_secs(policy.miners.cooldown_secs.saturating_mul(2)))
     }
 }
 
@@ -54,7 +55,8 @@ pub(super) fn would_come_too_late(task: &Task, now: UnixMs, policy: &Policy) -> 
 
 /// Such a task waits for a further miner (TK-3). Until a further miner has come, the task's end shows when the result came.
 pub(super) fn has_doubtful_first_result(task: &Task, policy: &Policy) -> bool {
-    let Some((due, first)) = task.first_result_due.zip(task.results.first()) else { return false };
+    let due = task.clock().and_then(|clock| clock.first_result_due);
+    let Some((due, first)) = due.zip(task.results.first()) else { return false };
     let maker = task.holders.iter().find(|holder| holder.hotkey == first.hotkey);
     let took_ms = |maker: &Holder| due.ms_since(maker.assigned_at.plus_secs(policy.tasks.first_result_secs));
     !task.is_worked_on()
@@ -86,7 +88,8 @@ pub(super) fn working_secs(policy: &Policy) -> u64 {
 fn is_stalled(task: &Task, now: UnixMs, policy: &Policy) -> bool {
     let silent_secs = working_secs(policy).saturating_mul(STALL_FACTOR);
     let is_silent = task.holders.last().is_some_and(|last| now > last.assigned_at.plus_secs(silent_secs));
-    let closes_soon = now.plus_secs(working_secs(policy)) >= task.assignable_until;
+    let closes_soon =
+        task.clock().is_some_and(|clock| now.plus_secs(working_secs(policy)) >= clock.assignable_until);
     task.results.is_empty() && (is_silent || closes_soon)
 }
 

@@ -3,10 +3,9 @@ use crate::UnixMs;
 use crate::glicko::Outcome;
 use crate::ledger::{Change, DecisionId, Stored};
 use crate::policy::Policy;
-use crate::record::{Versioned, keys};
-use crate::state::{Item, Key, KeyHash, ModelSet, Origin, Prompt, TaskResult, TaskState};
+use crate::record::Versioned;
+use crate::state::{Item, Key, KeyHash, Priority, Prompt, TaskResult, TaskState};
 use crate::task::NewTask;
-use crate::task::metadata::TaskMetadata;
 use crate::transaction::Snapshot;
 
 const ID: TaskId = TaskId(17);
@@ -19,35 +18,27 @@ const DRAW: Comparison = Comparison::Judged(Outcome::Draw);
 #[derive(Clone)]
 struct Knockout {
     task: Task,
-    metadata: Option<String>,
+    /// The record of a task from store format 7.
+    entry: Option<String>,
     verdicts: Vec<([u8; 2], Comparison)>,
 }
 
 impl Knockout {
     fn new() -> Self {
         let prompt = Prompt::Text("a robot".to_owned());
-        let new = NewTask { id: ID, prompt, owner: KeyHash([3; 32]), origin: Origin::Api, webhook: None };
+        let new = NewTask::new(ID, prompt, KeyHash([3; 32]));
         Self {
-            task: Task::new(&new, false, NOW, &Policy::default().tasks),
-            metadata: None,
+            task: Task::new(&new, Priority::Normal, NOW, &Policy::default().tasks),
+            entry: None,
             verdicts: Vec::new(),
         }
     }
 
     fn with_result(mut self, rating: u8) -> Self {
-        self.task.results.push(TaskResult {
-            hotkey: Hotkey([u8::try_from(self.task.results.len()).unwrap(); 32]),
-            uid: 1,
-            rating: f64::from(rating),
-            score: 0.8,
-            standing: TaskRank::NotJudged,
-            contends: true,
-            submit_time: 1,
-            blob: String::new(),
-            bytes: 1,
-            synthetic: true,
-            models: ModelSet::Synthetic,
-        });
+        let hotkey = Hotkey([u8::try_from(self.task.results.len()).unwrap(); 32]);
+        self.task
+            .results
+            .push(TaskResult { rating: f64::from(rating), ..TaskResult::new(hotkey, 0.8, String::new(), 1) });
         self
     }
 
@@ -56,8 +47,8 @@ impl Knockout {
         let stored =
             Stored { rev: 1, decision: DecisionId(1), expires: None, item: Item::Task(self.task.clone()) };
         snapshot.items.insert(Key::Task(ID), Some(stored));
-        let metadata = self.metadata.clone().map(|value| Versioned { rev: 1, value });
-        snapshot.records.insert(keys::metadata(self.task.owner, ID).name(), metadata);
+        let entry = self.entry.clone().map(|value| Versioned { rev: 1, value });
+        snapshot.records.insert(("entry", format!("{}/{:032x}", "03".repeat(16), !ID.0)), entry);
         let policy = Policy::default();
         let mut tx = Transaction::new(&snapshot, NOW, &policy);
         if record_verdict(&mut tx, ID, pair.map(|number| Hotkey([number; 32])), comparison).unwrap() {
@@ -68,15 +59,12 @@ impl Knockout {
             let Change::Put(Item::Task(task), _) = write.change else { panic!("not a task") };
             self.task = task;
         }
-        for write in changes.records {
-            self.metadata = write.json;
-        }
+        assert_eq!(changes.records, []);
         self
     }
 
     fn order(&self) -> Vec<u8> {
-        let metadata = self.metadata.as_ref().map(|json| serde_json::from_str::<TaskMetadata>(json).unwrap());
-        let results = metadata.unwrap_or_default().depths.best_first(&self.task);
+        let results = self.task.best_first(&Merits::SCORES);
         assert_eq!(results.first().copied(), self.task.best());
         results.into_iter().map(number).collect()
     }
@@ -113,7 +101,7 @@ impl Knockout {
     /// Tries every verdict on every pair that can be next. A task can end at any point, so each state is checked.
     fn check_continuations(&self) -> usize {
         self.check_order();
-        let Some(pair) = self.task.contest() else { return 1 };
+        let Some(pair) = self.task.contest(&Policy::default()) else { return 1 };
         let pair = pair.map(number);
         let verdicts = [FIRST_WINS, SECOND_WINS, DRAW, Comparison::Same];
         verdicts
@@ -129,7 +117,7 @@ impl Knockout {
         }
         self.check_order();
         let mut histories = 0;
-        if let Some(pair) = self.task.contest().filter(|_| judges_between_arrivals) {
+        if let Some(pair) = self.task.contest(&Policy::default()).filter(|_| judges_between_arrivals) {
             for verdict in [FIRST_WINS, SECOND_WINS, DRAW, Comparison::Same] {
                 histories +=
                     self.clone().with_verdict(pair.map(number), verdict).check_arrivals(ratings, true);
@@ -166,7 +154,6 @@ fn a_result_that_drew_with_a_loser_ranks_below_the_winner() {
     let knockout = with_ratings(&[4, 3, 2, 1]).with_verdict([0, 1], DRAW).with_verdict([0, 2], SECOND_WINS);
     let knockout = knockout.with_verdict([2, 3], DRAW);
     assert_eq!(knockout.order(), [2, 3, 0, 1]);
-    assert_eq!(knockout.metadata, None);
 }
 
 #[test]
@@ -176,14 +163,12 @@ fn the_leader_can_be_the_second_of_a_pair() {
 }
 
 #[test]
-fn the_depths_expire_with_the_task() {
-    let knockout =
-        with_ratings(&[3, 2, 1]).with_verdict([0, 1], FIRST_WINS).with_verdict([0, 2], SECOND_WINS);
-    let metadata: TaskMetadata = serde_json::from_str(&knockout.metadata.unwrap()).unwrap();
-    assert_eq!(
-        metadata.expires(),
-        Some(knockout.task.expires_after(knockout.task.deadline, &Policy::default()))
-    );
+fn the_depths_in_an_old_record_grow_on() {
+    let mut knockout =
+        with_ratings(&[1, 2, 3, 4]).with_verdict([1, 0], SECOND_WINS).with_verdict([0, 2], SECOND_WINS);
+    let depth = std::mem::take(&mut knockout.task.results[1].depth);
+    knockout.entry = Some(format!(r#"{{"depths":[["{}",{depth}]],"shelving":"Unfiled"}}"#, "01".repeat(32)));
+    assert_eq!(knockout.with_verdict([2, 3], SECOND_WINS).order(), [3, 2, 0, 1]);
 }
 
 #[test]

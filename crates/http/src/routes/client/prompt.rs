@@ -12,7 +12,6 @@ use multer::{Constraints, Field, Multipart, SizeLimit};
 use sn17_app::{AddTask, LoadedPrompt};
 use sn17_core::policy::TaskRules;
 use sn17_core::scoring::PromptKind;
-use sn17_core::state::Extras;
 use sn17_core::task::inputs::View;
 use sn17_wire::client::{
     AddTaskJson, ClientError, FormField, check_model, choose_prompt, chosen_seed_of, read_chosen_seed,
@@ -24,7 +23,6 @@ use sn17_wire::v1::{
 };
 
 use super::{CLIENT_ORIGIN, image};
-
 use crate::body::{self, BodyError, BodyRoom};
 use crate::refusal::{Refusal, Words};
 use crate::{Holder, Reserved, Server};
@@ -190,8 +188,16 @@ async fn read_form(
         check_model(model)?;
     }
     let seed = seed.as_deref().map(read_chosen_seed).transpose()?.flatten();
-    let extras = Extras { seed, deliveries: deliveries.unwrap_or_default(), ..Extras::default() };
-    Ok(CreateTask { prompt, image: image.map(ImageSource::Bytes), results, webhook, extras, ..task })
+    let deliveries = deliveries.unwrap_or_default();
+    Ok(CreateTask {
+        prompt,
+        image: image.map(ImageSource::Bytes),
+        results,
+        webhook,
+        seed,
+        deliveries,
+        ..task
+    })
 }
 
 impl Server {
@@ -216,8 +222,7 @@ impl Server {
             }
             seed => seed.map(i32::cast_unsigned),
         };
-        let extras = Extras { seed, ..Extras::default() };
-        Ok((CreateTask { prompt: fields.prompt, extras, ..CreateTask::default() }, body.share))
+        Ok((CreateTask { prompt: fields.prompt, seed, ..CreateTask::default() }, body.share))
     }
 
     /// Reads JSON that may have a picture in base64, which is longer by a third.
@@ -252,7 +257,8 @@ impl Server {
             image,
             results,
             webhook,
-            extras,
+            seed,
+            deliveries,
             options,
             views: sources,
             generator_options,
@@ -283,7 +289,8 @@ impl Server {
             options,
             results,
             webhook,
-            extras,
+            seed,
+            deliveries,
             ..AddTask::new(prompt, origin)
         })
     }

@@ -108,7 +108,7 @@ pub(super) async fn accept(server: &Server, caller: &Caller, task: AddTask) -> R
     if let Some(url) = &task.webhook {
         check_url(server, url, WEBHOOK_BYTES_MAX).map_err(wrong("webhook"))?;
     }
-    for delivery in &task.extras.deliveries {
+    for delivery in &task.deliveries {
         FileKind::named(&delivery.file)
             .and_then(|_| check_url(server, &delivery.url, PRESIGNED_BYTES_MAX))
             .map_err(wrong("deliver"))?;

@@ -152,7 +152,7 @@ impl Follower {
             }
             let changes_by_itself = details.ahead.is_some() || details.waiting.is_some();
             let looks = if changes_by_itself { now.plus_secs(LINE_SECS) } else { speaks };
-            let until = looks.min(speaks).min(self.until).min(details.task.due()).min(checked.until);
+            let until = details.task.due_or(looks.min(speaks).min(self.until)).min(checked.until);
             self.next = self.server.app.task_after(&self.caller, self.id, self.rev, until).await.ok()?;
         }
     }

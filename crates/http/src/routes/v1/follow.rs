@@ -77,7 +77,7 @@ pub(super) async fn ended_within(
     let mut checked = check_again(server, caller, &details).await?;
     while details.task.state == TaskState::Open && server.app.now() < until && !server.app.is_leaving() {
         // A task may end by the clock alone.
-        let until = until.min(details.task.due()).min(checked.until);
+        let until = details.task.due_or(until).min(checked.until);
         let changed = server.app.task_after(&checked.caller, id, details.rev, until).await?;
         checked = check_again(server, caller, &details).await?;
         details = match changed {

@@ -1,4 +1,4 @@
-//! Describes the members that libraries, teams, prices and choices have added to frozen bodies.
+//! Describes the members that libraries, teams, prices and choices add to the bodies of other routes.
 
 #![expect(dead_code, reason = "these types are only described")]
 

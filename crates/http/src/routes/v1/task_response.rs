@@ -4,8 +4,6 @@ use sn17_app::TaskDetails;
 use sn17_core::ss58;
 use sn17_core::task::inputs::View;
 use sn17_core::task::metadata::TaskMetadata;
-use sn17_core::task::model::Retention;
-use sn17_core::task::results::as_judged;
 use sn17_teams::decisions::library::trash::purge_time;
 use sn17_teams::model::cost;
 use sn17_wire::v1::{ChoiceBody, Original, TaskReply};
@@ -95,7 +93,7 @@ fn add_inputs(reply: &mut TaskReply, details: &TaskDetails) {
 fn add_miners(reply: &mut TaskReply, details: &TaskDetails) {
     reply.miner_names =
         details.miner_names.iter().map(|(hotkey, name)| (ss58::encode(hotkey), name.clone())).collect();
-    if Retention::of(&details.task).is_library() {
+    if details.task.retention.is_library() {
         for holder in &details.task.holders {
             reply
                 .seeds
@@ -107,9 +105,9 @@ fn add_miners(reply: &mut TaskReply, details: &TaskDetails) {
 fn add_votes(reply: &mut TaskReply, details: &TaskDetails) {
     reply.too_close = details.is_too_close;
     let Some(votes) = &details.metadata.votes else { return };
-    let judged = as_judged(&details.task);
-    reply.choices = votes.made.iter().map(|vote| ChoiceBody::new(vote, &judged, details.viewer)).collect();
+    reply.choices =
+        votes.made.iter().map(|vote| ChoiceBody::new(vote, &details.task, details.viewer)).collect();
     reply.preferred = votes.preferred().as_ref().map(ss58::encode);
-    let has_judges_best = judged.results.iter().any(|result| result.hotkey == votes.judges_best);
+    let has_judges_best = details.task.has_scored_result(votes.judges_best);
     reply.judges_best = has_judges_best.then(|| ss58::encode(&votes.judges_best));
 }

@@ -1,11 +1,10 @@
 //! The detector of damage, and the rule against near misses.
 
-use sn17_app::ranking::{self, Ranking};
-use sn17_core::judging::Worst;
+use sn17_core::judging::{Worst, ranking};
 use sn17_core::policy::Policy;
 use sn17_core::scoring::{MetricRules, score};
 use sn17_core::settle::Finding;
-use sn17_core::state::Verdict;
+use sn17_core::state::{Ranking, Verdict};
 use sn17_score::Scorer;
 use sn17_specimens::Rough;
 use sn17_splat::{Damage, Splats};

@@ -1,12 +1,11 @@
 //! The built-in judge of a competition ignores how an object is turned about the vertical axis.
 
-use sn17_app::ranking::{self, Ranking};
 use sn17_app::{LoadedPrompt, Scored, ScoringJob};
-use sn17_core::judging::Worst;
+use sn17_core::judging::{Worst, ranking};
 use sn17_core::policy::Policy;
 use sn17_core::scoring::{MetricRules, score};
 use sn17_core::settle::Finding;
-use sn17_core::state::Verdict;
+use sn17_core::state::{Ranking, Verdict};
 use sn17_core::{Hotkey, TaskId};
 use sn17_models::open;
 use sn17_render::{CpuRenderer, RenderBudget};

@@ -11,6 +11,7 @@ use crate::decisions::asset::store;
 use crate::decisions::pending::{self, NewLabels, Work};
 use crate::model::asset::{Asset, Status, Version};
 use crate::model::keys;
+use crate::model::task::TaskWithMetadata;
 
 /// Saves an asset that a client has changed, with the pending work that lets the asset's tasks follow. `batch_tags` are the
 /// tags of every task of the batch.
@@ -65,7 +66,7 @@ pub fn follow(
     changed: AssetId,
     labels: &NewLabels,
 ) -> Decision<Vec<AssetId>> {
-    let Some(mut task) = tx.task(id)? else { return Ok(Vec::new()) };
+    let Some(mut task) = TaskWithMetadata::load(tx, id)? else { return Ok(Vec::new()) };
     let before = task.metadata.clone();
     let mut linked: Vec<(VersionLink, Asset)> = Vec::new();
     for link in &before.versions {
@@ -77,7 +78,7 @@ pub fn follow(
     });
     let metadata = &mut task.metadata;
     // An open task without links would count as a single task, which is always wanted.
-    if !linked.is_empty() || task.state != TaskState::Open || metadata.miners_before_stop.is_some() {
+    if !linked.is_empty() || task.item.state != TaskState::Open || metadata.miners_before_stop.is_some() {
         metadata.versions = linked.iter().map(|(link, _)| *link).collect();
     }
     if let Some((link, first)) = linked.first().filter(|(_, first)| first.is_named) {
@@ -90,8 +91,8 @@ pub fn follow(
     metadata.labels.tags.retain(|tag| !has_tag(&labels.removed_tags, tag));
     add_tags(&mut metadata.labels.tags, &labels.added_tags);
     if *metadata != before {
-        metadata.index(&task.prompt);
-        tx.put_task(task)?;
+        metadata.index(&task.item.prompt);
+        task.save(tx)?;
     }
     Ok(linked.into_iter().map(|(link, _)| link.asset).collect())
 }

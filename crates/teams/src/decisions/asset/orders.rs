@@ -6,8 +6,6 @@ use sn17_core::TaskId;
 use sn17_core::library::id::{AssetId, Fingerprint};
 use sn17_core::record::RecordKey;
 use sn17_core::state::{Key, KeyHash, TaskState};
-use sn17_core::task::model::TaskModel;
-use sn17_core::task::stored;
 use sn17_core::transaction::{Decision, Transaction};
 
 use crate::decisions::asset::store;
@@ -17,6 +15,7 @@ use crate::model::asset::Asset;
 use crate::model::asset::request::{GeneratorSettings, Request};
 use crate::model::batch::OrderedRow;
 use crate::model::keys;
+use crate::model::task::TaskWithMetadata;
 
 /// Maximum number of orders that one record remembers. Another list pays for identical rows beyond this number.
 pub const ORDERS_MAX: usize = 64;
@@ -111,10 +110,10 @@ pub(crate) fn task_for(
     id: AssetId,
     request: &Request,
     (lender, ordered): Ordered,
-) -> Decision<Option<TaskModel>> {
+) -> Decision<Option<TaskWithMetadata>> {
     let chosen = store::load(tx, lender)?.and_then(|lender| Some(lender.usable_version(request)?.task));
     for candidate in chosen.into_iter().chain([ordered]) {
-        let Some(task) = tx.task(candidate)? else { continue };
+        let Some(task) = TaskWithMetadata::load(tx, candidate)? else { continue };
         let mut is_taken = false;
         for link in task.metadata.versions.iter().filter(|link| link.asset.batch == id.batch) {
             is_taken |= store::load(tx, link.asset)?.is_some();
@@ -134,7 +133,7 @@ pub(crate) fn find_concurrent(
     asset: &Asset,
     title: &str,
     request: &Request,
-) -> Decision<Option<TaskModel>> {
+) -> Decision<Option<TaskWithMetadata>> {
     let mut orders =
         distinct_orders(Search::new(caller.task_owner, asset, title, request, true).recorded(tx)?);
     orders.retain(|(_, task)| !asset.has_task(*task));
@@ -149,15 +148,17 @@ pub(crate) fn find_concurrent(
     Ok(None)
 }
 
-pub fn is_available(caller: &Caller, task: &TaskModel) -> bool {
-    caller.sees_tasks_of(task.owner) && task.retention.is_library() && task.metadata.trashed.is_none()
+pub fn is_available(caller: &Caller, task: &TaskWithMetadata) -> bool {
+    caller.sees_tasks_of(task.item.owner)
+        && task.item.retention.is_library()
+        && task.metadata.trashed.is_none()
 }
 
 /// Whether a task has an object, or may still get an object.
-pub fn is_promising(tx: &Transaction<'_>, task: &TaskModel) -> bool {
-    task.state == TaskState::Open
-        || !task.work.results.is_empty()
-        || warnings::has_pending_result(&stored::encode(task.clone()), &task.metadata, tx.now)
+pub fn is_promising(tx: &Transaction<'_>, task: &TaskWithMetadata) -> bool {
+    task.item.state == TaskState::Open
+        || !task.item.results.is_empty()
+        || warnings::has_pending_result(&task.item, &task.metadata, tx.now)
 }
 
 fn read(tx: &Transaction<'_>, key: &RecordKey<OrderedRow>) -> Decision<Vec<Ordered>> {

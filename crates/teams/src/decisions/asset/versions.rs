@@ -7,8 +7,6 @@ use sn17_core::state::{Key, Prompt, TaskState};
 use sn17_core::task::call_limit::CallLimit;
 use sn17_core::task::creation::{self, AcceptedRequest};
 use sn17_core::task::metadata::{TaskMetadata, VersionLink, assets_of};
-use sn17_core::task::model::TaskModel;
-use sn17_core::task::stored;
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_wire::v1::Cost;
 
@@ -17,6 +15,7 @@ use crate::decisions::warnings;
 use crate::model::access::Caller;
 use crate::model::asset::request::{GeneratorSettings, makers_of};
 use crate::model::asset::{Asset, Order, Status, Version};
+use crate::model::task::TaskWithMetadata;
 use crate::model::{cost, file_name, keys};
 
 /// Maximum length of the prompt and the failure reason that a version repeats, in characters.
@@ -50,8 +49,8 @@ pub fn create_successor(
     predecessor: &Predecessor,
     request: &AcceptedRequest,
 ) -> Decision<TaskId> {
-    let first =
-        tx.task(predecessor.task)?.filter(|first| first.retention.is_library() && request.is_for_library);
+    let first = TaskWithMetadata::load(tx, predecessor.task)?
+        .filter(|first| first.item.retention.is_library() && request.is_for_library);
     let Some(mut first) = first else { return creation::create(tx, request) };
     let found = asset_of(tx, caller, &first, predecessor.asset)?;
     if let Some(retry) = &predecessor.retry
@@ -68,7 +67,7 @@ pub fn create_successor(
     asset.upgrade(&GeneratorSettings::default());
     let earlier_request = asset.listed.clone();
     let is_variation =
-        predecessor.retry.is_none() && creation::is_same_prompt(&request.task.prompt, &first.prompt);
+        predecessor.retry.is_none() && creation::is_same_prompt(&request.task.prompt, &first.item.prompt);
     if let Some(repeated) = repeated.as_ref().filter(|_| is_variation)
         && let Some(correction) = awaited_correction(tx, &asset, repeated)?
     {
@@ -78,7 +77,7 @@ pub fn create_successor(
         asset.follow(repeated.number);
     }
     if let Prompt::Text(prompt) = &request.task.prompt
-        && request.task.prompt != first.prompt
+        && request.task.prompt != first.item.prompt
     {
         asset.listed.content = Fingerprint::content_of_prompt(prompt);
     }
@@ -102,7 +101,7 @@ pub fn create_successor(
     }
     if is_new_asset {
         first.metadata.versions.insert(0, VersionLink { asset: asset.id, number: 1 });
-        tx.put_task(first)?;
+        first.save(tx)?;
     }
     orders::remember(tx, caller.task_owner, &asset)?;
     links::save(tx, asset, &[]).map(|_| id)
@@ -144,10 +143,10 @@ fn retry_without_task(
     tx: &mut Transaction<'_>,
     caller: &Caller,
     asset: &mut Asset,
-    failed: &TaskModel,
+    failed: &TaskWithMetadata,
     run: u32,
 ) -> Decision<Option<TaskId>> {
-    let found = if failed.state == TaskState::Open {
+    let found = if failed.item.state == TaskState::Open {
         Some(failed.clone())
     } else {
         let request = asset.request(&asset.flags.clone().unwrap_or_default());
@@ -184,7 +183,7 @@ pub(crate) fn create(
 pub(crate) fn choose_task(
     tx: &mut Transaction<'_>,
     asset: &mut Asset,
-    mut task: TaskModel,
+    mut task: TaskWithMetadata,
     run: u32,
 ) -> Decision<()> {
     wishes::resume(&mut task);
@@ -197,7 +196,7 @@ pub(crate) fn choose_task(
     asset.choose(number, run);
     asset.record_choice(number);
     // The write also conflicts with a concurrent decision that finds the task unwanted.
-    tx.put_task(task)
+    task.save(tx)
 }
 
 /// Adds paid calls that were reported after their task's deletion to the asset that has ordered the task.
@@ -223,7 +222,7 @@ pub fn refresh(tx: &mut Transaction<'_>, asset: AssetId, task: TaskId) -> Decisi
 
 /// Like [`refresh`], for a caller that saves the asset.
 pub(crate) fn copy_task(tx: &Transaction<'_>, asset: &mut Asset, task: TaskId) -> Decision<()> {
-    match tx.task(task)? {
+    match TaskWithMetadata::load(tx, task)? {
         Some(task) => copy_progress(tx, asset, &task),
         None => forget_task(asset, task),
     }
@@ -270,7 +269,7 @@ pub(crate) fn has_forgotten_name(asset: &Asset) -> bool {
 /// The repeated version's settings, unless the repeat has other generators, which its asset names.
 fn settings_of_repeat(
     repeated: &Version,
-    first: &TaskModel,
+    first: &TaskWithMetadata,
     request: &AcceptedRequest,
 ) -> Option<GeneratorSettings> {
     let mut settings = repeated.settings.clone()?;
@@ -284,7 +283,7 @@ fn settings_of_repeat(
 pub(super) fn asset_of(
     tx: &Transaction<'_>,
     caller: &Caller,
-    task: &TaskModel,
+    task: &TaskWithMetadata,
     wanted: Option<AssetId>,
 ) -> Decision<Option<Asset>> {
     let mut assets = assets_of(&task.metadata);
@@ -304,11 +303,15 @@ fn is_retry_current(tx: &Transaction<'_>, asset: Option<&Asset>, retry: &BatchRe
     Ok(store::batch_of(tx, asset.id)?.is_some_and(|batch| batch.run == retry.run))
 }
 
-fn standalone_asset(tx: &Transaction<'_>, first: &TaskModel, request: &AcceptedRequest) -> Decision<Asset> {
+fn standalone_asset(
+    tx: &Transaction<'_>,
+    first: &TaskWithMetadata,
+    request: &AcceptedRequest,
+) -> Decision<Asset> {
     // A concurrent repeat of the same task conflicts on the task, and then finds this asset.
     let id = AssetId { batch: None, key: short_hash(&[&request.task.id.0.to_le_bytes()]) };
     tx.prefetch([keys::asset(id).name()])?;
-    let prompt = text_of(&first.prompt);
+    let prompt = text_of(&first.item.prompt);
     let mut asset = match (&first.metadata.labels.name, prompt) {
         (Some(name), _) => Asset::new(id, name.clone(), true, file_name::stem_of_name(name)),
         (None, prompt) => {
@@ -317,15 +320,15 @@ fn standalone_asset(tx: &Transaction<'_>, first: &TaskModel, request: &AcceptedR
             Asset::new(id, name, false, file)
         }
     };
-    asset.owner = Some(first.owner);
+    asset.owner = Some(first.item.owner);
     asset.listed.content = prompt.map(Fingerprint::content_of_prompt).unwrap_or_default();
     add_existing(tx, &mut asset, first);
     Ok(asset)
 }
 
-fn add_existing(tx: &Transaction<'_>, asset: &mut Asset, task: &TaskModel) -> u32 {
+fn add_existing(tx: &Transaction<'_>, asset: &mut Asset, task: &TaskWithMetadata) -> u32 {
     let number = asset.last_number() + 1;
-    let mut version = open_version(tx, number, task.id, &task.prompt, &task.metadata);
+    let mut version = open_version(tx, number, task.id, &task.item.prompt, &task.metadata);
     version.fingerprint = asset.listed.clone();
     // The version must fulfil the asset's request, or the next run would order the row again.
     let mut own = asset.values().settings;
@@ -333,8 +336,8 @@ fn add_existing(tx: &Transaction<'_>, asset: &mut Asset, task: &TaskModel) -> u3
         own.generators.clear();
     }
     version.settings = Some(own.or(&GeneratorSettings::of_task(task)));
-    version.created = task.created;
-    version.order.results = Some(task.work.copies);
+    version.created = task.item.created;
+    version.order.results = Some(task.item.copies);
     version.is_reused = !task.metadata.versions.is_empty();
     asset.add_version(version);
     copy_progress(tx, asset, task);
@@ -376,8 +379,8 @@ fn open_version(
     }
 }
 
-pub(crate) fn copy_progress(tx: &Transaction<'_>, asset: &mut Asset, task: &TaskModel) {
-    let item = stored::encode(task.clone());
+pub(crate) fn copy_progress(tx: &Transaction<'_>, asset: &mut Asset, task: &TaskWithMetadata) {
+    let item = &task.item;
     let best = item.best().map(|best| best.hotkey);
     let result = (1..).zip(&item.results).find(|(_, result)| Some(result.hotkey) == best);
     let spent = cost::of_task(&task.metadata);
@@ -388,16 +391,16 @@ pub(crate) fn copy_progress(tx: &Transaction<'_>, asset: &mut Asset, task: &Task
         }
         version.is_withdrawn |= task.metadata.trashed.is_some();
         version.status = status_of(task);
-        version.prompt = text_of(&task.prompt).map(summary);
+        version.prompt = text_of(&task.item.prompt).map(summary);
         version.result = result.map(|(number, _)| number);
         version.hotkey = best.as_ref().map(sn17_core::ss58::encode);
         version.makers = makers_of(task);
-        version.failure = task.state.failure().filter(|_| result.is_none()).map(summary);
-        version.is_awaited = result.is_none() && warnings::has_pending_result(&item, &task.metadata, tx.now);
+        version.failure = task.item.state.failure().filter(|_| result.is_none()).map(summary);
+        version.is_awaited = result.is_none() && warnings::has_pending_result(item, &task.metadata, tx.now);
         version.is_shared = version.is_reused || task.metadata.versions.len() > 1;
         version.is_stopped = task.metadata.miners_before_stop.is_some();
-        let was_interrupted = version.is_stopped || matches!(task.state, TaskState::Cancelled { .. });
-        let lacks_results = task.work.results.len() < version.order.generators.len();
+        let was_interrupted = version.is_stopped || matches!(task.item.state, TaskState::Cancelled { .. });
+        let lacks_results = task.item.results.len() < version.order.generators.len();
         version.is_cut_short = version.status == Status::Done && was_interrupted && lacks_results;
         if !version.is_reused {
             asset.cost = cost::sum([asset.cost, cost::increase(version.cost, spent)]);
@@ -415,14 +418,14 @@ pub(crate) fn copy_progress(tx: &Transaction<'_>, asset: &mut Asset, task: &Task
     }
 }
 
-fn status_of(task: &TaskModel) -> Status {
+fn status_of(task: &TaskWithMetadata) -> Status {
     let last_vote = task.metadata.votes.as_ref().and_then(|votes| votes.made.last());
-    match &task.state {
+    match &task.item.state {
         _ if task.metadata.trashed.is_some() => Status::Deleted,
         TaskState::Open => Status::Open,
         _ if last_vote.is_some_and(|vote| vote.opinion == Opinion::Neither) => Status::Rejected,
         // A paid job can deliver after its task has failed or was cancelled.
-        _ if !task.work.results.is_empty() => Status::Done,
+        _ if !task.item.results.is_empty() => Status::Done,
         TaskState::Cancelled { .. } => Status::Cancelled,
         TaskState::Success { .. } | TaskState::Failure { .. } => Status::Failed,
     }

@@ -2,8 +2,7 @@
 
 use sn17_core::library::Maker;
 use sn17_core::state::{Task, TaskState};
-use sn17_core::task::model::TaskModel;
-use sn17_core::task::{ending, stored};
+use sn17_core::task::ending;
 use sn17_core::transaction::event::Event;
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{TaskId, ss58};
@@ -11,6 +10,7 @@ use sn17_core::{TaskId, ss58};
 use crate::decisions::asset::store;
 use crate::model::asset::{Asset, Version};
 use crate::model::batch::Batch;
+use crate::model::task::TaskWithMetadata;
 
 /// Whether an asset wants the task of one of its versions.
 pub(crate) fn wants(batch: Option<&Batch>, asset: &Asset, version: &Version) -> bool {
@@ -18,7 +18,7 @@ pub(crate) fn wants(batch: Option<&Batch>, asset: &Asset, version: &Version) -> 
 }
 
 /// Whether a job may be started for an open task. A task without assets is wanted until somebody stops the task.
-pub(crate) fn is_wanted(tx: &Transaction<'_>, task: &TaskModel) -> Decision<bool> {
+pub(crate) fn is_wanted(tx: &Transaction<'_>, task: &TaskWithMetadata) -> Decision<bool> {
     let metadata = &task.metadata;
     if metadata.trashed.is_some() || metadata.miners_before_stop.is_some() {
         return Ok(false);
@@ -43,23 +43,27 @@ pub fn stop_unless_wanted(
     tx: &mut Transaction<'_>,
     id: TaskId,
     includes_running: bool,
-) -> Decision<Option<TaskModel>> {
-    let Some(mut task) = tx.task(id)? else { return Ok(None) };
-    if task.state == TaskState::Open && !is_wanted(tx, &task)? {
+) -> Decision<Option<TaskWithMetadata>> {
+    let Some(mut task) = TaskWithMetadata::load(tx, id)? else { return Ok(None) };
+    if task.item.state == TaskState::Open && !is_wanted(tx, &task)? {
         stop(tx, &mut task, includes_running)?;
     }
     Ok(Some(task))
 }
 
 /// Cancels an open task that only waits. A task that has a result or a working miner ends with what those miners deliver.
-pub(crate) fn stop(tx: &mut Transaction<'_>, task: &mut TaskModel, includes_running: bool) -> Decision<()> {
-    if includes_running || !has_begun(&stored::encode(task.clone())) {
+pub(crate) fn stop(
+    tx: &mut Transaction<'_>,
+    task: &mut TaskWithMetadata,
+    includes_running: bool,
+) -> Decision<()> {
+    if includes_running || !has_begun(&task.item) {
         if ending::cancel(tx, task.id)? {
-            task.state = TaskState::Cancelled { ended: tx.now };
+            task.item.state = TaskState::Cancelled { ended: tx.now };
         }
         return Ok(());
     }
-    let hotkeys = task.work.holders.iter().map(|holder| holder.hotkey);
+    let hotkeys = task.item.holders.iter().map(|holder| holder.hotkey);
     let holders: Vec<Maker> = hotkeys.map(|hotkey| Maker { hotkey, name: ss58::encode(&hotkey) }).collect();
     let metadata = &mut task.metadata;
     if metadata.miners_before_stop.is_some() && metadata.allowed_miners == holders {
@@ -68,12 +72,13 @@ pub(crate) fn stop(tx: &mut Transaction<'_>, task: &mut TaskModel, includes_runn
     let requested = std::mem::replace(&mut metadata.allowed_miners, holders);
     metadata.miners_before_stop.get_or_insert(requested);
     tx.emit(Event::TaskNeedsReview(task.id));
-    tx.put_task(task.clone())
+    task.clone().save(tx)
 }
 
 /// Undoes [`stop`] for a task that is still open. The caller saves the task.
-pub(crate) fn resume(task: &mut TaskModel) {
-    if let Some(requested) = task.metadata.miners_before_stop.take_if(|_| task.state == TaskState::Open) {
+pub(crate) fn resume(task: &mut TaskWithMetadata) {
+    if let Some(requested) = task.metadata.miners_before_stop.take_if(|_| task.item.state == TaskState::Open)
+    {
         task.metadata.allowed_miners = requested;
     }
 }

@@ -4,7 +4,6 @@ use sn17_core::library::id::{AssetId, BatchId, Fingerprint};
 use sn17_core::state::{Key, Prompt};
 use sn17_core::task::call_limit::CallLimit;
 use sn17_core::task::creation::AcceptedRequest;
-use sn17_core::task::model::TaskModel;
 use sn17_core::transaction::{Decision, Transaction};
 
 use crate::decisions::asset::links::{self, add_tags};
@@ -19,6 +18,7 @@ use crate::model::batch::patch::{self, Change, Reverts};
 use crate::model::batch::row::ValidRow;
 use crate::model::batch::{Batch, BatchListing};
 use crate::model::keys;
+use crate::model::task::TaskWithMetadata;
 
 /// Maximum number of sheets that a batch records.
 pub const SHEETS_MAX: usize = 16;
@@ -132,7 +132,9 @@ pub fn apply(
     let completed = stored.as_ref().and_then(|asset| row.with_content_of(asset, false));
     let row = completed.as_ref().unwrap_or(row);
     let mut asset = stored.unwrap_or_else(|| Asset { is_addition: planned.addition, ..new_asset(id, row) });
-    if let Some(task) = asset.task_with_unknown_settings().map(|task| tx.task(task)).transpose()?.flatten() {
+    if let Some(task) =
+        asset.task_with_unknown_settings().map(|task| TaskWithMetadata::load(tx, task)).transpose()?.flatten()
+    {
         asset.upgrade_from_task(&GeneratorSettings::of_task(&task));
     }
     refresh_versions(tx, &batch, &mut asset, &row.values.content)?;
@@ -190,9 +192,15 @@ pub(crate) fn new_asset(id: AssetId, row: &ValidRow) -> Asset {
 }
 
 /// The task that a row names, if the row may adopt that task.
-pub fn adopted_task(tx: &Transaction<'_>, caller: &Caller, row: &ValidRow) -> Decision<Option<TaskModel>> {
-    let Some(task) = row.adopted_task.map(|id| tx.task(id)).transpose()?.flatten() else { return Ok(None) };
-    let is_same_prompt = match &task.prompt {
+pub fn adopted_task(
+    tx: &Transaction<'_>,
+    caller: &Caller,
+    row: &ValidRow,
+) -> Decision<Option<TaskWithMetadata>> {
+    let Some(task) = row.adopted_task.map(|id| TaskWithMetadata::load(tx, id)).transpose()?.flatten() else {
+        return Ok(None);
+    };
+    let is_same_prompt = match &task.item.prompt {
         Prompt::Text(prompt) => Fingerprint::content_of_prompt(prompt) == row.values.content,
         // A client may scale an image before the upload, so the stored hash can differ from the row's hash.
         Prompt::Image { .. } => row.is_image(),
@@ -232,7 +240,7 @@ fn patch_as_planned(asset: &mut Asset, submitted: &SubmittedRow, caller: &Caller
 fn need_of(tx: &Transaction<'_>, patched: &PatchedRow<'_>, planned: &RowSubmission) -> Decision<Need> {
     let replaced =
         patched.version_with_other_flags().filter(|version| Some(version.number) == planned.replaces);
-    let replaced = replaced.map(|version| tx.task_item(version.task)).transpose()?.flatten();
+    let replaced = replaced.map(|version| tx.task(version.task)).transpose()?.flatten();
     let need = patched.need(replaced.is_some_and(|task| !wishes::has_begun(task)));
     // A colleague has ordered or retried the row since the plan, and that task has failed already.
     let is_repeat =
@@ -242,7 +250,7 @@ fn need_of(tx: &Transaction<'_>, patched: &PatchedRow<'_>, planned: &RowSubmissi
 
 fn choose_version(tx: &mut Transaction<'_>, asset: &mut Asset, number: u32, run: u32) -> Decision<()> {
     let open = asset.version(number).filter(|version| version.status == Status::Open);
-    if let Some(task) = open.map(|version| tx.task(version.task)).transpose()?.flatten() {
+    if let Some(task) = open.map(|version| TaskWithMetadata::load(tx, version.task)).transpose()?.flatten() {
         return versions::choose_task(tx, asset, task, run);
     }
     asset.choose(number, run);
@@ -257,7 +265,7 @@ fn existing_task(
     asset: &Asset,
     row: &ValidRow,
     request: &Request,
-) -> Decision<Option<TaskModel>> {
+) -> Decision<Option<TaskWithMetadata>> {
     match adopted_task(tx, caller, row)?.filter(|task| !asset.has_task(task.id)) {
         Some(task) => Ok(Some(task)),
         None => orders::find_concurrent(tx, caller, asset, &row.title, request),

@@ -3,7 +3,7 @@
 use sn17_core::library::filing::{self, Filed, Plan};
 use sn17_core::library::{Maker, Progress, Shelving, quota};
 use sn17_core::record::keys;
-use sn17_core::state::{Item, Key, Prompt, Submission, Task};
+use sn17_core::state::{Item, Key, Prompt, Retention, Submission, Task};
 use sn17_core::task::source_mesh::{Expiry, MeshStage, SourceMesh};
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, UnixMs, ss58};
@@ -94,10 +94,10 @@ fn point_at_copies(
     if let Prompt::Image { blob, .. } = &mut task.prompt {
         *blob = filing::prompt_blob(id);
     }
-    if let Some(kept) = &mut task.extras_mut().kept {
-        kept.bytes += added_bytes;
+    if let Retention::Library { bytes, .. } = &mut task.retention {
+        *bytes += added_bytes;
     }
-    tx.put_task_item(id, task).with_expiry(None);
+    tx.put_task(id, task).with_expiry(None);
     Ok(uploads)
 }
 

@@ -9,6 +9,7 @@ use sn17_core::transaction::{Decision, Transaction};
 use crate::decisions::asset::changes;
 use crate::decisions::asset::links::has_tag;
 use crate::model::access::Caller;
+use crate::model::task::TaskWithMetadata;
 
 /// A client's change of a task's labels.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -30,7 +31,8 @@ pub fn relabel(
     change: &LabelChange,
     renamed: Option<&(AssetId, String)>,
 ) -> Decision<Result<(), LabelError>> {
-    let Some(mut task) = tx.task(id)?.filter(|task| caller.sees_tasks_of(task.owner)) else {
+    let Some(mut task) = TaskWithMetadata::load(tx, id)?.filter(|task| caller.sees_tasks_of(task.item.owner))
+    else {
         return Ok(Ok(()));
     };
     if let Some(name) = &change.name {
@@ -45,6 +47,6 @@ pub fn relabel(
     if let Some(((asset, file), name)) = renamed.zip(task.metadata.labels.name.as_ref()) {
         changes::rename(tx, caller, *asset, name, file)?;
     }
-    task.metadata.index(&task.prompt);
-    tx.put_task(task).map(Ok)
+    task.metadata.index(&task.item.prompt);
+    task.save(tx).map(Ok)
 }

@@ -7,15 +7,14 @@ use sn17_core::ledger::{Effect, View};
 use sn17_core::library::Shelving;
 use sn17_core::policy::TaskRules;
 use sn17_core::record::keys;
-use sn17_core::state::{Item, Kept, Task, TaskState};
-use sn17_core::task::metadata::TaskMetadata;
-use sn17_core::task::model::Retention;
+use sn17_core::state::{Item, Kept, LibraryAdmission, Retention, Task, TaskState};
+use sn17_core::task::metadata::{TaskMetadata, may_have_metadata};
 use sn17_core::task::source_mesh::MeshStage;
-use sn17_core::task::stored;
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
 use crate::decisions::source_meshes::SourceMeshOffer;
+use crate::model::task::TaskWithMetadata;
 
 /// The files that the host has copied to the folder of kept tasks.
 #[derive(Clone, Debug)]
@@ -64,30 +63,29 @@ pub fn plan_keeping(
 /// Keeps a task, its metadata and its source meshes for the policy's `kept_days`.
 pub fn keep(tx: &mut Transaction<'_>, id: TaskId, copies: &KeptCopies) -> Decision<KeepOutcome> {
     let metadata_key = keys::metadata(copies.task.owner, id);
-    let metadata =
-        if stored::may_have_metadata(&copies.task, tx.policy) { tx.get(&metadata_key)? } else { None };
+    let metadata = if may_have_metadata(&copies.task, tx.policy) { tx.get(&metadata_key)? } else { None };
     let meshes = if copies.source_meshes.is_empty() { None } else { tx.get(&keys::source_meshes(id))? };
-    let Some(task) = tx.task_item(id)? else {
+    let Some(task) = tx.task(id)? else {
         return Ok(KeepOutcome::Rejected { reason: NotKept::NoResult, was_kept: false });
     };
     if task.results.len() != copies.task.results.len() {
         return Ok(KeepOutcome::Outdated);
     }
     let until = keeping::until(tx.now, &tx.policy.tasks);
-    if !task.is_in_library() {
+    if !task.retention.is_library() {
         // A task that is kept already is kept anew, and counts once.
         let kept = Kept { until, bytes: copies.bytes };
         let mut renamed = keeping::renamed(id, task);
-        renamed.extras_mut().kept = Some(kept);
+        renamed.retention = Retention::Kept(kept);
         let view = keeping::load_beside(tx, &renamed)?;
         if let Err(reason) = keeping::check(view, task, kept.bytes, tx.now, &tx.policy.tasks) {
-            return Ok(KeepOutcome::Rejected { reason, was_kept: Retention::of(task) != Retention::Expires });
+            return Ok(KeepOutcome::Rejected { reason, was_kept: task.retention != Retention::Expires });
         }
-        keeping::recount(tx, task.owner, task.extras().kept, Some(kept))?;
+        keeping::recount(tx, task.owner, task.retention.kept(), Some(kept))?;
         if let Some(share) = task.share_key().filter(|share| view.get(share).is_some()) {
             tx.put_item(share, Item::Share(id)).expiring(until);
         }
-        tx.put_task_item(id, renamed).expiring(until);
+        tx.put_task(id, renamed).expiring(until);
     }
 
     if let Some(metadata) =
@@ -109,19 +107,22 @@ pub fn keep(tx: &mut Transaction<'_>, id: TaskId, copies: &KeptCopies) -> Decisi
 
 /// Adds a task to the library. If the task has ended, a timer starts the archiving of its files.
 pub fn adopt(tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
-    let Some(mut task) = tx.task(id)?.filter(|task| !task.retention.is_library()) else { return Ok(()) };
+    let Some(mut task) = TaskWithMetadata::load(tx, id)?.filter(|task| !task.item.retention.is_library())
+    else {
+        return Ok(());
+    };
     task.metadata.archival = Shelving::Unfiled;
-    task.metadata.index(&task.prompt);
-    tx.put_metadata(&task)?;
+    task.metadata.index(&task.item.prompt);
+    task.save_metadata(tx)?;
 
-    let Some(before) = tx.task_item(id)? else { return Ok(()) };
+    let Some(before) = tx.task(id)? else { return Ok(()) };
     let view = keeping::load_beside(tx, before)?;
     let mut adopted = before.clone();
-    adopted.extras_mut().kept = Some(Kept::ADOPTED_BY_LIBRARY);
+    adopted.retention = Retention::Library { admission: LibraryAdmission::Adopted, bytes: 0 };
     let timer = (before.state != TaskState::Open).then_some(Effect::Timer { task: id, at: tx.now });
-    tx.put_task_item(id, adopted).with_expiry(None).causing(timer);
+    tx.put_task(id, adopted).with_expiry(None).causing(timer);
     if let Some(share) = before.share_key().filter(|share| view.get(share).is_some()) {
         tx.put_item(share, Item::Share(id)).with_expiry(None);
     }
-    before.extras().kept.map_or(Ok(()), |kept| keeping::recount(tx, before.owner, Some(kept), None))
+    before.retention.kept().map_or(Ok(()), |kept| keeping::recount(tx, before.owner, Some(kept), None))
 }

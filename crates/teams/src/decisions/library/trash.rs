@@ -6,12 +6,12 @@
 use serde::{Deserialize, Serialize};
 use sn17_core::record::{Record, RecordKey};
 use sn17_core::task::metadata::Trashed;
-use sn17_core::task::model::TaskModel;
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{TaskId, UnixMs};
 
 use crate::decisions::pending::{self, Work};
 use crate::model::access::Caller;
+use crate::model::task::TaskWithMetadata;
 
 /// How long a task stays in the trash: 30 days.
 pub const TRASH_SECS: u64 = 30 * 24 * 3600;
@@ -72,7 +72,7 @@ pub fn trash(
     id: TaskId,
 ) -> Decision<Result<bool, TrashRejection>> {
     let Some(mut task) = visible_task(tx, caller, id)? else { return Ok(Err(TrashRejection::UnknownTask)) };
-    if !task.retention.is_library() {
+    if !task.item.retention.is_library() {
         return Ok(Err(TrashRejection::OutsideLibrary));
     }
     if task.metadata.trashed.is_some() {
@@ -83,7 +83,7 @@ pub fn trash(
     tx.create(&entry.key(), &entry);
     task.metadata.trashed = Some(trashed);
     pending::update_assets(tx, &task)?;
-    tx.put_task(task).map(|()| Ok(true))
+    task.save(tx).map(|()| Ok(true))
 }
 
 /// Takes a task out of the trash. Returns false if the task was not in the trash.
@@ -101,7 +101,7 @@ pub fn restore(
     }
     tx.delete(&key)?;
     pending::update_assets(tx, &task)?;
-    tx.put_task(task).map(|()| Ok(true))
+    task.save(tx).map(|()| Ok(true))
 }
 
 /// Rules out a restore, before the host deletes the entry's task. Returns false if the task has been restored or deleted.
@@ -123,6 +123,6 @@ pub fn entry_of(
     Ok(task.metadata.trashed.map(|trashed| TrashEntry::new(id, &trashed)).ok_or(TrashRejection::NotInTrash))
 }
 
-fn visible_task(tx: &Transaction<'_>, caller: &Caller, id: TaskId) -> Decision<Option<TaskModel>> {
-    Ok(tx.task(id)?.filter(|task| caller.sees_tasks_of(task.owner)))
+fn visible_task(tx: &Transaction<'_>, caller: &Caller, id: TaskId) -> Decision<Option<TaskWithMetadata>> {
+    Ok(TaskWithMetadata::load(tx, id)?.filter(|task| caller.sees_tasks_of(task.item.owner)))
 }

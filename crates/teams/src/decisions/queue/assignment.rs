@@ -82,7 +82,7 @@ pub fn resume_parked(
     let is_open = task.state_at(now) == TaskState::Open;
     if parking::is_unfinished_holder(task, hotkey) && (is_open || parking::takes_late_object(task)) {
         // The write makes this commit conflict with a commit that cancels, archives or abandons the task.
-        tx.put_task_item(id, task.clone());
+        tx.put_task(id, task.clone());
     } else if is_open && !task.has_holder(&hotkey) && !task.has_loan(&hotkey) {
         // A restored backup may be older than the assignment.
         on_demand::add_holder(tx, id, task, hotkey);

@@ -24,6 +24,7 @@ use crate::model::miner::MinerModel;
 use crate::model::miner::failures::{Blame, Failure};
 use crate::model::miner::pull::PullOptions;
 use crate::model::miner::status::crowd_of;
+use crate::model::task::TaskWithMetadata;
 
 /// The generator's error, if the miner pauses because the generator failed on the task.
 struct TaskError {
@@ -76,7 +77,7 @@ pub fn repeat_or_release(
     let Some(held) = &miner.session.assignment else { return Ok(None) };
     let id = held.task;
     let hotkey = miner.hotkey;
-    let task = tx.task_item(id)?;
+    let task = tx.task(id)?;
     let is_wanted = ending::open_task(tx, id)?.is_some();
     if is_wanted && release_before_next_job(tx, miner, options, id)? {
         tx.emit(Event::TaskReturned(id));
@@ -124,7 +125,7 @@ fn release_before_next_job(
         return Ok(false);
     }
     tx.load_keys([Key::Session(miner.hotkey), Key::Task(id)])?;
-    let Some(task) = tx.task(id)? else { return Ok(false) };
+    let Some(task) = TaskWithMetadata::load(tx, id)? else { return Ok(false) };
     if wishes::is_wanted(tx, &task)? {
         let is_within_limit = !pays || paid_calls::grant(tx, task, miner.hotkey, &options.report)?;
         if is_within_limit {
@@ -179,7 +180,7 @@ fn inputs_of(
     if options.is_heartbeat || miner.status.capabilities.is_none() {
         return Ok(TaskInputs::default());
     }
-    Ok(tx.task(id)?.map(|task| task.metadata.inputs).unwrap_or_default())
+    Ok(TaskWithMetadata::load(tx, id)?.map(|task| task.metadata.inputs).unwrap_or_default())
 }
 
 fn park(
@@ -223,7 +224,7 @@ fn requeue(
 
     let mut blame = Blame::Generator;
     // Deletion cancels a task first, and must leave no message behind.
-    if let Some(task) = tx.task_item(id)?.filter(|task| !matches!(task.state, TaskState::Cancelled { .. })) {
+    if let Some(task) = tx.task(id)?.filter(|task| !matches!(task.state, TaskState::Cancelled { .. })) {
         let position = OpenPosition { created: task.created, task: id };
         status.cursors.rewind_to(position);
         let mut strikes = errors.strikes(hotkey).unwrap_or_default();

@@ -2,7 +2,6 @@
 
 use sn17_core::TaskId;
 use sn17_core::state::Task;
-use sn17_core::task::model::Schedule;
 use sn17_core::transaction::{Decision, Transaction};
 
 use crate::model::keys;
@@ -10,7 +9,7 @@ use crate::model::miner::status::MinerStatus;
 
 /// One commit cleans one miner's status, so repeat this while it returns true.
 pub fn forget_messages(tx: &mut Transaction<'_>, id: TaskId, task: &Task) -> Decision<bool> {
-    if tx.policy.presence_rules().is_none() && !Schedule::of(task).is_queued() {
+    if tx.policy.presence_rules().is_none() && !task.schedule.is_queued() {
         return Ok(false);
     }
     let has_errors = tx.get(&keys::generator_errors(id))?.is_some();

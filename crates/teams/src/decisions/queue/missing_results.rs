@@ -8,8 +8,7 @@ use sn17_core::on_demand::attendance::{Availability, kind_of};
 use sn17_core::on_demand::chosen::ChosenMiners;
 use sn17_core::on_demand::parking::is_unfinished_holder;
 use sn17_core::policy::Policy;
-use sn17_core::state::{Task, TaskState};
-use sn17_core::task::model::{Priority, Schedule};
+use sn17_core::state::{Priority, Queued, Task, TaskState};
 use sn17_core::{Hotkey, TaskId};
 
 use crate::model::audience::Audience;
@@ -33,13 +32,13 @@ pub struct Miners {
 /// Whether a task belongs to a batch, and has some of its results but not all.
 pub fn is_half_finished(task: &Task) -> bool {
     let has_some_results = (1..usize::from(task.copies)).contains(&task.results.len());
-    task.state == TaskState::Open && Priority::of(task) == Priority::Batch && has_some_results
+    task.state == TaskState::Open && task.priority == Priority::Batch && has_some_results
 }
 
 impl Miners {
     /// Whether a half-finished task has a place for a miner that is working through earlier tasks.
     pub(super) fn will_reach(&self, id: TaskId, task: &Task, policy: &Policy) -> bool {
-        let Schedule::Queued { timeout, .. } = Schedule::of(task) else { return false };
+        let Some(Queued { timeout, .. }) = task.queued() else { return false };
         let may_wait = self.crowd.now < timeout && policy.tasks.first_result_secs > 0;
         if !is_half_finished(task) || !may_wait || self.crowd.places(id, task) == 0 {
             return false;

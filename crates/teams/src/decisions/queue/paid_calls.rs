@@ -4,11 +4,11 @@ use sn17_core::Hotkey;
 use sn17_core::spending::{self, Charge};
 use sn17_core::state::Prompt;
 use sn17_core::task::call_limit::{CallLimit, RetryAllowance};
-use sn17_core::task::model::TaskModel;
 use sn17_core::transaction::{Decision, Transaction};
 
 use crate::model::keys;
 use crate::model::report::Report;
+use crate::model::task::TaskWithMetadata;
 
 /// How long the record of an allowance outlives its last retry. A year is longer than any task stays open.
 const ALLOWANCE_SECS: u64 = 365 * 24 * 3600;
@@ -17,7 +17,7 @@ const LIMIT_REACHED: &str = "the confirmed paid calls are used up; retry the row
 /// Allows a miner its next paid call, or else records why the miner delivers nothing. Returns whether the call is allowed.
 pub(super) fn grant(
     tx: &mut Transaction<'_>,
-    mut task: TaskModel,
+    mut task: TaskWithMetadata,
     miner: Hotkey,
     report: &Report,
 ) -> Decision<bool> {
@@ -25,7 +25,8 @@ pub(super) fn grant(
     let reported = report.spent.filter(|spent| spent.task == task.id).map_or(0, |spent| spent.calls);
     let paid = charged_calls(&task, miner).max(reported);
     let calls = report.calls.unwrap_or_default();
-    let first_attempt = if matches!(task.prompt, Prompt::Text(_)) { calls.text } else { calls.image }.max(1);
+    let first_attempt =
+        if matches!(task.item.prompt, Prompt::Text(_)) { calls.text } else { calls.image }.max(1);
     let needed = first_attempt.max(paid.saturating_add(1));
     if limit.grants.iter().any(|(hotkey, granted)| *hotkey == miner && *granted >= needed) {
         return Ok(true);
@@ -34,7 +35,7 @@ pub(super) fn grant(
     limit.grants.retain(|(hotkey, _)| *hotkey != miner);
     for (hotkey, granted) in &mut limit.grants {
         // A miner that has returned the task leaves its unused calls to the other miners.
-        if !task.work.holders.iter().any(|holder| holder.hotkey == *hotkey && !holder.finished) {
+        if !task.item.holders.iter().any(|holder| holder.hotkey == *hotkey && !holder.finished) {
             *granted = charged_calls(&task, *hotkey);
         }
     }
@@ -47,10 +48,10 @@ pub(super) fn grant(
     limit.reserved = limit.reserved.saturating_add(missing);
     limit.grants.push((miner, needed));
     task.metadata.call_limit = Some(limit);
-    tx.put_task(task).map(|()| true)
+    task.save(tx).map(|()| true)
 }
 
-fn charged_calls(task: &TaskModel, miner: Hotkey) -> u32 {
+fn charged_calls(task: &TaskWithMetadata, miner: Hotkey) -> u32 {
     let is_own = |charge: &Charge| spending::has_paid(&[*charge], miner);
     let own: Vec<Charge> = task.metadata.charges.iter().copied().filter(is_own).collect();
     u32::try_from(spending::total(&own).calls).unwrap_or(u32::MAX)
@@ -69,7 +70,7 @@ fn draw(tx: &mut Transaction<'_>, limit: &CallLimit, calls: u32) -> Decision<boo
 }
 
 /// The task's failure reason quotes this error.
-fn record_refusal(tx: &mut Transaction<'_>, task: &TaskModel, miner: Hotkey) -> Decision<()> {
+fn record_refusal(tx: &mut Transaction<'_>, task: &TaskWithMetadata, miner: Hotkey) -> Decision<()> {
     let key = keys::generator_errors(task.id);
     let errors = tx.get(&key)?.unwrap_or_default();
     let message = match errors.of(miner).or_else(|| errors.parking_reason(miner)) {

@@ -16,6 +16,7 @@ use sn17_wire::v1::Warning;
 use crate::decisions::source_meshes::{self, AnnouncedMesh};
 use crate::decisions::{ratings, warnings};
 use crate::model::keys;
+use crate::model::task::TaskWithMetadata;
 
 /// What a miner reports with a submission.
 #[derive(Clone, Debug)]
@@ -79,7 +80,7 @@ fn prefetch_records(tx: &Transaction<'_>, submit: &Submit, report: &SubmissionRe
     }
     tx.prefetch(names)?;
     if !report.warnings.is_empty() {
-        tx.task(id)?;
+        TaskWithMetadata::load(tx, id)?;
     }
     Ok(())
 }
@@ -111,16 +112,15 @@ fn store_report(tx: &mut Transaction<'_>, submit: &Submit, report: &SubmissionRe
         let errors = tx.get(&keys::generator_errors(id))?.unwrap_or_default();
         tx.put(&keys::generator_errors(id), &errors.with(hotkey, error, tx.now))?;
     }
-    if report.warnings.is_empty() || !tx.task_item(id)?.is_some_and(|item| is_unfinished_holder(item, hotkey))
-    {
+    if report.warnings.is_empty() || !tx.task(id)?.is_some_and(|item| is_unfinished_holder(item, hotkey)) {
         return Ok(());
     }
-    let Some(mut task) = tx.task(id)? else { return Ok(()) };
+    let Some(mut task) = TaskWithMetadata::load(tx, id)? else { return Ok(()) };
     task.metadata.warnings.retain(|earlier| earlier.hotkey != hotkey);
     for Warning { code, message, .. } in report.warnings.iter().cloned() {
         warnings::record(&mut task, MinerWarning { hotkey, code, message });
     }
-    tx.put_metadata(&task)
+    task.save_metadata(tx)
 }
 
 /// Adds a submission to the miner's performance, if the submission counts. `changed` is the task as the submission has left it.

@@ -7,7 +7,6 @@ use sn17_core::on_demand::parking::is_unfinished_holder;
 use sn17_core::on_demand::waiting::Wait;
 use sn17_core::on_demand::{Crowd, GeneratorErrors};
 use sn17_core::state::Task;
-use sn17_core::task::model::Schedule;
 use sn17_core::{Hotkey, TaskId, ss58};
 use sn17_wire::v1::{MinerState, Waiting};
 
@@ -52,7 +51,7 @@ impl Explainer<'_> {
             wait.awaited = None;
         }
         wait.holders.extend(working);
-        let fails_at = Schedule::of(task).fails_at();
+        let fails_at = task.schedule.fails_at();
         let mut waiting =
             Waiting::new(&wait, task.results.is_empty().then_some(fails_at), |hotkey| self.name_of(hotkey));
         let has_only_parked_jobs = !parked.is_empty() && waiting.miners.is_empty() && !wait.is_being_scored;

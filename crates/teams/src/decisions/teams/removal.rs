@@ -6,6 +6,7 @@ use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{TaskId, sharing};
 
 use crate::decisions::asset::wishes::{self, has_begun};
+use crate::model::task::TaskWithMetadata;
 
 /// Whether one of these accounts requested a task. A competition does not record who requested a team's task.
 pub fn is_requested_by(accounts: &[KeyHash], task: &Task, metadata: &TaskMetadata) -> bool {
@@ -15,7 +16,7 @@ pub fn is_requested_by(accounts: &[KeyHash], task: &Task, metadata: &TaskMetadat
 
 /// Cancels a task that only waits, keeps further miners off a running task, and ends a public link.
 pub fn wind_up(tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
-    let Some(task) = tx.task_item(id)? else { return Ok(()) };
+    let Some(task) = tx.task(id)? else { return Ok(()) };
     if task.state != TaskState::Open {
         return sharing::unshare(tx, id);
     }
@@ -23,5 +24,5 @@ pub fn wind_up(tx: &mut Transaction<'_>, id: TaskId) -> Decision<()> {
     if has_begun(task) && !tx.policy.has_entries() {
         return Ok(());
     }
-    tx.task(id)?.map_or(Ok(()), |mut task| wishes::stop(tx, &mut task, false))
+    TaskWithMetadata::load(tx, id)?.map_or(Ok(()), |mut task| wishes::stop(tx, &mut task, false))
 }

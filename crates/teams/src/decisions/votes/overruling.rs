@@ -1,16 +1,17 @@
 //! Lets a vote overrule the scorer's rejection of a result.
 //!
 //! The rejected result is added to the task's results, so that every download finds it. Its submission stays rejected, and the
-//! ratings read the task [without the result](sn17_core::task::results::as_judged).
+//! ratings read only the [scored results](Task::scored_results).
 
 use sn17_core::Hotkey;
 use sn17_core::choices::Choices;
 use sn17_core::library::Progress;
 use sn17_core::state::{Key, Task, TaskState};
 use sn17_core::task::metadata::MinerWarning;
-use sn17_core::task::model::TaskModel;
-use sn17_core::task::results::{self, is_overruled};
+use sn17_core::task::results;
 use sn17_core::transaction::{Decision, Transaction};
+
+use crate::model::task::TaskWithMetadata;
 
 /// The code of the warning that an overruled result has.
 const REJECTION_OVERRULED: &str = "rejection_overruled";
@@ -29,7 +30,7 @@ pub enum NotOverruled {
 pub(super) fn add_result(
     tx: &Transaction<'_>,
     item: &Task,
-    task: &mut TaskModel,
+    task: &mut TaskWithMetadata,
     miner: Hotkey,
 ) -> Decision<Result<(), NotOverruled>> {
     let view = tx.load(results::load_rejected(task.id, item, tx.policy))?;
@@ -38,7 +39,7 @@ pub(super) fn add_result(
         return Ok(Err(NotOverruled::NoResult));
     };
     let Some(result) = rejected.overruled() else { return Ok(Err(NotOverruled::NotRendered)) };
-    task.work.results.push(result);
+    task.item.results.push(result);
     task.metadata.warnings.push(MinerWarning {
         hotkey: miner,
         code: REJECTION_OVERRULED.to_owned(),
@@ -51,23 +52,26 @@ pub(super) fn add_result(
 /// that somebody has just downloaded to the result that they prefer next.
 pub(super) fn remove_unwanted_results(
     tx: &mut Transaction<'_>,
-    task: &mut TaskModel,
+    task: &mut TaskWithMetadata,
     votes: &Choices,
 ) -> Decision<()> {
-    let results = &mut task.work.results;
+    let results = &mut task.item.results;
     let overruled: Vec<Hotkey> =
-        results.iter().filter(|result| is_overruled(result)).map(|result| result.hotkey).collect();
+        results.iter().filter(|result| result.is_accepted_by_vote).map(|result| result.hotkey).collect();
     let mut preferred = votes.made.iter().filter_map(|vote| vote.opinion.preferred());
     if overruled.is_empty() || preferred.any(|miner| overruled.contains(&miner)) {
         return Ok(());
     }
-    let public_miner =
-        task.shared.and_then(|shared| results.get(usize::from(shared.result))).map(|result| result.hotkey);
-    results.retain(|result| !is_overruled(result));
+    let public_miner = task
+        .item
+        .shared
+        .and_then(|shared| results.get(usize::from(shared.result)))
+        .map(|result| result.hotkey);
+    results.retain(|result| !result.is_accepted_by_vote);
     task.metadata.warnings.retain(|warning| warning.code != REJECTION_OVERRULED);
 
     // A public link names its result by index, and must never show another result.
-    let Some(shared) = &mut task.shared else { return Ok(()) };
+    let Some(shared) = &mut task.item.shared else { return Ok(()) };
     if let Some((index, _)) =
         (0..).zip(results.iter()).find(|(_, result)| Some(result.hotkey) == public_miner)
     {
@@ -77,14 +81,14 @@ pub(super) fn remove_unwanted_results(
     let key = Key::Share(shared.name);
     tx.load_keys([key])?;
     tx.delete_item(key);
-    task.shared = None;
+    task.item.shared = None;
     Ok(())
 }
 
 /// Makes the preferred result the best one. A failed task counts as succeeded for as long as a vote prefers one of its results.
-pub(super) fn update_state(task: &mut TaskModel, votes: &Choices) {
+pub(super) fn update_state(task: &mut TaskWithMetadata, votes: &Choices) {
     let metadata = &mut task.metadata;
-    let (ended, failure) = match &task.state {
+    let (ended, failure) = match &task.item.state {
         TaskState::Open | TaskState::Cancelled { .. } => return,
         TaskState::Success { ended, .. } => (*ended, metadata.overruled_failure.take()),
         TaskState::Failure { ended, reason } => (*ended, Some(reason.clone())),
@@ -96,6 +100,6 @@ pub(super) fn update_state(task: &mut TaskModel, votes: &Choices) {
             (TaskState::Success { ended, best: preferred.unwrap_or(votes.judges_best) }, Progress::Succeeded)
         }
     };
-    task.state = state;
+    task.item.state = state;
     metadata.final_status = metadata.final_status.map(|_| status);
 }

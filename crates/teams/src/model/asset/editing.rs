@@ -1,20 +1,18 @@
 //! Changes an asset's fields, and remembers their earlier values (rule 2 of ADR 62).
 
-use std::collections::BTreeMap;
-
 use serde_json::json;
 use sn17_core::TaskId;
 
 use crate::model::asset::field::{Field, digest};
 use crate::model::asset::request::{GeneratorSettings, Request};
-use crate::model::asset::{Asset, MeshSettings, Status};
+use crate::model::asset::{Asset, MeshSettings};
 use crate::model::file_name::folded;
 
 /// Maximum number of former names by which a row still finds an asset.
 const FORMER_NAMES_MAX: usize = 8;
 /// Maximum number of earlier settings that an asset remembers. A list with an older value counts as an edit.
 const EARLIER_VALUES_MAX: usize = 64;
-/// The text of a setting for which release 0.7.0 has stored only a hash.
+/// The text of a setting of which only a hash is stored.
 const UNKNOWN: &str = "unknown";
 
 /// A value for each [`Field`].
@@ -52,44 +50,6 @@ impl Values {
 }
 
 impl Asset {
-    /// Completes an asset of release 0.7.0, which stored only a hash of a row's generator settings. `listed` are a row's
-    /// settings, which the asset takes if they have that hash.
-    pub(crate) fn upgrade(&mut self, listed: &GeneratorSettings) {
-        if let Some(mesh) = self.listed_mesh.take() {
-            let earlier = Values { mesh, ..Values::default() };
-            for field in Field::MESH {
-                self.remember(field, &earlier.text(field));
-            }
-        }
-        if self.settings.is_none() {
-            self.listed = self.latest().map_or(&self.listed, |latest| &latest.fingerprint).clone();
-            let candidates = [GeneratorSettings::default(), listed.clone()];
-            self.settings = candidates.into_iter().find(|settings| settings.hash() == self.listed.settings);
-        }
-    }
-
-    /// The first task with the generator settings of which release 0.7.0 has stored only a hash. A redo has another seed.
-    pub fn task_with_unknown_settings(&self) -> Option<TaskId> {
-        let hash = &self.latest().filter(|_| self.settings.is_none())?.fingerprint.settings;
-        let same = self.versions.iter().filter(|own| !hash.is_empty() && own.fingerprint.settings == *hash);
-        Some(same.min_by_key(|version| (version.status == Status::Deleted, version.number))?.task)
-    }
-
-    /// Upgrades the asset with the settings of [`Self::task_with_unknown_settings`], each of which may be from the row or from a flag.
-    pub fn upgrade_from_task(&mut self, used: &GeneratorSettings) {
-        for seed in [None, used.seed] {
-            for generators in [&Vec::new(), &used.generators] {
-                for options in [&BTreeMap::new(), &used.options] {
-                    self.upgrade(&GeneratorSettings {
-                        seed,
-                        generators: generators.clone(),
-                        options: options.clone(),
-                    });
-                }
-            }
-        }
-    }
-
     /// The hash of the prompt or image that the asset asks for, even before an [upgrade](Self::upgrade).
     pub(crate) fn content(&self) -> &str {
         let latest = self.latest().filter(|_| self.settings.is_none());
@@ -136,10 +96,10 @@ impl Asset {
             Field::Prompt => self.has_content(&text),
             Field::Seed | Field::Generators | Field::Options => {
                 let hash = values.settings.hash();
-                let mut released = self.versions.iter().filter(|version| version.settings.is_none());
+                let mut hashed = self.versions.iter().filter(|version| version.settings.is_none());
                 // The seed -1 has the hash of no seed, so a version with the current hash shows no earlier value.
                 let is_current = hash == self.listed.settings;
-                is_remembered || (!is_current && released.any(|version| version.fingerprint.settings == hash))
+                is_remembered || (!is_current && hashed.any(|version| version.fingerprint.settings == hash))
             }
             Field::Tags | Field::Triangles | Field::Size | Field::Origin => is_remembered,
         }
@@ -204,7 +164,7 @@ impl Asset {
         self.record_choice(number);
     }
 
-    fn remember(&mut self, field: Field, old: &str) {
+    pub(super) fn remember(&mut self, field: Field, old: &str) {
         let entry = (field, digest(old));
         if self.text(field) != old && !self.earlier_values.contains(&entry) {
             self.earlier_values.push(entry);
@@ -224,24 +184,8 @@ impl Asset {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::model::asset::Status;
     use crate::model::asset::tests::asset_with;
-
-    /// An asset as release 0.7.0 has stored it for a row with these settings.
-    fn released_asset(own: &GeneratorSettings) -> Asset {
-        let mut asset = asset_with(&[Status::Done]);
-        (asset.settings, asset.versions[0].settings) = (None, None);
-        asset.versions[0].fingerprint.settings = own.hash();
-        asset
-    }
-
-    #[test]
-    fn a_released_asset_takes_from_its_task_only_the_settings_of_its_row() {
-        let own = GeneratorSettings { seed: Some(5), ..GeneratorSettings::default() };
-        let mut asset = released_asset(&own);
-        assert_eq!(asset.task_with_unknown_settings(), Some(asset.versions[0].task));
-        asset.upgrade_from_task(&GeneratorSettings { generators: vec!["alpha".into()], ..own.clone() });
-        assert_eq!(asset.settings, Some(own));
-    }
 
     #[test]
     fn an_asset_forgets_its_oldest_former_name() {

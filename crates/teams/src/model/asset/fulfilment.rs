@@ -1,7 +1,5 @@
 //! Which versions fulfil a request (rule 3 of ADR 62).
 
-use sn17_wire::v1::GeneratorList;
-
 use crate::model::asset::request::{GeneratorSettings, Request};
 use crate::model::asset::{Asset, Status, Version};
 
@@ -17,11 +15,6 @@ impl Version {
             None => self.fingerprint.settings == request.own.hash(),
         };
         asks_for_no_more && self.was_asked_for(request)
-    }
-
-    /// Whether a release up to 0.8.0 has copied the task's result.
-    pub(crate) const fn lacks_makers(&self) -> bool {
-        self.result.is_some() && self.makers.is_empty()
     }
 
     fn was_asked_for(&self, request: &Request) -> bool {
@@ -63,15 +56,6 @@ impl Asset {
         let Some(place) = self.versions.iter().position(|version| version.number == number) else { return };
         if let Some(generators) = self.unasked_generators(&self.versions[place]) {
             self.versions[place].chosen_for = generators;
-        }
-    }
-
-    /// Names the best result's generator in the versions of earlier releases, so that a plan need not read their tasks.
-    pub fn complete_makers(&mut self, generators: &GeneratorList) {
-        for version in self.versions.iter_mut().filter(|version| version.lacks_makers()) {
-            let maker =
-                generators.generators.iter().find(|known| version.hotkey.as_ref() == Some(&known.hotkey));
-            version.makers.extend(maker.map(|maker| maker.name.clone()));
         }
     }
 }

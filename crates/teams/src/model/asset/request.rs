@@ -7,11 +7,10 @@ use serde_json::{Value, json};
 use sn17_core::library::id::{Fingerprint, hex_hash};
 use sn17_core::ss58;
 use sn17_core::state::TaskState;
-use sn17_core::task::model::TaskModel;
-use sn17_core::task::stored;
 use sn17_wire::client::chosen_seed_of;
 
 use crate::model::file_name::folded;
+use crate::model::task::TaskWithMetadata;
 
 /// The seed, generators and options that a row, a flag or a task asks for. What is not asked for matches anything.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,9 +36,9 @@ pub struct Request {
 }
 
 impl GeneratorSettings {
-    pub fn of_task(task: &TaskModel) -> Self {
+    pub fn of_task(task: &TaskWithMetadata) -> Self {
         Self {
-            seed: task.seed.map(i64::from),
+            seed: task.item.seed.map(i64::from),
             generators: task.metadata.requested_miners().iter().map(|miner| miner.name.clone()).collect(),
             options: task.metadata.inputs.options.clone(),
         }
@@ -81,7 +80,7 @@ impl GeneratorSettings {
     }
 
     /// Unlike [`Self::are_fulfilled_by`], also recognises a generator that is named by its address, or has made the object.
-    pub fn are_fulfilled_by_task(&self, task: &TaskModel) -> bool {
+    pub fn are_fulfilled_by_task(&self, task: &TaskWithMetadata) -> bool {
         let mut asked = self.clone();
         for name in &mut asked.generators {
             let mut miners = task.metadata.requested_miners().iter().chain(&task.metadata.makers);
@@ -144,13 +143,13 @@ impl Request {
 }
 
 /// The names of the generators that have a result in an ended task, the best result's generator first.
-pub(crate) fn makers_of(task: &TaskModel) -> Vec<String> {
-    if task.state == TaskState::Open {
+pub(crate) fn makers_of(task: &TaskWithMetadata) -> Vec<String> {
+    if task.item.state == TaskState::Open {
         return Vec::new();
     }
-    let best = stored::encode(task.clone()).best().map(|best| best.hotkey);
+    let best = task.item.best().map(|best| best.hotkey);
     let mut makers = Vec::from_iter(&task.metadata.makers);
-    makers.retain(|maker| task.work.results.iter().any(|result| result.hotkey == maker.hotkey));
+    makers.retain(|maker| task.item.results.iter().any(|result| result.hotkey == maker.hotkey));
     makers.sort_by_key(|maker| Some(maker.hotkey) != best);
     makers.into_iter().map(|maker| maker.name.clone()).collect()
 }

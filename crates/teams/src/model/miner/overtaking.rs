@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use sn17_core::index::OpenPosition;
 use sn17_core::on_demand::Presence;
 use sn17_core::on_demand::cursor::{self, Cursor, Line};
-use sn17_core::task::model::Priority;
+use sn17_core::state::Priority;
 use sn17_core::{TaskId, UnixMs};
 
 /// A passed task can become suitable, for example when a pause ends, so the scan starts over after this time.
@@ -61,7 +61,7 @@ impl Cursors {
 
     /// Moves the scan up to the first single task that suits the miner. `line` was read from [`Self::scan_start`].
     pub fn pass_batches(&mut self, line: &Line, miner: &Presence, now: UnixMs) {
-        let singles = line.suiting(miner, now).filter(|(_, task)| Priority::of(task) != Priority::Batch);
+        let singles = line.suiting(miner, now).filter(|(_, task)| task.priority != Priority::Batch);
         let singles: BTreeSet<TaskId> = singles.map(|(id, _)| id).collect();
         let began = self.scan.map_or(now, |scan| scan.began);
         for &position in line.tasks.keys() {
