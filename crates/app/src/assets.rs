@@ -1,16 +1,16 @@
 //! Reads the records of assets and batches, and keeps each version up to date with its task.
 
 use sn17_core::TaskId;
-use sn17_core::library::id::{AssetId, BatchId};
 use sn17_core::record::{self, RecordKey};
 use sn17_core::state::KeyHash;
-use sn17_core::task::metadata::assets_of;
 use sn17_teams::decisions::asset::versions;
 use sn17_teams::decisions::pending::{self, PendingWork, Work};
 use sn17_teams::model::asset::Asset;
 use sn17_teams::model::batch::BatchListing;
+use sn17_teams::model::id::{AssetId, BatchId};
 use sn17_teams::model::keys;
 use sn17_teams::model::task::TaskWithMetadata;
+use sn17_teams::model::task::metadata::assets_of;
 
 use crate::App;
 use crate::ports::PortResult;

@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use sn17_core::spending::{MicroUsd, MinerBill, Spending};
 use sn17_core::state::KeyHash;
 use sn17_teams::decisions::billing::{self, PaidCalls};
 use sn17_teams::decisions::members::MemberRejection;
 use sn17_teams::decisions::queue::allowed_miners::find_miner;
 use sn17_teams::model::bill::Bill;
 use sn17_teams::model::keys;
+use sn17_teams::model::spending::{MicroUsd, MinerBill, Spending};
 use sn17_wire::v1::Cost;
 
 use crate::assets::refresh_versions;

@@ -6,12 +6,12 @@ use std::sync::Arc;
 use futures_util::future::try_join;
 use parking_lot::Mutex;
 use sn17_core::ledger::LoadSpec;
-use sn17_core::library::Maker;
 use sn17_core::miner::sessions::Registration;
 use sn17_core::pull::Owners;
 use sn17_core::state::{Key, Neuron, Roster, Session};
 use sn17_core::{Hotkey, UnixMs, ss58};
 use sn17_teams::decisions::members::{MemberRejection, names_by_hotkey};
+use sn17_teams::model::library::catalogue::Maker;
 use sn17_teams::model::miner::member::Member;
 use sn17_teams::model::miner::signers::Signers;
 

@@ -3,7 +3,7 @@
 mod casting;
 pub(crate) mod ranking;
 
-use sn17_core::choices::Tally;
+use sn17_teams::model::votes::tally::Tally;
 
 use crate::App;
 use crate::ports::PortResult;

@@ -14,7 +14,6 @@ use sn17_aws::native;
 use sn17_aws::queue::{QueueUrls, SqsQueue};
 use sn17_aws::settings::key_secret_text;
 use sn17_core::state::{Item, Key, Retention};
-use sn17_core::teams::{Membership, Team};
 use sn17_deploy::deploy::DeployArgs;
 use sn17_deploy::parameters::Values;
 use sn17_deploy::progress::Progress;
@@ -24,6 +23,7 @@ use sn17_deploy::source::Source;
 use sn17_deploy::stack::Stack;
 use sn17_deploy::{models, plan, policy, table_format};
 use sn17_store::transfer::Entry;
+use sn17_teams::model::team::{Membership, Team};
 
 use crate::bucket::Bucket;
 use crate::cloud::Cloud;

@@ -17,10 +17,10 @@ use sn17_aws::schema::row::{self, Attribute};
 use sn17_aws::schema::{DUE_INDEX, EFFECTS, EXPIRES, PARTITION_KEY, REVISION, SORT_KEY, VALUE};
 use sn17_core::UnixMs;
 use sn17_core::ledger::{Effect, LoadSpec};
-use sn17_core::on_demand::uptime::Uptime;
 use sn17_core::state::{Item, Key, Task};
 use sn17_deploy::table_format;
 use sn17_store::transfer::Entry;
+use sn17_teams::model::uptime::Uptime;
 
 use crate::cloud::Cloud;
 

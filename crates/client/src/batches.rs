@@ -4,11 +4,11 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use serde_json::json;
-use sn17_core::library::labels::read_tags;
 use sn17_program::runtime;
 use sn17_program::terminal::{print, print_json, printable};
 use sn17_teams::model::asset::Status;
 use sn17_teams::model::batch::responses::{AssetBody, BatchSummary, CancelResponse, RetryResponse};
+use sn17_wire::labels::read_tags;
 
 use crate::api::Api;
 use crate::api::error::CallError;

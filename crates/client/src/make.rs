@@ -15,11 +15,11 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use serde_json::{Value, json};
-use sn17_core::library::{Labels, labels};
 use sn17_program::output::{Output, check_file, check_folder};
 use sn17_program::terminal::{print_json, printable};
 use sn17_program::{runtime, stop_signal};
 use sn17_teams::model::{cost, file_name};
+use sn17_wire::labels::{self, Labels};
 use sn17_wire::v1::{RefusedResult, Status, TaskReply, TaskResult, Warning};
 
 use super::api::{Api, Order, Ordered, describe, is_open, progress, remark};

@@ -5,11 +5,11 @@ mod object;
 mod search;
 
 use anyhow::Context as _;
-use sn17_core::library::id::AssetId;
 use sn17_program::terminal::printable;
 use sn17_teams::model::asset::MeshSettings;
 use sn17_teams::model::batch::responses::AssetBody;
 use sn17_teams::model::file_name::folded;
+use sn17_teams::model::id::AssetId;
 use sn17_wire::v1::TaskReply;
 
 use crate::api::error::CallError;

@@ -6,9 +6,9 @@ mod table;
 use clap::{Args, Subcommand};
 use serde::Deserialize;
 use serde_json::json;
-use sn17_core::library::labels::read_tags;
 use sn17_program::runtime;
 use sn17_program::terminal::{print, print_json};
+use sn17_wire::labels::read_tags;
 use sn17_wire::v1::{TaskReply, read_day};
 
 use crate::api::library::Found;

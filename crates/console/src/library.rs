@@ -6,7 +6,6 @@ use clap::Args;
 use sn17_app::LibraryChange;
 use sn17_program::runtime;
 use sn17_program::terminal::print_json;
-use sn17_wire::v1::LibraryState;
 
 use crate::admin::{Admin, Target, library_text};
 
@@ -44,8 +43,8 @@ pub fn run(args: LibraryArgs) -> anyhow::Result<()> {
         let state = match &admin {
             Admin::Server(server) if only_looks => server.library().await?,
             Admin::Server(server) => server.change_library(change).await?,
-            Admin::Store(app) if only_looks => LibraryState::new(&app.library().await?),
-            Admin::Store(app) => LibraryState::new(&app.change_library(change).await?),
+            Admin::Store(app) if only_looks => app.library().await?.state(),
+            Admin::Store(app) => app.change_library(change).await?.state(),
         };
         if args.keep {
             adopt_all(&admin).await?;

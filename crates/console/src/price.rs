@@ -2,7 +2,7 @@
 
 use std::str::FromStr;
 
-use sn17_core::spending::{BadPrice, MicroUsd};
+use sn17_teams::model::spending::{BadPrice, MicroUsd};
 
 /// The price of a call on the command line, where `none` removes it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,6 +1,6 @@
 //! A duel, from its miners' results to the verdict. [`crate::matchmaking`] creates duels.
 
-pub(crate) mod rating;
+pub mod rating;
 
 use std::fmt::Write as _;
 use std::time::Duration;

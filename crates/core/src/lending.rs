@@ -88,7 +88,7 @@ impl Task {
     }
 
     /// Whether as many validators have had the task as may.
-    pub(crate) fn is_fully_lent(&self, policy: &Policy) -> bool {
+    pub fn is_fully_lent(&self, policy: &Policy) -> bool {
         self.loans.len() >= usize::from(policy.lending.copies)
     }
 }

@@ -1,17 +1,17 @@
-//! The library of a network on demand: tasks that stay until they are deleted, and what they are found by.
-//!
-//! A task is *admitted* when it is created, and then has no expiry. After its end it is *filed*: its files are copied to a folder
-//! that no store deletes by age. A search reads its [metadata](crate::task::metadata).
+//! The names of the blobs of a task in the library. No store deletes these blobs by age.
 
-mod catalogue;
-pub mod filing;
-mod folding;
-pub mod id;
-pub mod labels;
-pub mod quota;
-mod room;
+use crate::{Hotkey, TaskId};
 
-pub use catalogue::{Asker, Maker, Progress, Shelving};
-pub use folding::fold;
-pub use labels::{LabelError, Labels};
-pub use room::{Fullness, Library};
+/// What the names of filed blobs begin with.
+pub const FOLDER: &str = "objects/";
+
+/// The blob of a miner's filed splat. Its pictures and its original have names that begin with it.
+pub fn splat_blob(id: TaskId, hotkey: &Hotkey) -> String {
+    let [a, b, c, d, e, f, g, h, ..] = hotkey.0;
+    format!("{FOLDER}{id}/{:016x}", u64::from_be_bytes([a, b, c, d, e, f, g, h]))
+}
+
+/// The blob of a task's filed picture.
+pub fn prompt_blob(id: TaskId) -> String {
+    format!("{FOLDER}{id}/prompt")
+}

@@ -10,7 +10,6 @@ use crate::ledger::{LoadSpec, View};
 use crate::load::slowdown::{Slowdown, retry_time};
 use crate::policy::Policy;
 use crate::state::{Assignment, Key, Prompt, Session, Task, TaskKind};
-use crate::task::inputs::TaskInputs;
 use crate::task::{self, first_result};
 use crate::transaction::event::Event;
 use crate::transaction::{Decision, Interrupt, Transaction};
@@ -82,22 +81,12 @@ pub enum PullReply {
 pub struct Pulled {
     pub reply: PullReply,
     pub seed: Option<u32>,
-    /// Empty in the reply to a heartbeat.
-    pub inputs: TaskInputs,
     pub is_withdrawn: bool,
-    /// Whether the task is withdrawn, but still accepts a late result.
-    pub takes_late_object: bool,
 }
 
 impl Pulled {
     pub fn without_task(reply: PullReply) -> Self {
-        Self {
-            reply,
-            seed: None,
-            inputs: TaskInputs::default(),
-            is_withdrawn: false,
-            takes_late_object: false,
-        }
+        Self { reply, seed: None, is_withdrawn: false }
     }
 
     pub fn come_back_at(secs: u64) -> Self {

@@ -1,7 +1,6 @@
 //! A client's task (an organic task). Its rules are in [`creation`], [`parts`], [`knockout`], [`ending`] and [`deletion`], in the
 //! order of the task's life.
 
-pub mod call_limit;
 pub mod creation;
 pub mod deletion;
 mod early_end;
@@ -9,14 +8,11 @@ pub mod ending;
 mod extra_wait;
 pub mod failure_reason;
 pub(crate) mod first_result;
-pub mod inputs;
 pub mod judge_wait;
 pub mod knockout;
-pub mod metadata;
+pub mod mesh_mode;
 pub mod order;
 pub mod parts;
-pub mod results;
-pub mod source_mesh;
 mod times;
 
 use crate::ledger::{Stored, View};
@@ -199,4 +195,9 @@ pub fn derived_seed(id: TaskId, hotkey: &Hotkey) -> u32 {
     let bytes = id.0.to_le_bytes().into_iter().chain(hotkey.0);
     let hash = bytes.fold(0, |hash, byte| mix(hash ^ u64::from(byte)));
     (hash >> 33) as u32
+}
+
+/// A competition withholds the files of an open task, so that no miner can submit a copy.
+pub fn are_withheld(task: &Task, now: UnixMs, policy: &Policy) -> bool {
+    policy.withholds_open_results() && task.state_at(now) == TaskState::Open
 }

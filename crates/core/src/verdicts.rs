@@ -110,7 +110,7 @@ fn past_verdict(submission: &Submission, cooldown_until: u64, rules: u64, now: U
 }
 
 /// As much of a text as is kept.
-pub(crate) fn short(text: &str) -> String {
+pub fn short(text: &str) -> String {
     beginning(text, TEXT_BYTES_MAX)
 }
 

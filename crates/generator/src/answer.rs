@@ -7,11 +7,11 @@ use std::time::Duration;
 use anyhow::Context as _;
 use bytes::Bytes;
 use sn17_cleanup::Scratch;
-use sn17_core::originals;
 use sn17_input_file::read_within;
 use sn17_splat::{Container, Dialect, Format, Limits};
 use sn17_splat_file::{BadMesh, Turn, Up, UpAxes, encode_for_network, import_upright, source_glb_with_notes};
 use sn17_teams::decisions::warnings::SOURCE_MESH_MISSING;
+use sn17_wire::originals;
 use sn17_wire::v1::Warning;
 
 use crate::formats::ANSWER_BYTES_MAX;

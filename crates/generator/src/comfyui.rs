@@ -10,8 +10,8 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::RequestBuilder;
 use secrecy::ExposeSecret as _;
 use serde_json::{Value, json};
-use sn17_core::task::inputs::View;
 use sn17_program::host;
+use sn17_wire::inputs::View;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 use sn17_wire::v1::Warning;
 

@@ -6,13 +6,13 @@ use anyhow::{Context as _, anyhow};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::{Value, json};
-use sn17_core::on_demand::paid_job::JobState;
 use sn17_splat_file::{BadMesh, UpAxes};
 use sn17_teams::decisions::failure::{Failure, is_error_page};
 use sn17_teams::decisions::warnings::SEED_UNSUPPORTED;
 use sn17_teams::model::category::Category;
 use sn17_teams::model::list_prices::ListPrices;
 use sn17_teams::model::miner::capabilities::Capabilities;
+use sn17_teams::model::paid_job::JobState;
 use sn17_teams::model::pause::Pause;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 use sn17_wire::v1::Warning;
@@ -28,12 +28,11 @@ use crate::failure::{Diagnosis, OtherKindOnly, StillRunning};
 use crate::hold::Hold;
 use crate::job::{Job, JobOptions};
 use crate::key::Environment;
-use crate::migrate;
 use crate::order::Order;
 use crate::redaction::Redactor;
 use crate::service::Service;
 use crate::storage::StateFolder;
-use crate::{output, pictures};
+use crate::{migrate, output, pictures};
 
 /// Longest time for one task, with all attempts at it, unless a preset or the user says otherwise.
 pub const GENERATED_WITHIN: Duration = Duration::from_secs(280);

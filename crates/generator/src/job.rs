@@ -21,11 +21,11 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
 use parking_lot::Mutex;
-use sn17_core::on_demand::paid_job::JobState;
-use sn17_core::spending::MicroUsd;
 use sn17_teams::model::category::Category;
 use sn17_teams::model::list_prices::CallPrice;
+use sn17_teams::model::paid_job::JobState;
 use sn17_teams::model::pause::Pause;
+use sn17_teams::model::spending::MicroUsd;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use crate::args::GeneratorArgs;

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use sn17_core::on_demand::paid_job::JobState;
-use sn17_core::spending::CallsPerTask;
 use sn17_teams::model::list_prices::ListPrices;
+use sn17_teams::model::paid_job::JobState;
+use sn17_teams::model::spending::CallsPerTask;
 use sn17_wire::synapse::PromptKind;
 
 use crate::Generator;

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use anyhow::{Context as _, ensure};
 use serde::Deserialize;
 use serde_json::Value;
-use sn17_core::task::inputs::{OPTION_BYTES_MAX, OPTIONS_MAX, OptionValues, View};
 use sn17_teams::model::miner::capabilities::{CAPABILITIES_BYTES_MAX, Capabilities, allows, describe};
+use sn17_wire::inputs::{OPTION_BYTES_MAX, OPTIONS_MAX, OptionValues, View};
 use sn17_wire::synapse::ProtocolTask;
 use sn17_wire::v1::GeneratorOption;
 

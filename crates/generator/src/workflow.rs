@@ -8,7 +8,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, bail, ensure};
 use serde_json::Value;
-use sn17_core::task::inputs::View;
+use sn17_wire::inputs::View;
 use sn17_wire::synapse::PromptKind;
 
 use crate::catalogue::read_json;

@@ -6,10 +6,10 @@ use std::io::{self, BufRead, Read, Write};
 
 use serde::{Deserialize, Serialize};
 use sn17_app::{Previews, Scored};
-use sn17_core::originals;
 use sn17_core::scoring::MetricRules;
 use sn17_core::settle::{Finding, Remarks};
 use sn17_core::state::{Measurement, Ranking};
+use sn17_wire::originals;
 
 use crate::error::JobError;
 use crate::wanted::Wanted;

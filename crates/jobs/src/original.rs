@@ -2,7 +2,6 @@
 
 use std::error::Error;
 
-use sn17_core::originals::check_likeness;
 use sn17_render::{BBOX_DEFAULT, Camera, CpuRenderer, RenderBudget, Renderer as _, Views, WHITE};
 use sn17_splat::{Limits, Splats};
 use sn17_splat_file::{Shading, encode_for_network, splats_of_glb};
@@ -76,6 +75,27 @@ fn views(splats: &Splats, budget: &RenderBudget) -> Result<Views, Box<dyn Error>
     }
     let cameras = SIDES.map(|(azimuth, elevation)| Camera::orbit(azimuth, elevation, DISTANCE, SIZE_PX));
     Ok(CpuRenderer.views(&scene, &cameras, WHITE, budget)?)
+}
+
+/// The least intersection over union of the outlines of mesh and splat.
+const OVERLAP_MIN: f32 = 0.8;
+
+/// The largest mean difference of their colours, where black to white is 1.
+const COLOUR_DIFFERENCE_MAX: f32 = 0.1;
+
+/// Whether a mesh looks like the splat that was scored. The error is for its miner.
+fn check_likeness(overlap: f32, colour_difference: f32) -> Result<(), String> {
+    if overlap.is_nan() || overlap < OVERLAP_MIN {
+        return Err(format!(
+            "it does not have the shape of the splat (outlines overlap by {overlap:.2}, at least {OVERLAP_MIN} is needed); send the mesh that the splat was made of, with y up"
+        ));
+    }
+    if colour_difference > COLOUR_DIFFERENCE_MAX {
+        return Err(format!(
+            "it does not have the colours of the splat (they differ by {colour_difference:.2}, at most {COLOUR_DIFFERENCE_MAX} is allowed); send it with its materials"
+        ));
+    }
+    Ok(())
 }
 
 #[cfg(test)]

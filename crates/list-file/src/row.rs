@@ -1,10 +1,10 @@
 //! Turns the cells of one row into a request, or into the reason why the row cannot be used.
 
-use sn17_core::library::labels::{read_name, read_tags};
 use sn17_teams::model::asset::MeshSettings;
 use sn17_teams::model::asset::field::Field;
 use sn17_teams::model::batch::api::ListRow;
 use sn17_teams::model::batch::list_file::{ParsedList, RowProblem};
+use sn17_wire::labels::{read_name, read_tags};
 
 use crate::cell::{
     LINE_BREAK, UNCALCULATED, is_certain_error, is_separator, is_spreadsheet_error, is_unfinished, one_line,

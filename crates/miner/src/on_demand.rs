@@ -10,8 +10,8 @@ mod shift;
 use std::time::Duration;
 
 use sn17_core::TaskId;
-use sn17_core::on_demand::paid_job::Demand;
 use sn17_teams::decisions::failure::Failure;
+use sn17_teams::model::paid_job::Demand;
 use sn17_teams::model::report::Report;
 use sn17_wire::synapse::ProtocolTask;
 use tokio::time::Instant;

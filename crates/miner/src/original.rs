@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use reqwest::header::CONTENT_LENGTH;
 use reqwest::{RequestBuilder, StatusCode};
-use sn17_core::on_demand::paid_job::JobState;
+use sn17_teams::model::paid_job::JobState;
 use sn17_wire::originals::{Next, TICKET_HEADER};
 use tokio::time::Instant;
 

@@ -6,9 +6,9 @@ use std::time::Duration;
 use anyhow::Context as _;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
-use sn17_core::on_demand::paid_job::JobState;
 use sn17_generator::StateFolder;
 use sn17_program::host;
+use sn17_teams::model::paid_job::JobState;
 use tokio::sync::Notify;
 
 /// An on-demand miner takes no task while so many wait. A competition's miner keeps no more in memory.

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use anyhow::Context as _;
 use sn17_app::ports::{Ledger, Queue};
 use sn17_app::{App, KeySecret, Ports, PromptBook};
-use sn17_core::on_demand::uptime::FILE_AGE_SECS_MAX;
 use sn17_core::policy::{Policy, TaskRules};
 use sn17_program::host::{self, SystemClock};
 use sn17_store::{Embedded, FolderBlobs, FolderOptions, Options};
+use sn17_teams::model::uptime::FILE_AGE_SECS_MAX;
 
 use crate::data::DataFolder;
 

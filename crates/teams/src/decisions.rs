@@ -13,7 +13,7 @@ pub mod ratings;
 pub mod retry;
 pub mod source_meshes;
 pub mod stack_generator;
-mod task;
+pub mod task;
 pub mod teams;
 pub mod votes;
 pub mod warnings;

@@ -1,6 +1,6 @@
 //! Finds what a client meant by a wrong name.
 
-use sn17_core::task::inputs::View;
+use crate::inputs::View;
 
 /// A name, and what else people call the same thing, in lower case and without separators.
 pub type Name = (&'static str, &'static [&'static str]);

@@ -23,3 +23,9 @@ pub enum Next {
     /// The client is offered the mesh.
     Done,
 }
+
+/// Maximum size of an original.
+pub const BYTES_MAX: u64 = 256 << 20;
+
+/// How long a miner has for the upload, in seconds. In a competition, clients stop waiting this long after the task's end.
+pub const WITHIN_SECS: u32 = 600;

@@ -144,3 +144,10 @@ pub fn timestamp(at: UnixMs) -> String {
     let time = OffsetDateTime::from_unix_timestamp(secs).unwrap_or(OffsetDateTime::UNIX_EPOCH);
     time.format(&Rfc3339).unwrap_or_default()
 }
+
+/// For `skip_serializing_if`.
+/// For `skip_serializing_if`.
+#[must_use]
+pub const fn is_zero(count: &u64) -> bool {
+    *count == 0
+}

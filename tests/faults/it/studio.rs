@@ -1,6 +1,6 @@
 //! A team's network on demand: miners with rented generators, which are limited, go down and are killed.
 //!
-//! The miners follow `sn17_core::on_demand::paid_job`, as the real one does. What they have written to disk is in the world, and
+//! The miners follow `sn17_teams::model::paid_job`, as the real one does. What they have written to disk is in the world, and
 //! outlasts a kill.
 
 use std::collections::BTreeMap;
@@ -10,8 +10,8 @@ use bytes::Bytes;
 use futures_util::stream;
 use parking_lot::Mutex;
 use sn17_app::{Announcement, AssignedTask, PullAnswer, PullOptions, SourceMeshError, SubmitNotes};
-use sn17_core::on_demand::paid_job::{Action, Demand, JobState, Remaining, next};
 use sn17_core::{TaskId, UnixMs};
+use sn17_teams::model::paid_job::{Action, Demand, JobState, Remaining, next};
 use sn17_teams::model::pause::Pause;
 use sn17_teams::model::report::Report;
 use sn17_wire::originals::Next;

@@ -10,14 +10,13 @@ mod slowdown;
 use std::collections::{BTreeMap, BTreeSet};
 
 use sn17_core::ledger::{Change, Stored, Write};
-use sn17_core::library::filing;
 use sn17_core::policy::Policy;
 use sn17_core::pull::PullReply;
 use sn17_core::state::{
     Assignment, Duel, DuelState, Entry, Item, Key, Prompt, Record, Retention, Session, Submission,
     SubmissionState, Task, TaskKind, TaskState,
 };
-use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_core::{Hotkey, TaskId, UnixMs, library};
 
 use crate::ledger::MapLedger;
 use commit::Commit;
@@ -82,10 +81,10 @@ fn is_only_filed(id: TaskId, old: &Task, new: &Task) -> bool {
     }
     let mut filed = old.clone();
     for result in &mut filed.results {
-        result.blob = filing::splat_blob(id, &result.hotkey);
+        result.blob = library::splat_blob(id, &result.hotkey);
     }
     if let Prompt::Image { blob, .. } = &mut filed.prompt {
-        *blob = filing::prompt_blob(id);
+        *blob = library::prompt_blob(id);
     }
     if let Retention::Library { bytes, .. } = &mut filed.retention {
         *bytes = new.retention.library_bytes();
@@ -296,7 +295,7 @@ impl Laws {
                 *new == (Submission { prompt: Prompt::Text(String::new()), blob: None, ..old.clone() });
             // On demand it is written again as it is, to live for as long as its task is open.
             let is_renewed = commit.policy.on_demand.is_some() && new == old;
-            let filed_blob = old.blob.as_ref().map(|_| filing::splat_blob(task, &hotkey));
+            let filed_blob = old.blob.as_ref().map(|_| library::splat_blob(task, &hotkey));
             let is_filed =
                 commit.policy.on_demand.is_some() && *new == (Submission { blob: filed_blob, ..old.clone() });
             if is_forgotten || is_renewed || is_filed {

@@ -1,7 +1,6 @@
 //! Cancels and deletes batches. The request commits the decision and begins to visit the assets, and the sweep visits the rest.
 
 use futures_util::future::try_join_all;
-use sn17_core::library::id::{AssetId, BatchId};
 use sn17_core::state::KeyHash;
 use sn17_core::{TaskId, UnixMs};
 use sn17_teams::decisions::batch::cancellation::{self, VERSIONS_PER_COMMIT};
@@ -10,6 +9,7 @@ use sn17_teams::decisions::pending::{Ending, NewLabels, PendingWork, Work, batch
 use sn17_teams::model::asset::{Asset, Status};
 use sn17_teams::model::batch::Batch;
 use sn17_teams::model::batch::responses::CancelResponse;
+use sn17_teams::model::id::{AssetId, BatchId};
 use sn17_teams::model::keys;
 
 use super::error::BatchError;

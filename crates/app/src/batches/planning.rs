@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use sn17_core::library::labels::{NAME_CHARS_MAX, read_name};
 use sn17_core::transaction::Transaction;
 use sn17_teams::decisions::batch::pairing::{Comparison, List};
 use sn17_teams::decisions::batch::plan::{self, RowPlan};
@@ -17,6 +16,7 @@ use sn17_teams::model::batch::responses::{DroppedRow, PlanResponse, PlannedRow, 
 use sn17_teams::model::batch::row::{self, ValidRow};
 use sn17_teams::model::keys;
 use sn17_teams::model::task::TaskWithMetadata;
+use sn17_wire::labels::{NAME_CHARS_MAX, read_name};
 use sn17_wire::v1::GeneratorList;
 
 use super::error::BatchError;

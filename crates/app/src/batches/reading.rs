@@ -1,12 +1,12 @@
 //! Reads batches and assets, and changes an asset's settings.
 
 use futures_util::future::try_join_all;
-use sn17_core::library::id::{AssetId, BatchId};
 use sn17_teams::decisions::asset::changes::{self, AssetChange, ChangeRejection};
 use sn17_teams::decisions::asset::store;
 use sn17_teams::decisions::batch::submission::RowRejection;
 use sn17_teams::model::batch::Batch;
 use sn17_teams::model::batch::responses::{AssetBody, AssetPage, BatchPage, BatchSummary};
+use sn17_teams::model::id::{AssetId, BatchId};
 
 use super::error::BatchError;
 use crate::assets::{PAGE_RECORDS, page_of_assets, page_of_listings};

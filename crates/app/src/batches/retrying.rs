@@ -1,6 +1,5 @@
 //! Retries the failed and cancelled assets of a batch, a few in each request.
 
-use sn17_core::library::id::BatchId;
 use sn17_teams::decisions::asset::versions::{BatchRetry, Predecessor};
 use sn17_teams::decisions::batch::submission::RowRejection;
 use sn17_teams::model::asset::{Asset, Version};
@@ -8,6 +7,7 @@ use sn17_teams::model::batch::Batch;
 use sn17_teams::model::batch::api::{Limit, RetryRequest, SUBMITTED_ROWS_MAX};
 use sn17_teams::model::batch::estimate::{Estimate, Estimator};
 use sn17_teams::model::batch::responses::AssetBody;
+use sn17_teams::model::id::BatchId;
 
 use super::cancelling::finish_cancellation;
 use super::error::BatchError;

@@ -3,9 +3,6 @@
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::Value;
-use sn17_core::library::Labels;
-use sn17_core::library::id::BatchId;
-use sn17_core::library::labels::TAG_CHARS_MAX;
 use sn17_teams::decisions::asset::links::add_tags;
 use sn17_teams::decisions::batch::submission::{self, Applied, RowRejection, SubmittedRow};
 use sn17_teams::model::asset::Asset;
@@ -13,6 +10,8 @@ use sn17_teams::model::asset::request::Request;
 use sn17_teams::model::batch::api::{ListRow, RowSubmission, SubmitRequest};
 use sn17_teams::model::batch::responses::AssetBody;
 use sn17_teams::model::batch::row;
+use sn17_teams::model::id::BatchId;
+use sn17_wire::labels::{Labels, TAG_CHARS_MAX};
 
 use super::error::BatchError;
 use super::planning::require_library;
@@ -105,7 +104,7 @@ impl App {
     ) -> Result<AssetBody, BatchError> {
         let now = self.now();
         let accepted = Box::pin(accept_request(self, caller, AddTask { is_bulk: true, ..task }, now)).await?;
-        let id = accepted.task.id;
+        let id = accepted.accepted.task.id;
         let submitter = caller.clone();
         let row = row.clone();
         let task = (accepted.clone(), request);

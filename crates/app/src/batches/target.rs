@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use futures_util::future::try_join_all;
-use sn17_core::library::id::BatchId;
 use sn17_teams::decisions::asset::orders;
 use sn17_teams::decisions::batch::matching::{self, Rank};
 use sn17_teams::decisions::batch::pairing::{Comparison, List, is_same_list_name};
@@ -11,6 +10,7 @@ use sn17_teams::decisions::batch::submission;
 use sn17_teams::model::asset::Asset;
 use sn17_teams::model::batch::row::ValidRow;
 use sn17_teams::model::batch::{Batch, OrderedRow};
+use sn17_teams::model::id::BatchId;
 use sn17_teams::model::keys;
 use sn17_wire::v1::GeneratorList;
 

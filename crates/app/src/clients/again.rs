@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use sn17_core::library::id::AssetId;
 use sn17_core::state::{Prompt, Task};
-use sn17_core::task::inputs::View;
-use sn17_core::task::metadata::TaskMetadata;
 use sn17_core::{TaskId, ss58};
 use sn17_teams::decisions::asset::repeats;
 use sn17_teams::decisions::asset::versions::Predecessor;
 use sn17_teams::decisions::warnings;
+use sn17_teams::model::id::AssetId;
+use sn17_teams::model::task::metadata::TaskMetadata;
+use sn17_wire::inputs::View;
 
 use crate::files::blobs::whole;
 use crate::library::metadata::metadata_of;

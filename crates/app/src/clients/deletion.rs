@@ -1,17 +1,19 @@
 //! Cancels and deletes tasks.
 
 use sn17_core::ledger::LoadSpec;
-use sn17_core::library::filing;
-use sn17_core::library::id::AssetId;
 use sn17_core::state::{Key, Task};
-use sn17_core::task::metadata::assets_of;
-use sn17_core::task::{deletion, ending};
+use sn17_core::task::deletion::forget_submission;
+use sn17_core::task::ending;
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId};
 use sn17_teams::decisions::asset::versions;
+use sn17_teams::decisions::library::deletion;
 use sn17_teams::decisions::pending::{self, PendingWork, Work};
 use sn17_teams::decisions::queue::messages;
 use sn17_teams::model::access::Caller;
+use sn17_teams::model::id::AssetId;
+use sn17_teams::model::library::filing;
+use sn17_teams::model::task::metadata::assets_of;
 
 use crate::App;
 use crate::assets::finish_work;
@@ -94,8 +96,7 @@ async fn delete_with_files(app: &App, id: TaskId) -> PortResult<bool> {
     blobs.extend(mesh_blobs(app, id, &meshed).await?);
     blobs.extend(source_mesh_blobs(app, id).await?);
     for hotkey in makers {
-        blobs
-            .extend(transact(app, move |tx| deletion::forget_submission(tx, id, hotkey)).await?.map(BlobKey));
+        blobs.extend(transact(app, move |tx| forget_submission(tx, id, hotkey)).await?.map(BlobKey));
     }
     let mut assets = Vec::new();
     if task.retention.is_library() {

@@ -2,18 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use sn17_core::choices::is_too_close;
 use sn17_core::ledger::{LoadSpec, Stored};
-use sn17_core::library::Maker;
 use sn17_core::state::{Item, Key, KeyHash, Task, TaskResult, TaskState, Verdict};
-use sn17_core::task::metadata::TaskMetadata;
 use sn17_core::task::order::Merits;
-use sn17_core::task::results::RejectedResult;
 use sn17_core::{Hotkey, TaskId, UnixMs, index, ss58};
 use sn17_teams::decisions::queue::allowed_miners::find_miner;
 use sn17_teams::decisions::source_meshes::SourceMeshOffer;
 use sn17_teams::decisions::warnings::used_seed;
+use sn17_teams::model::library::catalogue::Maker;
 use sn17_teams::model::task::complete_results;
+use sn17_teams::model::task::metadata::TaskMetadata;
+use sn17_teams::model::task::results::RejectedResult;
+use sn17_teams::model::votes::closeness::is_too_close;
 use sn17_wire::v1::{Waiting, Warning};
 
 use crate::clients::warnings::warnings_of;

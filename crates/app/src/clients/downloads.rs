@@ -6,7 +6,7 @@ use sn17_core::ledger::LoadSpec;
 use sn17_core::record::keys;
 use sn17_core::state::{CANCELLED, Key, ModelSet, Origin, Task, TaskState};
 use sn17_core::task::failure_reason;
-use sn17_core::task::metadata::MeshMode;
+use sn17_core::task::mesh_mode::MeshMode;
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_teams::model::access::Caller;
 

@@ -1,12 +1,12 @@
 //! Lets the tasks of a changed asset follow the asset: stops the unwanted tasks, and updates names, tags and links.
 
 use sn17_core::TaskId;
-use sn17_core::library::id::AssetId;
-use sn17_core::task::metadata::assets_of;
 use sn17_teams::decisions::asset::{links, store, wishes};
 use sn17_teams::decisions::pending::{self, NewLabels, Work};
 use sn17_teams::model::asset::Status;
+use sn17_teams::model::id::AssetId;
 use sn17_teams::model::task::TaskWithMetadata;
+use sn17_teams::model::task::metadata::assets_of;
 
 use crate::App;
 use crate::assets::{finish_work, pending_work, refresh_versions};

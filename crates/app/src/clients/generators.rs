@@ -2,10 +2,10 @@
 
 use futures_util::future::try_join;
 use sn17_core::scoring::PromptKind;
-use sn17_core::spending::{MicroUsd, MinerBill};
 use sn17_core::ss58;
 use sn17_teams::model::audience::Audience;
 use sn17_teams::model::bill::Bill;
+use sn17_teams::model::spending::{MicroUsd, MinerBill};
 use sn17_wire::v1::{Generator, GeneratorList};
 
 use crate::ports::PortResult;

@@ -1,11 +1,11 @@
 //! Renames and tags a task. A new name is also the name of the task's asset, and of the asset's other versions.
 
 use sn17_core::TaskId;
-use sn17_core::library::LabelError;
-use sn17_core::library::id::AssetId;
 use sn17_teams::decisions::asset::changes;
 use sn17_teams::decisions::library::labels::{self, LabelChange};
+use sn17_teams::model::id::AssetId;
 use sn17_teams::model::task::TaskWithMetadata;
+use sn17_wire::labels::LabelError;
 
 use crate::assets::all_assets;
 use crate::clients::following::update_tasks;

@@ -5,9 +5,9 @@ use std::ops::AddAssign;
 use serde::{Deserialize, Serialize};
 use sn17_core::index::OpenPosition;
 use sn17_core::state::{Item, KeyHash, Task, TaskState};
-use sn17_core::task::metadata::{TaskMetadata, assets_of};
 use sn17_teams::decisions::asset::wishes;
 use sn17_teams::decisions::teams::removal;
+use sn17_teams::model::task::metadata::{TaskMetadata, assets_of};
 
 use crate::App;
 use crate::assets::refresh_versions;

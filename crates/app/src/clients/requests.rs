@@ -8,18 +8,20 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use futures_util::future::{self, try_join};
 use sn17_core::disk::DISK_FULL;
-use sn17_core::library::{Asker, Fullness, Maker};
-use sn17_core::on_demand::attendance::kind_of;
 use sn17_core::scoring::PromptKind;
 use sn17_core::state::{Delivery, Origin, Priority, Prompt, RequestName, Task, Webhook};
 use sn17_core::task::NewTask;
 use sn17_core::task::creation::{self, AcceptedRequest};
-use sn17_core::task::inputs::{OptionValues, TaskInputs, View};
-use sn17_core::task::metadata::TaskMetadata;
 use sn17_core::{TaskId, UnixMs};
 use sn17_teams::decisions::asset::versions::{self, Predecessor};
 use sn17_teams::decisions::queue::allowed_miners;
-use sn17_wire::v1::{LibraryState, TaskOptions, WrongField};
+use sn17_teams::decisions::task::{self, RequestWithMetadata};
+use sn17_teams::model::library::catalogue::{Asker, Maker};
+use sn17_teams::model::library::room::Fullness;
+use sn17_teams::model::queue::attendance::kind_of;
+use sn17_teams::model::task::metadata::TaskMetadata;
+use sn17_wire::inputs::{OptionValues, TaskInputs, View};
+use sn17_wire::v1::{TaskOptions, WrongField};
 
 use crate::clients::following::update_tasks_beside;
 use crate::files::attached_images::view_key;
@@ -256,15 +258,18 @@ async fn take_task(
     let predecessor = request.predecessor.clone();
     let is_version = predecessor.is_some();
     let admitted = Box::pin(admit(app, caller, new, request, now)).await?;
-    let accepted = AcceptedRequest { idempotency_key: name, ..admitted };
+    let accepted = RequestWithMetadata {
+        accepted: AcceptedRequest { idempotency_key: name, ..admitted.accepted },
+        ..admitted
+    };
     let caller = caller.clone();
     let request = accepted.clone();
     let made = transact_at(app, now, move |tx| match &predecessor {
         Some(predecessor) => versions::create_successor(tx, &caller, predecessor, &request),
-        None => creation::create(tx, &request),
+        None => task::create(tx, &request),
     })
     .await?;
-    if made != accepted.task.id {
+    if made != accepted.accepted.task.id {
         discard(app, &accepted).await;
     }
     // The task is paid for, so its client must get its id.
@@ -281,7 +286,7 @@ pub(crate) async fn accept_request(
     caller: &Caller,
     request: AddTask,
     now: UnixMs,
-) -> Result<AcceptedRequest, AddTaskError> {
+) -> Result<RequestWithMetadata, AddTaskError> {
     check_regime(app, &request)?;
     admit(app, caller, new_task(app, caller, &request, now), request, now).await
 }
@@ -293,7 +298,7 @@ async fn admit(
     new: NewTask,
     request: AddTask,
     now: UnixMs,
-) -> Result<AcceptedRequest, AddTaskError> {
+) -> Result<RequestWithMetadata, AddTaskError> {
     let admitted = Box::pin(check_and_store(app, caller, new, request, now)).await;
     if let Some(cause) = admitted.as_ref().err().and_then(AddTaskError::refusal_cause) {
         count_refusal(app, cause).await;
@@ -308,7 +313,7 @@ async fn check_and_store(
     new: NewTask,
     request: AddTask,
     now: UnixMs,
-) -> Result<AcceptedRequest, AddTaskError> {
+) -> Result<RequestWithMetadata, AddTaskError> {
     let inputs = request.inputs();
     let AddTask { prompt, views, has_mesh_mode, options, results, is_bulk, .. } = request;
     if app.ports.blobs.disk_space().is_some_and(|disk| disk.is_full()) {
@@ -330,7 +335,7 @@ async fn check_and_store(
     }
     let library = library_for_new_task(app, caller).await?;
     if let Some(full) = library.filter(|library| library.fullness() == Fullness::Full) {
-        return Err(AddTaskError::LibraryFull(LibraryState::new(&full).warning.unwrap_or_default()));
+        return Err(AddTaskError::LibraryFull(full.state().warning.unwrap_or_default()));
     }
 
     // A blocked prompt takes no place. Moderation may cost money, so a task without a place is not moderated.
@@ -364,13 +369,13 @@ async fn check_and_store(
         miners,
         is_for_library: library.is_some(),
         has_mesh_mode,
-        metadata,
     };
+    let request = RequestWithMetadata { accepted, metadata };
     if let Some(retry_after_secs) = charged? {
-        discard(app, &accepted).await;
+        discard(app, &request).await;
         return Err(AddTaskError::QuotaExceeded { retry_after_secs });
     }
-    Ok(accepted)
+    Ok(request)
 }
 
 /// A batch's tasks use none of the key's turns, so the same key's next single task still comes first (TK-2).
@@ -382,8 +387,8 @@ async fn priority_of(app: &App, caller: &Caller, is_bulk: bool, now: UnixMs) -> 
 }
 
 /// Deletes the input images of a task that was not created.
-pub(crate) async fn discard(app: &App, request: &AcceptedRequest) {
-    let Prompt::Image { blob, .. } = &request.task.prompt else { return };
+pub(crate) async fn discard(app: &App, request: &RequestWithMetadata) {
+    let Prompt::Image { blob, .. } = &request.accepted.task.prompt else { return };
     let views = request.metadata.inputs.views.keys().copied().chain([View::Front]);
     let blobs: Vec<BlobKey> = views.map(|view| view_key(blob, view)).collect();
     if let Err(error) = delete_blobs(app, &blobs).await {

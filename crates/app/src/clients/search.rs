@@ -3,15 +3,16 @@
 use std::collections::BTreeMap;
 
 use futures_util::future::try_join_all;
-use sn17_core::choices::Opinion;
 use sn17_core::index::OpenPosition;
 use sn17_core::ledger::{LoadSpec, Stored};
-use sn17_core::library::{Shelving, fold};
-use sn17_core::record::{self, keys};
 use sn17_core::state::{Item, Key, KeyHash};
-use sn17_core::task::metadata::{TaskMetadata, may_have_metadata};
-use sn17_core::{TaskId, UnixMs, ss58};
+use sn17_core::{TaskId, UnixMs, record, ss58};
 use sn17_teams::decisions::library::search::{MinerFilter, TaskFilter, VoteFilter};
+use sn17_teams::model::keys;
+use sn17_teams::model::library::catalogue::Shelving;
+use sn17_teams::model::library::folding::fold;
+use sn17_teams::model::task::metadata::{TaskMetadata, may_have_metadata};
+use sn17_teams::model::votes::choice::Opinion;
 
 use crate::clients::details::{details_of, name_miners};
 use crate::library::metadata::{as_stored, metadata_of_tasks};

@@ -1,12 +1,12 @@
 //! Reads a task's warnings. Warnings are stored in the task's metadata, so they move and are deleted with the task.
 
-use sn17_core::on_demand::GeneratorErrors;
-use sn17_core::record::keys;
 use sn17_core::state::Task;
-use sn17_core::task::metadata::TaskMetadata;
 use sn17_core::{TaskId, ss58};
 use sn17_teams::decisions::warnings::{self, TaskWarning};
+use sn17_teams::model::generator_errors::GeneratorErrors;
+use sn17_teams::model::keys;
 use sn17_teams::model::task::complete_results;
+use sn17_teams::model::task::metadata::TaskMetadata;
 use sn17_wire::v1::Warning;
 
 use crate::App;

@@ -135,9 +135,11 @@ impl App {
     pub async fn note_leaderboard(&self) -> PortResult<Leaderboard> {
         let mut leaderboard = current_leaderboard(self).await?;
         if self.policy.ranks_by_rating() {
-            let performances =
-                crate::records::list::<sn17_core::on_demand::Performance>(&*self.ports.ledger, self.now())
-                    .await?;
+            let performances = crate::records::list::<sn17_teams::model::queue::performance::Performance>(
+                &*self.ports.ledger,
+                self.now(),
+            )
+            .await?;
             leaderboard.synthetic |= performances.values().any(|performance| performance.synthetic);
         }
         let noted = leaderboard.clone();

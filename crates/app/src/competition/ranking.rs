@@ -8,14 +8,14 @@ use sn17_core::leaderboard::Leaderboard;
 use sn17_core::ledger::LoadSpec;
 use sn17_core::miner::activity::MinerActivity;
 use sn17_core::miner::track_record::TrackRecord;
-use sn17_core::on_demand::Performance;
-use sn17_core::on_demand::precedence::Precedence;
 use sn17_core::record::keys;
 use sn17_core::ss58;
 use sn17_core::state::{Key, Neuron};
 use sn17_teams::model::audience::Audience;
 use sn17_teams::model::miner::member::Member;
 use sn17_teams::model::miner::status::MinerStatus;
+use sn17_teams::model::queue::performance::Performance;
+use sn17_teams::model::queue::precedence::Precedence;
 use sn17_wire::leaderboard::{LeaderboardReply, LeaderboardRow, WorkFigures};
 use sn17_wire::v1::MinerState;
 

@@ -1,11 +1,11 @@
 //! The images that accompany other files: a task's further views lie beside its input image, and an image that a miner generated
 //! from the text prompt lies beside that miner's splat.
 
-use sn17_core::library::filing::{self, Plan};
 use sn17_core::state::{Prompt, Task};
-use sn17_core::task::inputs::View;
-use sn17_core::task::metadata::TaskMetadata;
-use sn17_core::{Hotkey, TaskId, ss58};
+use sn17_core::{Hotkey, TaskId, library, ss58};
+use sn17_teams::model::library::filing::Plan;
+use sn17_teams::model::task::metadata::TaskMetadata;
+use sn17_wire::inputs::View;
 
 use crate::App;
 use crate::files::blobs::{beside_kept, blob_if_any, copy_if_any};
@@ -59,7 +59,7 @@ impl App {
         task: &Task,
         hotkey: Hotkey,
     ) -> PortResult<Option<BlobRead>> {
-        let archived = task.retention.is_library().then(|| filing::splat_blob(id, &hotkey));
+        let archived = task.retention.is_library().then(|| library::splat_blob(id, &hotkey));
         let result = task.results.iter().find(|result| result.hotkey == hotkey);
         let kept = result.and_then(|result| kept_image_key(&result.blob));
         let kept = kept.or_else(|| kept_image_key(&archived?));
@@ -76,12 +76,12 @@ impl App {
 pub(crate) async fn archive_attachments(app: &App, plan: &Plan, metadata: &TaskMetadata) -> PortResult<u64> {
     let mut bytes = 0;
     if plan.picture.is_some() {
-        bytes += copy_views(app, &plan.task, metadata, &filing::prompt_blob(plan.id)).await?;
+        bytes += copy_views(app, &plan.task, metadata, &library::prompt_blob(plan.id)).await?;
     }
     for object in plan.objects.iter().filter(|object| metadata.generated_images.contains(&object.hotkey)) {
         let image = app.generated_image(plan.id, &plan.task, object.hotkey).await?;
         bytes +=
-            copy_if_any(app, image, kept_image_key(&filing::splat_blob(plan.id, &object.hotkey))).await?;
+            copy_if_any(app, image, kept_image_key(&library::splat_blob(plan.id, &object.hotkey))).await?;
     }
     Ok(bytes)
 }

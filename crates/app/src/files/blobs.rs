@@ -4,8 +4,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures_util::{StreamExt as _, TryStreamExt as _, future, stream};
-use sn17_core::keeping;
-use sn17_core::library::filing;
+use sn17_core::{keeping, library};
 
 use crate::App;
 use crate::ports::{BlobKey, BlobRead, Blobs, PortError, PortErrorKind, PortResult};
@@ -64,7 +63,7 @@ pub(crate) async fn copy(blobs: &dyn Blobs, mut from: BlobRead, to: &BlobKey) ->
 
 /// The blob with this suffix beside a kept or archived splat. `None` for any other splat.
 pub(crate) fn beside_kept(splat: &str, ending: &str) -> Option<BlobKey> {
-    let is_kept = splat.starts_with(keeping::FOLDER) || splat.starts_with(filing::FOLDER);
+    let is_kept = splat.starts_with(keeping::FOLDER) || splat.starts_with(library::FOLDER);
     is_kept.then(|| BlobKey(format!("{splat}.{ending}")))
 }
 

@@ -1,8 +1,8 @@
 //! Holds back the removal of expired rows and old files until tasks have been renewed or filed.
 
 use sn17_core::UnixMs;
-use sn17_core::library::filing::Round;
-use sn17_core::on_demand::uptime::{FILE_AGE_SECS_MAX, Uptime};
+use sn17_teams::model::library::filing::Round;
+use sn17_teams::model::uptime::{FILE_AGE_SECS_MAX, Uptime};
 
 use crate::App;
 use crate::files::removal_limit::removal_time;

@@ -5,12 +5,12 @@
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use sn17_core::originals::BYTES_MAX;
 use sn17_core::state::{Task, TaskResult};
 use sn17_core::{Hotkey, TaskId};
 use sn17_splat::{Limits, MeshFormat};
 use sn17_teams::model::keys;
 use sn17_teams::model::mesh_export::{ExportOptions, Scale};
+use sn17_wire::originals::BYTES_MAX;
 use sn17_wire::v1::Warning;
 
 use crate::App;

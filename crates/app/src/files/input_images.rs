@@ -3,10 +3,9 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
-use sn17_core::TaskId;
-use sn17_core::library::filing;
 use sn17_core::state::{Prompt, Task};
 use sn17_core::task::ending;
+use sn17_core::{TaskId, library};
 
 use crate::App;
 use crate::files::blobs::{blob_if_any, whole};
@@ -25,7 +24,7 @@ pub(crate) async fn input_image(
     let image = match app.ports.blobs.get(&BlobKey(blob.to_owned())).await {
         Err(error) if error.kind == PortErrorKind::NotFound && app.policy.has_entries() => {
             let id = blob.strip_prefix("prompts/").and_then(|id| id.parse().ok()).ok_or(error)?;
-            app.ports.blobs.get(&BlobKey(filing::prompt_blob(id))).await?
+            app.ports.blobs.get(&BlobKey(library::prompt_blob(id))).await?
         }
         image => image?,
     };

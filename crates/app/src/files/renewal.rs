@@ -1,9 +1,9 @@
 //! Restarts the lifetime of the files and submissions that a task still needs.
 
-use sn17_core::on_demand::clockless;
-use sn17_core::on_demand::uptime::RENEWED_FROM_SECS;
 use sn17_core::state::{Prompt, SubmissionState, Task};
 use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_teams::decisions::queue::clockless;
+use sn17_teams::model::uptime::RENEWED_FROM_SECS;
 
 use crate::App;
 use crate::files::attached_images::{uploaded_attachments, uploaded_image_key};

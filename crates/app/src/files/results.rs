@@ -1,9 +1,9 @@
-//! Reads the splats and the rejected results of a task. `sn17_core::task::results` decides what a client may download.
+//! Reads the splats and the rejected results of a task. `sn17_teams::model::task::results` decides what a client may download.
 
-use sn17_core::TaskId;
 use sn17_core::state::{Task, TaskResult};
-use sn17_core::task::results::{self, RejectedResult};
+use sn17_core::{TaskId, task};
 use sn17_splat::Limits;
+use sn17_teams::model::task::results::{self, RejectedResult};
 
 use crate::App;
 use crate::files::blobs::blob_if_any;
@@ -37,5 +37,5 @@ impl App {
 
 /// A competition withholds the files of an open task, so that no miner can submit a copy.
 pub(crate) fn withholds_files(app: &App, task: &Task) -> bool {
-    results::are_withheld(task, app.now(), &app.policy)
+    task::are_withheld(task, app.now(), &app.policy)
 }

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use sn17_core::record::keys;
 use sn17_core::state::{Key, Task, TaskResult};
-use sn17_core::task::metadata::{TaskMetadata, has_labels};
-use sn17_core::task::results;
-use sn17_core::task::source_mesh::SourceMesh;
 use sn17_core::{Hotkey, TaskId, UnixMs, ss58};
 use sn17_teams::decisions::source_meshes::{self, SourceMeshOffer};
+use sn17_teams::model::keys;
+use sn17_teams::model::task::metadata::{TaskMetadata, has_labels};
+use sn17_teams::model::task::results;
+use sn17_teams::model::task::source_mesh::{SourceMesh, SourceMeshes};
 
 use crate::files::blobs::{beside_kept, blob_if_any};
 use crate::files::results::withholds_files;
@@ -120,6 +120,7 @@ pub(crate) async fn source_meshes_as_of(
     task: TaskId,
     as_of: UnixMs,
 ) -> PortResult<Vec<SourceMesh>> {
-    let found = records::read(&*app.ports.ledger, as_of, &keys::source_meshes(task).id).await?;
-    Ok(found.map(|found| found.value).unwrap_or_default())
+    let found =
+        records::read::<SourceMeshes>(&*app.ports.ledger, as_of, &keys::source_meshes(task).id).await?;
+    Ok(found.map(|found| found.value.0).unwrap_or_default())
 }

@@ -9,8 +9,8 @@ use sn17_core::index::{OpenPosition, OpenQueue};
 use sn17_core::ledger::{LoadSpec, OpenPage};
 use sn17_core::lending::{self, ReturnReply, Returned};
 use sn17_core::state::{Key, Prompt};
-use sn17_core::task::inputs::TaskInputs;
 use sn17_core::{Hotkey, TaskId};
+use sn17_wire::inputs::TaskInputs;
 
 use crate::files::input_images::prompt_text_within;
 use crate::files::upload::SplatUpload;

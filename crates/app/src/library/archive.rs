@@ -1,13 +1,12 @@
 //! Archives the files of an ended task in the library. Archiving is safe to repeat, and copies only new files.
 
-use sn17_core::library::filing::{self, Filed, LooseObject, Plan};
 use sn17_core::state::Task;
-use sn17_core::task::metadata::assets_of;
-use sn17_core::task::source_mesh::{MeshStage, SourceMesh};
-use sn17_core::{TaskId, UnixMs};
+use sn17_core::{TaskId, UnixMs, library};
 use sn17_teams::decisions::library::archive::{self, ArchivedCopies};
+use sn17_teams::model::library::filing::{self, Filed, LooseObject, Plan};
 use sn17_teams::model::task::TaskWithMetadata;
-use sn17_wire::v1::LibraryState;
+use sn17_teams::model::task::metadata::assets_of;
+use sn17_teams::model::task::source_mesh::{MeshStage, SourceMesh};
 
 use crate::App;
 use crate::assets::refresh_versions;
@@ -25,10 +24,10 @@ pub(crate) fn archived_blobs(id: TaskId, task: &Task) -> Vec<BlobKey> {
     if !task.retention.is_library() {
         return blobs;
     }
-    blobs.push(BlobKey(filing::prompt_blob(id)));
-    blobs.extend(view_keys(&filing::prompt_blob(id)));
+    blobs.push(BlobKey(library::prompt_blob(id)));
+    blobs.extend(view_keys(&library::prompt_blob(id)));
     for hotkey in filing::makers(task) {
-        blobs.extend(blobs_beside(&filing::splat_blob(id, &hotkey)));
+        blobs.extend(blobs_beside(&library::splat_blob(id, &hotkey)));
     }
     blobs
 }
@@ -67,7 +66,7 @@ async fn try_to_archive(app: &App, id: TaskId) -> PortResult<Attempt<()>> {
         Filed::Done => {}
     }
     delete_kept_copies(app, &plan).await?;
-    if has_grown && let Some(warning) = LibraryState::new(&app.library().await?).warning {
+    if has_grown && let Some(warning) = app.library().await?.state().warning {
         tracing::warn!("{warning}");
     }
     // One commit holds a limited number of results. The remaining results need a new plan.
@@ -78,10 +77,10 @@ async fn copy_into_library(app: &App, plan: &Plan, as_of: UnixMs) -> PortResult<
     let id = plan.id;
     let mut copies = ArchivedCopies::default();
     if let Some(picture) = &plan.picture {
-        copies.bytes += copy_needed(app, id, picture, Some(BlobKey(filing::prompt_blob(id)))).await?;
+        copies.bytes += copy_needed(app, id, picture, Some(BlobKey(library::prompt_blob(id)))).await?;
     }
     for LooseObject { hotkey, blob } in &plan.objects {
-        let archived = filing::splat_blob(id, hotkey);
+        let archived = library::splat_blob(id, hotkey);
         for picture in PICTURES {
             let from = picture_beside(app, id, *hotkey, blob, picture).await?;
             copies.bytes += copy_if_any(app, from, kept_key(&archived, picture)).await?;
@@ -89,7 +88,7 @@ async fn copy_into_library(app: &App, plan: &Plan, as_of: UnixMs) -> PortResult<
         copies.bytes += copy_needed(app, id, blob, Some(BlobKey(archived))).await?;
     }
     for LooseObject { hotkey, blob } in unarchived_source_meshes(app, plan, as_of).await? {
-        let archived = kept_source_mesh_key(&filing::splat_blob(id, &hotkey));
+        let archived = kept_source_mesh_key(&library::splat_blob(id, &hotkey));
         let bytes = copy_needed(app, id, &blob, archived).await?;
         copies.bytes += bytes;
         if bytes > 0 {

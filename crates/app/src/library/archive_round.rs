@@ -2,11 +2,11 @@
 
 use sn17_core::TaskId;
 use sn17_core::ledger::LoadSpec;
-use sn17_core::library::Shelving;
-use sn17_core::library::filing::Round;
-use sn17_core::record::keys;
 use sn17_core::state::{Key, TaskState};
-use sn17_core::task::metadata::TaskMetadata;
+use sn17_teams::model::keys;
+use sn17_teams::model::library::catalogue::Shelving;
+use sn17_teams::model::library::filing::Round;
+use sn17_teams::model::task::metadata::TaskMetadata;
 
 use crate::App;
 use crate::files::renewal::renew_late_results;

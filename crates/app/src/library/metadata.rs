@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use futures_util::future::try_join_all;
-use sn17_core::TaskId;
-use sn17_core::record::{self, keys};
 use sn17_core::state::{KeyHash, Task};
-use sn17_core::task::metadata::{TaskMetadata, has_labels, may_have_metadata};
+use sn17_core::{TaskId, record};
+use sn17_teams::model::keys;
 use sn17_teams::model::task::complete_results;
+use sn17_teams::model::task::metadata::{TaskMetadata, has_labels, may_have_metadata};
 
 use crate::App;
 use crate::ports::PortResult;

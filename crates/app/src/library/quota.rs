@@ -1,9 +1,9 @@
 //! Reads and changes the library's settings and storage quota.
 
-use sn17_core::library::Library;
-use sn17_core::on_demand::Performance;
 use sn17_teams::decisions::library::quota::{self, LibraryChange};
 use sn17_teams::model::access::SMOKE_OWNER;
+use sn17_teams::model::library::room::Library;
+use sn17_teams::model::queue::performance::Performance;
 
 use crate::ports::PortResult;
 use crate::records::{ONLY, Record};

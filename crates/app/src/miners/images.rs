@@ -1,10 +1,10 @@
 //! Gives a task's further views to its miners, and takes the images that miners generate from a text prompt.
 
 use bytes::Bytes;
-use sn17_core::on_demand::parking::is_unfinished_holder;
-use sn17_core::task::inputs::View;
 use sn17_core::{Hotkey, TaskId};
 use sn17_teams::decisions::generated_image;
+use sn17_teams::model::queue::parking::is_unfinished_holder;
+use sn17_wire::inputs::View;
 
 use crate::App;
 use crate::files::attached_images::uploaded_image_key;

@@ -2,10 +2,11 @@
 
 use sn17_core::pull::{self, Pull, PullReply, Pulled};
 use sn17_core::state::Prompt;
-use sn17_core::task::inputs::TaskInputs;
 use sn17_core::{Hotkey, TaskId};
+use sn17_teams::decisions::queue::held_task::PulledWithInputs;
 use sn17_teams::model::miner::pull::PullOptions;
 use sn17_wire::dendrite::VerifiedDendrite;
+use sn17_wire::inputs::TaskInputs;
 
 use crate::App;
 use crate::files::input_images::{fail_for_lost_image, prompt_text_within};
@@ -95,7 +96,7 @@ impl App {
     ) -> PortResult<PullAnswer> {
         let mut lost = None;
         loop {
-            let Pulled { reply, seed, inputs, is_withdrawn, takes_late_object } =
+            let PulledWithInputs { pulled: Pulled { reply, seed, is_withdrawn }, inputs, takes_late_object } =
                 match self.policy.presence_rules() {
                     Some(rules) => Box::pin(pull_on_demand(self, hotkey, &options, lost, rules)).await?,
                     None => {
@@ -154,7 +155,7 @@ async fn decide_pull(
     hotkey: Hotkey,
     lost: Option<TaskId>,
     replaces_overdue: bool,
-) -> PortResult<Pulled> {
+) -> PortResult<PulledWithInputs> {
     turn_page(app).await;
     let slowdown = current_slowdown(app).await.map(|slowdown| (slowdown, app.random()));
     let owners = current_owners(app).await;
@@ -182,5 +183,5 @@ async fn decide_pull(
     {
         app.prompts.note_given(hotkey, prompt);
     }
-    Ok(pulled)
+    Ok(pulled.into())
 }

@@ -2,7 +2,8 @@
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use sn17_core::state::{Block, Key, Neuron, Roster};
-use sn17_core::{Hotkey, UnixMs, members, miner};
+use sn17_core::{Hotkey, UnixMs, miner};
+use sn17_teams::decisions::members::roster;
 use sn17_wire::metagraph::NEURONS_MAX;
 
 use crate::App;
@@ -92,7 +93,7 @@ async fn try_to_apply(app: &App, mut new: Roster) -> PortResult<Attempt<Refreshe
     if new.block.is_none() {
         named.extend(app.miner_names().await?.into_keys());
         named.retain(|hotkey| old.neurons.iter().any(|neuron| neuron.hotkey == *hotkey));
-        new = members::merged(new.neurons, &old, &named);
+        new = roster::merged(new.neurons, &old, &named);
     }
     let refreshed = Refreshed { miners: new.neurons.len(), block: new.block };
     let mut departed = miner::departed(&old, &new);
@@ -100,7 +101,7 @@ async fn try_to_apply(app: &App, mut new: Roster) -> PortResult<Attempt<Refreshe
     let departed = stream::iter(departed).map(Ok);
     departed.try_for_each_concurrent(PARALLEL, |hotkey| deregister(app, hotkey)).await?;
     let noted = new.clone();
-    if !transact(app, move |tx| members::replace(tx, &noted, fence)).await? {
+    if !transact(app, move |tx| roster::replace(tx, &noted, fence)).await? {
         return Ok(Attempt::Outdated);
     }
     note_owners(app, &new.neurons);

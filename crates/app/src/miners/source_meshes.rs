@@ -4,13 +4,12 @@
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _};
 use sn17_core::ledger::{Effect, LoadSpec, View};
-use sn17_core::originals::WITHIN_SECS;
 use sn17_core::state::{Key, Retention, Task, TaskState};
-use sn17_core::task::results;
-use sn17_core::task::source_mesh::{MeshStage, SourceMesh};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_teams::decisions::source_meshes::{self, AnnouncedMesh, UploadStep};
-use sn17_wire::originals::Next;
+use sn17_teams::model::task::results;
+use sn17_teams::model::task::source_mesh::{MeshStage, SourceMesh};
+use sn17_wire::originals::{Next, WITHIN_SECS};
 
 use crate::files::blobs::{blob_if_any, delete_blobs};
 use crate::files::source_meshes::{

@@ -4,7 +4,6 @@
 use bytes::Bytes;
 use sha2::{Digest as _, Sha256};
 use sn17_core::ledger::LoadSpec;
-use sn17_core::spending::has_paid;
 use sn17_core::state::{Key, Prompt, Task, TaskState};
 use sn17_core::submit::{Submit, SubmitReply};
 use sn17_core::{Hotkey, TaskId, UnixMs};
@@ -13,6 +12,7 @@ use sn17_teams::decisions::queue::check_in;
 use sn17_teams::decisions::stack_generator::schedule;
 use sn17_teams::model::keys;
 use sn17_teams::model::miner::status::MinerStatus;
+use sn17_teams::model::spending::has_paid;
 use sn17_teams::model::stack_generator::{GeneratorState, Phase};
 
 use crate::files::input_images::prompt_text;

@@ -4,9 +4,9 @@ use sn17_core::health::{
     DAY_SECS, Gauges, HOUR_SECS, Health, HealthRecord, Summary, is_alarming, period_start, span_start,
 };
 use sn17_core::ledger::QueueName;
-use sn17_core::on_demand::attendance::Availability;
 use sn17_core::record::parse;
 use sn17_teams::model::audience::Audience;
+use sn17_teams::model::queue::attendance::Availability;
 
 use crate::App;
 use crate::ports::PortResult;

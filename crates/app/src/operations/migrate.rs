@@ -2,9 +2,9 @@
 
 use serde::Deserialize;
 use sn17_core::UnixMs;
-use sn17_core::on_demand::Performance;
 use sn17_core::state::{Item, TaskKind};
 use sn17_teams::model::miner::status::MinerStatus;
+use sn17_teams::model::queue::performance::Performance;
 
 use crate::operations::policy_kind::PolicyKind;
 use crate::records::Record as _;
@@ -66,10 +66,10 @@ fn made_up_at(item: &Item) -> Option<UnixMs> {
 
 #[cfg(test)]
 mod tests {
-    use sn17_core::on_demand::Presence;
     use sn17_core::policy::OnDemandRules;
     use sn17_core::state::{Assignment, Prompt};
     use sn17_core::{Hotkey, TaskId};
+    use sn17_teams::model::queue::presence::Presence;
 
     use super::PolicyKind::{Competition, OnDemand};
     use super::*;

@@ -16,6 +16,7 @@ use sn17_core::load::slowdown::Slowdown;
 use sn17_core::state::{Key, Neuron, PastVerdict};
 use sn17_core::verdicts::PAGE_VERDICTS;
 use sn17_teams::model::audience::Audience;
+use sn17_teams::model::library::room::Library;
 use sn17_wire::status::{SettledSubmission, Status};
 use sn17_wire::v1::{LibraryState, MinerState};
 
@@ -29,7 +30,6 @@ use crate::process::memory::VERDICTS_MAX;
 use crate::queue::miners::load_lineup;
 use crate::records::ONLY;
 use crate::scoring::dead_letters::DEAD_LETTERS_MAX;
-
 use models::ModelUsage;
 use weights::ChainWeights;
 
@@ -148,7 +148,7 @@ impl App {
             disk: self.ports.blobs.disk_space(),
             weights: self.record(ONLY).await?.map(|note: weights::WeightsNote| note.shown),
             miner_states: states.into_values().collect(),
-            library: self.record(ONLY).await?.as_ref().map(LibraryState::new),
+            library: self.record(ONLY).await?.as_ref().map(Library::state),
             scoring_behind: self.record::<Slowdown>(ONLY).await?.map(ScoringBehind::from),
             prompt_models: models::prompt_models(self).await?,
             image_model: models::image_model(self).await?,

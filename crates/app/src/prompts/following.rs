@@ -3,9 +3,9 @@
 //! The fetched prompts join this network's own collector. Its batches already reach every host, survive a restart, and are
 //! rewritten before their blobs expire.
 
-use sn17_core::library::id::hex_hash;
 use sn17_core::prompts::collector::{CollectorRules, Refresh};
 use sn17_core::record::RecordKey;
+use sn17_teams::model::id::hex_hash;
 
 use crate::App;
 use crate::ports::PortResult;

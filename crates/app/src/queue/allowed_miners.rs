@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use futures_util::future::try_join_all;
 use sn17_core::TaskId;
-use sn17_core::on_demand::chosen::ChosenMiners;
-use sn17_core::record::keys;
 use sn17_core::state::KeyHash;
-use sn17_core::task::metadata::TaskMetadata;
 use sn17_teams::decisions::queue::allowed_miners;
+use sn17_teams::model::keys;
+use sn17_teams::model::queue::chosen::ChosenMiners;
+use sn17_teams::model::task::metadata::TaskMetadata;
 
 use crate::App;
 use crate::library::metadata::metadata_of_tasks;

@@ -1,10 +1,9 @@
 //! Hands queued tasks over to the competition after a change of policy.
 
 use sn17_core::index::OpenPosition;
-use sn17_core::on_demand::clockless;
 use sn17_core::pull::search::{PAGE, SEARCH_MAX};
 use sn17_core::{TaskId, UnixMs};
-use sn17_teams::decisions::queue::handover;
+use sn17_teams::decisions::queue::{clockless, handover};
 
 use crate::App;
 use crate::ports::PortResult;

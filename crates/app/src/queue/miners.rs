@@ -3,19 +3,21 @@
 use std::collections::BTreeMap;
 
 use futures_util::future::{try_join, try_join_all};
-use sn17_core::choices::Ratings;
-use sn17_core::on_demand::chosen::ChosenMiners;
-use sn17_core::on_demand::uptime::Uptime;
-use sn17_core::on_demand::{Crowd, GeneratorErrors, Presence};
 use sn17_core::policy::OnDemandRules;
-use sn17_core::record::keys;
 use sn17_core::state::{Task, TaskState};
-use sn17_core::task::metadata::TaskMetadata;
 use sn17_core::{Hotkey, TaskId, UnixMs, ss58};
 use sn17_teams::decisions::queue::allowed_miners;
 use sn17_teams::decisions::queue::waiting::Explainer;
 use sn17_teams::model::audience::Audience;
+use sn17_teams::model::generator_errors::GeneratorErrors;
+use sn17_teams::model::keys;
 use sn17_teams::model::miner::status::{MinerStatus, crowd_of};
+use sn17_teams::model::queue::chosen::ChosenMiners;
+use sn17_teams::model::queue::crowd::Crowd;
+use sn17_teams::model::queue::presence::Presence;
+use sn17_teams::model::task::metadata::TaskMetadata;
+use sn17_teams::model::uptime::Uptime;
+use sn17_teams::model::votes::ratings::Ratings;
 use sn17_wire::v1::{MinerState, Waiting};
 
 use crate::App;
@@ -36,7 +38,7 @@ impl Lineup {
     pub(crate) fn states(&self, reader: Audience<'_>) -> BTreeMap<String, MinerState> {
         let state_of = |miner: &MinerStatus| {
             let Presence { hotkey, until, .. } = miner.presence;
-            let mut state = MinerState::new(self.name_of(&hotkey), &miner.availability(reader, self.now));
+            let mut state = miner.availability(reader, self.now).state_of(self.name_of(&hotkey));
             // A ready or working miner can still be paused for some tasks.
             if let Some(pause) = miner.pause(reader).filter(|_| self.now < until) {
                 state.cause = Some(pause.cause);

@@ -5,18 +5,20 @@ use std::sync::Arc;
 use futures_util::future::select;
 use sn17_core::policy::OnDemandRules;
 use sn17_core::pull::{PullReply, Pulled};
-use sn17_core::spending::Spent;
 use sn17_core::state::Key;
 use sn17_core::transaction::{Decision, Transaction};
-use sn17_core::{Hotkey, TaskId, UnixMs, on_demand};
+use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_teams::decisions::billing::PaidCalls;
 use sn17_teams::decisions::queue::assignment::{self, Selection};
+use sn17_teams::decisions::queue::check_in;
+use sn17_teams::decisions::queue::held_task::{self, PulledWithInputs};
 use sn17_teams::decisions::queue::readiness::{self, Readiness};
-use sn17_teams::decisions::queue::{check_in, held_task};
 use sn17_teams::decisions::ratings;
 use sn17_teams::model::audience::Audience;
 use sn17_teams::model::miner::MinerModel;
 use sn17_teams::model::miner::pull::PullOptions;
+use sn17_teams::model::queue::assigning::Choice;
+use sn17_teams::model::spending::Spent;
 
 use super::arrivals::{Arrival, Arrivals};
 use crate::App;
@@ -63,7 +65,7 @@ pub(crate) async fn pull_on_demand(
     options: &PullOptions,
     lost: Option<TaskId>,
     rules: &OnDemandRules,
-) -> PortResult<Pulled> {
+) -> PortResult<PulledWithInputs> {
     let pull = Arc::new(PullRequest { hotkey, options: options.clone(), lost, rules: *rules });
     let patience_secs = options.timeout_secs.saturating_sub(app.policy.submissions.wait_margin_secs);
     // A running job may finish at any moment, and its miner cannot deliver during a pull.
@@ -79,7 +81,7 @@ pub(crate) async fn pull_on_demand(
         let arrival = app.arrivals.as_ref().filter(|_| hold_secs > 0).map(Arrivals::next);
         let Some(checked_in) = check_in(app, &pull).await? else {
             let cooldown_until = app.now().plus_secs(app.policy.miners.unregistered_secs).secs();
-            return Ok(Pulled::without_task(PullReply::Unregistered { cooldown_until }));
+            return Ok(Pulled::without_task(PullReply::Unregistered { cooldown_until }).into());
         };
         let miner = &checked_in.miner;
         if let Some(Spent { task, calls }) = uncharged.take() {
@@ -120,12 +122,12 @@ pub(crate) async fn pull_on_demand(
         let pause_secs = if found.is_deferred { 1 } else { miner.performance.idle_secs(now, rules) };
         match arrival.filter(|_| !app.is_leaving()) {
             _ if found.task.is_some() => decisions += 1,
-            None => return Ok(Pulled::come_back_at(now.secs() + pause_secs)),
+            None => return Ok(Pulled::come_back_at(now.secs() + pause_secs).into()),
             Some(_) if now >= hold_until => break,
             Some(arrival) => hold(app, hotkey, arrival, hold_until.min(now.plus_secs(pause_secs))).await,
         }
     }
-    Ok(Pulled::come_back_at(app.now().secs()))
+    Ok(Pulled::come_back_at(app.now().secs()).into())
 }
 
 impl App {
@@ -176,13 +178,9 @@ async fn settle_earlier_tasks(app: &App, miner: &MinerModel, options: &PullOptio
 }
 
 /// Searches for a task and tries to assign it. The next check-in shows whether the assignment succeeded.
-async fn assign_next(
-    app: &App,
-    miner: &Arc<MinerModel>,
-    rules: &OnDemandRules,
-) -> PortResult<on_demand::Choice> {
+async fn assign_next(app: &App, miner: &Arc<MinerModel>, rules: &OnDemandRules) -> PortResult<Choice> {
     if !miner.status.attendance(Audience::Anyone).can_begin() {
-        return Ok(on_demand::Choice::default());
+        return Ok(Choice::default());
     }
     let search = search_task(app, &miner.status, rules).await?;
     let miner = Arc::clone(miner);

@@ -2,14 +2,14 @@
 
 use futures_util::future::try_join;
 use sn17_core::ledger::LoadSpec;
-use sn17_core::on_demand::chosen::ChosenMiners;
-use sn17_core::on_demand::uptime::Uptime;
 use sn17_core::policy::OnDemandRules;
 use sn17_core::state::{Key, Task, TaskState};
 use sn17_core::{TaskId, UnixMs};
 use sn17_teams::decisions::queue::missing_results::{Miners, is_half_finished};
 use sn17_teams::decisions::queue::review;
 use sn17_teams::model::miner::status::MinerStatus;
+use sn17_teams::model::queue::chosen::ChosenMiners;
+use sn17_teams::model::uptime::Uptime;
 
 use super::arrivals::Arrivals;
 use crate::App;

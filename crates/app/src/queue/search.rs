@@ -2,14 +2,15 @@
 
 use sn17_core::TaskId;
 use sn17_core::index::{OpenPosition, OpenQueue};
-use sn17_core::on_demand::backlog::Backlog;
-use sn17_core::on_demand::cursor::Line;
-use sn17_core::on_demand::{Choice, Crowd};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::pull::search::{PAGE, SEARCH_MAX};
 use sn17_core::state::{KeyHash, Priority, Task};
 use sn17_teams::model::miner::overtaking::Cursors;
 use sn17_teams::model::miner::status::MinerStatus;
+use sn17_teams::model::queue::assigning::Choice;
+use sn17_teams::model::queue::backlog::Backlog;
+use sn17_teams::model::queue::crowd::Crowd;
+use sn17_teams::model::queue::cursor::Line;
 
 use crate::App;
 use crate::ports::PortResult;

@@ -5,13 +5,13 @@ use std::sync::Arc;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use sn17_core::index::queued_due_entry;
 use sn17_core::ledger::LoadSpec;
-use sn17_core::on_demand::clockless;
-use sn17_core::on_demand::uptime::{RENEWED_FROM_SECS, Round, Uptime};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::pull::search::SEARCH_MAX;
 use sn17_core::state::{Key, Task, TaskState};
 use sn17_core::{TaskId, UnixMs};
+use sn17_teams::decisions::queue::clockless;
 use sn17_teams::decisions::queue::review::{self, POSTPONED_SECS_MAX, Reviewed};
+use sn17_teams::model::uptime::{RENEWED_FROM_SECS, Round, Uptime};
 
 use crate::App;
 use crate::files::renewal::renew;

@@ -2,11 +2,11 @@
 
 use bytes::Bytes;
 use sn17_core::ledger::LoadSpec;
-use sn17_core::originals::BYTES_MAX;
 use sn17_core::state::Key;
-use sn17_core::task::source_mesh::MeshStage;
 use sn17_core::{Hotkey, TaskId};
 use sn17_teams::decisions::source_meshes;
+use sn17_teams::model::task::source_mesh::MeshStage;
+use sn17_wire::originals::BYTES_MAX;
 
 use crate::App;
 use crate::files::blobs::{fetch, put};

@@ -8,13 +8,13 @@ use base64::engine::general_purpose::STANDARD;
 use parking_lot::Mutex;
 use secrecy::{ExposeSecret, SecretBox};
 use sn17_core::ledger::LoadSpec;
-use sn17_core::record::keys;
 use sn17_core::state::{ApiKey, Item, Key, KeyHash, RequestName};
-use sn17_core::teams::{Membership, Team};
 use sn17_core::typed::is_control;
 use sn17_core::{TaskId, UnixMs};
 use sn17_teams::decisions::teams::{self, KeyIdentity};
 use sn17_teams::model::access::{Caller, KeyLimits};
+use sn17_teams::model::keys;
+use sn17_teams::model::team::{Membership, Team};
 use sn17_wire::v1::{Limit, Usage, UsedKey};
 
 use crate::App;

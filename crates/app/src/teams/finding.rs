@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use sn17_core::state::KeyHash;
-use sn17_core::teams::{Membership, Revocation};
 use sn17_teams::decisions::teams::{self, FoundKey};
 use sn17_teams::model::access::key_of_membership;
+use sn17_teams::model::team::{Membership, Revocation};
 
 use super::error::KeyError;
 use crate::ports::PortResult;

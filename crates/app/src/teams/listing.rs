@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use serde::{Deserialize, Serialize};
 use sn17_core::state::ApiKey;
-use sn17_core::teams::Team;
+use sn17_teams::model::team::Team;
 use sn17_wire::v1::Cost;
 
 use super::links::OpenLink;

@@ -7,12 +7,12 @@
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use serde::{Deserialize, Serialize};
 use sn17_core::index::OpenPosition;
-use sn17_core::library::id::BatchId;
-use sn17_core::record::keys;
 use sn17_core::state::KeyHash;
-use sn17_core::teams::Membership;
 use sn17_teams::decisions::asset::orders;
 use sn17_teams::decisions::teams::{self, FoundKey};
+use sn17_teams::model::id::BatchId;
+use sn17_teams::model::keys;
+use sn17_teams::model::team::Membership;
 
 use super::error::KeyError;
 use super::names::read_team_name;

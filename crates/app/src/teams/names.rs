@@ -1,9 +1,9 @@
 //! Validates team names and finds teams by name. A team is created when its name is first used.
 
-use sn17_core::record::keys;
 use sn17_core::state::KeyHash;
-use sn17_core::teams::Team;
 use sn17_teams::decisions::teams;
+use sn17_teams::model::keys;
+use sn17_teams::model::team::Team;
 use sn17_wire::members::{NAME_CHARS_MAX, read_name};
 
 use super::error::KeyError;

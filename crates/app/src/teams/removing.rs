@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use sn17_core::state::KeyHash;
-use sn17_core::teams::Membership;
 use sn17_teams::decisions::teams::{self, FoundKey};
 use sn17_teams::model::cost;
+use sn17_teams::model::team::Membership;
 use sn17_wire::v1::Cost;
 
 use super::error::KeyError;

@@ -1,9 +1,9 @@
 //! Revokes and replaces API keys. Neither operation changes a task, so a new key can always access the old key's tasks.
 
 use serde::{Deserialize, Serialize};
-use sn17_core::teams::{Membership, Team};
 use sn17_teams::decisions::teams::{self, FoundKey};
 use sn17_teams::model::access::{OPERATOR_OWNER, SMOKE_OWNER};
+use sn17_teams::model::team::{Membership, Team};
 
 use super::error::KeyError;
 use super::links::LINK_ID_START;

@@ -1,8 +1,8 @@
 //! Casts and withdraws votes. The task's best result, its metadata and the tally change in one commit (CH-1).
 
 use sn17_core::TaskId;
-use sn17_core::choices::Opinion;
 use sn17_teams::decisions::votes::{self, Ballot, VoteRejection};
+use sn17_teams::model::votes::choice::Opinion;
 
 use crate::assets::update_assets;
 use crate::ports::PortResult;

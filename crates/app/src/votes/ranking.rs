@@ -2,12 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use sn17_core::choices::{Estimate, Pair, Ratings, Tally};
 use sn17_core::leaderboard::Standings;
-use sn17_core::on_demand::Performance;
-use sn17_core::on_demand::precedence::{Contender, Precedence};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::{Hotkey, ss58};
+use sn17_teams::model::queue::performance::Performance;
+use sn17_teams::model::queue::precedence::{Contender, Precedence};
+use sn17_teams::model::votes::closeness::Estimate;
+use sn17_teams::model::votes::ratings::Ratings;
+use sn17_teams::model::votes::tally::{Pair, Tally};
 use sn17_wire::v1::{HeadToHead, PeoplesChoices, PeoplesRating};
 
 use crate::App;

@@ -13,11 +13,11 @@ use sn17_app::{
 use sn17_core::TaskId;
 use sn17_core::policy::{OnDemandRules, Policy};
 use sn17_core::state::Origin;
-use sn17_core::task::metadata::TaskMetadata;
 use sn17_store::Options;
 use sn17_store::conformance::{ManualClock, samples};
 use sn17_store::stepped::{Disk, Writer};
 use sn17_teams::decisions::library::trash::TrashRejection;
+use sn17_teams::model::task::metadata::TaskMetadata;
 
 /// More steps of the store's writer than any of these use cases needs alone.
 const HEAD_START_MAX: usize = 8;

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use reqwest::{Method, Url};
 use serde_json::json;
-use sn17_core::library::id::{AssetId, BatchId};
 use sn17_program::host;
 use sn17_program::terminal::printable;
 use sn17_teams::decisions::asset::changes::AssetChange;
@@ -15,6 +14,7 @@ use sn17_teams::model::batch::responses::{
     SubmitResponse,
 };
 use sn17_teams::model::file_name::folded;
+use sn17_teams::model::id::{AssetId, BatchId};
 use sn17_wire::v1::TaskReply;
 
 use super::Api;

@@ -6,7 +6,7 @@ use anyhow::anyhow;
 use reqwest::header::{CONTENT_RANGE, CONTENT_TYPE, RANGE};
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
 use serde::Deserialize;
-use sn17_core::originals::BYTES_MAX;
+use sn17_wire::originals::BYTES_MAX;
 use tokio::time::Instant;
 
 use super::error::CallError;

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use anyhow::Context as _;
 use reqwest::Method;
 use serde_json::{Value, json};
-use sn17_core::library::id::AssetId;
 use sn17_picture::Frame;
 use sn17_program::host;
 use sn17_teams::model::file_name::folded;
+use sn17_teams::model::id::AssetId;
 use sn17_wire::v1::{UsageReply, Warning};
 
 use super::error::CallError;

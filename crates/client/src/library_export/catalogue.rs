@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use sn17_core::library::id::AssetId;
 use sn17_teams::model::batch::responses::{AssetBody, BatchSummary};
+use sn17_teams::model::id::AssetId;
 use sn17_wire::v1::TaskReply;
 
 use crate::api::Api;

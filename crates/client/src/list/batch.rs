@@ -12,8 +12,8 @@ mod submitting;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use sn17_core::library::id::BatchId;
 use sn17_teams::model::batch::responses::{AssetBody, BatchSummary};
+use sn17_teams::model::id::BatchId;
 
 use super::batch_state::{AssetLink, Batch};
 use super::item::{Item, inherit_files};

@@ -1,10 +1,10 @@
 //! What a run and its rows know about their batch.
 
-use sn17_core::library::id::AssetId;
 use sn17_teams::model::batch::api::{Limit, PlanRequest, RowSubmission};
 use sn17_teams::model::batch::patch::Change;
 use sn17_teams::model::batch::receipt::Receipt;
 use sn17_teams::model::batch::responses::{AssetBody, BatchSummary, DroppedRow, RowAction};
+use sn17_teams::model::id::AssetId;
 use tokio::time::Instant;
 
 /// What a run knows about its batch.

@@ -3,9 +3,9 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use sn17_core::library::Labels;
 use sn17_teams::model::batch::responses::AssetBody;
 use sn17_teams::model::file_name::{stem_of_name, stem_of_prompt};
+use sn17_wire::labels::Labels;
 use sn17_wire::v1::{Cost, Status, TaskReply, Warning};
 use tokio::time::Instant;
 

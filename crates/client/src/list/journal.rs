@@ -8,13 +8,13 @@ use std::io::ErrorKind;
 
 use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
-use sn17_core::library::Labels;
-use sn17_core::library::id::AssetId;
 use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
 use sn17_program::host;
 use sn17_teams::decisions::batch::pairing::is_same_list_name;
 use sn17_teams::model::cost;
 use sn17_teams::model::file_name::stem_of_prompt;
+use sn17_teams::model::id::AssetId;
+use sn17_wire::labels::Labels;
 use sn17_wire::v1::{Cost, TaskReply, Warning};
 
 use super::folder::Folder;

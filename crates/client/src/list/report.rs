@@ -5,10 +5,10 @@ use std::path::PathBuf;
 
 use serde::Serialize;
 use serde_json::{Value, json};
-use sn17_core::library::id::AssetId;
 use sn17_teams::model::batch::patch::Change;
 use sn17_teams::model::batch::responses::RowAction;
 use sn17_teams::model::cost;
+use sn17_teams::model::id::AssetId;
 use sn17_wire::v1::{Cost, Warning};
 
 use super::item::{Item, State};

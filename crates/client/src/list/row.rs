@@ -8,8 +8,6 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
-use sn17_core::library::Labels;
-use sn17_core::library::labels::{read_name, read_tags};
 use sn17_input_file::{PICTURE_BYTES_MAX, read_within};
 use sn17_teams::model::asset::MeshSettings;
 use sn17_teams::model::asset::field::Field;
@@ -17,6 +15,7 @@ use sn17_teams::model::batch::api::ListRow;
 use sn17_teams::model::batch::list_file::RowProblem;
 use sn17_teams::model::batch::row::check_mesh;
 use sn17_teams::model::file_name::{stem_of_name, stem_of_prompt};
+use sn17_wire::labels::{Labels, read_name, read_tags};
 use unicode_normalization::UnicodeNormalization as _;
 
 use super::naming::is_object_file;

@@ -5,11 +5,11 @@ use std::path::Path;
 use std::sync::Arc;
 
 use serde_json::Value;
-use sn17_core::library::id::BatchId;
-use sn17_core::library::labels::read_tags;
 use sn17_program::terminal::printable;
 use sn17_teams::model::batch::api::{ListRow, PlanRequest};
 use sn17_teams::model::batch::estimate::Estimate;
+use sn17_teams::model::id::BatchId;
+use sn17_wire::labels::read_tags;
 use sn17_wire::v1::{TaskReply, UsageReply, Warning};
 use tokio::sync::Mutex;
 

@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use sn17_core::library::labels::{NAME_CHARS_MAX, TAG_CHARS_MAX, read_name};
 use sn17_input_file::read_within;
 use sn17_list_file::FILE_BYTES_MAX;
 use sn17_teams::model::batch::api::{LIST_ROWS_MAX, ListRow};
+use sn17_wire::labels::{NAME_CHARS_MAX, TAG_CHARS_MAX, read_name};
 
 use super::row::Row;
 use crate::picture;

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use serde::Deserialize;
 use serde_json::Value;
-use sn17_core::library::Labels;
+use sn17_wire::labels::Labels;
 
 use super::folder::Folder;
 use crate::api::new_task::{Controls, FullQueue, TaskRequest, new_idempotency_key};

@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use sn17_core::library::fold;
-use sn17_core::library::id::AssetId;
 use sn17_teams::model::asset::Status;
 use sn17_teams::model::batch::responses::AssetBody;
 use sn17_teams::model::file_name::folded;
+use sn17_teams::model::id::AssetId;
+use sn17_teams::model::library::folding::fold;
 use sn17_wire::v1::TaskReply;
 
 use super::object::{Need, Object, name_of};

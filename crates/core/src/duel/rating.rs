@@ -34,25 +34,21 @@ pub(super) fn limited(
 }
 
 /// A judged duel from the view of one side.
-pub(crate) struct Played {
-    pub(crate) nonce: DuelNonce,
-    pub(crate) opponent: Hotkey,
+#[derive(Clone, Copy, Debug)]
+pub struct Played {
+    pub nonce: DuelNonce,
+    pub opponent: Hotkey,
     /// The opponent's owner.
-    pub(crate) owner: Option<Hotkey>,
-    pub(crate) score: f64,
-    pub(crate) rating: Rating,
+    pub owner: Option<Hotkey>,
+    pub score: f64,
+    pub rating: Rating,
     /// The share of the rating that the record does not get (RW-2). The history shows the whole rating.
-    pub(crate) charged_share: f64,
+    pub charged_share: f64,
 }
 
 impl Played {
     /// Writes the miner's new record, and its history with this duel added. Returns the record.
-    pub(crate) fn stage(
-        &self,
-        tx: &mut Transaction<'_>,
-        hotkey: Hotkey,
-        record: &Record,
-    ) -> Decision<Record> {
+    pub fn stage(&self, tx: &mut Transaction<'_>, hotkey: Hotkey, record: &Record) -> Decision<Record> {
         let (view, policy) = (tx.load_keys([Key::History(hotkey)])?, tx.policy);
         let mut points = view.history(&hotkey).map_or_else(Vec::new, |(_, history)| history.points.clone());
         points.push(RatingPoint {

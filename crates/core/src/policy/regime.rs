@@ -94,7 +94,7 @@ impl Policy {
         !self.is_competition()
     }
 
-    /// Whether each task has [metadata](crate::task::metadata) with its name and tags, and can be admitted to the library.
+    /// Whether each task has metadata with its name and tags, and can be admitted to the library.
     pub const fn has_entries(&self) -> bool {
         !self.is_competition()
     }

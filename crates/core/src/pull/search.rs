@@ -257,7 +257,7 @@ fn is_within(position: OpenPosition, horizon: Option<OpenPosition>) -> bool {
 }
 
 /// Whether a cursor may pass a position: all tasks up to there have been loaded, and none can still be added before it.
-pub(crate) fn may_pass(position: OpenPosition, seen_to: Option<OpenPosition>, now: UnixMs) -> bool {
+pub fn may_pass(position: OpenPosition, seen_to: Option<OpenPosition>, now: UnixMs) -> bool {
     now.ms_since(position.created) >= CURSOR_AGE_MS && is_within(position, seen_to)
 }
 

@@ -1,8 +1,6 @@
 //! Creates a client's task (TK-1).
 
-use crate::TaskId;
 use crate::ledger::Effect;
-use crate::library::Shelving;
 use crate::policy::{Policy, TaskRules};
 use crate::record::keys;
 use crate::state::{
@@ -10,9 +8,10 @@ use crate::state::{
     Webhook,
 };
 use crate::task::NewTask;
-use crate::task::metadata::{MeshMode, TaskMetadata};
+use crate::task::mesh_mode::MeshMode;
 use crate::transaction::event::{Event, Stage};
 use crate::transaction::{Decision, Transaction};
+use crate::{TaskId, UnixMs};
 
 /// The time that outages may add to a task's wait before its idempotency key expires: 60 days.
 const OUTAGES_SECS: u64 = 60 * 24 * 3600;
@@ -35,7 +34,6 @@ pub struct AcceptedRequest {
     pub is_for_library: bool,
 
     pub has_mesh_mode: bool,
-    pub metadata: TaskMetadata,
 }
 
 impl AcceptedRequest {
@@ -52,13 +50,20 @@ impl AcceptedRequest {
             is_for_library: false,
 
             has_mesh_mode: false,
-            metadata: TaskMetadata::default(),
         }
     }
 }
 
-/// Returns the id of the new task, or of the task that an earlier request with the same idempotency key created.
-pub fn create(tx: &mut Transaction<'_>, request: &AcceptedRequest) -> Decision<TaskId> {
+/// The task of a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Created {
+    pub id: TaskId,
+    /// When the new task expires at the latest, unless it is kept. `None` if an earlier request has created the task.
+    pub latest_expiry: Option<UnixMs>,
+}
+
+/// Creates a task, unless an earlier request with the same idempotency key has created one.
+pub fn create(tx: &mut Transaction<'_>, request: &AcceptedRequest) -> Decision<Created> {
     let id = request.task.id;
     let queue_secs = request.queue_secs.or(tx.policy.queue_secs());
     let usual = request.miners.map_or(tx.policy.tasks, |miners| tx.policy.tasks_among(miners));
@@ -74,34 +79,26 @@ pub fn create(tx: &mut Transaction<'_>, request: &AcceptedRequest) -> Decision<T
         ..usual
     };
     if let Some(existing) = find_or_claim(tx, request, &rules)? {
-        return Ok(existing);
+        return Ok(Created { id: existing, latest_expiry: None });
     }
 
     let mut task = Task::new(&request.task, request.priority, tx.now, &rules);
     if let Some(secs) = queue_secs {
         task.schedule = Schedule::Queued(Queued::until(tx.now.plus_secs(secs)));
     }
-    let mut metadata = request.metadata.clone();
     let latest_end = tx.now.plus_secs(rules.deadline_secs);
     if request.is_for_library {
         task.retention = Retention::Library { admission: LibraryAdmission::AtCreation, bytes: 0 };
-    } else {
-        metadata.archival = Shelving::Expiring(latest_end.plus_secs(rules.lifetime_secs));
     }
 
     if request.has_mesh_mode {
         let until = latest_end.plus_secs(2 * tx.policy.submissions.lifetime_secs);
         tx.create(&keys::mesh_mode(id), &MeshMode { until });
     }
-    if tx.policy.has_entries() {
-        metadata.requested_results = request.results.filter(|results| *results > 1);
-        metadata.index(&task.prompt);
-        tx.create(&keys::metadata(task.owner, id), &metadata);
-    }
     let timer = task.clock().map(|clock| Effect::Timer { task: id, at: clock.closes() });
     tx.create_item(Key::Task(id), Item::Task(task)).causing(timer);
     tx.emit(Event::stage(id, Stage::Created { began: tx.now }));
-    Ok(id)
+    Ok(Created { id, latest_expiry: Some(latest_end.plus_secs(rules.lifetime_secs)) })
 }
 
 /// The task that an earlier request with this idempotency key created, if the task still exists.

@@ -1,7 +1,6 @@
 //! The decisions as a network experiences them: whole runs against a model ledger in virtual time.
 
 mod arena;
-mod choices;
 mod clock_jumps;
 mod cluster;
 mod comparisons;
@@ -14,7 +13,6 @@ mod matchmaking;
 mod migrate;
 mod models;
 mod pace;
-mod patience;
 mod policy;
 mod prompts;
 mod pull;

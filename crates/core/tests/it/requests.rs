@@ -19,7 +19,7 @@ fn new_task(world: &mut World) -> NewTask {
 /// Sends the request; the answer is its task, and whether this call has made it.
 fn ask(world: &mut World) -> (TaskId, bool) {
     let request = new_request(world);
-    let id = world.transact(|tx| creation::create(tx, &request));
+    let id = world.transact(|tx| creation::create(tx, &request).map(|created| created.id));
     assert_eq!(world.transact(|tx| creation::find(tx, NAME)), Some(id));
     (id, id == request.task.id)
 }
@@ -54,8 +54,9 @@ fn a_request_is_repeated_until_its_task_is_gone() {
 fn equal_requests_at_the_same_time_make_one_task() {
     let mut world = World::new();
     let requests = [(); 10].map(|()| new_request(&mut world));
-    let made =
-        world.race(&requests.map(|request| move |tx: &mut Transaction<'_>| creation::create(tx, &request)));
+    let made = world.race(&requests.map(|request| {
+        move |tx: &mut Transaction<'_>| creation::create(tx, &request).map(|created| created.id)
+    }));
     assert!(made.iter().all(|id| *id == made[0]), "{made:?}");
     assert_eq!(world.live().filter(|(key, _)| matches!(key, Key::Task(_))).count(), 1);
 }

@@ -300,7 +300,7 @@ impl World {
     pub(crate) fn add_surplus(&mut self, words: &str) -> TaskId {
         let request =
             AcceptedRequest { priority: Priority::Low, ..AcceptedRequest::new(self.new_task(words)) };
-        self.transact(|tx| creation::create(tx, &request))
+        self.transact(|tx| creation::create(tx, &request)).id
     }
 
     fn new_task(&mut self, words: &str) -> NewTask {

@@ -4,11 +4,11 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, SystemTime};
 
 use reqwest::RequestBuilder;
-use sn17_core::on_demand::paid_job::{self, Action, Demand, JobState, Remaining};
 use sn17_program::exit_gate::{self, Permit};
 use sn17_teams::decisions::failure::Failure;
 use sn17_teams::decisions::retry::{FAILED_JOBS_MAX, failed_job_delay};
 use sn17_teams::model::category::Category;
+use sn17_teams::model::paid_job::{self, Action, Demand, JobState, Remaining};
 use sn17_wire::v1::Warning;
 use tokio::time::Instant;
 

@@ -2,8 +2,8 @@
 
 use std::time::SystemTime;
 
-use sn17_core::on_demand::paid_job::JobState;
 use sn17_teams::decisions::failure::{Absence, Repeated, is_job_gone, is_result_error_final};
+use sn17_teams::model::paid_job::JobState;
 
 use super::attempt::{Attempt, paid_calls};
 use super::progress::Missing;

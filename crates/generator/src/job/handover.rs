@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sn17_core::on_demand::paid_job::JobState;
+use sn17_teams::model::paid_job::JobState;
 
 use super::Job;
 use super::calls::Calls;

@@ -10,9 +10,9 @@ use std::time::{Duration, SystemTime};
 use anyhow::Context as _;
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
-use sn17_core::on_demand::paid_job::JobState;
 use sn17_core::policy::OnDemandRules;
 use sn17_teams::model::category::Category;
+use sn17_teams::model::paid_job::JobState;
 use sn17_teams::model::pause::Pause;
 
 use super::calls::Calls;

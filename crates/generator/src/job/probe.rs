@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use serde_json::json;
-use sn17_core::on_demand::paid_job::JobState;
+use sn17_teams::model::paid_job::JobState;
 
 use super::Job;
 use super::progress::Progress;

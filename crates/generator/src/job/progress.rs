@@ -6,9 +6,9 @@ use std::time::{Duration, SystemTime};
 
 use reqwest::StatusCode;
 use serde::{Deserialize, Serialize};
-use sn17_core::on_demand::paid_job::JobState;
 use sn17_teams::decisions::failure::Absence;
 use sn17_teams::model::category::Category;
+use sn17_teams::model::paid_job::JobState;
 use sn17_wire::synapse::ProtocolTask;
 use sn17_wire::v1::Warning;
 

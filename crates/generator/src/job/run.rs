@@ -8,9 +8,9 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use reqwest::{Method, RequestBuilder, StatusCode};
 use serde_json::Value;
-use sn17_core::on_demand::paid_job::{Action, JobState};
-use sn17_core::task::inputs::View;
 use sn17_teams::decisions::failure::{BAD_DOWNLOADS_MAX, Failure, LONG_OUTAGE};
+use sn17_teams::model::paid_job::{Action, JobState};
+use sn17_wire::inputs::View;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 use tokio::time::Instant;
 

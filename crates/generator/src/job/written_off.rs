@@ -4,10 +4,10 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use serde::Serialize;
-use sn17_core::on_demand::paid_job::JobState;
 use sn17_teams::decisions::failure::SHORT_OUTAGE;
 use sn17_teams::decisions::warnings::SEED_IGNORED;
 use sn17_teams::model::category::Category;
+use sn17_teams::model::paid_job::JobState;
 use sn17_wire::synapse::ProtocolTask;
 use sn17_wire::v1::Warning;
 

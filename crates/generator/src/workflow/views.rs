@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value};
-use sn17_core::task::inputs::View;
+use sn17_wire::inputs::View;
 
 use super::graph::{inputs_of, nodes_of, source_of, upstream_of};
 

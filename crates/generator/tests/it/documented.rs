@@ -3,11 +3,11 @@
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::json;
-use sn17_core::task::inputs::View;
 use sn17_generator::{Diagnosis, Generator, GeneratorArgs, Inputs, Order, preset_text};
 use sn17_teams::decisions::failure::Failure;
 use sn17_test_support::services::common::{Cause, INPUT_ERROR};
 use sn17_test_support::services::{Fault, KEY, Role, Status, fal, image, meshy, replicate};
+use sn17_wire::inputs::View;
 use sn17_wire::synapse::PromptKind;
 
 use crate::hosted::{Hosted, image_task, stepwise};

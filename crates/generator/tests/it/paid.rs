@@ -5,9 +5,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use serde_json::{Value, json};
-use sn17_core::on_demand::paid_job::Demand;
 use sn17_generator::{Diagnosis, Order};
 use sn17_teams::decisions::failure::Failure;
+use sn17_teams::model::paid_job::Demand;
 use sn17_test_support::mock_server::answer;
 use sn17_wire::synapse::PromptKind;
 

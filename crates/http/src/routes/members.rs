@@ -8,8 +8,8 @@ use axum::response::Response;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use sn17_app::{Invitation, MemberError, MemberRejection};
-use sn17_core::spending::MicroUsd;
 use sn17_core::ss58;
+use sn17_teams::model::spending::MicroUsd;
 use sn17_wire::members::JoinRequest;
 
 use super::Route;

@@ -8,8 +8,7 @@ use axum::http::request::Parts;
 use axum::response::Response;
 use sn17_app::{NoMesh, SourceMeshError};
 use sn17_core::TaskId;
-use sn17_core::originals::BYTES_MAX;
-use sn17_wire::originals::{Next, TICKET_HEADER};
+use sn17_wire::originals::{BYTES_MAX, Next, TICKET_HEADER};
 
 use super::Route;
 use super::methods::post;

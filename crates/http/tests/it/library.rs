@@ -7,10 +7,10 @@ use sn17_app::ExpiryClock;
 use sn17_app::ports::{BlobKey, Queue as _};
 use sn17_app::records::{ONLY, Records as _};
 use sn17_core::ledger::{LoadSpec, QueueName};
-use sn17_core::library::{Library, filing};
 use sn17_core::policy::Policy;
 use sn17_core::state::Key;
-use sn17_core::{UnixMs, ss58};
+use sn17_core::{UnixMs, library, ss58};
+use sn17_teams::model::library::room::Library;
 use sn17_wire::originals::{BYTES_HEADER, TICKET_HEADER};
 
 use crate::on_demand::{PROMPT, ask, deliver, present, pull, task};
@@ -112,7 +112,7 @@ async fn lb_1_accepted_and_refused_objects_stay_until_they_are_deleted() {
         assert_eq!(world.act(Method::DELETE, &made.id, "", "").await.status, 204);
         assert_eq!(world.library_state().await["used_bytes"], 0);
         let id = made.id.parse().unwrap();
-        let splat = filing::splat_blob(id, &miner(1).hotkey());
+        let splat = library::splat_blob(id, &miner(1).hotkey());
         for blob in [format!("{splat}.original.glb"), splat] {
             assert!(world.app.ports().blobs.get(&BlobKey(blob)).await.is_err());
         }

@@ -5,9 +5,9 @@ use axum::http::{Method, Request};
 use futures_util::future::join_all;
 use serde_json::{Value, json};
 use sn17_app::records::Records as _;
-use sn17_core::choices::CHOOSERS_MAX;
 use sn17_core::policy::Policy;
 use sn17_core::{UnixMs, ss58};
+use sn17_teams::model::votes::choice::CHOOSERS_MAX;
 
 use crate::library::DAY_SECS;
 use crate::on_demand::{ask, deliver, pull, task};

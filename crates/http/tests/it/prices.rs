@@ -4,7 +4,7 @@ use axum::body::Body;
 use axum::http::{Method, Request};
 use serde_json::{Value, json};
 use sn17_app::records::{RecordWrite, Records as _};
-use sn17_core::spending::TASK_CALLS_MAX;
+use sn17_teams::model::spending::TASK_CALLS_MAX;
 use sn17_wire::report::REPORT_HEADER;
 
 use crate::choice::{address, pull_saying};

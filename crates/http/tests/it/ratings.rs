@@ -3,9 +3,9 @@
 use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
-use sn17_core::on_demand::Performance;
 use sn17_core::policy::Policy;
 use sn17_core::settle::Finding;
+use sn17_teams::model::queue::performance::Performance;
 
 use crate::choice::{address, pull_saying};
 use crate::on_demand::{PROMPT, ask, deliver, present, pull, submit, task};

@@ -2,7 +2,7 @@
 
 use axum::http::Method;
 use serde_json::{Value, json};
-use sn17_core::spending::MicroUsd;
+use sn17_teams::model::spending::MicroUsd;
 
 use crate::on_demand::{ask, deliver, pull, task};
 use crate::teams::{add_key, found, operate, post, teams, text};

@@ -10,8 +10,8 @@ use serde_json::{Value, json};
 use sn17_app::records::Records as _;
 use sn17_app::{AddTask, App, Host, KeySecret, LoadedPrompt, PromptBook};
 use sn17_core::UnixMs;
-use sn17_core::spending::MicroUsd;
 use sn17_core::state::Origin;
+use sn17_teams::model::spending::MicroUsd;
 
 use crate::on_demand::{PROMPT, ask, deliver, present, pull};
 use crate::results::succeeded_in;

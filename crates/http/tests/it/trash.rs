@@ -5,10 +5,9 @@ use axum::http::{Method, Request};
 use serde_json::{Value, json};
 use sn17_app::ports::BlobKey;
 use sn17_app::records::Records as _;
-use sn17_core::UnixMs;
-use sn17_core::library::filing;
-use sn17_core::library::labels::TAGS_MAX;
+use sn17_core::{UnixMs, library};
 use sn17_teams::decisions::library::trash::TRASH_SECS;
+use sn17_wire::labels::TAGS_MAX;
 
 use crate::on_demand::{ask, deliver, present, pull, task};
 use crate::peoples_choices::made;
@@ -113,7 +112,7 @@ async fn lb_4_the_sweep_deletes_a_task_with_its_files_after_exactly_30_days() {
     assert_eq!(world.act(Method::POST, &id, "/restore", "").await.status, 404);
     assert_eq!(used_bytes(&world).await, 0);
     for number in [1, 2] {
-        let splat = BlobKey(filing::splat_blob(id.parse().unwrap(), &miner(number).hotkey()));
+        let splat = BlobKey(library::splat_blob(id.parse().unwrap(), &miner(number).hotkey()));
         assert!(world.app.ports().blobs.get(&splat).await.is_err());
     }
     for kind in ["entry", "trash"] {

@@ -11,9 +11,9 @@ use serde_json::{Value, json};
 use sn17_app::ports::BlobKey;
 use sn17_app::{LoadedPrompt, PromptCheck, PromptRefusal};
 use sn17_core::ss58;
-use sn17_core::task::inputs::{INPUTS_HEADER, PULL_VIEW_PATH, TASK_ID_HEADER, VIEW_HEADER};
 use sn17_teams::decisions::generated_image::SUBMIT_IMAGE_PATH;
 use sn17_teams::model::miner::capabilities::CAPABILITIES_HEADER;
+use sn17_wire::inputs::{INPUTS_HEADER, PULL_VIEW_PATH, TASK_ID_HEADER, VIEW_HEADER};
 use sn17_wire::synapse::DendriteRequest;
 
 use crate::client::png;
@@ -253,7 +253,7 @@ async fn a_generated_image_is_stored_with_its_result_and_deleted_with_the_task()
         assert_eq!(status_for_a_stranger(&world, &url).await, 404);
 
         world.act(Method::DELETE, &id, "", "").await;
-        let splat = sn17_core::library::filing::splat_blob(id.parse().unwrap(), &miner(1).hotkey());
+        let splat = sn17_core::library::splat_blob(id.parse().unwrap(), &miner(1).hotkey());
         assert!(!exists(&world, &uploaded).await && !exists(&world, &format!("{splat}.image")).await);
         assert_eq!(used_bytes(&world).await, 0);
     }

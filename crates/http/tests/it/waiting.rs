@@ -6,7 +6,7 @@ use axum::body::Body;
 use axum::http::{Method, Request};
 use serde_json::{Value, json};
 use sn17_app::ports::BlobKey;
-use sn17_core::library::filing;
+use sn17_core::library;
 use sn17_core::policy::Policy;
 use sn17_core::settle::Finding;
 use sn17_wire::originals::{BYTES_HEADER, TICKET_HEADER};
@@ -224,7 +224,7 @@ async fn od_6_one_result_pays_one_generator_while_that_is_alive() {
 #[tokio::test]
 async fn od_6_an_object_that_comes_late_is_added_to_its_task_and_kept_with_it() {
     keep_late_object(false, |id| format!("kept/{id}/2")).await;
-    keep_late_object(true, |id| filing::splat_blob(id.parse().unwrap(), &miner(1).hotkey())).await;
+    keep_late_object(true, |id| library::splat_blob(id.parse().unwrap(), &miner(1).hotkey())).await;
 }
 
 async fn keep_late_object(has_library: bool, lasting_blob: fn(&str) -> String) {

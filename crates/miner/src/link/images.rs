@@ -1,8 +1,8 @@
 //! Downloads a task's further views, and uploads the image that was generated from a text prompt.
 
 use sn17_core::TaskId;
-use sn17_core::task::inputs::{PULL_VIEW_PATH, TASK_ID_HEADER, VIEW_HEADER, View};
 use sn17_teams::decisions::generated_image::SUBMIT_IMAGE_PATH;
+use sn17_wire::inputs::{PULL_VIEW_PATH, TASK_ID_HEADER, VIEW_HEADER, View};
 use sn17_wire::synapse::{self, AnswerError, DendriteRequest, Signing};
 
 use super::connection::{Link, PULL_TIMEOUT};

@@ -4,11 +4,11 @@ use std::sync::atomic::Ordering;
 
 use reqwest::header::HeaderValue;
 use sn17_core::TaskId;
-use sn17_core::task::inputs::{INPUTS_HEADER, TaskInputs};
 use sn17_generator::Generator;
 use sn17_teams::model::concurrency::WITHDRAWN_JOBS_HEADER;
 use sn17_teams::model::miner::capabilities::CAPABILITIES_HEADER;
 use sn17_teams::model::report::Report;
+use sn17_wire::inputs::{INPUTS_HEADER, TaskInputs};
 use sn17_wire::report::{LATE_HEADER, REPORT_HEADER};
 use sn17_wire::synapse::{self, AnswerError, PromptKind, PullTaskReply, Signing};
 

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use reqwest::header::CONTENT_TYPE;
 use sn17_core::ss58;
-use sn17_core::task::inputs::PULL_VIEW_PATH;
 use sn17_program::host;
 use sn17_teams::model::miner::IDENTITY_HEADER;
 use sn17_wire::dendrite::proof_to_query;
+use sn17_wire::inputs::PULL_VIEW_PATH;
 use sn17_wire::synapse::{DendriteRequest, Signing};
 
 use super::connection::{BufferedResponse, Link, RETRY_AFTER_MAX};

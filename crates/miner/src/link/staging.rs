@@ -76,7 +76,7 @@ mod tests {
 
     #[test]
     fn the_largest_mesh_can_be_uploaded_at_one_megabit_per_second() {
-        let bytes = usize::try_from(sn17_core::originals::BYTES_MAX).unwrap();
-        assert!(upload_timeout(bytes).as_secs() > sn17_core::originals::BYTES_MAX * 8 / 1_000_000);
+        let bytes = usize::try_from(sn17_wire::originals::BYTES_MAX).unwrap();
+        assert!(upload_timeout(bytes).as_secs() > sn17_wire::originals::BYTES_MAX * 8 / 1_000_000);
     }
 }

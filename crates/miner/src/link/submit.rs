@@ -2,11 +2,11 @@
 
 use reqwest::header::HeaderValue;
 use sn17_core::TaskId;
-use sn17_core::spending::Spent;
 use sn17_core::state::ModelSet;
 use sn17_core::submit::staged_splat::{NO_UPLOAD, STAGED_SPLAT_HEADER, UPLOAD_HEADER};
 use sn17_program::host;
 use sn17_teams::model::report::Report;
+use sn17_teams::model::spending::Spent;
 use sn17_wire::feedback::VERDICT_PENDING;
 use sn17_wire::originals::{BYTES_HEADER, TICKET_HEADER};
 use sn17_wire::report::REPORT_HEADER;

@@ -1,7 +1,7 @@
 //! Fetches late verdicts and duels.
 
-use sn17_core::task::inputs::TASK_ID_HEADER;
 use sn17_wire::feedback::{Feedback, PULL_VERDICTS_PATH};
+use sn17_wire::inputs::TASK_ID_HEADER;
 use sn17_wire::synapse::{self, AnswerError, DendriteRequest, Signing};
 
 use super::connection::{Link, PULL_TIMEOUT};

@@ -7,17 +7,17 @@ use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use sn17_core::TaskId;
 use sn17_core::alerts::Alert;
-use sn17_core::on_demand::paid_job::Demand;
-use sn17_core::spending::Spent;
-use sn17_core::task::inputs::TaskInputs;
 use sn17_generator::{
     Diagnosis, Made, Order, StillRunning, request_hash, without_public_addresses, words_for_clients,
 };
 use sn17_teams::decisions::failure::{Failure, Reaction, chosen_seed, react};
 use sn17_teams::decisions::warnings::JOB_GONE;
 use sn17_teams::model::category::Category;
+use sn17_teams::model::paid_job::Demand;
 use sn17_teams::model::pause::Pause;
 use sn17_teams::model::report::Report;
+use sn17_teams::model::spending::Spent;
+use sn17_wire::inputs::TaskInputs;
 use sn17_wire::synapse::ProtocolTask;
 use sn17_wire::v1::Warning;
 use tokio::sync::watch;

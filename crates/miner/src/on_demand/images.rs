@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use sn17_core::TaskId;
-use sn17_core::task::inputs::TaskInputs;
 use sn17_generator::{Inputs, Order, invalid_task, not_started};
 use sn17_teams::model::category::Category;
+use sn17_wire::inputs::TaskInputs;
 
 use super::network::Network;
 use super::shift::Shift;

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use sn17_core::policy::SubmissionRules;
-use sn17_core::task::inputs::View;
 use sn17_core::{Hotkey, TaskId};
 use sn17_generator::Generator;
 use sn17_teams::model::report::Report;
+use sn17_wire::inputs::View;
 use sn17_wire::synapse::ProtocolTask;
 use tokio::sync::{Semaphore, SemaphorePermit};
 

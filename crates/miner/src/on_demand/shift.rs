@@ -7,11 +7,11 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use sn17_core::TaskId;
 use sn17_core::alerts::Watch;
-use sn17_core::on_demand::paid_job::Demand;
-use sn17_core::spending::Spent;
 use sn17_generator::Generator;
+use sn17_teams::model::paid_job::Demand;
 use sn17_teams::model::pause::Pause;
 use sn17_teams::model::report::Report;
+use sn17_teams::model::spending::Spent;
 use tokio::sync::Semaphore;
 
 use super::network::{Network, Reporter};

@@ -6,12 +6,12 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use sn17_app::ports::PortError;
 use sn17_app::{App, AssignedTask, Mode, PullAnswer, PullOptions};
-use sn17_core::on_demand::Abilities;
 use sn17_core::submit::SubmitReply;
-use sn17_core::task::inputs::{TaskInputs, View};
 use sn17_core::{Hotkey, TaskId};
 use sn17_generator::Generator;
+use sn17_teams::model::queue::presence::Abilities;
 use sn17_teams::model::report::Report;
+use sn17_wire::inputs::{TaskInputs, View};
 use sn17_wire::synapse::{AnswerError, PromptKind, ProtocolTask, PullTaskReply, SUCCESS};
 use tokio::sync::{Semaphore, SemaphorePermit};
 

@@ -8,8 +8,6 @@ use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use sn17_app::{App, Mode};
-use sn17_core::on_demand::paid_job::Demand;
-use sn17_core::spending::MicroUsd;
 use sn17_core::{Hotkey, TaskId};
 use sn17_generator::{
     Generator, Inputs, KeyUse, Order, StateFolder, without_public_addresses, words_for_clients,
@@ -18,8 +16,10 @@ use sn17_program::terminal::printable;
 use sn17_teams::decisions::stack_generator::intervention::{Intervention, LOG_FIELD, REMIND_EVERY};
 use sn17_teams::decisions::stack_generator::schedule::{INTERRUPTIONS_MAX, Message, Outlook, next_phase};
 use sn17_teams::model::category::Category;
+use sn17_teams::model::paid_job::Demand;
 use sn17_teams::model::pause::Pause;
 use sn17_teams::model::report::Report;
+use sn17_teams::model::spending::MicroUsd;
 use sn17_teams::model::stack_generator::{Definition, GeneratorState, Phase};
 use sn17_wire::synapse::ProtocolTask;
 use tokio::sync::Semaphore;

@@ -7,8 +7,8 @@ use anyhow::anyhow;
 use bytes::Bytes;
 use futures_util::stream;
 use sn17_app::{App, SourceMeshError};
-use sn17_core::on_demand::paid_job::JobState;
 use sn17_teams::decisions::stack_generator::schedule::upload_delay;
+use sn17_teams::model::paid_job::JobState;
 use sn17_wire::originals::Next;
 
 use crate::original::SUBMITTED_WITHIN;

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use sn17_app::is_really_scored;
 use sn17_core::keeping::FOLDER as KEPT;
 use sn17_core::ledger::Stored;
-use sn17_core::library::filing::FOLDER as FILED;
+use sn17_core::library::FOLDER as FILED;
 use sn17_core::state::{
     Duel, DuelNonce, DuelState, Entry, Item, Key, Prompt, Retention, SubmissionState, Task, TaskKind,
 };

@@ -1,18 +1,18 @@
 //! Charges paid calls to a miner, a task and the API key that requested the task.
 
-use sn17_core::library::id::AssetId;
-use sn17_core::on_demand::attendance::kind_of;
 use sn17_core::scoring::PromptKind;
-use sn17_core::spending::{Charge, MicroUsd, MinerBill, Spending, Spent, TASK_CALLS_MAX};
 use sn17_core::state::Key;
-use sn17_core::task::metadata::assets_of;
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId};
 
 use crate::decisions::asset::versions;
 use crate::model::bill::Bill;
+use crate::model::id::AssetId;
 use crate::model::list_prices::ListPrices;
+use crate::model::queue::attendance::kind_of;
+use crate::model::spending::{Charge, MicroUsd, MinerBill, Spending, Spent, TASK_CALLS_MAX};
 use crate::model::task::TaskWithMetadata;
+use crate::model::task::metadata::assets_of;
 use crate::model::{cost, keys};
 
 /// A miner's paid calls for one task.

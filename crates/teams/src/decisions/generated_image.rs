@@ -1,10 +1,10 @@
 //! The image that a miner has generated from a task's text prompt, as the input of its 3D generator.
 
-use sn17_core::on_demand::parking::is_unfinished_holder;
 use sn17_core::state::{Prompt, Task};
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId};
 
+use crate::model::queue::parking::is_unfinished_holder;
 use crate::model::task::TaskWithMetadata;
 
 /// The route to which a miner sends the image, before it submits the object.

@@ -1,12 +1,14 @@
 //! Invites, admits, renames and removes miners, and replaces their keys. A miner's name, key and registration change in one commit.
 
+pub mod roster;
+
 use std::collections::BTreeMap;
 
 use sn17_core::ledger::View;
 use sn17_core::state::Key;
 use sn17_core::transaction::event::Event;
 use sn17_core::transaction::{Decision, Transaction};
-use sn17_core::{Hotkey, TaskId, members, miner, ss58};
+use sn17_core::{Hotkey, TaskId, miner, ss58};
 use sn17_wire::metagraph::NEURONS_MAX;
 
 use crate::model::keys;
@@ -179,7 +181,7 @@ pub fn remove(tx: &mut Transaction<'_>, name: &str) -> Decision<()> {
     tx.delete(&keys::member(name))?;
     if let Some(hotkey) = member.hotkey() {
         delete_records(tx, hotkey)?;
-        members::expel(tx, hotkey)?;
+        roster::expel(tx, hotkey)?;
     }
     Ok(())
 }
@@ -261,7 +263,7 @@ fn store_signer(tx: &mut Transaction<'_>, name: &str, member: JoinedMember) -> M
 fn register(tx: &mut Transaction<'_>, name: &str, member: JoinedMember) -> Decision<()> {
     let (hotkey, is_key_replaced) = (member.hotkey, !member.signer.is_identity());
     tx.put(&keys::member(name), &Member::Joined(member))?;
-    members::admit(tx, hotkey, is_key_replaced)
+    roster::admit(tx, hotkey, is_key_replaced)
 }
 
 fn is_in_roster(view: &View, hotkey: Hotkey) -> bool {

@@ -4,12 +4,12 @@
 //! the sweep finishes the work. All work is safe to repeat.
 
 use serde::{Deserialize, Serialize};
-use sn17_core::library::id::{AssetId, BatchId};
 use sn17_core::record::{Record, RecordKey};
 use sn17_core::state::KeyHash;
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{TaskId, UnixMs};
 
+use crate::model::id::{AssetId, BatchId};
 use crate::model::task::TaskWithMetadata;
 
 /// How long the sweep leaves new work to the request that has caused it.

@@ -3,8 +3,11 @@
 pub mod allowed_miners;
 pub mod assignment;
 pub mod check_in;
+pub mod clockless;
+mod ending;
 pub mod handover;
 pub mod held_task;
+pub mod holders;
 pub mod messages;
 pub mod missing_results;
 mod paid_calls;

@@ -4,19 +4,21 @@
 //! before the miner's last retry. Both are listed in a record of the miner. Each commit rates one and removes it from the list,
 //! so that none is rated twice.
 
+use sn17_core::duel::rating::Played;
+use sn17_core::glicko::{self, Outcome};
 use sn17_core::ledger::View;
-use sn17_core::library::filing::LATE_SECS_MAX;
-use sn17_core::on_demand::forfeit::Forfeit;
-use sn17_core::on_demand::parking::{is_unfinished_holder, takes_late_object};
-use sn17_core::on_demand::{self, Performance};
-use sn17_core::state::{Key, Task, TaskState};
+use sn17_core::state::{DuelNonce, Key, Task, TaskState};
 use sn17_core::task::knockout::{self, Comparison};
 use sn17_core::transaction::event::{Event, Judging};
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
 use crate::model::keys;
+use crate::model::library::filing::LATE_SECS_MAX;
 use crate::model::miner::status::MinerStatus;
+use crate::model::queue::forfeit::{Forfeit, Reliability};
+use crate::model::queue::parking::{is_unfinished_holder, takes_late_object};
+use crate::model::queue::performance::Performance;
 
 /// How often an ended task is checked for a late result.
 const LATE_CHECK_SECS: u64 = 600;
@@ -36,7 +38,7 @@ pub fn compare(
     let is_lent = tx.task(id)?.is_some_and(|task| pair.iter().any(|hotkey| task.has_loan(hotkey)));
     let is_rated = comparison != Comparison::Same && !is_lent;
     match judging.outcome {
-        Some(outcome) if is_rated => on_demand::rate(tx, pair, outcome),
+        Some(outcome) if is_rated => rate_pair(tx, pair, outcome),
         Some(_) | None => Ok(()),
     }
 }
@@ -101,7 +103,7 @@ pub fn rate_next_loss(tx: &mut Transaction<'_>, hotkey: Hotkey) -> Decision<bool
 fn rate(tx: &mut Transaction<'_>, forfeit: Forfeit) -> Decision<()> {
     let winner = tx.get_latest(&keys::performance(forfeit.winner))?.unwrap_or_default();
     let loser = tx.get_latest(&keys::performance(forfeit.loser))?.unwrap_or_default();
-    forfeit.rate(tx, [winner.reliability(), loser.reliability()])
+    rate_forfeit(tx, forfeit, [winner.reliability(), loser.reliability()])
 }
 
 /// The next loss, and whether it is the first of its task. Also drops the tasks that can bring no further loss.
@@ -134,4 +136,40 @@ fn take_next_loss(view: &View, miner: &mut MinerStatus, now: UnixMs) -> Option<(
         takes_more && task.holders.iter().any(|holder| !holder.finished)
     });
     next
+}
+
+/// Changes the ratings of two miners, or neither if a miner has left. Call this in the decision that records the outcome, so that
+/// the ratings change once (OD-4).
+///
+/// There is no duel that could be published. In a history, the comparison's nonce is its number among the miner's comparisons.
+pub fn rate_pair(tx: &mut Transaction<'_>, pair: [Hotkey; 2], outcome: Outcome) -> Decision<()> {
+    let rules = &tx.policy.glicko;
+    let view =
+        tx.load_keys(pair.into_iter().flat_map(|hotkey| [Key::Record(hotkey), Key::History(hotkey)]))?;
+    let [Some((_, left)), Some((_, right))] = pair.map(|hotkey| view.record(&hotkey)) else { return Ok(()) };
+    let (new_left, new_right) = glicko::duel(left.rating, right.rating, outcome, rules);
+    let score = outcome.left_score();
+    let sides =
+        [(pair[0], pair[1], left, new_left, score), (pair[1], pair[0], right, new_right, 1.0 - score)];
+    for (hotkey, opponent, record, rating, score) in sides {
+        let (nonce, rating) = (DuelNonce(u64::from(record.duels) + 1), rating.clamped(rules));
+        Played { nonce, opponent, owner: None, score, rating, charged_share: 0.0 }
+            .stage(tx, hotkey, record)?;
+    }
+    Ok(())
+}
+
+/// Changes both ratings for a failure that is the loser's fault. `reliability` is the winner's and the loser's, and includes
+/// this task.
+pub fn rate_forfeit(
+    tx: &mut Transaction<'_>,
+    forfeit: Forfeit,
+    reliability: [Reliability; 2],
+) -> Decision<()> {
+    let view = tx.load(forfeit.load())?;
+    let has_one_result = view.task(forfeit.task).is_some_and(|(_, task)| task.copies == 1);
+    if has_one_result && !forfeit.outweighs_ratings(view, reliability) {
+        return Ok(());
+    }
+    rate_pair(tx, [forfeit.winner, forfeit.loser], Outcome::Left)
 }

@@ -3,17 +3,17 @@
 use std::collections::BTreeMap;
 
 use sn17_core::ledger::View;
-use sn17_core::originals::{BYTES_MAX, WITHIN_SECS};
 use sn17_core::policy::Policy;
-use sn17_core::record::keys;
 use sn17_core::state::{KeyHash, SubmissionState, Task, TaskState};
-use sn17_core::task::metadata::{MeshGap, TaskMetadata};
-use sn17_core::task::results;
-use sn17_core::task::source_mesh::{Expiry, MeshStage, SourceMesh};
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_wire::originals::{BYTES_MAX, WITHIN_SECS};
 
 use crate::decisions::warnings::is_mesh_late;
+use crate::model::keys;
+use crate::model::task::metadata::{MeshGap, TaskMetadata};
+use crate::model::task::results;
+use crate::model::task::source_mesh::{Expiry, MeshStage, SourceMesh, SourceMeshes};
 
 /// A miner's notice that a source mesh follows its submission.
 #[derive(Clone, Copy, Debug)]
@@ -84,7 +84,7 @@ pub fn announce(
     announced: AnnouncedMesh,
 ) -> Decision<bool> {
     let AnnouncedMesh { bytes, ticket_sha256 } = announced;
-    let mut meshes = tx.get(&keys::source_meshes(id))?.unwrap_or_default();
+    let mut meshes = tx.get(&keys::source_meshes(id))?.unwrap_or_default().0;
     match meshes.iter().find(|mesh| mesh.hotkey == hotkey) {
         Some(earlier) if earlier.ticket_sha256 == ticket_sha256 => return Ok(true),
         Some(earlier) if earlier.stage != MeshStage::Announced => return Ok(false),
@@ -108,13 +108,13 @@ pub fn announce(
         announced: Some(tx.now),
         is_task_deleted: false,
     });
-    tx.put(&keys::source_meshes(id), &meshes)?;
+    tx.put(&keys::source_meshes(id), &SourceMeshes(meshes))?;
     Ok(true)
 }
 
 /// Moves an unchecked mesh to another stage. A checked or rejected mesh does not change.
 pub fn advance(tx: &mut Transaction<'_>, id: TaskId, hotkey: Hotkey, stage: &MeshStage) -> Decision<()> {
-    let mut meshes = tx.get(&keys::source_meshes(id))?.unwrap_or_default();
+    let mut meshes = tx.get(&keys::source_meshes(id))?.unwrap_or_default().0;
     let Some(mesh) = meshes.iter_mut().find(|mesh| mesh.hotkey == hotkey && mesh.is_unchecked()) else {
         return Ok(());
     };
@@ -127,22 +127,22 @@ pub fn advance(tx: &mut Transaction<'_>, id: TaskId, hotkey: Hotkey, stage: &Mes
             mesh.extend_to(tx.now.plus_secs(rules.lifetime_secs));
         }
     }
-    tx.put(&keys::source_meshes(id), &meshes)
+    tx.put(&keys::source_meshes(id), &SourceMeshes(meshes))
 }
 
 /// Restarts the lifetime of a task's source meshes. The transaction may run as of an earlier time than `now`.
 pub fn renew(tx: &mut Transaction<'_>, id: TaskId, now: UnixMs) -> Decision<()> {
-    let Some(mut meshes) = tx.get(&keys::source_meshes(id))? else { return Ok(()) };
+    let Some(SourceMeshes(mut meshes)) = tx.get(&keys::source_meshes(id))? else { return Ok(()) };
     for mesh in &mut meshes {
         mesh.extend_to(now.plus_secs(tx.policy.submissions.lifetime_secs));
     }
-    tx.put(&keys::source_meshes(id), &meshes)
+    tx.put(&keys::source_meshes(id), &SourceMeshes(meshes))
 }
 
 /// Copies the state of the source meshes to the task's metadata, which lists read and which lives as long as the task.
 pub fn store_gaps(tx: &mut Transaction<'_>, id: TaskId, owner: KeyHash) -> Decision<()> {
     let Some(mut metadata) = tx.get(&keys::metadata(owner, id))? else { return Ok(()) };
-    let mut meshes = tx.get(&keys::source_meshes(id))?.unwrap_or_default();
+    let mut meshes = tx.get(&keys::source_meshes(id))?.unwrap_or_default().0;
     meshes.retain(|mesh| !mesh.is_expired(tx.now));
     metadata.update_mesh_gaps(&meshes);
     tx.put_if_changed(&keys::metadata(owner, id), &metadata)

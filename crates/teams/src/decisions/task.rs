@@ -1,13 +1,37 @@
-//! Loads and saves a task with its metadata.
+//! Creates, loads and saves a task with its metadata.
 
-use sn17_core::library::Shelving;
 use sn17_core::state::{Task, TaskState};
-use sn17_core::task::metadata::{TaskMetadata, has_labels};
+use sn17_core::task::creation::{self, AcceptedRequest, Created};
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{TaskId, keeping};
 
 use crate::model::keys;
+use crate::model::library::catalogue::Shelving;
 use crate::model::task::TaskWithMetadata;
+use crate::model::task::metadata::{TaskMetadata, has_labels};
+
+/// An accepted request, with what only teams know about its task.
+#[derive(Clone, Debug)]
+pub struct RequestWithMetadata {
+    pub accepted: AcceptedRequest,
+    pub metadata: TaskMetadata,
+}
+
+/// Returns the id of the new task, or of the task that an earlier request with the same idempotency key created.
+pub fn create(tx: &mut Transaction<'_>, request: &RequestWithMetadata) -> Decision<TaskId> {
+    let accepted = &request.accepted;
+    let Created { id, latest_expiry } = creation::create(tx, accepted)?;
+    if let Some(expiry) = latest_expiry.filter(|_| tx.policy.has_entries()) {
+        let mut metadata = request.metadata.clone();
+        if !accepted.is_for_library {
+            metadata.archival = Shelving::Expiring(expiry);
+        }
+        metadata.requested_results = accepted.results.filter(|results| *results > 1);
+        metadata.index(&accepted.task.prompt);
+        tx.create(&keys::metadata(accepted.task.owner, id), &metadata);
+    }
+    Ok(id)
+}
 
 impl TaskWithMetadata {
     pub fn load(tx: &Transaction<'_>, id: TaskId) -> Decision<Option<Self>> {

@@ -4,16 +4,16 @@ pub mod removal;
 pub mod restoring;
 pub mod revocations;
 
-use sn17_core::library::Asker;
-use sn17_core::library::id::BatchId;
 use sn17_core::state::{ApiKey, Item, Key, KeyHash, Task};
-use sn17_core::teams::{Membership, Revocation, Team};
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{TaskId, keeping};
 
 use crate::model::access::{KeyLimits, LoginLink, SMOKE_OWNER};
 use crate::model::batch::BatchListing;
+use crate::model::id::BatchId;
 use crate::model::keys;
+use crate::model::library::catalogue::Asker;
+use crate::model::team::{Membership, Revocation, Team};
 
 /// The parts of a new API key that are stored.
 #[derive(Clone, Debug)]

@@ -5,15 +5,15 @@
 mod overruling;
 
 use sn17_core::TaskId;
-use sn17_core::choices::{self, CHOOSERS_MAX, Choice, Choices, NotChosen, Opinion};
-use sn17_core::record::keys;
 use sn17_core::state::{Task, TaskState};
-use sn17_core::task::metadata::has_labels;
 use sn17_core::transaction::{Decision, Transaction};
 
 use crate::decisions::pending;
 use crate::model::access::Caller;
+use crate::model::keys;
 use crate::model::task::TaskWithMetadata;
+use crate::model::task::metadata::has_labels;
+use crate::model::votes::choice::{self, CHOOSERS_MAX, Choice, Choices, NotChosen, Opinion};
 
 pub use overruling::NotOverruled;
 
@@ -60,7 +60,7 @@ pub fn cast(
     if before.made.iter().any(|vote| vote.account == caller.account && vote.opinion == ballot.opinion) {
         return Ok(Ok(()));
     }
-    let mut votes = choices::without_choice(&before, caller.account);
+    let mut votes = choice::without_choice(&before, caller.account);
     if votes.made.len() >= CHOOSERS_MAX {
         return Ok(Err(NotChosen::TooManyChoosers.into()));
     }
@@ -72,7 +72,7 @@ pub fn cast(
 pub fn withdraw(tx: &mut Transaction<'_>, caller: &Caller, id: TaskId) -> Decision<()> {
     let Some((item, task)) = visible_task(tx, caller, id)? else { return Ok(()) };
     let Some(votes) = &task.metadata.votes else { return Ok(()) };
-    let votes = choices::without_choice(votes, caller.account);
+    let votes = choice::without_choice(votes, caller.account);
     replace_votes(tx, item, task, votes)
 }
 
@@ -118,7 +118,7 @@ fn vote_of(tx: &Transaction<'_>, caller: &Caller, item: &Task, ballot: Ballot) -
         opinion: ballot.opinion,
         is_blind: ballot.is_blind,
         at: tx.now,
-        candidates: choices::candidates(item, ballot.opinion, results_seen),
+        candidates: choice::candidates(item, ballot.opinion, results_seen),
         rates_miners: tx.policy.rates_by_choices() && is_about_accepted && scored > 1,
     }
 }

@@ -1,15 +1,15 @@
 //! Decides which warnings a task has. `docs/clients/api.md` lists the codes.
 
-use sn17_core::library::filing::LATE_SECS_MAX;
-use sn17_core::on_demand::GeneratorErrors;
-use sn17_core::on_demand::parking::takes_late_object;
 use sn17_core::policy::Policy;
-use sn17_core::spending::has_paid;
 use sn17_core::state::{Priority, Task, TaskResult, TaskState};
-use sn17_core::task::metadata::{MeshGap, MinerWarning, TaskMetadata};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
+use crate::model::generator_errors::GeneratorErrors;
+use crate::model::library::filing::LATE_SECS_MAX;
+use crate::model::queue::parking::takes_late_object;
+use crate::model::spending::has_paid;
 use crate::model::task::TaskWithMetadata;
+use crate::model::task::metadata::{MeshGap, MinerWarning, TaskMetadata};
 
 /// With an empty submission: the service has deleted the paid job.
 pub const JOB_GONE: &str = "job_gone";

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use sn17_core::UnixMs;
 use sn17_core::state::{ApiKey, KeyHash, Task};
-use sn17_core::teams::{Membership, Team};
+
+use crate::model::team::{Membership, Team};
 
 /// The owner of the API key with which `sn17 serve` logs the operator in.
 pub const OPERATOR_OWNER: &str = "operator";

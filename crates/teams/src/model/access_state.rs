@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use sn17_core::ledger::Stored;
-use sn17_core::on_demand::uptime::Uptime;
 use sn17_core::record::{CorruptRecord, Record, parse};
 use sn17_core::state::{ApiKey, Item, Key, KeyHash, ShareName};
-use sn17_core::teams::Membership;
 use sn17_core::{TaskId, UnixMs};
 
 use crate::model::access::{LoginLink, SMOKE_OWNER, key_of_membership};
 use crate::model::miner::member::Member;
+use crate::model::team::Membership;
+use crate::model::uptime::Uptime;
 
 /// The API keys, login links, named miners and shared pages that have not expired.
 #[derive(Debug, Default)]

@@ -9,13 +9,13 @@ pub mod request;
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use sn17_core::library::id::{AssetId, Fingerprint};
 use sn17_core::state::KeyHash;
 use sn17_core::{TaskId, UnixMs};
 use sn17_wire::v1::Cost;
 
 use crate::model::asset::field::{Digest, Field};
 use crate::model::asset::request::{GeneratorSettings, Request};
+use crate::model::id::{AssetId, Fingerprint};
 use crate::model::mesh_export::{ExportOptions, Origin, Scale};
 
 /// Maximum number of versions that an asset lists. The tasks of older versions stay in the library.
@@ -343,7 +343,7 @@ pub(crate) mod tests {
     pub(crate) fn version(number: u32, content: &str, status: Status) -> Version {
         Version {
             number,
-            task: TaskId(u128::from(sn17_core::library::id::short_hash(&[
+            task: TaskId(u128::from(crate::model::id::short_hash(&[
                 content.as_bytes(),
                 &number.to_le_bytes(),
             ]))),
@@ -375,7 +375,7 @@ pub(crate) mod tests {
     }
 
     pub(crate) fn asset_with(statuses: &[Status]) -> Asset {
-        let id = AssetId { batch: Some(sn17_core::library::id::BatchId::new(1)), key: 1 };
+        let id = AssetId { batch: Some(crate::model::id::BatchId::new(1)), key: 1 };
         let mut asset = Asset::new(id, "chair".into(), true, "chair".into());
         for (number, status) in (1..).zip(statuses) {
             asset.add_version(version(number, "a chair", *status));

@@ -9,13 +9,13 @@ pub mod responses;
 pub mod row;
 
 use serde::{Deserialize, Serialize};
-use sn17_core::library::id::{AssetId, BatchId};
 use sn17_core::state::KeyHash;
 use sn17_core::{TaskId, UnixMs};
 use sn17_wire::v1::Cost;
 
 use crate::model::asset::{Asset, Status, Version};
 use crate::model::cost;
+use crate::model::id::{AssetId, BatchId};
 
 /// A batch has stalled if nothing has finished in the usual time for this many assets, and for at least a minute.
 const STALLED_AFTER_ASSETS: u64 = 10;

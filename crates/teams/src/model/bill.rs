@@ -1,10 +1,10 @@
 //! The stored totals of miners and API keys.
 
 use serde::{Deserialize, Serialize};
-use sn17_core::spending::{MinerBill, Spending};
 use sn17_wire::v1::Cost;
 
 use crate::model::cost;
+use crate::model::spending::{MinerBill, Spending};
 
 /// A released total, which cannot tell whether its amount covers all of its calls.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -12,7 +12,7 @@ pub struct Bill<T> {
     #[serde(flatten)]
     pub total: T,
     /// As in [`Cost::unpriced_calls`].
-    #[serde(default, skip_serializing_if = "sn17_core::spending::is_zero")]
+    #[serde(default, skip_serializing_if = "sn17_wire::v1::is_zero")]
     pub unpriced_calls: u64,
 }
 

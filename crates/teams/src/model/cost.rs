@@ -1,8 +1,9 @@
 //! Adds costs, and describes them for people.
 
-use sn17_core::spending::{self, MicroUsd, Spending};
-use sn17_core::task::metadata::TaskMetadata;
 use sn17_wire::v1::{Cost, Generator};
+
+use crate::model::spending::{self, MicroUsd, Spending};
+use crate::model::task::metadata::TaskMetadata;
 
 /// Prices are stored in millionths of a dollar. Rounding to that unit keeps a running total exact.
 const MICROS_PER_USD: f64 = 1e6;

@@ -1,9 +1,7 @@
-//! The kinds, ids and lifetimes of the teams' records, in addition to the shared records. Kinds and ids are part of the storage format.
+//! The kinds, ids and lifetimes of the teams' records. Kinds and ids are part of the storage format.
 
-use sn17_core::library::id::{AssetId, BatchId, Fingerprint, hex_hash};
-pub use sn17_core::record::keys::*;
+use sn17_core::record::keys::short_hex;
 use sn17_core::record::{ONLY, Record, RecordKey};
-use sn17_core::spending::{MinerBill, Spending};
 use sn17_core::state::KeyHash;
 use sn17_core::{Hotkey, TaskId, UnixMs, ss58};
 
@@ -12,10 +10,22 @@ use crate::model::asset::Asset;
 use crate::model::batch::{Batch, BatchListing, DeletedBatch, OrderedRow};
 use crate::model::bill::Bill;
 use crate::model::file_name::stem_of_prompt;
+use crate::model::generator_errors::GeneratorErrors;
+use crate::model::id::{AssetId, BatchId, Fingerprint, hex_hash};
+use crate::model::library::filing::Round;
+use crate::model::library::room::Library;
 use crate::model::mesh_variants::MeshVariants;
 use crate::model::miner::member::Member;
 use crate::model::miner::signers::Signers;
 use crate::model::miner::status::MinerStatus;
+use crate::model::queue::performance::Performance;
+use crate::model::spending::{MinerBill, Spending};
+use crate::model::task::call_limit::{CallLimit, RetryAllowance};
+use crate::model::task::metadata::{DeletedTask, TaskMetadata};
+use crate::model::task::source_mesh::SourceMeshes;
+use crate::model::team::{Membership, Team};
+use crate::model::uptime::Uptime;
+use crate::model::votes::tally::Tally;
 
 pub fn mesh_variants(task: TaskId) -> RecordKey<MeshVariants> {
     RecordKey::new(task.to_string())
@@ -140,4 +150,128 @@ impl Record for LoginLink {
     fn expires(&self) -> Option<UnixMs> {
         Some(self.until)
     }
+}
+
+/// The records of one owner are adjacent. A task id begins with its time, so the inverted id lists the latest task first.
+pub fn metadata(owner: KeyHash, task: TaskId) -> RecordKey<TaskMetadata> {
+    RecordKey::new(format!("{}/{:032x}", short_hex(owner), !task.0))
+}
+
+impl Record for TaskMetadata {
+    const KIND: &'static str = "entry";
+
+    fn expires(&self) -> Option<UnixMs> {
+        Self::expires(self)
+    }
+}
+
+/// The inverse of [`metadata`].
+pub fn task_of_metadata(id: &str) -> Option<TaskId> {
+    let (_, inverted) = id.split_once('/')?;
+    Some(TaskId(!u128::from_str_radix(inverted, 16).ok()?))
+}
+
+pub fn source_meshes(task: TaskId) -> RecordKey<SourceMeshes> {
+    RecordKey::new(task.to_string())
+}
+
+impl Record for SourceMeshes {
+    const KIND: &'static str = "originals";
+
+    fn expires(&self) -> Option<UnixMs> {
+        self.0.iter().map(|mesh| mesh.expiry).max()?.time()
+    }
+}
+
+pub fn generator_errors(task: TaskId) -> RecordKey<GeneratorErrors> {
+    RecordKey::new(task.to_string())
+}
+
+impl Record for GeneratorErrors {
+    const KIND: &'static str = "generator-errors";
+
+    fn expires(&self) -> Option<UnixMs> {
+        Some(self.until)
+    }
+}
+
+pub fn deleted_task(id: TaskId) -> RecordKey<DeletedTask> {
+    RecordKey::new(id.to_string())
+}
+
+impl Record for DeletedTask {
+    const KIND: &'static str = "deleted-task";
+
+    fn expires(&self) -> Option<UnixMs> {
+        Some(self.until)
+    }
+}
+
+pub fn retry_allowance(limit: &CallLimit) -> RecordKey<RetryAllowance> {
+    RecordKey::new(format!("{}/{:08x}", limit.batch, limit.plan))
+}
+
+impl Record for RetryAllowance {
+    const KIND: &'static str = "retry-allowance";
+
+    fn expires(&self) -> Option<UnixMs> {
+        Some(self.until)
+    }
+}
+
+pub fn performance(hotkey: Hotkey) -> RecordKey<Performance> {
+    RecordKey::new(ss58::encode(&hotkey))
+}
+
+impl Record for Performance {
+    const KIND: &'static str = "performance";
+}
+
+pub fn membership(key: KeyHash) -> RecordKey<Membership> {
+    RecordKey::new(key.0.map(|byte| format!("{byte:02x}")).concat())
+}
+
+impl Record for Membership {
+    const KIND: &'static str = "membership";
+}
+
+/// `Props` and `props` are the same team.
+pub fn team(name: &str) -> RecordKey<Team> {
+    RecordKey::new(name.to_lowercase())
+}
+
+impl Record for Team {
+    const KIND: &'static str = "team";
+}
+
+pub fn library() -> RecordKey<Library> {
+    RecordKey::new(ONLY)
+}
+
+impl Record for Library {
+    const KIND: &'static str = "library";
+}
+
+pub fn vote_tally() -> RecordKey<Tally> {
+    RecordKey::new(ONLY)
+}
+
+impl Record for Tally {
+    const KIND: &'static str = "choices";
+}
+
+pub fn uptime() -> RecordKey<Uptime> {
+    RecordKey::new(ONLY)
+}
+
+impl Record for Uptime {
+    const KIND: &'static str = "uptime";
+
+    fn expires(&self) -> Option<UnixMs> {
+        self.ended
+    }
+}
+
+impl Record for Round {
+    const KIND: &'static str = "filing-round";
 }

@@ -2,10 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 use sn17_core::scoring::PromptKind;
-use sn17_core::spending::{MicroUsd, TASK_CALLS_MAX};
 use sn17_wire::v1::Cost;
 
 use crate::model::cost;
+use crate::model::spending::{MicroUsd, TASK_CALLS_MAX};
 
 const STEPS_MAX: usize = 8;
 

@@ -9,11 +9,11 @@ pub mod pull;
 pub mod signers;
 pub mod status;
 
-use sn17_core::on_demand::Performance;
 use sn17_core::state::Session;
 use sn17_core::{Hotkey, TaskId};
 
 use crate::model::miner::status::MinerStatus;
+use crate::model::queue::performance::Performance;
 
 /// In the response to a submission: the sender's identity, if another key has signed for it.
 pub const IDENTITY_HEADER: &str = "x-sn17-identity";

@@ -1,9 +1,10 @@
 //! Why a miner temporarily takes no tasks.
 
 use serde::{Deserialize, Serialize};
-use sn17_core::on_demand::attendance;
 use sn17_core::scoring::PromptKind;
 use sn17_core::{TaskId, UnixMs};
+
+use crate::model::queue::attendance;
 
 /// A pause as the miner reports it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use sn17_core::TaskId;
 use sn17_core::scoring::PromptKind;
-use sn17_core::spending::{CallsPerTask, Spent};
-use sn17_core::task::inputs::ascii_json;
+use sn17_wire::inputs::ascii_json;
 use sn17_wire::v1::Warning;
 
 use crate::model::list_prices::ListPrices;
 use crate::model::pause::Pause;
+use crate::model::spending::{CallsPerTask, Spent};
 
 /// A miner takes no new task while this many of its jobs are slow or failing.
 pub const PARKED_MAX: usize = 16;

@@ -1,10 +1,15 @@
 //! A task with its metadata, which are stored as an item and a record.
 
+pub mod call_limit;
+pub mod metadata;
 mod migrate;
+pub mod results;
+pub mod source_mesh;
 
 use sn17_core::TaskId;
 use sn17_core::state::Task;
-use sn17_core::task::metadata::TaskMetadata;
+
+use crate::model::task::metadata::TaskMetadata;
 
 pub use migrate::complete_results;
 

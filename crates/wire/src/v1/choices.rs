@@ -1,9 +1,6 @@
 //! People's choices among a task's results, and the ratings that follow from them.
 
 use serde::{Deserialize, Deserializer, Serialize, de};
-use sn17_core::choices::{Choice, Opinion};
-use sn17_core::ss58;
-use sn17_core::state::{KeyHash, Task};
 
 /// What somebody thinks of a task's results.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -57,7 +54,6 @@ fn results_seen<'de, D: Deserializer<'de>>(json: D) -> Result<Option<usize>, D::
 /// A vote on a task's results.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[non_exhaustive]
 pub struct ChoiceBody {
     /// The owner of the API key that voted.
     pub by: String,
@@ -131,30 +127,5 @@ impl ChoiceRequest {
     #[must_use]
     pub const fn new(verdict: ChoiceVerdict, miner: Option<String>, blind: bool) -> Self {
         Self { verdict, miner, blind, seen: None }
-    }
-}
-
-impl ChoiceBody {
-    /// A stored choice as an account sees it.
-    #[must_use]
-    pub fn new(choice: &Choice, task: &Task, viewer: KeyHash) -> Self {
-        let verdict = match choice.opinion {
-            Opinion::Prefer(_) => ChoiceVerdict::Prefer,
-            Opinion::Equal => ChoiceVerdict::Equal,
-            Opinion::Neither => ChoiceVerdict::Neither,
-        };
-        Self {
-            by: choice.owner.clone(),
-            mine: choice.account == viewer,
-            verdict,
-            hotkey: choice.opinion.preferred().as_ref().map(ss58::encode),
-            blind: choice.is_blind,
-            at: super::timestamp(choice.at),
-            unseen: task
-                .scored_results()
-                .skip(choice.candidates)
-                .map(|late| ss58::encode(&late.hotkey))
-                .collect(),
-        }
     }
 }

@@ -8,10 +8,10 @@ use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use base64::{Engine as _, alphabet};
 use serde_json::Value;
 use sn17_core::state::Delivery;
-use sn17_core::task::inputs::{OptionValues, View};
 
 use super::{TaskOptions, WrongField};
 use crate::client::{ClientError, check_model, chosen_seed_of, read_json};
+use crate::inputs::{OptionValues, View};
 use crate::names::{Name, meant};
 
 pub use on_demand::wrong_view;

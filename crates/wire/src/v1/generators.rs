@@ -100,6 +100,6 @@ pub struct Cost {
     /// The cost of the calls with a known price, in US dollars. Null if no call has a price.
     pub usd: Option<f64>,
     /// The calls that `usd` leaves out, because they have no price. Absent if `usd` covers all calls, or is null.
-    #[serde(default, skip_serializing_if = "sn17_core::spending::is_zero")]
+    #[serde(default, skip_serializing_if = "crate::v1::is_zero")]
     pub unpriced_calls: u64,
 }

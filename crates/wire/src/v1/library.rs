@@ -2,13 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 use sn17_core::UnixMs;
-use sn17_core::library::{Fullness, Library};
 use time::{Date, Month};
 
 /// Whether an on-demand network keeps its objects, and how much of the storage quota its teams have used.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[non_exhaustive]
 pub struct LibraryState {
     /// Whether new tasks stay until they are deleted.
     pub keeps: bool,
@@ -21,23 +19,6 @@ pub struct LibraryState {
 }
 
 impl LibraryState {
-    /// The state of a stored library.
-    #[must_use]
-    pub fn new(library: &Library) -> Self {
-        let Library { keeps, room_bytes, used_bytes } = *library;
-        let mut state = Self { keeps, used_bytes, room_bytes, warning: None };
-        let trouble = match library.fullness() {
-            Fullness::Roomy => return state,
-            Fullness::NearlyFull => "is nearly full",
-            Fullness::Full => "is full and accepts no new tasks",
-        };
-        state.warning = Some(format!(
-            "the library {trouble} ({}): delete objects, or have the operator run `sn17 storage --quota SIZE`",
-            state.size_in_words()
-        ));
-        state
-    }
-
     /// Such as `1.2 GB of 100.0 GB`.
     #[must_use]
     pub fn size_in_words(&self) -> String {

@@ -1,10 +1,10 @@
 //! The settings of a new task that only an on-demand network takes.
 
 use serde_json::Value;
-use sn17_core::library::{Labels, labels};
 use sn17_core::policy::OnDemandRules;
 
 use super::problem::WrongField;
+use crate::labels::{self, Labels};
 
 /// Maximum number of miners that a task can name, and the length of a name or an address.
 const MINERS_MAX: usize = 32;

@@ -1,19 +1,13 @@
 //! Why a task waits, and what the miners of a network on demand are doing.
 
 use serde::{Deserialize, Serialize};
-use sn17_core::on_demand::attendance::Availability;
-use sn17_core::on_demand::waiting::Wait;
-use sn17_core::{Hotkey, UnixMs};
+use sn17_core::UnixMs;
 
 use super::timestamp;
-
-/// Number of miners that a waiting task lists.
-const MINERS_MAX: usize = 8;
 
 /// What an open task waits for.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[non_exhaustive]
 pub struct Waiting {
     /// A description for users.
     pub reason: String,
@@ -31,7 +25,6 @@ pub struct Waiting {
 /// What a miner is doing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[non_exhaustive]
 pub struct MinerState {
     /// The miner's name, or its hotkey if it has no name.
     pub name: String,
@@ -46,23 +39,6 @@ pub struct MinerState {
 }
 
 impl MinerState {
-    /// The state of the miner with this name.
-    #[must_use]
-    pub fn new(name: String, availability: &Availability) -> Self {
-        let plain =
-            |state: &str| Self { name, state: state.to_owned(), cause: None, until: None, since: None };
-        match availability {
-            Availability::Ready => plain("ready"),
-            Availability::Working => plain("working"),
-            Availability::Paused(pause) => Self {
-                cause: Some(pause.cause.clone()),
-                until: pause.until.map(timestamp),
-                ..plain("paused")
-            },
-            Availability::Away { since } => Self { since: since.map(timestamp), ..plain("away") },
-        }
-    }
-
     /// What there is to say besides its state, such as "20 of 20 paid calls used, until 00:00 UTC".
     #[must_use]
     pub fn detail(&self) -> Option<String> {
@@ -86,28 +62,6 @@ impl MinerState {
 }
 
 impl Waiting {
-    /// Explains why a task waits.
-    pub fn new(wait: &Wait, fails_at: Option<UnixMs>, name_of: impl Fn(&Hotkey) -> String) -> Self {
-        let listed = wait.holders.iter().chain(&wait.candidates).take(MINERS_MAX);
-        let miners: Vec<MinerState> =
-            listed.map(|(hotkey, availability)| MinerState::new(name_of(hotkey), availability)).collect();
-        let blocked = wait.is_blocked();
-        let reason = if wait.is_being_scored && wait.holders.is_empty() {
-            "its objects are being scored and compared".to_owned()
-        } else if miners.is_empty() && wait.has_choice {
-            "none of the selected generators is available any more: cancel the task, and select another generator".to_owned()
-        } else if miners.is_empty() {
-            "no generator of this network supports the task: ask the operator to add one".to_owned()
-        } else if blocked || wait.candidates.is_empty() {
-            miners.iter().map(MinerState::words).collect::<Vec<_>>().join("; ")
-        } else if let Some(awaited) = &wait.awaited {
-            format!("it waits for {}, which is rated higher than the free generators", name_of(awaited))
-        } else {
-            "it waits for its turn".to_owned()
-        };
-        Self { reason, blocked, fails_at: fails_at.map(timestamp), miners, no_miner_online: false }
-    }
-
     /// That of a task which was accepted on demand, by a network that is a competition now.
     #[must_use]
     pub fn for_competition() -> Self {

@@ -4,12 +4,11 @@ use futures_util::{FutureExt as _, TryStreamExt as _};
 use sn17_app::ports::{BlobKey, Blobs as _};
 use sn17_app::sha256;
 use sn17_core::ledger::{Change, Write};
-use sn17_core::library::filing;
 use sn17_core::scoring::score;
 use sn17_core::state::{
     Assignment, Item, Key, Prompt, Submission, SubmissionState, Task, TaskKind, TaskState,
 };
-use sn17_core::{Hotkey, TaskId};
+use sn17_core::{Hotkey, TaskId, library};
 use sn17_wire::consent::verify_submission;
 
 use super::{Commit, Observer};
@@ -125,7 +124,7 @@ impl Observer {
         if self.deleted.contains(&id) {
             return;
         }
-        for result in task.results.iter().filter(|result| result.blob.starts_with(filing::FOLDER)) {
+        for result in task.results.iter().filter(|result| result.blob.starts_with(library::FOLDER)) {
             let sent = self.submission(id, result.hotkey).map(|submission| submission.sha256);
             self.expect("LB-1", sent.is_some() && blob_hash(world, &result.blob) == sent, || {
                 format!("{id} has lost {result:?}")

@@ -12,10 +12,10 @@ use sn17_app::{
 use sn17_core::policy::Policy;
 use sn17_core::random::mix;
 use sn17_core::state::{ApiKey, KeyHash, Neuron, Origin};
-use sn17_core::teams::Membership;
 use sn17_core::transaction::Transaction;
 use sn17_core::{Hotkey, UnixMs, miner};
 use sn17_store::{Clock, Embedded, MemoryBlobs, Options};
+use sn17_teams::model::team::Membership;
 use sn17_wire::dendrite::{DendriteHeaders, NonceWindow};
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::synapse;

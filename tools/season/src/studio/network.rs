@@ -3,10 +3,8 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, Result, ensure};
-use sn17_core::choices::Ratings;
 use sn17_core::judging::by_metrics;
 use sn17_core::ledger::{DecisionId, LoadSpec, View};
-use sn17_core::on_demand::{self, Abilities, Crowd, Performance, Presence};
 use sn17_core::policy::{OnDemandRules, Policy};
 use sn17_core::scoring::Metrics;
 use sn17_core::settle::{self, Finding, Settlement};
@@ -20,6 +18,11 @@ use sn17_core::transaction::in_memory::{self, State as _};
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId, UnixMs, miner};
 use sn17_model::{Committed, MapLedger};
+use sn17_teams::decisions::ratings;
+use sn17_teams::model::queue::crowd::Crowd;
+use sn17_teams::model::queue::performance::Performance;
+use sn17_teams::model::queue::presence::{Abilities, Presence};
+use sn17_teams::model::votes::ratings::Ratings;
 
 const START: UnixMs = UnixMs(1_760_000_000_000);
 /// Longer than any backoff.
@@ -64,7 +67,7 @@ impl Network {
         let new =
             NewTask::new(TaskId::new(now, randomness), Prompt::Text("a chair".to_owned()), KeyHash([1; 32]));
         let request = AcceptedRequest { results: Some(copies), ..AcceptedRequest::new(new) };
-        self.transact(|tx| creation::create(tx, &request))
+        self.transact(|tx| creation::create(tx, &request).map(|created| created.id))
     }
 
     /// Every miner pulls. Returns those that get the task.
@@ -111,7 +114,7 @@ impl Network {
         while let Some(forfeit) = performance.take_forfeit() {
             let reliability = [forfeit.winner, forfeit.loser]
                 .map(|miner| self.performances.get(&miner).unwrap_or(&performance).reliability());
-            self.transact(|tx| forfeit.rate(tx, reliability))?;
+            self.transact(|tx| ratings::rate_forfeit(tx, forfeit, reliability))?;
         }
         self.performances.insert(hotkey, performance);
         self.judge(id)
@@ -136,7 +139,7 @@ impl Network {
         let judging = Judging { began: now, reason: "metrics", outcome: Some(outcome) };
         self.transact(|tx| {
             let counts = knockout::compare(tx, id, pair, Comparison::Judged(outcome), judging)?;
-            if counts { on_demand::rate(tx, pair, outcome) } else { Ok(()) }
+            if counts { ratings::rate_pair(tx, pair, outcome) } else { Ok(()) }
         })
     }
 

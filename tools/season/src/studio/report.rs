@@ -1,8 +1,8 @@
 //! The figures of many seasons, as the tables of `docs/reference/measurements.md`.
 
 use anyhow::Result;
-use sn17_core::choices::Estimate;
 use sn17_core::policy::OnDemandRules;
+use sn17_teams::model::votes::closeness::Estimate;
 
 use super::generators::{EQUAL_GENERATORS, GENERATORS, Generator};
 use super::season::{Snapshot, Studio};

@@ -2,9 +2,12 @@
 
 use anyhow::Result;
 use sn17_core::Hotkey;
-use sn17_core::choices::{Estimate, Opinion, Ratings, Tally};
 use sn17_core::state::Task;
 use sn17_model::Random;
+use sn17_teams::model::votes::choice::Opinion;
+use sn17_teams::model::votes::closeness::Estimate;
+use sn17_teams::model::votes::ratings::Ratings;
+use sn17_teams::model::votes::tally::Tally;
 
 use super::generators::Generator;
 use super::network::Network;

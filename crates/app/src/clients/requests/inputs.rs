@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use futures_util::future::try_join_all;
-use sn17_core::library::Maker;
 use sn17_core::scoring::PromptKind;
 use sn17_core::ss58;
-use sn17_core::task::inputs::{TaskInputs, View};
 use sn17_teams::decisions::queue::allowed_miners::short_list;
+use sn17_teams::model::library::catalogue::Maker;
 use sn17_teams::model::miner::capabilities;
+use sn17_wire::inputs::{TaskInputs, View};
 use sn17_wire::v1::{Generator, WrongField};
 
 use crate::files::attached_images::view_key;

@@ -1,11 +1,11 @@
 //! Commits a submission with what its miner has reported.
 
 use sn17_core::UnixMs;
-use sn17_core::spending::Spent;
 use sn17_core::submit::{self, ReceivedSubmission, Submit, SubmitReply};
 use sn17_teams::decisions::billing::PaidCalls;
 use sn17_teams::decisions::queue::submissions as on_demand;
 use sn17_teams::decisions::queue::submissions::SubmissionReport;
+use sn17_teams::model::spending::Spent;
 use sn17_wire::v1::Warning;
 
 use crate::App;

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use anyhow::Context as _;
-use sn17_core::library::id::BatchId;
 use sn17_teams::model::batch::api::{ListRow, RowSubmission, SubmitRequest};
+use sn17_teams::model::id::BatchId;
 
 use crate::list::item::State;
 use crate::list::journal::Job;

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 
 use anyhow::Context as _;
-use sn17_core::library::id::{AssetId, BatchId};
 use sn17_teams::model::asset::Status;
 use sn17_teams::model::batch::api::{FOLDER_BATCHES_MAX, ListRow, PlanRequest, RowDefaults};
 use sn17_teams::model::batch::responses::{AssetBody, PlanResponse, PlannedRow, RowAction};
 use sn17_teams::model::file_name::stem_of_name;
+use sn17_teams::model::id::{AssetId, BatchId};
 use sn17_wire::v1::Warning;
 
 use super::adoption::batch_of;

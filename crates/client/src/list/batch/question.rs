@@ -3,8 +3,8 @@
 use std::io::stdin;
 
 use anyhow::Context as _;
-use sn17_core::library::id::BatchId;
 use sn17_program::terminal::printable;
+use sn17_teams::model::id::BatchId;
 
 use super::announcement::{describe_batch, open_rows_line, row_line};
 use crate::list::run::ListRun;

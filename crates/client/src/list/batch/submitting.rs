@@ -310,8 +310,8 @@ fn note_asset(Item { link, job, wish, .. }: &mut Item) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use sn17_core::library::id::AssetId;
     use sn17_teams::model::batch::api::ListRow;
+    use sn17_teams::model::id::AssetId;
 
     use super::*;
 

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::response::Response;
 use serde::de::DeserializeOwned;
-use sn17_wire::v1::LibraryState;
 
 use crate::refusal::Refusal;
 use crate::reply::json;
@@ -24,13 +23,13 @@ pub(in crate::routes) fn routes() -> Vec<Route> {
 
 /// `GET /admin/library`: its settings and its size.
 async fn show(State(server): State<Arc<Server>>) -> Result<Response, Refusal> {
-    Ok(json(&LibraryState::new(&server.app.library().await?)))
+    Ok(json(&server.app.library().await?.state()))
 }
 
 /// `PUT /admin/library`: sets its room, or whether it keeps new tasks.
 async fn change(State(server): State<Arc<Server>>, request: Request) -> Result<Response, Refusal> {
     let change = read(&server, request).await?;
-    Ok(json(&LibraryState::new(&server.app.change_library(change).await?)))
+    Ok(json(&server.app.change_library(change).await?.state()))
 }
 
 /// `POST /admin/library/adopt`: admits a page of earlier tasks. The body is `null`, and then the `next` of the last answer.

@@ -12,11 +12,11 @@ use multer::{Constraints, Field, Multipart, SizeLimit};
 use sn17_app::{AddTask, LoadedPrompt};
 use sn17_core::policy::TaskRules;
 use sn17_core::scoring::PromptKind;
-use sn17_core::task::inputs::View;
 use sn17_wire::client::{
     AddTaskJson, ClientError, FormField, check_model, choose_prompt, chosen_seed_of, read_chosen_seed,
     read_origin, read_prompt,
 };
+use sn17_wire::inputs::View;
 use sn17_wire::text;
 use sn17_wire::v1::{
     CreateTask, ImageSource, TaskOptions, WrongField, read_deliveries, read_results, wrong_view,

@@ -7,9 +7,9 @@ use axum::extract::{Request, State};
 use axum::http::header::{CONTENT_LENGTH, CONTENT_TYPE};
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
-use sn17_core::task::inputs::{TASK_ID_HEADER, VIEW_HEADER, View};
 use sn17_core::{Hotkey, TaskId};
 use sn17_wire::dendrite::VerifiedDendrite;
+use sn17_wire::inputs::{TASK_ID_HEADER, VIEW_HEADER, View};
 
 use super::PICTURE_RETRY_SECS;
 use crate::access::Known;

@@ -13,7 +13,6 @@ use axum::http::{HeaderMap, HeaderValue};
 use axum::response::Response;
 use sn17_app::{PullAnswer, PullOptions, Sender};
 use sn17_core::policy::Policy;
-use sn17_core::task::inputs::{INPUTS_HEADER, PULL_VIEW_PATH};
 use sn17_core::{Hotkey, TaskId};
 use sn17_teams::decisions::generated_image::SUBMIT_IMAGE_PATH;
 use sn17_teams::model::concurrency::{OPEN_JOBS_HEADER, OPEN_JOBS_MAX, WITHDRAWN_JOBS_HEADER};
@@ -21,6 +20,7 @@ use sn17_teams::model::miner::capabilities::{CAPABILITIES_HEADER, Capabilities};
 use sn17_teams::model::report::Report;
 use sn17_wire::dendrite::{HeaderError, VerifiedDendrite};
 use sn17_wire::feedback::PULL_VERDICTS_PATH;
+use sn17_wire::inputs::{INPUTS_HEADER, PULL_VIEW_PATH};
 use sn17_wire::report::{ABSENT_AFTER_HEADER, LATE_HEADER, REPORT_HEADER};
 use sn17_wire::synapse::{
     GetVersionReply, ORIGINAL_VERSION, PromptKind, ProtocolTask, PullTaskReply, SUCCESS, SynapseResponse,

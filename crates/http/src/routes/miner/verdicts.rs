@@ -7,9 +7,9 @@ use axum::extract::{Request, State};
 use axum::http::HeaderMap;
 use axum::response::Response;
 use sn17_core::TaskId;
-use sn17_core::task::inputs::TASK_ID_HEADER;
 use sn17_wire::dendrite::VerifiedDendrite;
 use sn17_wire::feedback::TASKS_MAX;
+use sn17_wire::inputs::TASK_ID_HEADER;
 
 use super::images::registered;
 use crate::Server;

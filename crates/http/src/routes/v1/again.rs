@@ -6,7 +6,7 @@ use axum::extract::{Path, Request, State};
 use axum::response::Response;
 use serde::Deserialize;
 use sn17_app::{AddTask, AgainSeed, Caller};
-use sn17_core::library::id::AssetId;
+use sn17_teams::model::id::AssetId;
 use sn17_wire::client::read_prompt;
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::TaskReply;

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::response::Response;
 use sn17_app::Caller;
-use sn17_core::library::id::AssetId;
 use sn17_teams::decisions::asset::changes::{AssetChange, ChangeRejection};
 #[cfg(feature = "openapi")]
 use sn17_teams::model::batch::responses::AssetBody;
 use sn17_teams::model::batch::row::check_mesh;
+use sn17_teams::model::id::AssetId;
 use sn17_wire::v1::WrongField;
 
 use crate::access::Known;

@@ -9,7 +9,6 @@ use axum::http::request::Parts;
 use axum::response::Response;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use sn17_app::{AppliedRow, Caller};
-use sn17_core::library::id::BatchId;
 use sn17_teams::model::batch::api::{
     CancelRequest, LIST_ROWS_MAX, PlanRequest, RetryRequest, RowSubmission, SUBMITTED_ROWS_MAX, SubmitRequest,
 };
@@ -17,6 +16,7 @@ use sn17_teams::model::batch::responses::{AssetBody, RetryResponse, RowOutcome, 
 #[cfg(feature = "openapi")]
 use sn17_teams::model::batch::responses::{AssetPage, BatchPage, BatchSummary, CancelResponse, PlanResponse};
 use sn17_teams::model::batch::row::title_of;
+use sn17_teams::model::id::BatchId;
 use sn17_wire::v1::WrongField;
 
 use super::create::read_task;

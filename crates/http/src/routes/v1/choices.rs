@@ -6,8 +6,8 @@ use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use sn17_app::{Caller, TaskDetails};
-use sn17_core::choices::{NotChosen, Opinion};
 use sn17_teams::decisions::votes::VoteRejection;
+use sn17_teams::model::votes::choice::{NotChosen, Opinion};
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::TaskReply;
 use sn17_wire::v1::{ChoiceRequest, ChoiceVerdict, WrongField};

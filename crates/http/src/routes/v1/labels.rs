@@ -6,7 +6,7 @@ use axum::extract::{Path, Request, State};
 use axum::response::Response;
 use serde::Deserialize;
 use sn17_app::{AddTaskError, Caller, LabelChange};
-use sn17_core::library::{LabelError, labels};
+use sn17_wire::labels::{self, LabelError};
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::TaskReply;
 use sn17_wire::v1::WrongField;

@@ -9,8 +9,10 @@ use axum::response::Response;
 use sn17_app::Caller;
 use sn17_core::UnixMs;
 use sn17_core::index::OpenPosition;
-use sn17_core::library::{Progress, fold, labels};
 use sn17_teams::decisions::library::search::{TaskFilter, VoteFilter};
+use sn17_teams::model::library::catalogue::Progress;
+use sn17_teams::model::library::folding::fold;
+use sn17_wire::labels;
 use sn17_wire::names::Name;
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::TaskPage;

@@ -9,9 +9,10 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
 use sn17_app::Caller;
 use sn17_core::policy::TaskRules;
+use sn17_teams::model::library::room::Library;
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::TaskReply;
-use sn17_wire::v1::{LibraryState, Usage, UsageReply};
+use sn17_wire::v1::{Usage, UsageReply};
 
 use super::task_response::body_of;
 use super::{answer, read_id, unknown_task};
@@ -70,7 +71,7 @@ pub(super) async fn usage(
 ) -> Result<Response, Refusal> {
     let storage = Some(server.app.storage(&caller).await?);
     let mut reply = UsageReply::new(Usage { storage, ..server.app.usage(&caller).await? });
-    reply.library = server.app.active_library().await?.as_ref().map(LibraryState::new);
+    reply.library = server.app.active_library().await?.as_ref().map(Library::state);
     reply.team = caller.team.as_deref().map(str::to_owned);
     reply.cost = server.app.cost_of_account(caller.account).await?;
     let rules = &server.app.policy().tasks;

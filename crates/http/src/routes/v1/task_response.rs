@@ -2,11 +2,11 @@
 
 use sn17_app::TaskDetails;
 use sn17_core::ss58;
-use sn17_core::task::inputs::View;
-use sn17_core::task::metadata::TaskMetadata;
 use sn17_teams::decisions::library::trash::purge_time;
 use sn17_teams::model::cost;
-use sn17_wire::v1::{ChoiceBody, Original, TaskReply};
+use sn17_teams::model::task::metadata::TaskMetadata;
+use sn17_wire::inputs::View;
+use sn17_wire::v1::{Original, TaskReply};
 
 pub(super) fn body_of(details: &TaskDetails) -> TaskReply {
     let mut reply = summary_of(details);
@@ -105,8 +105,7 @@ fn add_miners(reply: &mut TaskReply, details: &TaskDetails) {
 fn add_votes(reply: &mut TaskReply, details: &TaskDetails) {
     reply.too_close = details.is_too_close;
     let Some(votes) = &details.metadata.votes else { return };
-    reply.choices =
-        votes.made.iter().map(|vote| ChoiceBody::new(vote, &details.task, details.viewer)).collect();
+    reply.choices = votes.made.iter().map(|vote| vote.body(&details.task, details.viewer)).collect();
     reply.preferred = votes.preferred().as_ref().map(ss58::encode);
     let has_judges_best = details.task.has_scored_result(votes.judges_best);
     reply.judges_best = has_judges_best.then(|| ss58::encode(&votes.judges_best));

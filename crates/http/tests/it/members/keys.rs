@@ -5,8 +5,8 @@ use axum::http::Request;
 use serde_json::{Value, json};
 use sn17_app::Invitation;
 use sn17_core::policy::Policy;
-use sn17_core::spending::MicroUsd;
 use sn17_core::ss58;
+use sn17_teams::model::spending::MicroUsd;
 use sn17_wire::members::{JoinLink, JoinRequest};
 
 use crate::on_demand::{PROMPT, ask, deliver, present, pull, task};

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use sn17_core::library::id::AssetId;
 use sn17_core::transaction::{Decision, Transaction};
 
 use crate::decisions::asset::{links, orders, store};
@@ -12,6 +11,7 @@ use crate::model::asset::field::Field;
 use crate::model::asset::request::GeneratorSettings;
 use crate::model::asset::{Asset, MeshSettings, Status};
 use crate::model::file_name::{folded, numbered, stem_of_name};
+use crate::model::id::AssetId;
 
 /// A change of an asset. Fields that are left out stay unchanged.
 #[derive(Clone, Debug, Default, serde::Serialize, serde::Deserialize)]

@@ -1,17 +1,17 @@
 //! Keeps a task's name, tags and links in step with the assets that have the task as a version.
 
 use sn17_core::TaskId;
-use sn17_core::library::id::AssetId;
-use sn17_core::library::labels::{TAGS_MAX, is_same_tag};
 use sn17_core::state::{Key, TaskState};
-use sn17_core::task::metadata::VersionLink;
 use sn17_core::transaction::{Decision, Transaction};
+use sn17_wire::labels::{TAGS_MAX, is_same_tag};
 
 use crate::decisions::asset::store;
 use crate::decisions::pending::{self, NewLabels, Work};
 use crate::model::asset::{Asset, Status, Version};
+use crate::model::id::AssetId;
 use crate::model::keys;
 use crate::model::task::TaskWithMetadata;
+use crate::model::task::metadata::VersionLink;
 
 /// Saves an asset that a client has changed, with the pending work that lets the asset's tasks follow. `batch_tags` are the
 /// tags of every task of the batch.

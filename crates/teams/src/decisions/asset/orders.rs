@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use sn17_core::TaskId;
-use sn17_core::library::id::{AssetId, Fingerprint};
 use sn17_core::record::RecordKey;
 use sn17_core::state::{Key, KeyHash, TaskState};
 use sn17_core::transaction::{Decision, Transaction};
@@ -14,6 +13,7 @@ use crate::model::access::Caller;
 use crate::model::asset::Asset;
 use crate::model::asset::request::{GeneratorSettings, Request};
 use crate::model::batch::OrderedRow;
+use crate::model::id::{AssetId, Fingerprint};
 use crate::model::keys;
 use crate::model::task::TaskWithMetadata;
 

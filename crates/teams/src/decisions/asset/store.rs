@@ -1,11 +1,11 @@
 //! Loads and saves an asset together with its batch, so that the batch's counts always match its assets (BT-2).
 
-use sn17_core::library::id::{AssetId, BatchId};
 use sn17_core::transaction::{Decision, Transaction};
 
 use crate::model::access::Caller;
 use crate::model::asset::Asset;
 use crate::model::batch::Batch;
+use crate::model::id::{AssetId, BatchId};
 use crate::model::keys;
 
 pub fn visible_batch(tx: &Transaction<'_>, caller: &Caller, id: BatchId) -> Decision<Option<Batch>> {

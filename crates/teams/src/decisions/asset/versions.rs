@@ -1,21 +1,22 @@
 //! Adds versions to assets, and copies a task's progress into its versions.
 
 use sn17_core::TaskId;
-use sn17_core::choices::Opinion;
-use sn17_core::library::id::{AssetId, Fingerprint, short_hash};
 use sn17_core::state::{Key, Prompt, TaskState};
-use sn17_core::task::call_limit::CallLimit;
-use sn17_core::task::creation::{self, AcceptedRequest};
-use sn17_core::task::metadata::{TaskMetadata, VersionLink, assets_of};
+use sn17_core::task::creation;
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_wire::v1::Cost;
 
 use crate::decisions::asset::{links, orders, store, wishes};
+use crate::decisions::task::{self, RequestWithMetadata};
 use crate::decisions::warnings;
 use crate::model::access::Caller;
 use crate::model::asset::request::{GeneratorSettings, makers_of};
 use crate::model::asset::{Asset, Order, Status, Version};
+use crate::model::id::{AssetId, Fingerprint, short_hash};
 use crate::model::task::TaskWithMetadata;
+use crate::model::task::call_limit::CallLimit;
+use crate::model::task::metadata::{TaskMetadata, VersionLink, assets_of};
+use crate::model::votes::choice::Opinion;
 use crate::model::{cost, file_name, keys};
 
 /// Maximum length of the prompt and the failure reason that a version repeats, in characters.
@@ -47,11 +48,11 @@ pub fn create_successor(
     tx: &mut Transaction<'_>,
     caller: &Caller,
     predecessor: &Predecessor,
-    request: &AcceptedRequest,
+    request: &RequestWithMetadata,
 ) -> Decision<TaskId> {
     let first = TaskWithMetadata::load(tx, predecessor.task)?
-        .filter(|first| first.item.retention.is_library() && request.is_for_library);
-    let Some(mut first) = first else { return creation::create(tx, request) };
+        .filter(|first| first.item.retention.is_library() && request.accepted.is_for_library);
+    let Some(mut first) = first else { return task::create(tx, request) };
     let found = asset_of(tx, caller, &first, predecessor.asset)?;
     if let Some(retry) = &predecessor.retry
         && !is_retry_current(tx, found.as_ref(), retry)?
@@ -66,8 +67,8 @@ pub fn create_successor(
     let repeated = asset.versions.iter().find(|version| version.task == first.id).cloned();
     asset.upgrade(&GeneratorSettings::default());
     let earlier_request = asset.listed.clone();
-    let is_variation =
-        predecessor.retry.is_none() && creation::is_same_prompt(&request.task.prompt, &first.item.prompt);
+    let is_variation = predecessor.retry.is_none()
+        && creation::is_same_prompt(&request.accepted.task.prompt, &first.item.prompt);
     if let Some(repeated) = repeated.as_ref().filter(|_| is_variation)
         && let Some(correction) = awaited_correction(tx, &asset, repeated)?
     {
@@ -76,8 +77,8 @@ pub fn create_successor(
     if let Some(repeated) = &repeated {
         asset.follow(repeated.number);
     }
-    if let Prompt::Text(prompt) = &request.task.prompt
-        && request.task.prompt != first.item.prompt
+    if let Prompt::Text(prompt) = &request.accepted.task.prompt
+        && request.accepted.task.prompt != first.item.prompt
     {
         asset.listed.content = Fingerprint::content_of_prompt(prompt);
     }
@@ -124,7 +125,7 @@ fn vary_beside_correction(
     mut asset: Asset,
     repeated: &Version,
     correction: u32,
-    request: &AcceptedRequest,
+    request: &RequestWithMetadata,
 ) -> Decision<TaskId> {
     let corrected = std::mem::replace(&mut asset.listed, repeated.fingerprint.clone());
     let id = create(tx, &mut asset, repeated.settings.clone(), request, None)?;
@@ -162,18 +163,18 @@ pub(crate) fn create(
     tx: &mut Transaction<'_>,
     asset: &mut Asset,
     settings: Option<GeneratorSettings>,
-    request: &AcceptedRequest,
+    request: &RequestWithMetadata,
     limit: Option<CallLimit>,
 ) -> Decision<TaskId> {
     let number = asset.last_number() + 1;
     let mut request = request.clone();
     request.metadata.versions.push(VersionLink { asset: asset.id, number });
     request.metadata.call_limit = limit;
-    let id = creation::create(tx, &request)?;
-    let mut version = open_version(tx, number, id, &request.task.prompt, &request.metadata);
+    let id = task::create(tx, &request)?;
+    let mut version = open_version(tx, number, id, &request.accepted.task.prompt, &request.metadata);
     version.fingerprint = asset.listed.clone();
     version.settings = settings;
-    version.order.results = request.results;
+    version.order.results = request.accepted.results;
     asset.add_version(version);
     asset.is_removed = false;
     Ok(id)
@@ -270,7 +271,7 @@ pub(crate) fn has_forgotten_name(asset: &Asset) -> bool {
 fn settings_of_repeat(
     repeated: &Version,
     first: &TaskWithMetadata,
-    request: &AcceptedRequest,
+    request: &RequestWithMetadata,
 ) -> Option<GeneratorSettings> {
     let mut settings = repeated.settings.clone()?;
     let generators = request.metadata.requested_miners();
@@ -306,10 +307,10 @@ fn is_retry_current(tx: &Transaction<'_>, asset: Option<&Asset>, retry: &BatchRe
 fn standalone_asset(
     tx: &Transaction<'_>,
     first: &TaskWithMetadata,
-    request: &AcceptedRequest,
+    request: &RequestWithMetadata,
 ) -> Decision<Asset> {
     // A concurrent repeat of the same task conflicts on the task, and then finds this asset.
-    let id = AssetId { batch: None, key: short_hash(&[&request.task.id.0.to_le_bytes()]) };
+    let id = AssetId { batch: None, key: short_hash(&[&request.accepted.task.id.0.to_le_bytes()]) };
     tx.prefetch([keys::asset(id).name()])?;
     let prompt = text_of(&first.item.prompt);
     let mut asset = match (&first.metadata.labels.name, prompt) {

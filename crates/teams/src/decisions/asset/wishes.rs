@@ -1,6 +1,5 @@
 //! Decides whether anybody still wants a task, and stops a task that nobody wants (rule 4 of ADR 62).
 
-use sn17_core::library::Maker;
 use sn17_core::state::{Task, TaskState};
 use sn17_core::task::ending;
 use sn17_core::transaction::event::Event;
@@ -10,6 +9,7 @@ use sn17_core::{TaskId, ss58};
 use crate::decisions::asset::store;
 use crate::model::asset::{Asset, Version};
 use crate::model::batch::Batch;
+use crate::model::library::catalogue::Maker;
 use crate::model::task::TaskWithMetadata;
 
 /// Whether an asset wants the task of one of its versions.

@@ -1,7 +1,6 @@
 //! Cancels and deletes batches. One commit withdraws all wishes, and pending work then visits the assets.
 
 use sn17_core::TaskId;
-use sn17_core::library::id::{AssetId, BatchId};
 use sn17_core::state::{Key, KeyHash};
 use sn17_core::transaction::{Decision, Transaction};
 
@@ -10,6 +9,7 @@ use crate::decisions::pending::{self, Ending, PendingWork, Work};
 use crate::model::access::Caller;
 use crate::model::asset::{Asset, Status, Version};
 use crate::model::batch::{Batch, DeletedBatch};
+use crate::model::id::{AssetId, BatchId};
 use crate::model::keys;
 
 /// The versions of one commit. Each version writes an asset and at most a task's metadata, and all write the batch.

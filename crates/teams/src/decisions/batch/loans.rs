@@ -4,7 +4,6 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use sn17_core::TaskId;
-use sn17_core::library::id::AssetId;
 use sn17_core::state::KeyHash;
 use sn17_core::transaction::{Decision, Transaction};
 
@@ -12,6 +11,7 @@ use crate::decisions::asset::orders::{self, ORDERS_MAX, Ordered, Search};
 use crate::decisions::batch::plan::{Loan, RowPlan};
 use crate::model::access::Caller;
 use crate::model::asset::request::Request;
+use crate::model::id::AssetId;
 
 /// The search for each row that needs a task, with the row's place among the plans.
 pub fn searches(owner: KeyHash, plans: &[RowPlan<'_>]) -> Vec<(usize, Search)> {

@@ -8,7 +8,6 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use sn17_core::UnixMs;
-use sn17_core::library::id::{BatchId, short_hash};
 use sn17_core::state::KeyHash;
 
 use crate::decisions::batch::pairing::{Comparison, List, is_other_sheet, plain_list_name};
@@ -18,6 +17,7 @@ use crate::model::asset::{Asset, Status};
 use crate::model::batch::patch;
 use crate::model::batch::row::{KeptContent, ValidRow};
 use crate::model::file_name::folded;
+use crate::model::id::{BatchId, short_hash};
 
 /// The list concerns the batch with the highest rank. The fields are in order of importance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

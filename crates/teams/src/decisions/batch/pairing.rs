@@ -3,7 +3,6 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use sn17_core::library::id::AssetId;
 use sn17_core::policy::TaskRules;
 use sn17_core::state::KeyHash;
 
@@ -16,6 +15,7 @@ use crate::model::batch::patch::Reverts;
 use crate::model::batch::receipt::Receipt;
 use crate::model::batch::row::{ValidRow, flags_of, title_of, validate};
 use crate::model::file_name::{folded, numbered};
+use crate::model::id::AssetId;
 
 /// A list as a client has sent it.
 #[derive(Debug)]

@@ -6,7 +6,6 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use sn17_core::TaskId;
-use sn17_core::library::id::{AssetId, BatchId, short_hash};
 
 use crate::decisions::asset::links::add_tags;
 use crate::decisions::asset::{versions, wishes};
@@ -22,6 +21,7 @@ use crate::model::batch::receipt::Receipt;
 use crate::model::batch::responses::{DroppedRow, PlannedRow, RowAction};
 use crate::model::batch::row::{KeptContent, ValidRow};
 use crate::model::file_name::folded;
+use crate::model::id::{AssetId, BatchId, short_hash};
 
 const NO_ASSET: &str = "the row has neither a prompt nor an image, and names no existing asset: add a prompt, correct the \
                         name, or select the asset's batch";

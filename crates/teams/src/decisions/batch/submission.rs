@@ -1,14 +1,12 @@
 //! Creates batches, and applies submitted rows to their assets. The row's task, the asset and the batch change in one commit.
 
-use sn17_core::library::id::{AssetId, BatchId, Fingerprint};
 use sn17_core::state::{Key, Prompt};
-use sn17_core::task::call_limit::CallLimit;
-use sn17_core::task::creation::AcceptedRequest;
 use sn17_core::transaction::{Decision, Transaction};
 
 use crate::decisions::asset::links::{self, add_tags};
 use crate::decisions::asset::{orders, store, versions, wishes};
 use crate::decisions::batch::need::{Need, PatchedRow};
+use crate::decisions::task::RequestWithMetadata;
 use crate::model::access::Caller;
 use crate::model::asset::field::{Field, digest};
 use crate::model::asset::request::{GeneratorSettings, Request};
@@ -17,8 +15,10 @@ use crate::model::batch::api::{RowDefaults, RowSubmission};
 use crate::model::batch::patch::{self, Change, Reverts};
 use crate::model::batch::row::ValidRow;
 use crate::model::batch::{Batch, BatchListing};
+use crate::model::id::{AssetId, BatchId, Fingerprint};
 use crate::model::keys;
 use crate::model::task::TaskWithMetadata;
+use crate::model::task::call_limit::CallLimit;
 
 /// Maximum number of sheets that a batch records.
 pub const SHEETS_MAX: usize = 16;
@@ -112,7 +112,7 @@ pub fn apply(
     tx: &mut Transaction<'_>,
     caller: &Caller,
     submitted: &SubmittedRow,
-    task: Option<&(AcceptedRequest, Request)>,
+    task: Option<&(RequestWithMetadata, Request)>,
 ) -> Decision<Applied> {
     let SubmittedRow { planned, row, .. } = submitted;
     let id = planned.asset;

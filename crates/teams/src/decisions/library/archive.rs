@@ -1,14 +1,15 @@
 //! Records that the files of an ended task are copied into the library. The code also calls this "filing".
 
-use sn17_core::library::filing::{self, Filed, Plan};
-use sn17_core::library::{Maker, Progress, Shelving, quota};
-use sn17_core::record::keys;
 use sn17_core::state::{Item, Key, Prompt, Retention, Submission, Task};
-use sn17_core::task::source_mesh::{Expiry, MeshStage, SourceMesh};
 use sn17_core::transaction::{Decision, Transaction};
-use sn17_core::{Hotkey, UnixMs, ss58};
+use sn17_core::{Hotkey, UnixMs, library, ss58};
 
+use crate::decisions::library::quota;
 use crate::decisions::members::names_by_hotkey;
+use crate::model::keys;
+use crate::model::library::catalogue::{Maker, Progress, Shelving};
+use crate::model::library::filing::{Filed, Plan};
+use crate::model::task::source_mesh::{Expiry, MeshStage, SourceMesh, SourceMeshes};
 
 /// What the host has copied for a [`Plan`].
 #[derive(Clone, Debug, Default)]
@@ -32,7 +33,7 @@ pub fn commit(
     let metadata_key = keys::metadata(plan.task.owner, plan.id);
     let meshes_key = keys::source_meshes(plan.id);
     tx.prefetch([metadata_key.name(), meshes_key.name()])?;
-    let stored_meshes = tx.get(&meshes_key)?.unwrap_or_default();
+    let stored_meshes = tx.get(&meshes_key)?.unwrap_or_default().0;
     let meshes: Vec<_> = stored_meshes.iter().cloned().map(|mesh| archived(mesh, copies)).collect();
     let stored_metadata = tx.get(&metadata_key)?;
     let mut metadata = stored_metadata.clone().unwrap_or_default();
@@ -64,7 +65,7 @@ pub fn commit(
     }
     metadata.uploads.extend(point_at_copies(tx, plan, task.clone(), copies.bytes)?);
     tx.put(&metadata_key, &metadata)?;
-    tx.put_if_changed(&meshes_key, &meshes)?;
+    tx.put_if_changed(&meshes_key, &SourceMeshes(meshes))?;
     quota::resize(tx, copies.bytes, 0)?;
     Ok(Filed::Done)
 }
@@ -80,7 +81,7 @@ fn point_at_copies(
     let id = plan.id;
     let mut uploads = Vec::new();
     for hotkey in plan.objects.iter().map(|object| object.hotkey) {
-        let blob = filing::splat_blob(id, &hotkey);
+        let blob = library::splat_blob(id, &hotkey);
         if let Some(result) = task.results.iter_mut().find(|result| result.hotkey == hotkey) {
             result.blob.clone_from(&blob);
         }
@@ -92,7 +93,7 @@ fn point_at_copies(
         }
     }
     if let Prompt::Image { blob, .. } = &mut task.prompt {
-        *blob = filing::prompt_blob(id);
+        *blob = library::prompt_blob(id);
     }
     if let Retention::Library { bytes, .. } = &mut task.retention {
         *bytes += added_bytes;

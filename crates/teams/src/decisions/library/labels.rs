@@ -1,14 +1,13 @@
 //! Changes the name and the tags of a task.
 
 use sn17_core::TaskId;
-use sn17_core::library::LabelError;
-use sn17_core::library::id::AssetId;
-use sn17_core::library::labels::read_tags;
 use sn17_core::transaction::{Decision, Transaction};
+use sn17_wire::labels::{LabelError, read_tags};
 
 use crate::decisions::asset::changes;
 use crate::decisions::asset::links::has_tag;
 use crate::model::access::Caller;
+use crate::model::id::AssetId;
 use crate::model::task::TaskWithMetadata;
 
 /// A client's change of a task's labels.

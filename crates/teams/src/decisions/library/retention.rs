@@ -4,17 +4,17 @@ use std::collections::BTreeMap;
 
 use sn17_core::keeping::{self, NotKept};
 use sn17_core::ledger::{Effect, View};
-use sn17_core::library::Shelving;
 use sn17_core::policy::TaskRules;
-use sn17_core::record::keys;
 use sn17_core::state::{Item, Kept, LibraryAdmission, Retention, Task, TaskState};
-use sn17_core::task::metadata::{TaskMetadata, may_have_metadata};
-use sn17_core::task::source_mesh::MeshStage;
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
 use crate::decisions::source_meshes::SourceMeshOffer;
+use crate::model::keys;
+use crate::model::library::catalogue::Shelving;
 use crate::model::task::TaskWithMetadata;
+use crate::model::task::metadata::{TaskMetadata, may_have_metadata};
+use crate::model::task::source_mesh::{MeshStage, SourceMeshes};
 
 /// The files that the host has copied to the folder of kept tasks.
 #[derive(Clone, Debug)]
@@ -93,14 +93,14 @@ pub fn keep(tx: &mut Transaction<'_>, id: TaskId, copies: &KeptCopies) -> Decisi
     {
         tx.put(&metadata_key, &TaskMetadata { archival: Shelving::Expiring(until), ..metadata })?;
     }
-    if let Some(mut meshes) = meshes {
+    if let Some(SourceMeshes(mut meshes)) = meshes {
         for mesh in &mut meshes {
             if copies.source_meshes.contains(&mesh.hotkey) && mesh.gap().is_none() {
                 mesh.stage = MeshStage::Kept;
                 mesh.extend_to(until);
             }
         }
-        tx.put(&keys::source_meshes(id), &meshes)?;
+        tx.put(&keys::source_meshes(id), &SourceMeshes(meshes))?;
     }
     Ok(KeepOutcome::Kept)
 }

@@ -1,16 +1,17 @@
 //! Which tasks a search finds.
 
-use sn17_core::choices::{Opinion, can_be_chosen};
-use sn17_core::library::Progress;
-use sn17_core::library::labels::is_same_tag;
 use sn17_core::state::{KeyHash, Task};
-use sn17_core::task::metadata::TaskMetadata;
 use sn17_core::{Hotkey, UnixMs};
+use sn17_wire::labels::is_same_tag;
+
+use crate::model::library::catalogue::Progress;
+use crate::model::task::metadata::TaskMetadata;
+use crate::model::votes::choice::{Opinion, can_be_chosen};
 
 /// A task is found if it meets every condition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TaskFilter {
-    /// [Folded](sn17_core::library::fold) words. Each may be a part of a word, since Chinese, Japanese and Thai have no spaces.
+    /// [Folded](crate::model::library::folding::fold) words. Each may be a part of a word, since Chinese, Japanese and Thai have no spaces.
     pub words: Vec<String>,
     /// Whole tags.
     pub tags: Vec<String>,

@@ -5,13 +5,13 @@
 
 use serde::{Deserialize, Serialize};
 use sn17_core::record::{Record, RecordKey};
-use sn17_core::task::metadata::Trashed;
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{TaskId, UnixMs};
 
 use crate::decisions::pending::{self, Work};
 use crate::model::access::Caller;
 use crate::model::task::TaskWithMetadata;
+use crate::model::task::metadata::Trashed;
 
 /// How long a task stays in the trash: 30 days.
 pub const TRASH_SECS: u64 = 30 * 24 * 3600;

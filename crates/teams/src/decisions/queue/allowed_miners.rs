@@ -2,16 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use sn17_core::library::Maker;
-use sn17_core::on_demand::chosen::names_of;
 use sn17_core::scoring::PromptKind;
-use sn17_core::task::metadata::TaskMetadata;
 use sn17_core::{Hotkey, ss58};
 use sn17_wire::members::read_name;
 
 use crate::model::audience::Audience;
+use crate::model::library::catalogue::Maker;
 use crate::model::miner::capabilities::suggest_name;
 use crate::model::miner::status::MinerStatus;
+use crate::model::queue::chosen::names_of;
+use crate::model::task::metadata::TaskMetadata;
 
 /// Maximum number of miners that an error message suggests.
 const LISTED_MAX: usize = 20;

@@ -1,7 +1,6 @@
 //! Gives a free miner a new task or a parked task.
 
 use sn17_core::ledger::View;
-use sn17_core::on_demand::{self, Crowd, parking};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::state::{Key, KeyHash, Session, TaskKind, TaskState};
 use sn17_core::task::ending;
@@ -10,9 +9,12 @@ use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId};
 
 use crate::decisions::queue::check_in::status_of;
+use crate::decisions::queue::holders;
 use crate::model::keys;
 use crate::model::miner::MinerModel;
 use crate::model::miner::overtaking::Cursors;
+use crate::model::queue::crowd::Crowd;
+use crate::model::queue::parking;
 
 /// The task that a search has selected for a miner.
 #[derive(Clone, Debug)]
@@ -85,14 +87,14 @@ pub fn resume_parked(
         tx.put_task(id, task.clone());
     } else if is_open && !task.has_holder(&hotkey) && !task.has_loan(&hotkey) {
         // A restored backup may be older than the assignment.
-        on_demand::add_holder(tx, id, task, hotkey);
+        holders::add_holder(tx, id, task, hotkey);
     } else {
         return Ok(Resumption::Withdrawn);
     }
     // A job that has been running all along keeps its first time, from which the generator's speed is measured.
     let continued =
         task.holders.iter().find(|holder| holder.hotkey == hotkey && status.running.contains(&id));
-    on_demand::hold(tx, hotkey, session, (id, task), continued.map_or(now, |holder| holder.assigned_at));
+    holders::hold(tx, hotkey, session, (id, task), continued.map_or(now, |holder| holder.assigned_at));
     if continued.is_none() {
         tx.emit(Event::assigned(view, id, TaskKind::Organic, hotkey, now));
     }
@@ -113,7 +115,7 @@ pub fn abandon_parked(tx: &mut Transaction<'_>, hotkey: Hotkey, id: TaskId) -> D
     if let Some(task) =
         ending::open_task(tx, id)?.filter(|task| needs_place && parking::is_unfinished_holder(task, hotkey))
     {
-        on_demand::remove_holder(tx, id, task, hotkey);
+        holders::remove_holder(tx, id, task, hotkey);
     }
     tx.emit(Event::TaskReturned(id));
     tx.put(&keys::miner_status(hotkey), &status)

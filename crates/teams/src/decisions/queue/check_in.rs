@@ -1,6 +1,5 @@
 //! Records what a miner reports with a pull.
 
-use sn17_core::on_demand::Presence;
 use sn17_core::policy::OnDemandRules;
 use sn17_core::scoring::PromptKind;
 use sn17_core::state::Key;
@@ -12,6 +11,7 @@ use crate::model::keys;
 use crate::model::miner::MinerModel;
 use crate::model::miner::pull::PullOptions;
 use crate::model::miner::status::MinerStatus;
+use crate::model::queue::presence::Presence;
 
 /// Marks a miner as online. Returns `None` if the miner is not registered.
 pub fn check_in(

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use sn17_core::TaskId;
 use sn17_core::index::OpenPosition;
-use sn17_core::on_demand::clockless::needs_a_miner;
 use sn17_core::state::Task;
+
+use crate::decisions::queue::clockless::needs_a_miner;
 
 /// A sweep hands over one waiting task for each group of this many available miners.
 const MINERS_PER_TASK: usize = 16;

@@ -1,22 +1,20 @@
 //! Decides whether a miner that pulls keeps the task that it holds.
 
 use sn17_core::index::OpenPosition;
-use sn17_core::on_demand::attendance::kind_of;
-use sn17_core::on_demand::{self, parking};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::pull::{PullReply, Pulled};
 use sn17_core::state::{Key, Prompt, Session, TaskState};
 use sn17_core::task::ending;
-use sn17_core::task::inputs::TaskInputs;
 use sn17_core::task::parts::{self, Part};
 use sn17_core::transaction::event::Event;
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId};
+use sn17_wire::inputs::TaskInputs;
 
 use crate::decisions::asset::wishes;
 use crate::decisions::queue::assignment::{holds, load_parked};
 use crate::decisions::queue::check_in::status_of;
-use crate::decisions::queue::paid_calls;
+use crate::decisions::queue::{holders, paid_calls};
 use crate::decisions::ratings;
 use crate::model::audience::Audience;
 use crate::model::keys;
@@ -24,7 +22,25 @@ use crate::model::miner::MinerModel;
 use crate::model::miner::failures::{Blame, Failure};
 use crate::model::miner::pull::PullOptions;
 use crate::model::miner::status::crowd_of;
+use crate::model::queue::attendance::kind_of;
+use crate::model::queue::parking;
 use crate::model::task::TaskWithMetadata;
+
+/// The reply to a pull, with what only an on-demand network says about the task.
+#[derive(Debug)]
+pub struct PulledWithInputs {
+    pub pulled: Pulled,
+    /// Empty in the reply to a heartbeat.
+    pub inputs: TaskInputs,
+    /// Whether the task is withdrawn, but still accepts a late result.
+    pub takes_late_object: bool,
+}
+
+impl From<Pulled> for PulledWithInputs {
+    fn from(pulled: Pulled) -> Self {
+        Self { pulled, inputs: TaskInputs::default(), takes_late_object: false }
+    }
+}
 
 /// The generator's error, if the miner pauses because the generator failed on the task.
 struct TaskError {
@@ -73,7 +89,7 @@ pub fn repeat_or_release(
     options: &PullOptions,
     lost: Option<TaskId>,
     rules: &OnDemandRules,
-) -> Decision<Option<Pulled>> {
+) -> Decision<Option<PulledWithInputs>> {
     let Some(held) = &miner.session.assignment else { return Ok(None) };
     let id = held.task;
     let hotkey = miner.hotkey;
@@ -102,7 +118,11 @@ pub fn repeat_or_release(
     if options.is_heartbeat || can_continue {
         let reply = PullReply::Task { id, prompt: moved_prompt.unwrap_or(&held.prompt).clone() };
         let seed = task.and_then(|task| task.seed_for(id, &hotkey));
-        return Ok(Some(Pulled { reply, seed, inputs, is_withdrawn: !is_wanted, takes_late_object }));
+        return Ok(Some(PulledWithInputs {
+            pulled: Pulled { reply, seed, is_withdrawn: !is_wanted },
+            inputs,
+            takes_late_object,
+        }));
     }
     if free_session(tx, id, hotkey)? {
         parts::finish(tx, id, Part::abandoned(hotkey))?;
@@ -154,7 +174,7 @@ fn free_session(tx: &mut Transaction<'_>, id: TaskId, hotkey: Hotkey) -> Decisio
 /// Takes a task from a miner without using up the miner's attempt.
 fn give_back(tx: &mut Transaction<'_>, id: TaskId, hotkey: Hotkey) -> Decision<()> {
     match ending::open_task(tx, id)? {
-        Some(task) => on_demand::remove_holder(tx, id, task, hotkey),
+        Some(task) => holders::remove_holder(tx, id, task, hotkey),
         None => drop(parts::finish(tx, id, Part::abandoned(hotkey))?),
     }
     Ok(())

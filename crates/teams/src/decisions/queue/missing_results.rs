@@ -3,16 +3,16 @@
 //! A single task waits for `first_result_secs`. That is too short for a task of a batch, because a slow
 //! generator is still working on the earlier rows.
 
-use sn17_core::on_demand::Crowd;
-use sn17_core::on_demand::attendance::{Availability, kind_of};
-use sn17_core::on_demand::chosen::ChosenMiners;
-use sn17_core::on_demand::parking::is_unfinished_holder;
 use sn17_core::policy::Policy;
 use sn17_core::state::{Priority, Queued, Task, TaskState};
 use sn17_core::{Hotkey, TaskId};
 
 use crate::model::audience::Audience;
 use crate::model::miner::status::MinerStatus;
+use crate::model::queue::attendance::{Availability, kind_of};
+use crate::model::queue::chosen::ChosenMiners;
+use crate::model::queue::crowd::Crowd;
+use crate::model::queue::parking::is_unfinished_holder;
 
 /// Maximum number of miners that a task's warnings name as missing.
 const MISSING_MAX: usize = 8;

@@ -1,14 +1,14 @@
 //! Keeps a task's paid calls within the number that its user has confirmed (BT-5).
 
 use sn17_core::Hotkey;
-use sn17_core::spending::{self, Charge};
 use sn17_core::state::Prompt;
-use sn17_core::task::call_limit::{CallLimit, RetryAllowance};
 use sn17_core::transaction::{Decision, Transaction};
 
 use crate::model::keys;
 use crate::model::report::Report;
+use crate::model::spending::{self, Charge};
 use crate::model::task::TaskWithMetadata;
+use crate::model::task::call_limit::{CallLimit, RetryAllowance};
 
 /// How long the record of an allowance outlives its last retry. A year is longer than any task stays open.
 const ALLOWANCE_SECS: u64 = 365 * 24 * 3600;

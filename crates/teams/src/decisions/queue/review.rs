@@ -1,13 +1,13 @@
 //! Ends a task to which no miner can add a result (OD-3).
 
 use sn17_core::TaskId;
-use sn17_core::on_demand::clockless;
-use sn17_core::record::keys;
 use sn17_core::state::{Queued, Schedule, Task};
 use sn17_core::transaction::{Decision, Transaction};
 
+use crate::decisions::queue::clockless;
 use crate::decisions::queue::missing_results::{Miners, is_half_finished};
 use crate::decisions::warnings;
+use crate::model::keys;
 use crate::model::task::TaskWithMetadata;
 
 /// The longest interval between two reviews of a batch's task that waits for further miners. Each review costs a write.

@@ -1,13 +1,9 @@
 //! Extends the commits that receive and settle a submission with the records of an on-demand network.
 
-use sn17_core::on_demand::Performance;
-use sn17_core::on_demand::attendance::kind_of;
-use sn17_core::on_demand::parking::is_unfinished_holder;
 use sn17_core::policy::OnDemandRules;
 use sn17_core::settle::{self, Settled, Settlement};
 use sn17_core::state::{Assignment, Key, Submission, Task};
 use sn17_core::submit::{self, Receipt, ReceivedSubmission, Submit, SubmitReply};
-use sn17_core::task::metadata::MinerWarning;
 use sn17_core::transaction::event::Event;
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{Hotkey, TaskId};
@@ -16,7 +12,11 @@ use sn17_wire::v1::Warning;
 use crate::decisions::source_meshes::{self, AnnouncedMesh};
 use crate::decisions::{ratings, warnings};
 use crate::model::keys;
+use crate::model::queue::attendance::kind_of;
+use crate::model::queue::parking::is_unfinished_holder;
+use crate::model::queue::performance::Performance;
 use crate::model::task::TaskWithMetadata;
+use crate::model::task::metadata::MinerWarning;
 
 /// What a miner reports with a submission.
 #[derive(Clone, Debug)]

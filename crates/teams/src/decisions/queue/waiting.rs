@@ -2,16 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use sn17_core::on_demand::attendance::{Availability, kind_of};
-use sn17_core::on_demand::parking::is_unfinished_holder;
-use sn17_core::on_demand::waiting::Wait;
-use sn17_core::on_demand::{Crowd, GeneratorErrors};
 use sn17_core::state::Task;
 use sn17_core::{Hotkey, TaskId, ss58};
 use sn17_wire::v1::{MinerState, Waiting};
 
 use crate::model::audience::Audience;
+use crate::model::generator_errors::GeneratorErrors;
 use crate::model::miner::status::MinerStatus;
+use crate::model::queue::attendance::{Availability, kind_of};
+use crate::model::queue::crowd::Crowd;
+use crate::model::queue::parking::is_unfinished_holder;
+use crate::model::queue::waiting::Wait;
 
 /// Maximum number of miners that an explanation lists.
 const MINERS_MAX: usize = 8;
@@ -53,14 +54,14 @@ impl Explainer<'_> {
         wait.holders.extend(working);
         let fails_at = task.schedule.fails_at();
         let mut waiting =
-            Waiting::new(&wait, task.results.is_empty().then_some(fails_at), |hotkey| self.name_of(hotkey));
+            wait.explained(task.results.is_empty().then_some(fails_at), |hotkey| self.name_of(hotkey));
         let has_only_parked_jobs = !parked.is_empty() && waiting.miners.is_empty() && !wait.is_being_scored;
 
         let mut reasons = Vec::new();
         for miner in parked.iter().take(MINERS_MAX) {
             let hotkey = miner.presence.hotkey;
             let availability = miner.availability(Some(kind_of(&task.prompt)), self.crowd.now);
-            let state = MinerState::new(self.name_of(&hotkey), &availability);
+            let state = availability.state_of(self.name_of(&hotkey));
             reasons.push(describe_parked_job(&state, errors.parking_reason(hotkey)));
             waiting.miners.insert(0, state);
         }

@@ -1,12 +1,12 @@
 //! Stops the tasks of a person who is being removed, and takes back their public links.
 
 use sn17_core::state::{KeyHash, Task, TaskState};
-use sn17_core::task::metadata::TaskMetadata;
 use sn17_core::transaction::{Decision, Transaction};
 use sn17_core::{TaskId, sharing};
 
 use crate::decisions::asset::wishes::{self, has_begun};
 use crate::model::task::TaskWithMetadata;
+use crate::model::task::metadata::TaskMetadata;
 
 /// Whether one of these accounts requested a task. A competition does not record who requested a team's task.
 pub fn is_requested_by(accounts: &[KeyHash], task: &Task, metadata: &TaskMetadata) -> bool {

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use sn17_core::TaskId;
-use sn17_core::teams::Membership;
 
 use super::FoundKey;
 use crate::model::access::SMOKE_OWNER;
 use crate::model::access_state::AccessState;
 use crate::model::miner::member::{JoinedMember, Member};
+use crate::model::team::Membership;
 
 /// The changes that keep a restore from giving access back.
 #[derive(Debug, Default)]

@@ -4,14 +4,13 @@
 //! ratings read only the [scored results](Task::scored_results).
 
 use sn17_core::Hotkey;
-use sn17_core::choices::Choices;
-use sn17_core::library::Progress;
 use sn17_core::state::{Key, Task, TaskState};
-use sn17_core::task::metadata::MinerWarning;
-use sn17_core::task::results;
 use sn17_core::transaction::{Decision, Transaction};
 
-use crate::model::task::TaskWithMetadata;
+use crate::model::library::catalogue::Progress;
+use crate::model::task::metadata::MinerWarning;
+use crate::model::task::{TaskWithMetadata, results};
+use crate::model::votes::choice::Choices;
 
 /// The code of the warning that an overruled result has.
 const REJECTION_OVERRULED: &str = "rejection_overruled";

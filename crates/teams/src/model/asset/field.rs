@@ -6,7 +6,8 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 use sn17_core::impl_string_conversions;
-use sn17_core::library::id::short_hash;
+
+use crate::model::id::short_hash;
 
 /// A field of an asset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

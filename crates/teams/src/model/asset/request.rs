@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use sn17_core::library::id::{Fingerprint, hex_hash};
 use sn17_core::ss58;
 use sn17_core::state::TaskState;
 use sn17_wire::client::chosen_seed_of;
 
 use crate::model::file_name::folded;
+use crate::model::id::{Fingerprint, hex_hash};
 use crate::model::task::TaskWithMetadata;
 
 /// The seed, generators and options that a row, a flag or a task asks for. What is not asked for matches anything.

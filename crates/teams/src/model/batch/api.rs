@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use sn17_core::library::id::{AssetId, BatchId};
-use sn17_core::task::call_limit::CallLimit;
 
 use crate::model::asset::MeshSettings;
 use crate::model::asset::field::{Digests, Field};
 use crate::model::batch::receipt::Receipt;
+use crate::model::id::{AssetId, BatchId};
+use crate::model::task::call_limit::CallLimit;
 
 /// Maximum number of rows in a list.
 pub const LIST_ROWS_MAX: usize = 10_000;

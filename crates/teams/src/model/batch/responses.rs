@@ -2,7 +2,6 @@
 
 use serde::{Deserialize, Serialize};
 use sn17_core::UnixMs;
-use sn17_core::library::id::{AssetId, BatchId};
 use sn17_wire::v1::{Cost, Problem, timestamp};
 
 use crate::model::asset::{Asset, MeshSettings, Status, Version};
@@ -11,6 +10,7 @@ use crate::model::batch::estimate::Estimate;
 use crate::model::batch::patch::Change;
 use crate::model::batch::receipt::Receipt;
 use crate::model::batch::{Batch, Counts};
+use crate::model::id::{AssetId, BatchId};
 
 /// A batch and its progress.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -3,12 +3,10 @@
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 use sn17_core::TaskId;
-use sn17_core::library::Labels;
-use sn17_core::library::id::Fingerprint;
-use sn17_core::library::labels::{NAME_CHARS_MAX, read_name, read_tags};
 use sn17_core::policy::TaskRules;
-use sn17_core::task::inputs::read_options;
 use sn17_wire::client::{chosen_seed_of, read_prompt};
+use sn17_wire::inputs::read_options;
+use sn17_wire::labels::{Labels, NAME_CHARS_MAX, read_name, read_tags};
 use sn17_wire::v1::{CreateTask, ImageSource};
 
 use crate::model::asset::editing::Values;
@@ -17,6 +15,7 @@ use crate::model::asset::request::{GeneratorSettings, Request};
 use crate::model::asset::{Asset, MeshSettings, Order};
 use crate::model::batch::api::{ListRow, RowDefaults};
 use crate::model::file_name::{stem_of_name, stem_of_prompt};
+use crate::model::id::Fingerprint;
 use crate::model::mesh_export::{SIZES_MM, TRIANGLES};
 
 /// A row that has passed validation.

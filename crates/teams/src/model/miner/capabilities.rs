@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use sn17_core::task::inputs::{OptionValues, TaskInputs, View, ascii_json};
+use sn17_wire::inputs::{OptionValues, TaskInputs, View, ascii_json};
 use sn17_wire::names::{Name, meant};
 use sn17_wire::v1::{Generator, GeneratorOption, WrongField};
 
@@ -102,7 +102,7 @@ pub fn supporting_options<'a>(
     are_named: bool,
     options: &OptionValues,
 ) -> Result<Vec<&'a Generator>, String> {
-    let options = sn17_core::task::inputs::read_options(&options.clone().into_iter().collect())
+    let options = sn17_wire::inputs::read_options(&options.clone().into_iter().collect())
         .map_err(|fault| format!("the options: {fault}"))?;
     supporting(candidates, are_named, &TaskInputs { options, ..TaskInputs::default() })
         .map_err(|wrong| wrong.detail)

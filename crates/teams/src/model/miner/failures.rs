@@ -8,10 +8,11 @@
 
 use serde::{Deserialize, Serialize};
 use sn17_core::index::OpenPosition;
-use sn17_core::on_demand::Strikes;
 use sn17_core::policy::OnDemandRules;
 use sn17_core::scoring::PromptKind;
 use sn17_core::{TaskId, UnixMs};
+
+use crate::model::generator_errors::Strikes;
 
 /// A run with this many different tasks is an outage, which does not lower the rating.
 const OUTAGE_TASKS: usize = 3;
@@ -115,7 +116,7 @@ impl FailureHistory {
         Blame::Task
     }
 
-    /// Records that the miner has finished a task. Any loss is then rated as a [forfeit](sn17_core::on_demand::forfeit).
+    /// Records that the miner has finished a task. Any loss is then rated as a [forfeit](crate::model::queue::forfeit).
     pub fn note_finished(&mut self, task: TaskId) {
         self.pending_losses.retain(|loss| loss.task != task);
         for suspect in self.texts.tasks.iter_mut().chain(&mut self.images.tasks) {

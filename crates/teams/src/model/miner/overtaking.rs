@@ -7,10 +7,11 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use sn17_core::index::OpenPosition;
-use sn17_core::on_demand::Presence;
-use sn17_core::on_demand::cursor::{self, Cursor, Line};
 use sn17_core::state::Priority;
 use sn17_core::{TaskId, UnixMs};
+
+use crate::model::queue::cursor::{self, Cursor, Line};
+use crate::model::queue::presence::Presence;
 
 /// A passed task can become suitable, for example when a pause ends, so the scan starts over after this time.
 const SCAN_SECS: u64 = 600;

@@ -1,10 +1,10 @@
 //! What a miner of an on-demand network says in a request for a task.
 
 use sn17_core::TaskId;
-use sn17_core::on_demand::Abilities;
 
 use crate::model::concurrency::OPEN_JOBS_MAX;
 use crate::model::miner::capabilities::Capabilities;
+use crate::model::queue::presence::Abilities;
 use crate::model::report::Report;
 
 /// What a miner sends with a pull.

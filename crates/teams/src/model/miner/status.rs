@@ -1,12 +1,9 @@
 //! What an on-demand network remembers of a miner's pulls, also while the miner is offline.
 
 use serde::{Deserialize, Serialize};
-use sn17_core::on_demand::attendance::{Attendance, Availability};
-use sn17_core::on_demand::{Crowd, Performance, Presence};
 use sn17_core::policy::{OnDemandRules, Policy};
-use sn17_core::spending::CallsPerTask;
-use sn17_core::task::inputs::TaskInputs;
 use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_wire::inputs::TaskInputs;
 
 use crate::model::audience::Audience;
 use crate::model::category::Category;
@@ -17,7 +14,12 @@ use crate::model::miner::capabilities::Capabilities;
 use crate::model::miner::failures::FailureHistory;
 use crate::model::miner::overtaking::Cursors;
 use crate::model::pause::Pause;
+use crate::model::queue::attendance::{Attendance, Availability};
+use crate::model::queue::crowd::Crowd;
+use crate::model::queue::performance::Performance;
+use crate::model::queue::presence::Presence;
 use crate::model::report::Report;
+use crate::model::spending::CallsPerTask;
 
 const DAY_SECS: u64 = 24 * 3600;
 

@@ -2,7 +2,8 @@
 
 use sn17_core::migrate::order;
 use sn17_core::state::Task;
-use sn17_core::task::metadata::TaskMetadata;
+
+use crate::model::task::metadata::TaskMetadata;
 
 /// Call this before reading the order or the doubts of a task's results. A newer task does not change.
 pub fn complete_results(task: &mut Task, metadata: &TaskMetadata) {

@@ -1,9 +1,9 @@
 //! The fields of a new task that only an on-demand network takes: labels, miners, further views and generator options.
 
 use serde_json::{Value, json};
-use sn17_core::task::inputs::{View, read_options};
 
 use super::{CreateTask, FieldError, ImageSource, wrong};
+use crate::inputs::{View, read_options};
 use crate::names::parse_view;
 use crate::v1::{TaskOptions, WrongField};
 
