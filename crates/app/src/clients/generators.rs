@@ -35,8 +35,8 @@ impl App {
             generator.cause = state.cause;
             generator.rating = ranked.map_or(self.policy.glicko.initial.rating, |ranked| ranked.rating);
             generator.median_secs = ranked.and_then(|ranked| ranked.work.as_ref()?.median_secs);
-            generator.text_calls = miner.attendance(Audience::Anyone).calls_for(PromptKind::Text, &bill);
-            generator.image_calls = miner.attendance(Audience::Anyone).calls_for(PromptKind::Image, &bill);
+            generator.text_calls = miner.calls_for(PromptKind::Text, &bill);
+            generator.image_calls = miner.calls_for(PromptKind::Image, &bill);
             if !miner.list_prices.is_empty() {
                 let cost_of = |kind, calls| miner.list_prices.of_task(kind, calls, bill.price);
                 generator.text_cost = generator.text_calls.map(|calls| cost_of(PromptKind::Text, calls));

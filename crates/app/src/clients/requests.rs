@@ -18,7 +18,7 @@ use sn17_teams::decisions::queue::allowed_miners;
 use sn17_teams::decisions::task::{self, RequestWithMetadata};
 use sn17_teams::model::library::catalogue::{Asker, Maker};
 use sn17_teams::model::library::room::Fullness;
-use sn17_teams::model::queue::attendance::kind_of;
+use sn17_teams::model::queue::presence::kind_of;
 use sn17_teams::model::task::metadata::TaskMetadata;
 use sn17_wire::inputs::{OptionValues, TaskInputs, View};
 use sn17_wire::v1::{TaskOptions, WrongField};

@@ -6,7 +6,7 @@ use sn17_core::health::{
 use sn17_core::ledger::QueueName;
 use sn17_core::record::parse;
 use sn17_teams::model::audience::Audience;
-use sn17_teams::model::queue::attendance::Availability;
+use sn17_teams::model::miner::availability::Availability;
 
 use crate::App;
 use crate::ports::PortResult;

@@ -14,7 +14,6 @@ use sn17_teams::decisions::queue::check_in;
 use sn17_teams::decisions::queue::held_task::{self, PulledWithInputs};
 use sn17_teams::decisions::queue::readiness::{self, Readiness};
 use sn17_teams::decisions::ratings;
-use sn17_teams::model::audience::Audience;
 use sn17_teams::model::miner::MinerModel;
 use sn17_teams::model::miner::pull::PullOptions;
 use sn17_teams::model::queue::assigning::Choice;
@@ -179,7 +178,7 @@ async fn settle_earlier_tasks(app: &App, miner: &MinerModel, options: &PullOptio
 
 /// Searches for a task and tries to assign it. The next check-in shows whether the assignment succeeded.
 async fn assign_next(app: &App, miner: &Arc<MinerModel>, rules: &OnDemandRules) -> PortResult<Choice> {
-    if !miner.status.attendance(Audience::Anyone).can_begin() {
+    if !miner.status.can_begin() {
         return Ok(Choice::default());
     }
     let search = search_task(app, &miner.status, rules).await?;

@@ -9,7 +9,7 @@ use crate::decisions::asset::versions;
 use crate::model::bill::Bill;
 use crate::model::id::AssetId;
 use crate::model::list_prices::ListPrices;
-use crate::model::queue::attendance::kind_of;
+use crate::model::queue::presence::kind_of;
 use crate::model::spending::{Charge, MicroUsd, MinerBill, Spending, Spent, TASK_CALLS_MAX};
 use crate::model::task::TaskWithMetadata;
 use crate::model::task::metadata::assets_of;

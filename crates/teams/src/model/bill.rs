@@ -6,7 +6,7 @@ use sn17_wire::v1::Cost;
 use crate::model::cost;
 use crate::model::spending::{MinerBill, Spending};
 
-/// A released total, which cannot tell whether its amount covers all of its calls.
+/// A total, which by itself cannot tell whether its amount covers all of its calls.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Bill<T> {
     #[serde(flatten)]

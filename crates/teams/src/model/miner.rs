@@ -1,6 +1,7 @@
 //! The model of a miner.
 
 pub mod attempts;
+pub mod availability;
 pub mod capabilities;
 pub mod failures;
 pub mod member;
@@ -8,6 +9,7 @@ pub mod overtaking;
 pub mod pull;
 pub mod signers;
 pub mod status;
+pub mod waiting;
 
 use sn17_core::state::Session;
 use sn17_core::{Hotkey, TaskId};

@@ -4,8 +4,6 @@ use serde::{Deserialize, Serialize};
 use sn17_core::scoring::PromptKind;
 use sn17_core::{TaskId, UnixMs};
 
-use crate::model::queue::attendance;
-
 /// A pause as the miner reports it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -30,14 +28,5 @@ impl Pause {
     /// Whether the pause applies to tasks of this kind.
     pub fn covers(&self, kind: PromptKind) -> bool {
         self.only.is_none_or(|only| only == kind)
-    }
-
-    pub(crate) fn into_released(self) -> attendance::Pause {
-        attendance::Pause {
-            cause: self.cause,
-            until: self.until,
-            only: self.only,
-            is_backlog: self.is_backlog,
-        }
     }
 }

@@ -4,7 +4,6 @@
 //! all miners. It may be a moment old: that can delay a task or give it to one more miner, and never loses a result.
 
 pub mod assigning;
-pub mod attendance;
 pub mod backlog;
 pub mod chosen;
 pub mod crowd;
@@ -15,4 +14,3 @@ pub mod patience;
 pub mod performance;
 pub mod precedence;
 pub mod presence;
-pub mod waiting;

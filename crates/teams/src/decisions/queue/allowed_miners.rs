@@ -6,7 +6,6 @@ use sn17_core::scoring::PromptKind;
 use sn17_core::{Hotkey, ss58};
 use sn17_wire::members::read_name;
 
-use crate::model::audience::Audience;
 use crate::model::library::catalogue::Maker;
 use crate::model::miner::capabilities::suggest_name;
 use crate::model::miner::status::MinerStatus;
@@ -90,9 +89,7 @@ pub fn are_same(names: &[String], allowed: &[Maker], current: &[Maker]) -> bool 
 }
 
 fn takes(statuses: &[MinerStatus], hotkey: Hotkey, kind: PromptKind) -> bool {
-    statuses
-        .iter()
-        .any(|status| status.presence.hotkey == hotkey && status.attendance(Audience::Anyone).takes(kind))
+    statuses.iter().any(|status| status.presence.hotkey == hotkey && status.takes(kind))
 }
 
 fn advice(takers: &[Maker], prompts: &str) -> String {

@@ -22,8 +22,8 @@ use crate::model::miner::MinerModel;
 use crate::model::miner::failures::{Blame, Failure};
 use crate::model::miner::pull::PullOptions;
 use crate::model::miner::status::crowd_of;
-use crate::model::queue::attendance::kind_of;
 use crate::model::queue::parking;
+use crate::model::queue::presence::kind_of;
 use crate::model::task::TaskWithMetadata;
 
 /// The reply to a pull, with what only an on-demand network says about the task.

@@ -8,11 +8,12 @@ use sn17_core::state::{Priority, Queued, Task, TaskState};
 use sn17_core::{Hotkey, TaskId};
 
 use crate::model::audience::Audience;
+use crate::model::miner::availability::Availability;
 use crate::model::miner::status::MinerStatus;
-use crate::model::queue::attendance::{Availability, kind_of};
 use crate::model::queue::chosen::ChosenMiners;
 use crate::model::queue::crowd::Crowd;
 use crate::model::queue::parking::is_unfinished_holder;
+use crate::model::queue::presence::kind_of;
 
 /// Maximum number of miners that a task's warnings name as missing.
 const MISSING_MAX: usize = 8;
@@ -62,8 +63,7 @@ impl Miners {
 
     fn capable<'a>(&'a self, id: TaskId, task: &'a Task) -> impl Iterator<Item = &'a MinerStatus> {
         self.statuses.iter().filter(move |miner| {
-            miner.attendance(Audience::Anyone).takes(kind_of(&task.prompt))
-                && self.allowed.allows(id, miner.presence.hotkey)
+            miner.takes(kind_of(&task.prompt)) && self.allowed.allows(id, miner.presence.hotkey)
         })
     }
 
@@ -74,7 +74,7 @@ impl Miners {
         }
         let now = self.crowd.now;
         let grace_secs = policy.tasks.first_result_secs;
-        let pause = miner.attendance(Audience::Anyone).pause;
+        let pause = miner.pause(Audience::Anyone);
         let pause = pause.filter(|pause| pause.covers(kind_of(&task.prompt)) && !pause.is_backlog);
         // A daily limit is known to last.
         if pause.as_ref().and_then(|pause| pause.until).is_some_and(|until| until > now.plus_secs(grace_secs))
@@ -94,8 +94,7 @@ impl Miners {
 
     fn obstacle(&self, miner: &MinerStatus, task: &Task) -> String {
         // The pause may be about another team's task.
-        let attendance = miner.attendance(Audience::Anyone);
-        match attendance.availability(Some(kind_of(&task.prompt)), self.crowd.now) {
+        match miner.availability_for(Some(kind_of(&task.prompt)), Audience::Anyone, self.crowd.now) {
             Availability::Away { .. } => "was offline".to_owned(),
             Availability::Paused(pause) => format!("was paused ({})", pause.cause),
             _ if task.has_holder(&miner.presence.hotkey) => "took much longer than usual".to_owned(),

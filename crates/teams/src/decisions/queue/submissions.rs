@@ -12,9 +12,9 @@ use sn17_wire::v1::Warning;
 use crate::decisions::source_meshes::{self, AnnouncedMesh};
 use crate::decisions::{ratings, warnings};
 use crate::model::keys;
-use crate::model::queue::attendance::kind_of;
 use crate::model::queue::parking::is_unfinished_holder;
 use crate::model::queue::performance::Performance;
+use crate::model::queue::presence::kind_of;
 use crate::model::task::TaskWithMetadata;
 use crate::model::task::metadata::MinerWarning;
 

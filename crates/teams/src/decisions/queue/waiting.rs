@@ -8,11 +8,12 @@ use sn17_wire::v1::{MinerState, Waiting};
 
 use crate::model::audience::Audience;
 use crate::model::generator_errors::GeneratorErrors;
+use crate::model::miner::availability::Availability;
 use crate::model::miner::status::MinerStatus;
-use crate::model::queue::attendance::{Availability, kind_of};
+use crate::model::miner::waiting::Wait;
 use crate::model::queue::crowd::Crowd;
 use crate::model::queue::parking::is_unfinished_holder;
-use crate::model::queue::waiting::Wait;
+use crate::model::queue::presence::kind_of;
 
 /// Maximum number of miners that an explanation lists.
 const MINERS_MAX: usize = 8;
@@ -40,12 +41,12 @@ impl Explainer<'_> {
             if is_holder && miner.running.contains(&id) && self.crowd.now < miner.presence.until {
                 working.push((hotkey, Availability::Working));
             } else if is_holder && miner.parked.contains(&id) {
-                parked.push(miner.attendance(self.reader));
+                parked.push(miner);
             } else {
-                others.push(miner.attendance(self.reader));
+                others.push(miner);
             }
         }
-        let mut wait = Wait::of(id, task, &others, self.crowd);
+        let mut wait = Wait::of(id, task, &others, self.crowd, self.reader);
         let is_covered = !parked.is_empty() && self.crowd.places(id, task) == 0;
         if is_covered || !working.is_empty() {
             wait.candidates.clear();
@@ -60,7 +61,8 @@ impl Explainer<'_> {
         let mut reasons = Vec::new();
         for miner in parked.iter().take(MINERS_MAX) {
             let hotkey = miner.presence.hotkey;
-            let availability = miner.availability(Some(kind_of(&task.prompt)), self.crowd.now);
+            let availability =
+                miner.availability_for(Some(kind_of(&task.prompt)), self.reader, self.crowd.now);
             let state = availability.state_of(self.name_of(&hotkey));
             reasons.push(describe_parked_job(&state, errors.parking_reason(hotkey)));
             waiting.miners.insert(0, state);

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use sn17_core::policy::{OnDemandRules, Policy};
+use sn17_core::scoring::PromptKind;
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_wire::inputs::TaskInputs;
 
@@ -14,19 +15,17 @@ use crate::model::miner::capabilities::Capabilities;
 use crate::model::miner::failures::FailureHistory;
 use crate::model::miner::overtaking::Cursors;
 use crate::model::pause::Pause;
-use crate::model::queue::attendance::{Attendance, Availability};
 use crate::model::queue::crowd::Crowd;
 use crate::model::queue::performance::Performance;
-use crate::model::queue::presence::Presence;
+use crate::model::queue::presence::{Kinds, Presence};
 use crate::model::report::Report;
 use crate::model::spending::CallsPerTask;
 
 const DAY_SECS: u64 = 24 * 3600;
 
-/// A miner's last known state. The rules of `sn17-core` take a part of it, its [`Attendance`].
+/// A miner's last known state.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct MinerStatus {
-    /// Release 0.5.0 stored only this part.
     #[serde(flatten)]
     pub presence: Presence,
     /// The approximate time of the last pull.
@@ -35,7 +34,6 @@ pub struct MinerStatus {
     /// Private because the cause may quote any team's prompt: [`Self::pause`] requires a reader.
     #[serde(default)]
     pause: Option<Pause>,
-    /// Release 0.6.0 stored another shape as `suspects`, which is ignored.
     #[serde(default, skip_serializing_if = "FailureHistory::is_empty")]
     pub failures: FailureHistory,
     /// The tasks whose paid jobs the miner has set aside.
@@ -78,7 +76,7 @@ impl MinerStatus {
     /// The status of a registered miner that has never pulled.
     pub fn unseen(hotkey: Hotkey) -> Self {
         Self {
-            presence: Attendance::unseen(hotkey).presence,
+            presence: Presence::unseen(hotkey),
             seen: None,
             pause: None,
             failures: FailureHistory::default(),
@@ -102,39 +100,22 @@ impl MinerStatus {
         self.pause.as_ref().map(|pause| Pause { cause: reader.cause(pause), ..pause.clone() })
     }
 
-    /// The status in the form that the released rules take, redacted for `reader`.
-    pub fn attendance(&self, reader: Audience<'_>) -> Attendance {
-        Attendance {
-            presence: self.presence,
-            seen: self.seen,
-            pause: self.pause(reader).map(Pause::into_released),
-            calls: self.calls,
-        }
-    }
-
-    /// What operators and clients are told of the miner, whatever task they ask about.
-    pub fn availability(&self, reader: Audience<'_>, now: UnixMs) -> Availability {
-        match self.attendance(reader).availability(None, now) {
-            Availability::Ready if !self.running.is_empty() => Availability::Working,
-            availability @ (Availability::Ready
-            | Availability::Working
-            | Availability::Paused(_)
-            | Availability::Away { .. }) => availability,
-        }
+    /// The approximate time of the last pull.
+    pub(super) const fn seen(&self) -> Option<UnixMs> {
+        self.seen
     }
 
     /// The status after a pull with this report.
     #[must_use]
     pub fn after_pull(&self, presence: Presence, report: &Report, now: UnixMs) -> Self {
         let pause = report.pause.as_ref().map(|pause| self.attribute(pause, report));
-        let released_pause = pause.clone().map(Pause::into_released);
-        let Attendance { presence, seen, .. } =
-            self.attendance(Audience::Anyone).after_pull(presence, released_pause, now);
+        let covers = |kind| pause.as_ref().is_some_and(|pause| pause.covers(kind));
+        let paused = Kinds { texts: covers(PromptKind::Text), pictures: covers(PromptKind::Image) };
         let Report { calls, daily_calls, .. } = *report;
         let concurrency = report.concurrency.map(|jobs| jobs.clamp(1, CONCURRENCY_MAX));
         Self {
-            presence,
-            seen,
+            presence: Presence { paused, ..presence }.continuing(&self.presence, now),
+            seen: Some(now),
             pause,
             calls,
             daily_calls,
@@ -175,15 +156,15 @@ impl MinerStatus {
         now: UnixMs,
         rules: &OnDemandRules,
     ) -> Self {
-        let presence = self.attendance(Audience::Anyone).working_on(task, performance, now, rules).presence;
+        let presence = self.presence.working_on(task, performance, now, rules);
         Self { presence, ..self.without_parked(task) }
     }
 
     /// The status after the miner submits or returns this task.
     #[must_use]
     pub fn done_with(&self, task: TaskId, now: UnixMs, rules: &OnDemandRules) -> Self {
-        let Attendance { presence, seen, .. } = self.attendance(Audience::Anyone).done_with(task, now, rules);
-        let mut status = Self { presence, seen, ..self.without_parked(task) };
+        let presence = self.presence.after_submitting(task, now, rules).unwrap_or(self.presence);
+        let mut status = Self { presence, seen: Some(now), ..self.without_parked(task) };
         status.running.retain(|running| *running != task);
         status
     }
@@ -203,7 +184,10 @@ impl MinerStatus {
 
     /// Whether the status differs enough from the stored status to be worth a write.
     pub fn replaces(&self, stored: &Self, rules: &OnDemandRules) -> bool {
-        self.pause != stored.pause
+        let is_clock_set_back = self.presence.until.plus_secs(rules.absent_secs) < stored.presence.until;
+        is_clock_set_back
+            || self.pause != stored.pause
+            || self.calls != stored.calls
             || self.parked != stored.parked
             || self.running != stored.running
             || self.concurrency != stored.concurrency
@@ -212,7 +196,7 @@ impl MinerStatus {
             || self.used_calls != stored.used_calls
             || self.list_prices != stored.list_prices
             || self.is_stopped != stored.is_stopped
-            || self.attendance(Audience::Anyone).replaces(&stored.attendance(Audience::Anyone), rules)
+            || self.presence.replaces(&stored.presence, rules)
     }
 
     /// Fills in the task and the category of a reported pause.
@@ -228,7 +212,7 @@ impl MinerStatus {
     }
 }
 
-/// The miners in the form that the released rules of the queue take.
+/// The miners in the form that the rules of the queue take.
 pub fn crowd_of(miners: &[MinerStatus], now: UnixMs, rules: &OnDemandRules, policy: &Policy) -> Crowd {
     let mut crowd = Crowd::of_network(miners.iter().map(|miner| miner.presence), now, *rules, policy);
     for miner in miners {

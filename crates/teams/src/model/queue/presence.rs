@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use sn17_core::cooldown::is_on_cooldown;
 use sn17_core::ledger::View;
 use sn17_core::policy::OnDemandRules;
+use sn17_core::scoring::PromptKind;
 use sn17_core::state::{Prompt, Task, TaskState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
@@ -249,5 +250,13 @@ impl Presence {
     pub(crate) fn suits(&self, task: &Task, now: UnixMs) -> bool {
         let is_open = task.state_at(now) == TaskState::Open && !task.is_too_old(now);
         is_open && self.could_ever_take(task) && self.kinds_now().has(&task.prompt)
+    }
+}
+
+/// The kind of a task with this prompt.
+pub const fn kind_of(prompt: &Prompt) -> PromptKind {
+    match prompt {
+        Prompt::Text(_) => PromptKind::Text,
+        Prompt::Image { .. } => PromptKind::Image,
     }
 }

@@ -4,9 +4,11 @@ use sn17_core::state::Task;
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_wire::v1::{MinerState, Waiting, timestamp};
 
-use crate::model::queue::attendance::{Attendance, Availability, kind_of};
+use crate::model::audience::Audience;
+use crate::model::miner::availability::Availability;
+use crate::model::miner::status::MinerStatus;
 use crate::model::queue::crowd::Crowd;
-use crate::model::queue::presence::Activity;
+use crate::model::queue::presence::{Activity, kind_of};
 
 /// Number of miners that a waiting task lists.
 const MINERS_MAX: usize = 8;
@@ -28,12 +30,12 @@ pub struct Wait {
 
 impl Wait {
     /// `miners` are all that are registered, and `crowd` is made of them.
-    pub fn of(id: TaskId, task: &Task, miners: &[Attendance], crowd: &Crowd) -> Self {
+    pub fn of(id: TaskId, task: &Task, miners: &[&MinerStatus], crowd: &Crowd, reader: Audience<'_>) -> Self {
         let has_choice = !crowd.chosen.of(id).is_empty();
         let mut wait = Self { is_being_scored: task.judging, has_choice, ..Self::default() };
         for miner in miners {
             let hotkey = miner.presence.hotkey;
-            let availability = miner.availability(Some(kind_of(&task.prompt)), crowd.now);
+            let availability = miner.availability_for(Some(kind_of(&task.prompt)), reader, crowd.now);
             let is_unfinished = task.holders.iter().any(|holder| holder.hotkey == hotkey && !holder.finished);
             let has_moved_on = match miner.presence.activity {
                 Activity::Working { task, .. } => task != id,
