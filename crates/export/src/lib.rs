@@ -29,7 +29,7 @@ mod textures;
 
 use anyhow::Context as _;
 use sn17_glb::Document;
-use sn17_source_mesh::open;
+use sn17_glb::source_mesh::open;
 use sn17_splat::{MeshFormat, Splats};
 use sn17_teams::model::mesh_export::{ExportOptions, MESH_INCOMPLETE, TEXTURES_STRETCHED, TextureFormat};
 use sn17_wire::v1::Warning;

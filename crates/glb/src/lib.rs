@@ -2,7 +2,7 @@
 //!
 //! No other crate splits a [`Container`] or decodes an [`Accessor`]. A [`Document`] keeps the JSON untyped, so that skins, animations
 //! and extensions survive an edit unchanged. A [`Reader`] is for callers that only read, and parse the scene into their own types.
-//! Every size that a file declares is checked before memory is allocated.
+//! Every size that a file declares is checked before memory is allocated. [`source_mesh`] has the rules for a generator's GLB.
 
 mod accessor;
 mod container;
@@ -12,6 +12,7 @@ mod embedded;
 mod external;
 mod png;
 mod reader;
+pub mod source_mesh;
 mod tables;
 mod unused;
 mod write;

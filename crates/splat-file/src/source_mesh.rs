@@ -1,11 +1,13 @@
-//! Converts any mesh file to a source mesh, and a source mesh to splats. `sn17-source-mesh` has the rules for source meshes.
+//! Converts any mesh file to a source mesh, and a source mesh to splats. [`sn17_glb::source_mesh`] has the rules for source meshes.
 
 use std::borrow::Cow;
 use std::path::Path;
 
 use anyhow::{Context as _, ensure};
+use sn17_glb::source_mesh::{
+    glb_without_metadata, into_upright, is_plain_glb, self_contained, without_metadata,
+};
 use sn17_glb::{DECODED_BYTES_MAX, MAGIC};
-use sn17_source_mesh::{glb_without_metadata, into_upright, is_plain_glb, self_contained, without_metadata};
 use sn17_splat::{Dialect, Imported, Limits, Splats};
 
 use crate::mesh::{self, BadMesh, Format, Shading};

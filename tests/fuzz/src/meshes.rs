@@ -4,7 +4,7 @@ use std::io::Cursor;
 use std::path::Path;
 
 use sn17_glb::Document;
-use sn17_source_mesh::glb_without_metadata;
+use sn17_glb::source_mesh::glb_without_metadata;
 use sn17_splat::{Limits, decode};
 use sn17_splat_file::{UpAxes, encode_for_network, fit, import_upright, source_glb};
 

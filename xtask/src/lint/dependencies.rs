@@ -92,7 +92,6 @@ const BANS: &[(&str, &[&str])] = &[
     ("sn17-glb", RUNTIMES),
     ("sn17-input-file", RUNTIMES),
     ("sn17-mesh", RUNTIMES),
-    ("sn17-source-mesh", RUNTIMES),
     ("sn17-splat-file", RUNTIMES),
     ("sn17-wire", RUNTIMES),
     ("sn17-chain", SERVERS),

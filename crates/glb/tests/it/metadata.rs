@@ -7,7 +7,7 @@ use base64::prelude::BASE64_STANDARD;
 use gltf::Glb;
 use image::ImageFormat;
 use serde_json::{Value, json};
-use sn17_source_mesh::glb_without_metadata;
+use sn17_glb::source_mesh::glb_without_metadata;
 
 use crate::read::{read, texture};
 

@@ -10,8 +10,9 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde::Deserialize;
 use serde_json::Value;
-use sn17_glb::{EmbeddedFile, Tables};
 use sn17_picture::Picture;
+
+use crate::{EmbeddedFile, Tables};
 
 const CUT_OFF: &str = "its data end too early; export it again";
 /// The media types that a data URI keeps. The first replaces any other, whose parameters may name a file.

@@ -5,9 +5,9 @@ use std::borrow::Cow;
 use anyhow::Context as _;
 use glam::Quat;
 use serde_json::json;
-use sn17_glb::Container;
 
-use crate::check::self_contained;
+use crate::Container;
+use crate::source_mesh::check::self_contained;
 
 /// # Errors
 /// As [`self_contained`], or if the file needs a turn and has no scene.

@@ -11,7 +11,8 @@ use std::borrow::Cow;
 
 use anyhow::Context as _;
 use serde_json::Value;
-use sn17_glb::{Container, declared_length, parse_json_chunk};
+
+use crate::{Container, declared_length, parse_json_chunk};
 
 /// The file with the same geometry, materials and pixels, and without metadata. It is unchanged if it has none.
 ///
@@ -23,7 +24,7 @@ pub fn glb_without_metadata(file: &[u8]) -> anyhow::Result<Cow<'_, [u8]>> {
 
     let mut document = given.clone();
     members::remove_unknown(&mut document)?;
-    sn17_glb::remove_unused(&mut document)?;
+    crate::remove_unused(&mut document)?;
     let binary = buffers::clean(&mut document, glb.binary)?;
 
     // Of two members with one name the parser has seen only the last, and the text still holds the first.

@@ -1,8 +1,7 @@
 //! The rules for a source mesh: a generator's own GLB, which goes to clients as its miner has sent it.
 //!
 //! A source mesh is self-contained, upright and free of metadata. `sn17-splat-file` converts mesh files to source meshes and to
-//! splats, and `sn17-export` converts source meshes to other formats. Both get the rules from this crate, because a stack's gateway
-//! links the exporter but not the readers of mesh files.
+//! splats, and `sn17-export` converts source meshes to other formats.
 
 mod check;
 mod metadata;

@@ -2,7 +2,8 @@
 
 use anyhow::{Context as _, ensure};
 use serde_json::Value;
-use sn17_glb::{Container, declared_length, parse_json_chunk};
+
+use crate::{Container, declared_length, parse_json_chunk};
 
 /// Returns the file's chunks and its parsed JSON.
 ///

@@ -1,8 +1,8 @@
 //! Opens a source mesh, which a third-party miner may have left compressed or uncleaned.
 
-use sn17_glb::{Document, MAGIC};
+use crate::{Document, MAGIC};
 
-use crate::metadata::members::remove_unknown;
+use crate::source_mesh::metadata::members::remove_unknown;
 
 /// Also returns whether the file was compressed.
 ///
