@@ -199,7 +199,7 @@ pub(crate) async fn export(
 }
 
 fn convert_splats(file: Vec<u8>, format: Export, shape: MeshArgs) -> anyhow::Result<Vec<u8>> {
-    let limits = sn17_splat_file::own_limits();
+    let limits = sn17_import::own_limits();
     if shape == MeshArgs::default() {
         return Ok(format.convert(file, &limits)?);
     }
@@ -214,7 +214,7 @@ async fn rebuild(
     spz: &str,
     fallback: Option<&Fallback>,
 ) -> anyhow::Result<Files> {
-    let splats = sn17_splat::decode(&api.file(spz).await?, &sn17_splat_file::own_limits())?;
+    let splats = sn17_splat::decode(&api.file(spz).await?, &sn17_import::own_limits())?;
     mesh.rebuild(splats, fallback)
 }
 
@@ -298,7 +298,7 @@ mod tests {
         let ply = Export::Ply.encode(&ball).unwrap();
         let shape = MeshArgs { height: Some(90.0), ..MeshArgs::default() };
         let scaled = convert_splats(ply, Export::Ply, shape).unwrap();
-        let scaled = sn17_splat::decode(&scaled, &sn17_splat_file::own_limits()).unwrap();
+        let scaled = sn17_splat::decode(&scaled, &sn17_import::own_limits()).unwrap();
         let levels = |splats: &sn17_splat::Splats| {
             let levels = splats.positions[1..].iter().map(|position| position[1]);
             (levels.clone().fold(f32::MAX, f32::min), levels.fold(f32::MIN, f32::max))
@@ -311,7 +311,7 @@ mod tests {
 
     async fn exported(glb: &[u8], format: MeshFormat) -> Files {
         let ball = object("a red ball", Quality::Intact, 1);
-        let spz = sn17_splat_file::encode_for_network(&ball).unwrap();
+        let spz = sn17_import::encode_for_network(&ball).unwrap();
         let server = Mock::start(move |_| answer(200, "", &spz)).await;
         let api = Api::new(&server.url(), "key", &Trust::default()).unwrap();
         let object = Object { hotkey: "5F", spz: "/splat.spz", source: SourceMesh::Downloaded(glb.to_vec()) };
@@ -328,7 +328,7 @@ mod tests {
     #[test]
     fn a_height_for_a_flat_source_mesh_is_an_error_and_no_rebuild() {
         let rug =
-            sn17_splat_file::source_glb(b"v 0 0 0\nv 1 0 0\nv 0 0 1\nf 1 2 3\n", None, None.into()).unwrap();
+            sn17_import::source_glb(b"v 0 0 0\nv 1 0 0\nv 0 0 1\nf 1 2 3\n", None, None.into()).unwrap();
         let shape = MeshArgs { height: Some(10.0), ..MeshArgs::default() };
         let error = MeshFile { format: MeshFormat::Glb, shape, path: None }.export_source(rug).unwrap_err();
         assert!(error.to_string().contains("set its size instead"));

@@ -40,5 +40,5 @@ pub(crate) fn with_source_mesh(is_ready: bool) -> Value {
 /// A closed GLB of four triangles.
 pub(crate) fn tetrahedron() -> Vec<u8> {
     let obj = b"v 0 0 0\nv 1 0 0\nv 0 1 0\nv 0 0 1\nf 1 3 2\nf 1 2 4\nf 1 4 3\nf 2 3 4\n";
-    sn17_splat_file::source_glb(obj, None, sn17_splat_file::UpAxes::default()).unwrap()
+    sn17_import::source_glb(obj, None, sn17_import::UpAxes::default()).unwrap()
 }

@@ -8,10 +8,10 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use clap::ValueHint;
+use sn17_import::Up;
 use sn17_program::output::Output;
 use sn17_program::terminal::print;
 use sn17_splat::{Container, Export, Format, Imported, Info, Normals, Splats, inspect, write_ply};
-use sn17_splat_file::Up;
 
 use crate::export::MeshFile;
 use crate::mesh::{self, MeshArgs};
@@ -153,7 +153,7 @@ pub fn run(args: &SpzArgs) -> anyhow::Result<()> {
 }
 
 fn read_turned(input: &Path, is_upside_down: bool, up: Option<Up>) -> anyhow::Result<Splats> {
-    let mut splats = sn17_splat_file::read_upright_and_tell(input, up)?.splats;
+    let mut splats = sn17_import::read_upright_and_tell(input, up)?.splats;
     if is_upside_down {
         splats.turn_upside_down();
     }
@@ -227,7 +227,7 @@ fn describe(format: Format) -> &'static str {
 
 /// Describes a file whose header says too little, or is one of another tool: it is read whole.
 fn dialect(path: &Path, json: bool) -> anyhow::Result<()> {
-    let Imported { splats, dialect, left_out, .. } = sn17_splat_file::read_and_tell(path)?;
+    let Imported { splats, dialect, left_out, .. } = sn17_import::read_and_tell(path)?;
     let text = if json {
         serde_json::json!({
             "format": dialect.to_string(),
@@ -292,7 +292,7 @@ mod tests {
             let format = format_of(Some(*target), Path::new("")).unwrap();
             let file = folder.path().join("robot").with_extension(format.ending());
             std::fs::write(&file, format.encode(&made).unwrap()).unwrap();
-            let read = sn17_splat_file::read_and_tell(&file).unwrap().splats;
+            let read = sn17_import::read_and_tell(&file).unwrap().splats;
             let close = |read: &[f32], made: &[f32], within: f32| {
                 // A `.splat` file has an order of its own.
                 let [read, made] = [read, made].map(|values| {

@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::{Args, ValueEnum, ValueHint};
+use sn17_import::{Up, own_limits};
 use sn17_program::output::Output;
 use sn17_render::{
     Adapters, BBOX_DEFAULT, Camera, CpuRenderer, DUEL_VIEWS, Frame, RenderBudget, Renderer, SCORING_SIZE_PX,
     Scene, WHITE, WgpuRenderer, contact_sheet, duel_grid, normalise, scoring_views,
 };
 use sn17_splat::Splats;
-use sn17_splat_file::{Up, own_limits};
 
 use crate::picture_file::PictureFormat;
 
@@ -83,7 +83,7 @@ enum Backend {
 pub fn run(args: &RenderArgs) -> anyhow::Result<()> {
     let format = args.output.file().map_or(Ok(PictureFormat::Png), PictureFormat::of)?;
     args.output.check(Some(&args.file))?;
-    let mut splats = sn17_splat_file::read_upright_and_tell(&args.file, args.up)?.splats;
+    let mut splats = sn17_import::read_upright_and_tell(&args.file, args.up)?.splats;
     // They are not drawn, and take most of the memory.
     (splats.sh, splats.sh_degree) = (Vec::new(), 0);
     if args.upside_down {

@@ -10,6 +10,7 @@ use sn17_core::policy::{SubmissionRules, TaskRules};
 use sn17_core::scoring::{MetricRules, Metrics};
 use sn17_core::settle::Finding;
 use sn17_core::state::{Doubt, Ranking};
+use sn17_import::Up;
 use sn17_input_file::{PICTURE_BYTES_MAX, read_within};
 use sn17_jobs::{DeviceArgs, JobError, measure};
 use sn17_list_file::prompt_set::pictures::fitted;
@@ -21,7 +22,6 @@ use sn17_render::RenderError;
 use sn17_score::subject::Subject;
 use sn17_score::{PromptRef, Scorer};
 use sn17_splat::{Limits, Normals, inspect, transcode_to_ply};
-use sn17_splat_file::Up;
 
 /// Maximum number of splats that the network accepts, by its default policy.
 const SPLATS_MAX: usize = 2_000_000;
@@ -190,20 +190,20 @@ fn with_advice(error: JobError) -> anyhow::Error {
 /// The file as a miner would submit it.
 fn submission(file: &Path, is_upside_down: bool, up: Option<Up>) -> anyhow::Result<Vec<u8>> {
     let splat = if is_upside_down || up.is_some() {
-        let mut splats = sn17_splat_file::read_upright_and_tell(file, up)?.splats;
+        let mut splats = sn17_import::read_upright_and_tell(file, up)?.splats;
         if is_upside_down {
             splats.turn_upside_down();
         }
-        sn17_splat_file::encode_for_network(&splats)?
+        sn17_import::encode_for_network(&splats)?
     } else {
-        sn17_splat_file::read_for_network(file)?
+        sn17_import::read_for_network(file)?
     };
     if splat.len() as u64 <= Limits::default().compressed_bytes_max {
         return Ok(splat);
     }
     // Nobody could submit it, but the same splats in PLY can be measured, whatever their size.
     let mut ply = Vec::new();
-    transcode_to_ply(&splat[..], &sn17_splat_file::own_limits(), Normals::Omit, &mut ply)?;
+    transcode_to_ply(&splat[..], &sn17_import::own_limits(), Normals::Omit, &mut ply)?;
     Ok(ply)
 }
 

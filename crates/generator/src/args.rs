@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::bail;
 use clap::Args;
-use sn17_splat_file::{Turn, Up, UpAxes};
+use sn17_import::{Turn, Up, UpAxes};
 use sn17_teams::model::concurrency::CONCURRENCY_MAX;
 
 use crate::key::Environment;

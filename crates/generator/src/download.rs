@@ -7,8 +7,8 @@ use base64::Engine as _;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use reqwest::{Client, Url};
 use serde_json::Value;
+use sn17_import::EmbeddedFile;
 use sn17_program::proxy::Proxy;
-use sn17_splat_file::EmbeddedFile;
 use sn17_teams::decisions::failure::Failure;
 use sn17_teams::model::category::Category;
 

@@ -3,7 +3,7 @@
 //! A job is only ever asked for at the host that has it, and only with a key that was given for that host.
 
 use anyhow::{Context as _, ensure};
-use sn17_splat_file::UpAxes;
+use sn17_import::UpAxes;
 
 use crate::adapter::Adapter;
 use crate::job::{Job, JobOptions, Setup, has_paid_jobs};

@@ -6,7 +6,7 @@ use anyhow::{Context as _, anyhow};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::{Value, json};
-use sn17_splat_file::{BadMesh, UpAxes};
+use sn17_import::{BadMesh, UpAxes};
 use sn17_teams::decisions::failure::{Failure, is_error_page};
 use sn17_teams::decisions::warnings::SEED_UNSUPPORTED;
 use sn17_teams::model::category::Category;

@@ -1,7 +1,7 @@
 //! Builds the hosted generators of an AWS stack from their definitions.
 
 use anyhow::{Context as _, anyhow, ensure};
-use sn17_splat_file::Turn;
+use sn17_import::Turn;
 use sn17_teams::model::concurrency::CONCURRENCY_MAX;
 use sn17_teams::model::spending::MicroUsd;
 use sn17_teams::model::stack_generator::Definition;

@@ -58,9 +58,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use sn17_core::Hotkey;
+use sn17_import::{Turn, UpAxes, encode_for_network};
 use sn17_splat::procedural::Quality;
 use sn17_splat::{Damage, Splats};
-use sn17_splat_file::{Turn, UpAxes, encode_for_network};
 use sn17_teams::model::miner::capabilities::Capabilities;
 use sn17_teams::model::pause::Pause;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};

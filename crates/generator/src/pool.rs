@@ -146,7 +146,7 @@ mod tests {
 
     use super::*;
     use crate::GeneratorArgs;
-    use sn17_splat_file::encode_for_network;
+    use sn17_import::encode_for_network;
     use sn17_test_support::mock_server::{Mock, answer, nowhere};
 
     fn task() -> ProtocolTask {

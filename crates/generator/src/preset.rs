@@ -7,7 +7,7 @@ use anyhow::{Context as _, bail, ensure};
 use reqwest::Method;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use sn17_splat_file::UpAxes;
+use sn17_import::UpAxes;
 use sn17_teams::model::concurrency::CONCURRENCY_MAX;
 use sn17_teams::model::spending::MicroUsd;
 use sn17_wire::inputs::View;

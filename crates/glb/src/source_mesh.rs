@@ -1,6 +1,6 @@
 //! The rules for a source mesh: a generator's own GLB, which goes to clients as its miner has sent it.
 //!
-//! A source mesh is self-contained, upright and free of metadata. `sn17-splat-file` converts mesh files to source meshes and to
+//! A source mesh is self-contained, upright and free of metadata. `sn17-import` converts mesh files to source meshes and to
 //! splats, and `sn17-export` converts source meshes to other formats.
 
 mod check;

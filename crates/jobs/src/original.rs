@@ -2,9 +2,9 @@
 
 use std::error::Error;
 
+use sn17_import::{Shading, encode_for_network, splats_of_glb};
 use sn17_render::{BBOX_DEFAULT, Camera, CpuRenderer, RenderBudget, Renderer as _, Views, WHITE};
 use sn17_splat::{Limits, Splats};
-use sn17_splat_file::{Shading, encode_for_network, splats_of_glb};
 
 /// Azimuth and elevation of each view, in degrees.
 const SIDES: [(f32, f32); 6] =
@@ -102,10 +102,10 @@ fn check_likeness(overlap: f32, colour_difference: f32) -> Result<(), String> {
 mod tests {
     use std::io::Cursor;
 
+    use sn17_import::{Turn, Up, UpAxes, import_upright, upright_glb};
     use sn17_mesh::{Mesh, Options};
     use sn17_splat::MeshFormat;
     use sn17_splat::procedural::{Quality, object};
-    use sn17_splat_file::{Turn, Up, UpAxes, import_upright, upright_glb};
 
     use super::*;
 

@@ -382,7 +382,7 @@ async fn local_score(
     looks_for_tricks: bool,
 ) -> anyhow::Result<String> {
     let folder = sn17_models::for_scoring(models).await?;
-    let bytes = sn17_splat_file::read_for_network(file)?;
+    let bytes = sn17_import::read_for_network(file)?;
     let policy = Policy::default();
     let mut scorer = Scorer::load(&folder, &ScorerOptions::default())?;
     let prompt = LoadedPrompt::Text(prompt.to_owned());

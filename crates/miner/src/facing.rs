@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
+use sn17_import::Turn;
 use sn17_splat::Splats;
-use sn17_splat_file::Turn;
 
 /// The share of the splats at each end of an axis that may be strays.
 const STRAYS_ONE_IN: usize = 100;
@@ -66,9 +66,9 @@ fn extent(splats: &Splats, axis: usize) -> Option<Range<f32>> {
 mod tests {
     use std::io::Cursor;
 
+    use sn17_import::{Up, UpAxes, import_upright};
     use sn17_splat::procedural::{Quality, object};
     use sn17_splat::{Limits, encode_ply};
-    use sn17_splat_file::{Up, UpAxes, import_upright};
 
     use super::*;
 

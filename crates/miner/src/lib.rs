@@ -276,7 +276,7 @@ impl RunArgs {
     }
 
     fn folder(&self) -> Option<anyhow::Result<Generator>> {
-        let up = self.generating.axes_or(sn17_splat_file::UpAxes::default());
+        let up = self.generating.axes_or(sn17_import::UpAxes::default());
         self.splats.as_deref().map(|folder| Generator::folder(folder, up))
     }
 

@@ -104,9 +104,8 @@ pub fn too_flat(depth: f64) -> Option<String> {
 /// The object, thinned if it exceeds the limits. One that cannot be made to fit stays as it is, for the checks to refuse.
 pub async fn fitted(spz: Vec<u8>, rules: &SubmissionRules) -> Vec<u8> {
     let (given, SubmissionRules { splat_bytes_max, splats_max, .. }) = (spz.clone(), *rules);
-    let fit = move || {
-        sn17_splat_file::fit(&given, splat_bytes_max, splats_max, ValidityRules::default().splats_min)
-    };
+    let fit =
+        move || sn17_import::fit(&given, splat_bytes_max, splats_max, ValidityRules::default().splats_min);
     match async { tokio::task::spawn_blocking(fit).await? }.await {
         Ok(Some(thinned)) => {
             tracing::info!(

@@ -5,8 +5,8 @@ use std::path::Path;
 
 use sn17_glb::Document;
 use sn17_glb::source_mesh::glb_without_metadata;
+use sn17_import::{UpAxes, encode_for_network, fit, import_upright, source_glb};
 use sn17_splat::{Limits, decode};
-use sn17_splat_file::{UpAxes, encode_for_network, fit, import_upright, source_glb};
 
 const LIMITS: Limits = Limits { compressed_bytes_max: 1 << 20, splats_max: 1000 };
 const KTX2_PIXELS_MAX: u64 = 1 << 16;

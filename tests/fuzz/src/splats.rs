@@ -50,8 +50,7 @@ pub(crate) fn spz(input: &[u8]) -> bool {
 /// A miner's file in each format that a client can ask for. If none of its splats is broken, all can be read again.
 pub(crate) fn conversion(input: &[u8]) -> bool {
     use Export::{Glb, Network, Ply, Records, Sog, SpzV2, SpzV3, SpzV4, Unpacked};
-    let count =
-        |file: &[u8]| sn17_splat_file::import(Cursor::new(file), &LIMITS).map(|file| file.splats.len());
+    let count = |file: &[u8]| sn17_import::import(Cursor::new(file), &LIMITS).map(|file| file.splats.len());
     let convert = |file: &Vec<u8>| {
         // These have no mark by which they could be recognised for certain.
         let _ = [Unpacked, Records].map(|format| format.convert(file.clone(), &LIMITS));
@@ -95,7 +94,7 @@ fn sog_described_by(meta: &[u8]) -> Vec<u8> {
 
 /// Whatever is read can be submitted.
 fn can_be_submitted(input: &[u8]) -> bool {
-    let imported = sn17_splat_file::import(Cursor::new(input), &LIMITS);
+    let imported = sn17_import::import(Cursor::new(input), &LIMITS);
     let Ok(file) = imported.map_err(|error| format!("{error:#}")) else { return false };
     let _ = (file.left_out.to_string(), file.remark.map(|remark| remark.to_string()));
     file.splats.check().expect("what is read is whole");

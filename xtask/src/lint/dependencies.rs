@@ -92,7 +92,7 @@ const BANS: &[(&str, &[&str])] = &[
     ("sn17-glb", RUNTIMES),
     ("sn17-input-file", RUNTIMES),
     ("sn17-mesh", RUNTIMES),
-    ("sn17-splat-file", RUNTIMES),
+    ("sn17-import", RUNTIMES),
     ("sn17-wire", RUNTIMES),
     ("sn17-chain", SERVERS),
     ("sn17-jobs", SERVERS),
@@ -124,7 +124,7 @@ const BANS: &[(&str, &[&str])] = &[
     // `idna_adapter` bring for nothing that is used here, and that the first build would wait for: `cargo update -p half
     // --precise 2.6.0` and `-p idna_adapter --precise 1.1.0` leave them out.
     ("sn17-cli", &["aws-*", "worker", "wasmtime", "zerocopy", "icu_*"]),
-    ("sn17-functions", &["fjall", "ort", "wgpu", "aws-lc-rs", "sn17-splat-file"]),
+    ("sn17-functions", &["fjall", "ort", "wgpu", "aws-lc-rs", "sn17-import"]),
     ("sn17-generator-function", &["fjall", "aws-lc-rs", "sn17-serve"]),
     ("sn17-gpu-workers", &["fjall", "sn17-http", "worker"]),
     // The tests of the scoring use it, so it knows nothing of the scoring.

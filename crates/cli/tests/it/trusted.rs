@@ -26,7 +26,7 @@ fn user_with_few_splats() -> User {
         ..Splats::default()
     };
     let user = new_user();
-    user.write("few.spz", sn17_splat_file::encode_for_network(&splats).unwrap());
+    user.write("few.spz", sn17_import::encode_for_network(&splats).unwrap());
     // The threshold keeps the synthetic models' scores out of the verdicts.
     user.write("policy.json", r#"{"on_demand": {"absent_secs": 300}, "submissions": {"threshold": 0}}"#);
     user

@@ -217,7 +217,7 @@ async fn download(api: &Api, kind: Kind, url: &str) -> anyhow::Result<(Vec<u8>, 
         Kind::Splat => {
             // Other programs cannot read the network's compression. A broken submission is saved as it is.
             let stored = api.file(url).await?;
-            (Export::SpzV2.convert(stored.clone(), &sn17_splat_file::own_limits()).unwrap_or(stored), "spz")
+            (Export::SpzV2.convert(stored.clone(), &sn17_import::own_limits()).unwrap_or(stored), "spz")
         }
         Kind::Input | Kind::Preview | Kind::GeneratedImage => {
             let bytes = api.file(url).await?;

@@ -13,6 +13,7 @@ use clap::{Args, Subcommand};
 use sn17_app::{Judge, JudgeKind};
 use sn17_core::judging::Worst;
 use sn17_core::policy::Policy;
+use sn17_import::encode_for_network;
 use sn17_input_file::policy_file;
 use sn17_jobs::{BuiltInJudge, DeviceArgs, ScoringProcess};
 use sn17_llm::JudgeArgs;
@@ -23,7 +24,6 @@ use sn17_program::terminal::{print, print_json};
 use sn17_program::{runtime, stop_signal};
 use sn17_score::Manifest;
 use sn17_serve::pairs;
-use sn17_splat_file::encode_for_network;
 use sn17_store::{Clock, Embedded, Options};
 
 use choices::ChoicesArgs;

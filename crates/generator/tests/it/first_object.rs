@@ -13,7 +13,7 @@ use tokio::time::Instant;
 use crate::service::{Service, reply, task};
 
 pub(crate) fn lamp() -> Vec<u8> {
-    sn17_splat_file::encode_for_network(&object("a lamp", Quality::Intact, 1)).unwrap()
+    sn17_import::encode_for_network(&object("a lamp", Quality::Intact, 1)).unwrap()
 }
 
 fn image_task() -> ProtocolTask {

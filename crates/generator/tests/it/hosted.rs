@@ -25,7 +25,7 @@ pub(crate) struct Hosted {
 
 impl Hosted {
     pub(crate) fn start(name: &'static str, routes: &'static [Route]) -> Self {
-        let lamp = sn17_splat_file::encode_for_network(&object("a lamp", Quality::Intact, 1)).unwrap();
+        let lamp = sn17_import::encode_for_network(&object("a lamp", Quality::Intact, 1)).unwrap();
         Self { name, server: MockService::start(routes, lamp), jobs: tempfile::tempdir().unwrap() }
     }
 

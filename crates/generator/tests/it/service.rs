@@ -46,7 +46,7 @@ pub(crate) fn task(id: &str) -> ProtocolTask {
 
 impl Service {
     pub(crate) async fn start() -> Self {
-        let lamp = sn17_splat_file::encode_for_network(&object("a lamp", Quality::Intact, 1)).unwrap();
+        let lamp = sn17_import::encode_for_network(&object("a lamp", Quality::Intact, 1)).unwrap();
         let downloads = Mock::start(move |_| answer(200, "", &lamp)).await;
         let (script, polled) = (Arc::<Mutex<Script>>::default(), Arc::new(Notify::new()));
         let (next, poll, file) = (Arc::clone(&script), Arc::clone(&polled), downloads.url());

@@ -7,7 +7,7 @@ use sn17_splat::{Limits, Splats};
 
 pub(crate) fn read(file: impl AsRef<[u8]>) -> Splats {
     let limits = Limits::default().with_splats_max(40_000);
-    sn17_splat_file::import(Cursor::new(file.as_ref()), &limits).unwrap().splats
+    sn17_import::import(Cursor::new(file.as_ref()), &limits).unwrap().splats
 }
 
 /// Red and green above, blue and transparent below.

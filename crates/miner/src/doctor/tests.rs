@@ -166,7 +166,7 @@ async fn a_grey_chair_that_shows_its_back_is_warned_of_until_it_is_turned() {
     let mut chair = sn17_splat::procedural::object("a chair", sn17_splat::procedural::Quality::Intact, 1);
     chair.positions.iter_mut().for_each(|position| position[2] = -position[2]);
     chair.colors.fill([0.0; 3]);
-    let file = sn17_splat_file::encode_for_network(&chair).unwrap();
+    let file = sn17_import::encode_for_network(&chair).unwrap();
     let server = Mock::start(move |_| answer(200, "", &file)).await;
     let picture = tempfile::NamedTempFile::new().unwrap();
 

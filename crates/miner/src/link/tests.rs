@@ -100,7 +100,7 @@ async fn an_error_never_shows_the_signature() {
 #[tokio::test]
 async fn a_splat_is_thinned_to_fit_a_request_if_the_server_cannot_stage_it() {
     sn17_test_support::steady_clock::start();
-    let lamp = sn17_splat_file::encode_for_network(&object("a lamp", Quality::Intact, 1)).unwrap();
+    let lamp = sn17_import::encode_for_network(&object("a lamp", Quality::Intact, 1)).unwrap();
     let inline_max = lamp.len() / 2;
     let (server, link) = link(move |asked| {
         if asked.line == "GET /v1/rules" {

@@ -57,9 +57,8 @@ fn link(validator: &Mock) -> Link {
 
 #[tokio::test]
 async fn a_result_that_is_too_large_is_thinned_or_skipped() {
-    let lamp =
-        sn17_splat_file::encode_for_network(&procedural::object("a lamp", procedural::Quality::Intact, 1))
-            .unwrap();
+    let lamp = sn17_import::encode_for_network(&procedural::object("a lamp", procedural::Quality::Intact, 1))
+        .unwrap();
     let page = answer(413, "content-type: text/html\r\n", b"Too Large");
     let json = answer(413, "content-type: application/json\r\n", br#"{"message": "too large"}"#);
     let hung_up = Vec::new();

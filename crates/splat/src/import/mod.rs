@@ -71,11 +71,11 @@ pub enum Dialect {
     Splat,
     /// `.ksplat` of `GaussianSplats3D`.
     Ksplat,
-    /// `.sog` of `SuperSplat`, whose pictures are not decoded here but by `sn17-splat-file`.
+    /// `.sog` of `SuperSplat`, whose pictures are not decoded here but by `sn17-import`.
     Sog,
-    /// glTF with `KHR_gaussian_splatting`, which is not read here but by `sn17-splat-file`.
+    /// glTF with `KHR_gaussian_splatting`, which is not read here but by `sn17-import`.
     Gltf,
-    /// A mesh in glTF, OBJ or PLY, of which `sn17-splat-file` has made splats.
+    /// A mesh in glTF, OBJ or PLY, of which `sn17-import` has made splats.
     Mesh,
 }
 

@@ -68,7 +68,7 @@ fn run(bytes: &[u8]) -> anyhow::Result<Run> {
     Ok(Box::new(move || {
         std::fs::write("/proc/self/clear_refs", "5").context("cannot reset the peak of memory")?;
         let start = Instant::now();
-        black_box(sn17_splat_file::read(file.path())?);
+        black_box(sn17_import::read(file.path())?);
         Ok(vec![start.elapsed().as_secs_f64(), resident_peak_mb(std::process::id())?])
     }))
 }

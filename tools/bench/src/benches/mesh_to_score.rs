@@ -14,13 +14,13 @@ use sn17_core::settle::Finding;
 use sn17_core::state::ModelSet;
 use sn17_core::{Hotkey, TaskId};
 use sn17_glb::source_mesh::glb_without_metadata;
+use sn17_import::{Shading, encode_for_network, splats_of_glb};
 use sn17_models::Choice;
 use sn17_render::{CpuRenderer, Framed, RenderBudget, WHITE};
 use sn17_score::manifest::Role;
 use sn17_score::{
     Frames, ProviderChoice, Scorer, ScorerOptions, VIEW_COUNT, VIEW_SIZE_PX, VIEWS_BYTES, runtime,
 };
-use sn17_splat_file::{Shading, encode_for_network, splats_of_glb};
 
 use super::mesh_import::small_glb;
 use super::score::models_folder;

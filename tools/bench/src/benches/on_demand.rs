@@ -107,7 +107,7 @@ struct Studio {
 impl Studio {
     fn new() -> anyhow::Result<Self> {
         let folder = tempfile::tempdir()?;
-        let spz = sn17_splat_file::encode_for_network(&object(PROMPT, Quality::Intact, 1))?;
+        let spz = sn17_import::encode_for_network(&object(PROMPT, Quality::Intact, 1))?;
         fs::write(folder.path().join("object.spz"), spz)?;
         Ok(Self { folder, deployment: None, running: None })
     }

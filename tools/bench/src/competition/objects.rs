@@ -65,7 +65,7 @@ impl Objects {
         for position in &mut splats.positions {
             position[1] *= height;
         }
-        Ok(sn17_splat_file::encode_for_network(&splats)?)
+        Ok(sn17_import::encode_for_network(&splats)?)
     }
 }
 

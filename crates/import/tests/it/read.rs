@@ -5,8 +5,8 @@ use std::path::Path;
 
 use glam::Vec3;
 use image::{DynamicImage, ImageFormat, RgbaImage};
+use sn17_import::{UpAxes, import_upright};
 use sn17_splat::{Limits, SH_C0, Splats};
-use sn17_splat_file::{UpAxes, import_upright};
 
 /// With these a mesh becomes 10,000 splats.
 const LIMITS: Limits = Limits { compressed_bytes_max: 1 << 20, splats_max: 40_000 };

@@ -1,9 +1,9 @@
 //! A result that is thinned to fit keeps its look.
 
+use sn17_import::{encode_for_network, fit};
 use sn17_render::{BBOX_DEFAULT, RenderBudget, WHITE, normalise, scoring_views};
 use sn17_splat::procedural::{Quality, object};
 use sn17_splat::{Limits, Splats, decode, inspect};
-use sn17_splat_file::{encode_for_network, fit};
 
 fn picture(spz: &[u8]) -> Vec<u8> {
     let scene = normalise(&decode(spz, &Limits::default()).unwrap(), BBOX_DEFAULT).unwrap();

@@ -7,7 +7,7 @@ use glam::Vec3;
 use image::{ImageFormat, RgbImage, RgbaImage};
 use serde_json::{Value, json};
 use sn17_glb::Document;
-use sn17_splat_file::{Up, UpAxes, source_glb, source_glb_with_notes};
+use sn17_import::{Up, UpAxes, source_glb, source_glb_with_notes};
 use tempfile::TempDir;
 
 use crate::read::{BLUE, GREEN, RED, assert_colours, colour_at, read, read_in, texture};

@@ -3,9 +3,9 @@
 use std::io::Cursor;
 
 use glam::{Quat, Vec3};
+use sn17_import::{Up, import_upright};
 use sn17_splat::procedural::{Quality, object};
 use sn17_splat::{Export, Limits, Splats};
-use sn17_splat_file::{Up, import_upright};
 
 use crate::read::{BLUE, RED, colour, read};
 
