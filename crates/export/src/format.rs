@@ -46,7 +46,7 @@ pub(crate) fn with_materials(
         (MeshFormat::ObjZip, _) => {
             let (obj, companions) = obj::with_materials(&parts, maps_named(ZIP_STEM), &mut export.warnings)?;
             export.file =
-                sn17_mesh::write_zip([(format!("{ZIP_STEM}.obj"), obj)].into_iter().chain(companions))?;
+                crate::mesh::write_zip([(format!("{ZIP_STEM}.obj"), obj)].into_iter().chain(companions))?;
         }
         (MeshFormat::Usdz, _) => {
             let baked = BakedColors::of(&parts, request.options.texture_size)?;

@@ -10,13 +10,14 @@
 #![expect(
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,
-    reason = "the limits keep all counts far below 2^32, and colours and coordinates are meant to saturate"
+    reason = "the limits keep all counts far below 2^32, and colours, coordinates and indexes of cells are meant to saturate"
 )]
 
 mod disjoint_sets;
 mod format;
 mod geometry;
 mod material;
+pub mod mesh;
 mod parts;
 mod placement;
 mod reason;
@@ -197,7 +198,7 @@ fn finish_glb(
     Ok(Outcome::Exported(Export { file: document.to_glb()?, triangles, warnings, ..Export::default() }))
 }
 
-/// Passes a rebuilt mesh through the pipeline, for the options that `sn17-mesh` does not have.
+/// Passes a rebuilt mesh through the pipeline, for the options that [`mesh`]'s own writers lack.
 fn export_rebuilt(
     rebuilt: &Rebuilt,
     request: Request<'_>,

@@ -1,12 +1,12 @@
-//! The fallback: a closed mesh that `sn17-mesh` rebuilds from the result's splats.
+//! The fallback: a closed mesh that [`crate::mesh`] rebuilds from the result's splats.
 
 use glam::Vec3;
-use sn17_mesh::{Mesh, MeshError};
 use sn17_splat::{MeshFormat, MeshOptions, Splats};
 use sn17_teams::model::mesh_export::{ExportOptions, MESH_REBUILT, Origin, TextureFormat};
 use sn17_wire::v1::Warning;
 
 use crate::format::printing::is_printed;
+use crate::mesh::{Mesh, MeshError};
 use crate::placement::Placement;
 use crate::reason::Reason;
 use crate::scene::Bounds;
@@ -47,7 +47,7 @@ impl Rebuilt {
         Ok(Self { mesh: Mesh::for_format(splats, options, request.format)?, splat_bounds })
     }
 
-    /// Encodes the file with `sn17-mesh`, as the `mesh.*` routes do. Returns `None` if that crate lacks one of the options.
+    /// Encodes the file with [`Mesh::encode`], as the `mesh.*` routes do. Returns `None` if that method lacks an option.
     pub(crate) fn write_directly(
         &mut self,
         request: Request<'_>,
@@ -55,7 +55,7 @@ impl Rebuilt {
     ) -> anyhow::Result<Option<Export>> {
         let Request { format, options, obj_name } = request;
         let needs_source_scale = rebuild.is_some() && options.scale.is_none() && !format.has_size();
-        if !is_printed(format) && (needs_source_scale || !is_supported_by_mesh_crate(options)) {
+        if !is_printed(format) && (needs_source_scale || !can_write_directly(options)) {
             return Ok(None);
         }
         self.mesh.set_scale(options.scale);
@@ -85,7 +85,7 @@ impl Rebuilt {
     }
 }
 
-fn is_supported_by_mesh_crate(options: ExportOptions) -> bool {
+fn can_write_directly(options: ExportOptions) -> bool {
     let has_supported_origin = match options.effective_origin() {
         Origin::Base => true,
         Origin::Center => false,

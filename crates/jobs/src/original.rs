@@ -102,8 +102,8 @@ fn check_likeness(overlap: f32, colour_difference: f32) -> Result<(), String> {
 mod tests {
     use std::io::Cursor;
 
+    use sn17_export::mesh::{Mesh, Options};
     use sn17_import::{Turn, Up, UpAxes, import_upright, upright_glb};
-    use sn17_mesh::{Mesh, Options};
     use sn17_splat::MeshFormat;
     use sn17_splat::procedural::{Quality, object};
 

@@ -375,7 +375,7 @@ async fn app(
         export: sn17_export::stored::export,
         preview: sn17_export::stored::preview,
     });
-    let app = app.with_meshes(sn17_mesh::stored::surface, sn17_mesh::stored::file, |work| {
+    let app = app.with_meshes(sn17_export::mesh::stored::surface, sn17_export::mesh::stored::file, |work| {
         tokio::task::spawn_blocking(|| tokio::runtime::Handle::current().block_on(work));
     });
     Ok(app

@@ -1,4 +1,4 @@
-//! The formats of a splat's mesh. `sn17-mesh` writes them; hosts that do not compile it only name them.
+//! The formats of a splat's mesh. `sn17-export` writes them; hosts that do not compile it only name them.
 
 /// A file format of meshes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

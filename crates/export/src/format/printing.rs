@@ -73,11 +73,11 @@ pub(crate) fn export(
     }
     solid.scale_to_millimetres(request)?;
     let file = if request.format == MeshFormat::Stl {
-        sn17_mesh::write_stl(&solid.vertices, &solid.triangles)?
+        crate::mesh::write_stl(&solid.vertices, &solid.triangles)?
     } else {
         let colors = parts.vertex_colors(document, &mut warnings)?;
         let colors: Vec<Vec3> = solid.sources.iter().map(|(part, vertex)| colors[*part][*vertex]).collect();
-        sn17_mesh::write_3mf(&solid.vertices, &solid.triangles, &colors)?
+        crate::mesh::write_3mf(&solid.vertices, &solid.triangles, &colors)?
     };
     Ok(Ok(Export { file, triangles: solid.triangles.len(), warnings, ..Export::default() }))
 }
@@ -134,7 +134,7 @@ impl Solid {
         if is_too_tangled(self.triangles.as_flattened().iter().copied(), self.vertices.len()) {
             return None;
         }
-        let ancestors = sn17_mesh::simplify_solid(&mut self.vertices, &mut self.triangles, budget)?;
+        let ancestors = crate::mesh::simplify_solid(&mut self.vertices, &mut self.triangles, budget)?;
         self.drop_unused_vertices(|vertex| ancestors[vertex]);
         self.into_closed()
     }

@@ -93,7 +93,7 @@ pub(super) fn write(
     layer.push_str("}\n");
     warnings.extend(maps.growth_warning());
     maps.files.extend(baked.map(|baked| (BAKED_FILE.to_owned(), baked.png.clone())));
-    Ok(sn17_mesh::write_usdz(layer, maps.files)?)
+    Ok(crate::mesh::write_usdz(layer, maps.files)?)
 }
 
 const fn is_identifier(letter: char) -> bool {

@@ -7,4 +7,5 @@ mod formats;
 mod meshes;
 mod placement;
 mod printing;
+mod rebuilt;
 mod textures;

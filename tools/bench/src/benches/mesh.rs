@@ -3,7 +3,7 @@
 use std::hint::black_box;
 use std::time::Instant;
 
-use sn17_mesh::{Mesh, Options};
+use sn17_export::mesh::{Mesh, Options};
 use sn17_splat::{Limits, MeshFormat, Splats, decode};
 
 use crate::contest::{Benchmark, Budget, Contest, Figure, Run, Size};

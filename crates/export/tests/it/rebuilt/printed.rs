@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io::Cursor;
 
 use glam::Vec3;
-use sn17_mesh::{Mesh, MeshError, Options};
+use sn17_export::mesh::{Mesh, MeshError, Options};
 use sn17_splat::{MeshFormat, Splats};
 
 /// An STL that was read back: 100 mm long, with z up.

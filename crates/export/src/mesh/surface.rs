@@ -4,7 +4,7 @@
 use glam::Vec3;
 use rayon::prelude::*;
 
-use crate::field::{Field, OPAQUE};
+use crate::mesh::field::{Field, OPAQUE};
 
 /// More would take too much memory. A coarser grid gives fewer.
 const TRIANGLES_MAX: usize = 900_000;

@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 use glam::{IVec2, Vec2, Vec3};
 use rustc_hash::FxHashMap;
 
-use crate::surface::{Fans, Surface};
+use crate::mesh::surface::{Fans, Surface};
 
 /// For each round, the least cosine between a triangle and a new chart, and the fewest triangles that such a chart keeps.
 const ROUNDS: [(f32, usize); 3] = [(0.5, 24), (0.35, 6), (0.2, 1)];

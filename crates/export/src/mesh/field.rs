@@ -5,7 +5,7 @@ use std::ops::Range;
 use glam::{Mat3, Vec3};
 use rayon::prelude::*;
 
-use crate::cloud::{Cloud, Gaussian, MARGIN, REACH, bell, pairs};
+use crate::mesh::cloud::{Cloud, Gaussian, MARGIN, REACH, bell, pairs};
 
 /// From this sum of opacities on, a point is part of the object.
 pub(crate) const OPAQUE: f32 = 0.3;

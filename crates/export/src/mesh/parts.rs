@@ -1,6 +1,6 @@
 //! Removes the parts of a surface that nobody wants: crumbs that float beside the object, and hollows inside of it.
 
-use crate::surface::Surface;
+use crate::mesh::surface::Surface;
 
 /// A part with less than this share of the largest one's area is a crumb.
 const CRUMB_SHARE: f32 = 0.01;

@@ -1,12 +1,12 @@
 //! Objects keep their shape and their colours.
 
 use glam::Vec3;
-use sn17_mesh::{Mesh, Options};
+use sn17_export::mesh::{Mesh, Options};
 use sn17_splat::procedural::{Quality, object, prompts};
 use sn17_splat::{MeshFormat, Splats};
 
-use crate::printed::Printed;
-use crate::shapes::{OPAQUE, add, add_ball, add_box, ball};
+use crate::rebuilt::printed::Printed;
+use crate::rebuilt::shapes::{OPAQUE, add, add_ball, add_box, ball};
 
 /// Of a ball of 100 mm, in mm³.
 const BALL_VOLUME: f32 = 523_599.0;

@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::bounds;
-use crate::Mesh;
+use crate::mesh::Mesh;
 
 // The specification's numbers.
 const FLOAT: u32 = 5126;

@@ -5,8 +5,8 @@ use optimesh::simplifier::{
     SIMPLIFY_ERROR_ABSOLUTE, SIMPLIFY_REGULARIZE_LIGHT, SimplifyTarget, VertexData, simplify,
 };
 
-use crate::surface::Surface;
-use crate::{collapse, manifold, parts};
+use crate::mesh::surface::Surface;
+use crate::mesh::{collapse, manifold, parts};
 
 /// Cells by which meshoptimizer may move the surface.
 const QUICK_ERROR: f32 = 0.4;
@@ -17,12 +17,12 @@ const SOLID_CELLS: f32 = 256.0;
 
 /// Simplifies a watertight mesh that was not made from splats, and keeps the mesh watertight. Returns the index of the given vertex
 /// that each vertex descends from, or `None` if the mesh is too tangled. Unused vertices stay in `vertices`.
-pub fn simplify_solid(
+pub(crate) fn simplify_solid(
     vertices: &mut Vec<Vec3>,
     triangles: &mut Vec<[u32; 3]>,
     triangles_max: usize,
 ) -> Option<Vec<usize>> {
-    let (low, high) = crate::format::bounds(vertices);
+    let (low, high) = crate::mesh::format::bounds(vertices);
     let scale = SOLID_CELLS / (high - low).max_element();
     let scaled = vertices.iter().map(|vertex| (*vertex - low) * scale).collect();
     let mut fine = Surface { vertices: scaled, triangles: std::mem::take(triangles) };

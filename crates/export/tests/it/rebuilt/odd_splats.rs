@@ -1,11 +1,11 @@
 //! Splats that are no ordinary object give a closed mesh or a sentence.
 
 use glam::Vec3;
-use sn17_mesh::MeshError;
+use sn17_export::mesh::MeshError;
 use sn17_splat::Splats;
 
-use crate::printed::Printed;
-use crate::shapes::{OPAQUE, add, add_box, ball, directions, dust};
+use crate::rebuilt::printed::Printed;
+use crate::rebuilt::shapes::{OPAQUE, add, add_box, ball, directions, dust};
 
 #[test]
 #[ignore = "makes many meshes; `cargo xtask ci long` runs it"]
@@ -47,7 +47,9 @@ fn a_far_sky_is_left_out_even_if_it_has_most_of_the_splats() {
     for (distance, count) in [(8.0, 5_000), (100.0, 30_000)] {
         let mut scan = ball();
         directions(count).for_each(|direction| add(&mut scan, direction * distance, 0.03 * distance, OPAQUE));
-        let mesh = sn17_mesh::Mesh::of(scan, sn17_mesh::Options::default().with_triangles_max(500)).unwrap();
+        let mesh =
+            sn17_export::mesh::Mesh::of(scan, sn17_export::mesh::Options::default().with_triangles_max(500))
+                .unwrap();
         let obj = String::from_utf8(mesh.encode(sn17_splat::MeshFormat::Obj).unwrap()).unwrap();
         let across =
             obj.lines().filter_map(|line| line.strip_prefix("v ")?.split(' ').next()?.parse::<f32>().ok());

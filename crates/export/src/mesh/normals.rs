@@ -2,7 +2,7 @@
 
 use glam::Vec3;
 
-use crate::surface::Surface;
+use crate::mesh::surface::Surface;
 
 /// Triangles at an angle with a smaller cosine, 45 degrees, do not share a normal.
 const CREASE_COSINE: f32 = 0.707;

@@ -3,7 +3,7 @@
 use glam::Vec3;
 
 use super::bounds;
-use crate::surface::Surface;
+use crate::mesh::surface::Surface;
 
 /// Shares of the longest side: how far above the lowest point a base is looked for, and how uneven it may be.
 const SEARCHED: f32 = 0.04;

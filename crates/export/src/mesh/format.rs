@@ -15,8 +15,8 @@ use sn17_splat::{MeshFormat, Origin, Scale};
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
-use crate::atlas::SIDE;
-use crate::{Mesh, Options};
+use crate::mesh::atlas::SIDE;
+use crate::mesh::{Mesh, Options};
 
 const METRE_MM: f32 = 1000.0;
 
@@ -100,7 +100,7 @@ pub(crate) fn bounds(points: &[Vec3]) -> (Vec3, Vec3) {
 ///
 /// # Errors
 /// If the encoder fails.
-pub fn write_zip(files: impl IntoIterator<Item = (String, Vec<u8>)>) -> io::Result<Vec<u8>> {
+pub(crate) fn write_zip(files: impl IntoIterator<Item = (String, Vec<u8>)>) -> io::Result<Vec<u8>> {
     let options = SimpleFileOptions::default()
         .compression_method(CompressionMethod::Deflated)
         .compression_level(Some(3));

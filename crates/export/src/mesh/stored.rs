@@ -6,9 +6,9 @@ use glam::Vec3;
 use serde::{Deserialize, Serialize};
 use sn17_splat::{Limits, MeshFormat};
 
-use crate::atlas::Atlas;
-use crate::surface::Surface;
-use crate::{Mesh, MeshError, Options};
+use crate::mesh::atlas::Atlas;
+use crate::mesh::surface::Surface;
+use crate::mesh::{Mesh, MeshError, Options};
 
 /// If this changes, so must the extension of its blob.
 #[derive(Serialize, Deserialize)]

@@ -7,8 +7,8 @@ use glam::{Vec2, Vec3};
 use serde::{Deserialize, Serialize};
 use uvunwrap::{Density, MeshInput};
 
-use crate::surface::Surface;
-use crate::{charts, normals};
+use crate::mesh::surface::Surface;
+use crate::mesh::{charts, normals};
 
 /// Texels along the texture's sides: a power of two, for engines' mipmaps and compression.
 pub(crate) const SIDE: u32 = 1024;

@@ -8,7 +8,7 @@ use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
 use super::bounds;
-use crate::Mesh;
+use crate::mesh::Mesh;
 
 /// Readers map the files straight from the archive, so the format asks for this.
 const ALIGNMENT: u16 = 64;
@@ -22,7 +22,7 @@ pub(super) fn encode(mesh: &Mesh) -> io::Result<Vec<u8>> {
 ///
 /// # Errors
 /// If the encoder fails.
-pub fn write_usdz(
+pub(crate) fn write_usdz(
     layer: String,
     textures: impl IntoIterator<Item = (String, Vec<u8>)>,
 ) -> io::Result<Vec<u8>> {

@@ -12,10 +12,10 @@ use image::ExtendedColorType;
 use image::codecs::jpeg::JpegEncoder;
 use rayon::prelude::*;
 
-use crate::atlas::{Atlas, SIDE};
-use crate::cloud::{Cloud, Gaussian, REACH, bell};
-use crate::field::within;
-use crate::surface::Surface;
+use crate::mesh::atlas::{Atlas, SIDE};
+use crate::mesh::cloud::{Cloud, Gaussian, REACH, bell};
+use crate::mesh::field::within;
+use crate::mesh::surface::Surface;
 use samples::{Sample, View};
 
 const SLICES: usize = 6;

@@ -3,7 +3,7 @@
 use glam::{Mat3, Quat, Vec3};
 use sn17_splat::{SH_C0, Splats};
 
-use crate::bounds::Bounds;
+use crate::mesh::bounds::Bounds;
 
 /// Empty cells on each side of the object.
 pub(crate) const MARGIN: usize = 5;

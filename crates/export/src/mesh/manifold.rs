@@ -3,7 +3,7 @@
 //! Surface nets and edge collapses both leave places where two sheets touch. Each sheet gets vertices of its own there.
 //! A *side* is one of a triangle's three directed edges, numbered as the corner at which it starts.
 
-use crate::surface::Surface;
+use crate::mesh::surface::Surface;
 
 /// How far a vertex that was doubled moves towards its neighbours. Readers would join vertices at the same place again.
 const APART: f32 = 0.05;

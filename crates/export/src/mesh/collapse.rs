@@ -6,8 +6,8 @@
 use glam::{DMat3, DMat4, DVec3, Vec3};
 use rayon::prelude::*;
 
-use crate::manifold;
-use crate::surface::{Fans, Surface};
+use crate::mesh::manifold;
+use crate::mesh::surface::{Fans, Surface};
 
 /// The share of the edges that one pass considers, not counting those that cannot collapse.
 const PASS_SHARE: f32 = 0.2;

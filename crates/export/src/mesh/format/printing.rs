@@ -6,7 +6,7 @@ use glam::Vec3;
 use stl_io::{Triangle, Vector};
 
 use super::{base, bounds, scale_factor, write_zip};
-use crate::Mesh;
+use crate::mesh::Mesh;
 
 const CONTENT_TYPES: &str = r#"<?xml version="1.0" encoding="UTF-8"?>
 <Types xmlns="http://schemas.openxmlformats.org/package/2006/content-types">
@@ -38,7 +38,7 @@ pub(super) fn three_mf(mesh: &Mesh) -> io::Result<Vec<u8>> {
 ///
 /// # Errors
 /// If the encoder fails.
-pub fn write_stl(vertices: &[Vec3], triangles: &[[u32; 3]]) -> io::Result<Vec<u8>> {
+pub(crate) fn write_stl(vertices: &[Vec3], triangles: &[[u32; 3]]) -> io::Result<Vec<u8>> {
     let (vertices, mut file) = (on_bed(vertices), Vec::new());
     let triangles = triangles.iter().map(|triangle| {
         let [a, b, c] = triangle.map(|vertex| vertices[vertex as usize]);
@@ -53,7 +53,7 @@ pub fn write_stl(vertices: &[Vec3], triangles: &[[u32; 3]]) -> io::Result<Vec<u8
 ///
 /// # Errors
 /// If the encoder fails.
-pub fn write_3mf(vertices: &[Vec3], triangles: &[[u32; 3]], colours: &[Vec3]) -> io::Result<Vec<u8>> {
+pub(crate) fn write_3mf(vertices: &[Vec3], triangles: &[[u32; 3]], colours: &[Vec3]) -> io::Result<Vec<u8>> {
     let mut model = format!("{MODEL_START}\n").into_bytes();
     for colour in colours {
         let [red, green, blue] = colour.to_array().map(|channel| (255.0 * channel + 0.5) as u8);

@@ -1,12 +1,12 @@
 //! What printers and game engines need of a mesh.
 
 use glam::{Vec2, Vec3};
-use sn17_mesh::{Mesh, Options, stored};
+use sn17_export::mesh::{Mesh, Options, stored};
 use sn17_splat::procedural::{Quality, object};
 use sn17_splat::{Limits, MeshFormat, Origin, Scale, Splats, SpzDialect};
 
-use crate::printed::Printed;
-use crate::shapes::{OPAQUE, add, add_ball, add_box, ball, directions};
+use crate::rebuilt::printed::Printed;
+use crate::rebuilt::shapes::{OPAQUE, add, add_ball, add_box, ball, directions};
 
 /// The position, texture coordinates and normal at each corner of each triangle.
 fn corners(mesh: &Mesh) -> Vec<[[Vec3; 3]; 3]> {

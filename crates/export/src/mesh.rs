@@ -14,7 +14,7 @@
 //! # Example
 //!
 //! ```
-//! use sn17_mesh::{Mesh, Options};
+//! use sn17_export::mesh::{Mesh, Options};
 //! use sn17_splat::MeshFormat;
 //! use sn17_splat::procedural::{self, Quality};
 //!
@@ -22,14 +22,8 @@
 //! let mesh = Mesh::of(teapot, Options::default().with_triangles_max(2_000))?;
 //! assert!(mesh.triangle_count() <= 2_000);
 //! assert!(mesh.encode(MeshFormat::Glb)?.starts_with(b"glTF"));
-//! # Ok::<(), sn17_mesh::MeshError>(())
+//! # Ok::<(), sn17_export::mesh::MeshError>(())
 //! ```
-
-#![expect(
-    clippy::cast_possible_truncation,
-    clippy::cast_sign_loss,
-    reason = "coordinates become indexes of cells and texels, where saturating is meant; all counts are far below 2^32"
-)]
 
 mod atlas;
 mod bounds;
@@ -49,11 +43,11 @@ mod solid;
 pub mod stored;
 mod surface;
 
-pub use format::printing::{write_3mf, write_stl};
-pub use format::usdz::write_usdz;
-pub use format::write_zip;
+pub(crate) use format::printing::{write_3mf, write_stl};
+pub(crate) use format::usdz::write_usdz;
+pub(crate) use format::write_zip;
 use glam::Vec3;
-pub use simplify::simplify_solid;
+pub(crate) use simplify::simplify_solid;
 pub use sn17_splat::MeshOptions as Options;
 use sn17_splat::{MeshFormat, Scale, SplatError, Splats};
 

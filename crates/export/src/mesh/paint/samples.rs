@@ -2,8 +2,8 @@
 
 use glam::{Mat3, Vec2, Vec3};
 
-use crate::atlas::{Atlas, SIDE};
-use crate::surface::Surface;
+use crate::mesh::atlas::{Atlas, SIDE};
+use crate::mesh::surface::Surface;
 
 /// A point is not painted from a side if the cosine of its normal's angle to that is below this.
 const COSINE_MIN: f32 = 0.42;

@@ -4,8 +4,8 @@ use std::io::{self, Write as _};
 
 use glam::Vec3;
 
-use crate::Mesh;
-use crate::atlas::Corner;
+use crate::mesh::Mesh;
+use crate::mesh::atlas::Corner;
 
 pub(crate) fn files(mesh: &Mesh, stem: &str) -> io::Result<[(&'static str, Vec<u8>); 3]> {
     let material = format!("newmtl Colours\nKd 1 1 1\nKs 0 0 0\nillum 1\nmap_Kd {stem}.jpg\n");

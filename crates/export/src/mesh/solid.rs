@@ -3,9 +3,9 @@
 //! The walls are thickened until their holes close, which parts the air into outside and inside. Both then grow back
 //! into that layer at the same pace. They meet in the holes, while a narrow gap with nothing behind it opens again.
 
-use crate::cloud::MARGIN;
-use crate::field::{Field, OPAQUE};
-use crate::sight;
+use crate::mesh::cloud::MARGIN;
+use crate::mesh::field::{Field, OPAQUE};
+use crate::mesh::sight;
 
 /// Cells by which the walls are thickened. Holes of twice this width are closed.
 const THICKENING: usize = 3;
@@ -55,7 +55,7 @@ pub(crate) fn fill(field: &mut Field) {
         front = grow(&mut cells, &front, strides, Cell::NearWall, |from| from);
     }
     beside.retain(|index| cells[*index as usize] != Cell::Outside);
-    for index in crate::gaps::seen_through(&walls, &beside, field.shape) {
+    for index in crate::mesh::gaps::seen_through(&walls, &beside, field.shape) {
         cells[index as usize] = Cell::Outside;
     }
     for (value, cell) in field.values.iter_mut().zip(cells) {
