@@ -24,7 +24,7 @@ pub(crate) fn encode(mesh: &Mesh, format: MeshFormat) -> io::Result<Vec<u8>> {
     match format {
         MeshFormat::Stl => printing::stl(mesh),
         _ if mesh.jpeg.is_empty() => Err(io::Error::other("it was made without a texture")),
-        MeshFormat::Glb => Ok(glb::encode(mesh)),
+        MeshFormat::Glb => glb::encode(mesh),
         MeshFormat::Obj => obj::encode(mesh, None),
         MeshFormat::ObjZip => write_zip(
             obj::files(mesh, "object")?.map(|(extension, file)| (format!("object.{extension}"), file)),

@@ -1,6 +1,9 @@
 //! Binary glTF 2.0 with one textured primitive and no extension.
 
+use std::io;
+
 use serde_json::json;
+use sn17_glb::Container;
 
 use super::bounds;
 use crate::mesh::Mesh;
@@ -14,7 +17,7 @@ const LINEAR: u32 = 9729;
 const LINEAR_MIPMAP_LINEAR: u32 = 9987;
 const CLAMP_TO_EDGE: u32 = 33071;
 
-pub(super) fn encode(mesh: &Mesh) -> Vec<u8> {
+pub(super) fn encode(mesh: &Mesh) -> io::Result<Vec<u8>> {
     let places = mesh.placed();
     let mut parts: [Vec<u8>; 5] = Default::default();
     for corner in &mesh.atlas.corners {
@@ -70,13 +73,6 @@ pub(super) fn encode(mesh: &Mesh) -> Vec<u8> {
     if let Some(warning) = mesh.warning() {
         description["asset"]["extras"] = json!({ "warning": warning });
     }
-    let chunks =
-        [chunk(b"JSON", description.to_string().into_bytes(), b' '), chunk(b"BIN\0", parts.concat(), 0)]
-            .concat();
-    [b"glTF".as_slice(), &2_u32.to_le_bytes(), &(12 + chunks.len() as u32).to_le_bytes(), &chunks].concat()
-}
-
-fn chunk(kind: &[u8; 4], mut content: Vec<u8>, padding: u8) -> Vec<u8> {
-    content.resize(content.len().next_multiple_of(4), padding);
-    [(content.len() as u32).to_le_bytes().as_slice(), kind, &content].concat()
+    let (json, binary) = (description.to_string(), parts.concat());
+    Container { json: json.as_bytes(), binary: Some(&binary) }.to_glb().map_err(io::Error::other)
 }
