@@ -34,7 +34,7 @@ pub async fn gateway(started: &Started, moderation: Option<ModerationSettings>) 
         // An instance serves one request at a time, and has memory for the largest photo.
         pictures: Pictures::Photos,
         fetch: Some(outside.fetch()),
-        list_reader: Some(ListReader::new(sn17_list_file::read, sn17_list_file::memory_bytes)),
+        list_reader: Some(ListReader::new(sn17_lists::read, sn17_lists::memory_bytes)),
         redirect_above: Some(REDIRECT_ABOVE_BYTES),
         answer_bytes_max: Some(ANSWER_BYTES_MAX),
         sends_zstd: false,

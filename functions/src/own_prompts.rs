@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use sn17_app::ports::PortResult;
 use sn17_app::{App, PromptSet};
 use sn17_aws::blobs::{ListedFile, S3Blobs};
-use sn17_list_file::prompt_set::{Import, OWN_FILES_MAX, OWN_FOLDER, OwnFile};
+use sn17_lists::prompt_set::{Import, OWN_FILES_MAX, OWN_FOLDER, OwnFile};
 use sn17_outbound::Outbound;
 use sn17_wire::prompt::RefusedWords;
 

@@ -16,7 +16,7 @@ use sn17_aws::queue::priority::PriorityQueue;
 use sn17_aws::queue::{SqsQueue, effect_in};
 use sn17_aws::stack_settings::{SettingsRow, StackSettings};
 use sn17_core::ledger::QueueName;
-use sn17_list_file::prompt_set::FollowedCollector;
+use sn17_lists::prompt_set::FollowedCollector;
 
 use crate::OwnPrompts;
 use crate::collector_requests::current_request;

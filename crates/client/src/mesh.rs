@@ -7,7 +7,7 @@ use anyhow::Context as _;
 use clap::ValueEnum as _;
 use clap::builder::{EnumValueParser, PossibleValue, PossibleValuesParser, TypedValueParser};
 use sn17_export::mesh::Options;
-use sn17_list_file::measures;
+use sn17_lists::measures;
 use sn17_program::output::Output;
 use sn17_splat::MeshFormat;
 use sn17_teams::model::mesh_export::{self, ExportOptions, Scale, TEXTURE_SIZES, TRIANGLES, TextureFormat};

@@ -1,7 +1,7 @@
 //! Whole numbers, seeds and times, as people, assistants and workflow programs write them.
 
 use sn17_core::policy::OnDemandRules;
-pub(super) use sn17_list_file::numbers::{seed, whole};
+pub(super) use sn17_lists::numbers::{seed, whole};
 
 /// Reads how long a task may wait for a miner, as seconds: `90`, `90s`, `30m`, `8h` or `2d`.
 pub(super) fn queue_secs(text: &str) -> Result<u64, String> {

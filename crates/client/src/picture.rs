@@ -12,8 +12,8 @@ use sn17_core::policy::TaskRules;
 use sn17_core::typed::bare;
 use sn17_environment::{from_home, trimmed};
 use sn17_input_file::{PICTURE_BYTES_MAX, read_within};
-pub(super) use sn17_list_file::image::named_by;
-use sn17_list_file::image::{OTHER_EXTENSIONS, scheme};
+pub(super) use sn17_lists::image::named_by;
+use sn17_lists::image::{OTHER_EXTENSIONS, scheme};
 use sn17_picture::{Frame, Picture, PictureError};
 use sn17_wire::v1::{CreateTask, FieldError, ImageSource, UsageReply, Warning};
 

@@ -13,7 +13,7 @@ use sn17_core::state::{Doubt, Ranking};
 use sn17_import::Up;
 use sn17_input_file::{PICTURE_BYTES_MAX, read_within};
 use sn17_jobs::{DeviceArgs, JobError, measure};
-use sn17_list_file::prompt_set::pictures::fitted;
+use sn17_lists::prompt_set::pictures::fitted;
 use sn17_miner::precheck;
 use sn17_models::Choice;
 use sn17_program::runtime;

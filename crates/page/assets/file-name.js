@@ -6,7 +6,7 @@ const UNNAMED = "object";
 /** Includes the bidirectional controls, which can disguise a file's extension. */
 const FORBIDDEN = /[\p{Cc}\u200b\u200e\u200f\u202a-\u202e\u2066-\u2069\ufeff<>:"/\\|?*]/u;
 const WINDOWS_DEVICE = /^(con|prn|aux|nul|conin\$|conout\$|(com|lpt)\p{N})$/iu;
-/** The extensions that `sn17_list_file::image` knows. */
+/** The extensions that `sn17_lists::image` knows. */
 const IMAGE_EXTENSIONS =
     "png|jpe?g|webp|apng|arw|avif|bmp|cr[23]|dng|exr|gif|hei[cf]|ico|jfif|jp[2e]|jxl|nef|psd|svg|tga|tiff?";
 /** Windows copies a path with quotes, and a URL may have a query. */

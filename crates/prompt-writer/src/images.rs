@@ -11,7 +11,7 @@ use sn17_app::ports::PortResult;
 use sn17_app::{App, ImageOccasion, ImageOutcome};
 use sn17_core::policy::TaskRules;
 use sn17_generator::{Environment, ImageServer};
-use sn17_list_file::prompt_set::pictures::fitted;
+use sn17_lists::prompt_set::pictures::fitted;
 use sn17_llm::without_key;
 use sn17_picture::Picture;
 

@@ -14,7 +14,7 @@ use sn17_core::gateways::{Experience, Gateway, choose, note_answer};
 use sn17_core::policy::TaskRules;
 use sn17_core::state::BorrowedTask;
 use sn17_core::{TaskId, UnixMs};
-use sn17_list_file::prompt_set::pictures::fitted;
+use sn17_lists::prompt_set::pictures::fitted;
 use sn17_program::host;
 use sn17_wire::validators::{LentTask, Proof, TasksReply};
 use tokio::task::JoinSet;

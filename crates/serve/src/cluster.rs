@@ -8,7 +8,7 @@ use clap::Args;
 use reqwest::Url;
 use secrecy::{ExposeSecret as _, SecretString};
 use sn17_app::App;
-use sn17_list_file::prompt_set::FollowedCollector;
+use sn17_lists::prompt_set::FollowedCollector;
 use tokio::task::JoinHandle;
 
 use super::borrowing;

@@ -9,7 +9,7 @@ use sn17_app::ports::{Delivery, PortError, PortResult};
 use sn17_app::{App, ExpiryClock, OverloadResponse};
 use sn17_core::UnixMs;
 use sn17_core::ledger::{Effect, QueueName};
-use sn17_list_file::prompt_set::FollowedCollector;
+use sn17_lists::prompt_set::FollowedCollector;
 use sn17_program::host::SystemClock;
 use sn17_store::{Embedded, FolderBlobs};
 

@@ -6,7 +6,8 @@ use std::sync::Arc;
 use anyhow::Context as _;
 use clap::Args;
 use sn17_app::PromptCheck;
-use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX, table};
+use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
+use sn17_lists::delimited;
 use sn17_llm::ModerationArgs;
 use sn17_wire::prompt::RefusedWords;
 
@@ -28,7 +29,7 @@ impl PromptCheckArgs {
     pub(super) fn words(&self) -> anyhow::Result<RefusedWords> {
         let Some(file) = &self.refused_words else { return Ok(RefusedWords::default()) };
         let text = TextFile::read_list(file, WRITTEN_BYTES_MAX, "a list of blocked words")?;
-        let words = table::column_alone(text.as_str(), &WORD_COLUMNS);
+        let words = delimited::column_alone(text.as_str(), &WORD_COLUMNS);
         let words = words.and_then(|words| Ok(RefusedWords::read(&words)?));
         words.with_context(|| format!("{} is not a valid list of blocked words", file.display()))
     }

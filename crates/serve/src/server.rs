@@ -12,7 +12,7 @@ use sn17_core::ss58;
 use sn17_core::state::ModelSet;
 use sn17_http::{AdminKey, Blocking, Fetch, HttpOptions, ListReader, RosterSource, Routes};
 use sn17_jobs::Work;
-use sn17_list_file::prompt_set::{PromptList, pictures};
+use sn17_lists::prompt_set::{PromptList, pictures};
 use sn17_models::Choice;
 use sn17_outbound::{Outbound, WebhookSender};
 use sn17_program::host::{self, SystemClock};
@@ -429,7 +429,7 @@ fn http_options(config: &Config, folder: &DataFolder) -> anyhow::Result<HttpOpti
         public_url: config.public_url.clone(),
         network: config.network.clone(),
         fetch: Some(fetch),
-        list_reader: Some(ListReader::new(sn17_list_file::read, sn17_list_file::memory_bytes)),
+        list_reader: Some(ListReader::new(sn17_lists::read, sn17_lists::memory_bytes)),
         limits: config.rate_limits,
         sleep: Some(|duration| Box::pin(tokio::time::sleep(duration))),
         blocking: Blocking::new(|work| drop(tokio::task::spawn_blocking(work))),

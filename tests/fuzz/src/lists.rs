@@ -3,8 +3,9 @@
 use std::io::{Cursor, Write as _};
 
 use serde_json::Value;
-use sn17_input_file::columns::{self, Header};
-use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX, table};
+use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
+use sn17_lists::columns::{self, Header};
+use sn17_lists::delimited;
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
@@ -62,7 +63,7 @@ pub(crate) fn list(input: &[u8]) -> bool {
 
 /// Each row has a line of its own, and says what to generate or names its asset.
 fn objects(input: &[u8], file: &str) -> bool {
-    let Ok(list) = sn17_list_file::read(input, file, None) else { return false };
+    let Ok(list) = sn17_lists::read(input, file, None) else { return false };
     assert!(list.rows.is_sorted_by(|first, second| first.line < second.line), "{list:?}");
     for row in &list.rows {
         assert!(
@@ -98,9 +99,9 @@ fn prompts(input: &[u8]) -> bool {
     let Ok(file) = read else { return false };
     let text = file.as_str();
     assert!(!text.contains(['\r', '\0']), "{text:?}");
-    let _ = (file.json::<Value>(), table::column_alone(text, &COLUMNS));
+    let _ = (file.json::<Value>(), delimited::column_alone(text, &COLUMNS));
     several_columns(text);
-    let Ok(entries) = table::entries(text, &COLUMNS) else { return false };
+    let Ok(entries) = delimited::entries(text, &COLUMNS) else { return false };
     let lines: Vec<&str> = text.lines().collect();
     assert!(entries.is_sorted_by(|(first, _), (second, _)| first < second), "{entries:?}");
     for (line, entry) in &entries {

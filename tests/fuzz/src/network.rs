@@ -82,7 +82,7 @@ impl Network {
             following: Following { wait_secs_max: 0, stream_secs_max: 0, requests_max: 8 },
             roster_from: RosterSource::Operator,
             fetch: Some(Fetch::new(|_, _| Box::pin(async { Ok(PICTURE) }))),
-            list_reader: Some(ListReader::new(sn17_list_file::read, sn17_list_file::memory_bytes)),
+            list_reader: Some(ListReader::new(sn17_lists::read, sn17_lists::memory_bytes)),
             ..HttpOptions::default()
         };
         Self { router: sn17_http::router(Arc::clone(&app), options), app, api_key, miners, store, now_ms }

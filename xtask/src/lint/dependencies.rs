@@ -57,7 +57,7 @@ const AT_AN_EDGE: &[&str] = &[
     "wgpu",
     "sn17-export",
     "sn17-glb",
-    "sn17-list-file",
+    "sn17-lists",
 ];
 /// A server, an SDK or a second TLS library, which a crate that only makes calls has no use for.
 const SERVERS: &[&str] = &["axum", "aws-*", "openssl"];
@@ -95,7 +95,7 @@ const BANS: &[(&str, &[&str])] = &[
     ("sn17-wire", RUNTIMES),
     ("sn17-chain", SERVERS),
     ("sn17-jobs", SERVERS),
-    ("sn17-list-file", SERVERS),
+    ("sn17-lists", SERVERS),
     ("sn17-llm", SERVERS),
     ("sn17-models", SERVERS),
     ("sn17-outbound", SERVERS),

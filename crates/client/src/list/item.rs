@@ -351,7 +351,7 @@ pub(super) fn pair(items: &mut [Item], jobs: Vec<Job>, list_tag: &str, receipts:
 /// Earlier releases took check boxes and most bullets for a part of the prompt. The row keeps the object that was paid for.
 fn pair_as_marked_line(item: &mut Item, unpaired: &mut BTreeMap<String, Vec<Job>>) {
     let Some(prompt) = item.wish.prompt.as_ref().filter(|_| item.wish.labels.name.is_none()) else { return };
-    for line in sn17_list_file::marked_lines(prompt) {
+    for line in sn17_lists::marked_lines(prompt) {
         let Some(jobs) = unpaired.get_mut(&item.wish.fingerprint_of(line.as_bytes())) else { continue };
         if let Some(place) = jobs.iter().position(|job| job.asset.is_none() && job.task.is_some()) {
             item.job = jobs.remove(place);

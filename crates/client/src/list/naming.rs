@@ -3,8 +3,8 @@
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
-use sn17_list_file::EXTENSIONS as LISTS;
-use sn17_list_file::image::ACCEPTED_EXTENSIONS as IMAGES;
+use sn17_lists::EXTENSIONS as LISTS;
+use sn17_lists::image::ACCEPTED_EXTENSIONS as IMAGES;
 
 use crate::picture;
 

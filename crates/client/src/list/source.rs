@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use sn17_input_file::read_within;
-use sn17_list_file::FILE_BYTES_MAX;
+use sn17_lists::FILE_BYTES_MAX;
 use sn17_teams::model::batch::api::{LIST_ROWS_MAX, ListRow};
 use sn17_wire::labels::{NAME_CHARS_MAX, TAG_CHARS_MAX, read_name};
 
@@ -110,7 +110,7 @@ impl List {
 
     fn add_file(&mut self, path: &Path, sheet: Option<&str>) -> anyhow::Result<()> {
         let file_name = path.file_name().unwrap_or_default().to_string_lossy();
-        let parsed = sn17_list_file::read(&read_within(path, FILE_BYTES_MAX)?, &file_name, sheet)?;
+        let parsed = sn17_lists::read(&read_within(path, FILE_BYTES_MAX)?, &file_name, sheet)?;
         self.rows.extend(parsed.rows.into_iter().map(Row::from));
         self.rows.extend(parsed.problems.into_iter().map(Row::from));
         self.rows.sort_by_key(|row| row.line);

@@ -6,7 +6,7 @@ use anyhow::{Context as _, anyhow};
 use reqwest::{Client, Response, StatusCode, redirect};
 use secrecy::{ExposeSecret as _, SecretString};
 use sn17_core::prompts::collector::Receipt;
-use sn17_list_file::prompt_set::collector::{fetch_batch, refusal};
+use sn17_lists::prompt_set::collector::{fetch_batch, refusal};
 use sn17_llm::without_key;
 use sn17_outbound::address;
 use sn17_program::host;

@@ -18,7 +18,8 @@ use sn17_program::output::check_file;
 use sn17_program::stop_signal;
 
 use sink::Sink;
-use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX, table};
+use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
+use sn17_lists::delimited;
 
 /// The models that the original generator's documentation names.
 const DEFAULT_MODELS: [&str; 3] =
@@ -204,7 +205,7 @@ fn generator(args: &GenerateArgs, seen: Seen) -> anyhow::Result<Generator> {
     let mut settings = Settings::default();
     if let Some(file) = &args.categories {
         let text = TextFile::read_list(file, WRITTEN_BYTES_MAX, "a list of categories")?;
-        let categories = table::entries(text.as_str(), &CATEGORY_COLUMNS)
+        let categories = delimited::entries(text.as_str(), &CATEGORY_COLUMNS)
             .with_context(|| format!("{} is not a valid list of categories", file.display()))?;
         settings.categories = categories.into_iter().map(|(_, category)| category).collect();
     }

@@ -51,7 +51,7 @@ pub(super) fn run(args: &PicturesArgs) -> anyhow::Result<()> {
 
 /// Fetches the pictures of a list of URLs. Each file's name is the SHA-256 of its content.
 async fn fetch(list: &Path, out: &Path) -> anyhow::Result<usize> {
-    sn17_list_file::prompt_set::pictures::fetch(
+    sn17_lists::prompt_set::pictures::fetch(
         list,
         &Policy::default().tasks,
         &Outbound::new()?,

@@ -10,7 +10,7 @@ use crate::world::{Answer, World, options, world_with};
 const FILE_BYTES_MAX: usize = 4 << 20;
 
 async fn world(options: HttpOptions) -> World {
-    let list_reader = Some(ListReader::new(sn17_list_file::read, sn17_list_file::memory_bytes));
+    let list_reader = Some(ListReader::new(sn17_lists::read, sn17_lists::memory_bytes));
     world_with(Policy::default(), HttpOptions { list_reader, ..options }).await
 }
 

@@ -12,7 +12,7 @@ use sn17_aws::queue::generators::GeneratorQueue;
 use sn17_aws::settings::Role;
 use sn17_aws::stack_settings::{SettingsRow, StackSettings};
 use sn17_functions::{FOLLOW_COLLECTOR, OwnPrompts, Started, Sweeper, fleet_rules};
-use sn17_list_file::prompt_set::FollowedCollector;
+use sn17_lists::prompt_set::FollowedCollector;
 
 pub(crate) async fn run() -> Result<(), Error> {
     let started = Started::from_env(Role::Sweeper).await?;

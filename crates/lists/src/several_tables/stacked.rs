@@ -1,6 +1,6 @@
 //! Finds the tables above and below a table in a CSV file or a sheet, where only their words tell a header from a row.
 
-use sn17_input_file::columns::Record;
+use crate::columns::Record;
 
 use super::later_header::{Candidate, EarlierValues, filled, may_be_name};
 use super::{Heading, Line, OtherTable, Selection};

@@ -1,6 +1,6 @@
 //! Finds a table's header, and decides what each column holds.
 
-use sn17_input_file::columns::{Header, Names, plain_name};
+use crate::columns::{Header, Names, plain_name};
 
 use crate::cell::has_article;
 use crate::measures::{self, Unit};

@@ -5,7 +5,7 @@
 
 use std::collections::HashSet;
 
-use sn17_input_file::columns::{Record, plain_name};
+use crate::columns::{Record, plain_name};
 
 use crate::cell::{has_article, is_unfinished, without_placeholder};
 use crate::header::{

@@ -5,6 +5,8 @@
 
 mod appearance;
 mod cell;
+pub mod columns;
+pub mod delimited;
 mod header;
 mod headerless;
 pub mod image;

@@ -1,11 +1,11 @@
 //! Reads a list that has one prompt on each line, with or without bullets, check boxes and section titles.
 
-use sn17_input_file::table;
 use sn17_teams::model::batch::api::LIST_ROWS_MAX;
 use sn17_teams::model::batch::list_file::ParsedList;
 
 use crate::appearance::Appearance;
 use crate::cell::{has_article, is_separator, is_spreadsheet_error, is_title};
+use crate::delimited;
 use crate::header::{Columns, is_name_heading, is_prompt_heading};
 use crate::notes::NotedRows;
 use crate::review::Review;
@@ -33,7 +33,7 @@ pub(crate) fn read(text: &str, appearance: &Appearance) -> anyhow::Result<Parsed
         (1..).zip(text.lines()).filter(|(_, line)| !line.trim().is_empty()).take(LIST_ROWS_MAX + 1).collect();
     anyhow::ensure!(filled.len() <= LIST_ROWS_MAX, "it has more than {LIST_ROWS_MAX} rows: split it");
     // A word processor puts a tab after a bullet, which must not look like a column.
-    let entries = table::entries(&text.replace('\t', " "), &["prompt"])?;
+    let entries = delimited::entries(&text.replace('\t', " "), &["prompt"])?;
     let entries = entries.iter().map(|(line, entry)| Entry::new(*line, entry, &filled));
     let entries: Vec<Entry> = entries.filter(|entry| !is_separator(&entry.text)).collect();
     let bullets = entries.iter().filter(|entry| entry.has_bullet).count();

@@ -2,7 +2,7 @@
 
 use anyhow::Context as _;
 
-use crate::table::{DELIMITERS, LINES_ABOVE_MAX, first_line, reader};
+use crate::delimited::{DELIMITERS, LINES_ABOVE_MAX, first_line, reader};
 
 /// Maximum number of columns, which is a spreadsheet's. A longer line is no header.
 pub const COLUMNS_MAX: usize = 16_384;

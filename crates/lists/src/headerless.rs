@@ -3,12 +3,12 @@
 use std::cmp::Reverse;
 
 use anyhow::Context as _;
-use sn17_input_file::columns::{Header, Row};
 use sn17_teams::model::batch::api::LIST_ROWS_MAX;
 use sn17_teams::model::batch::list_file::ParsedList;
 
 use crate::appearance::Appearance;
 use crate::cell::{has_article, is_separator, without_placeholder};
+use crate::columns::{Header, Row};
 use crate::header::{Columns, Format, is_name_heading, is_prompt, is_prompt_heading};
 use crate::image;
 use crate::lines::without_bullet;

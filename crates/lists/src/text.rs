@@ -1,9 +1,10 @@
 //! Decides whether a text is a table with a header, a table without a header, or one prompt on each line.
 
-use sn17_input_file::{WRITTEN_BYTES_MAX, columns, decode_text, key_file};
+use sn17_input_file::{WRITTEN_BYTES_MAX, decode_text, key_file};
 use sn17_teams::model::batch::list_file::ParsedList;
 
 use crate::appearance::Appearance;
+use crate::columns;
 use crate::header::Format;
 use crate::several_tables::{self, Heading, Selection};
 use crate::{headerless, lines, table};

@@ -7,9 +7,11 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use serde_json::Value;
 use sn17_core::policy::TaskRules;
-use sn17_input_file::{LIST_BYTES_MAX, TextFile, table};
+use sn17_input_file::{LIST_BYTES_MAX, TextFile};
 use sn17_wire::client::{ClientError, read_prompt};
 use sn17_wire::prompt::RefusedWords;
+
+use crate::delimited;
 
 /// Names of columns, and of members of JSON objects, that hold prompts. `prompts` is a collector's, the others are those of
 /// data sets.
@@ -93,7 +95,7 @@ impl fmt::Display for PromptList {
 /// The prompts of a file, unfiltered.
 fn entries(text: &TextFile) -> anyhow::Result<Vec<String>> {
     if !is_json(text.as_str()) {
-        let entries = table::entries(text.as_str(), &NAMES)?;
+        let entries = delimited::entries(text.as_str(), &NAMES)?;
         return Ok(entries.into_iter().map(|(_, prompt)| prompt).collect());
     }
     let mut entries = Vec::new();

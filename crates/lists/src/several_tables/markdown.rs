@@ -1,6 +1,6 @@
 //! Finds the tables of a Markdown text. The line of hyphens below a header marks it, whatever its columns are called.
 
-use sn17_input_file::columns::{COLUMNS_MAX, Header};
+use crate::columns::{COLUMNS_MAX, Header};
 
 use super::{Heading, Line, OtherTable, Selection};
 use crate::cell::has_article;

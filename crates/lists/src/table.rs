@@ -1,6 +1,5 @@
 //! Reads the rows of a table.
 
-use sn17_input_file::columns::{Header, Row};
 use sn17_teams::model::asset::MeshSettings;
 use sn17_teams::model::asset::field::Field;
 use sn17_teams::model::batch::api::LIST_ROWS_MAX;
@@ -8,6 +7,7 @@ use sn17_teams::model::batch::list_file::ParsedList;
 
 use crate::appearance::Appearance;
 use crate::cell::{has_article, is_separator, is_title, without_placeholder};
+use crate::columns::{Header, Row};
 use crate::header::{Columns, TableHeader, is_name_heading, is_prompt_heading};
 use crate::measures::{MeshReader, is_budget_unit, is_length_unit};
 use crate::notes::{NotedRows, listed};

@@ -12,8 +12,10 @@ use sn17_app::ports::{BlobKey, Blobs, PortResult};
 use sn17_core::policy::TaskRules;
 use sn17_picture::{Frame, Picture};
 
-use sn17_input_file::{PICTURE_BYTES_MAX, TextFile, WRITTEN_BYTES_MAX, read_within, table};
+use sn17_input_file::{PICTURE_BYTES_MAX, TextFile, WRITTEN_BYTES_MAX, read_within};
 use sn17_outbound::Outbound;
+
+use crate::delimited;
 
 /// Maximum memory for the pixels of a picture in bytes.
 const DECODED_BYTES_MAX: u64 = 512 << 20;
@@ -146,9 +148,9 @@ pub async fn fetch(
 }
 
 /// The URLs of a list, each with its line.
-pub(crate) fn urls_in(text: &TextFile) -> anyhow::Result<Vec<table::Entry>> {
+pub(crate) fn urls_in(text: &TextFile) -> anyhow::Result<Vec<delimited::Entry>> {
     let list = text.file().display();
-    let urls = table::entries(text.as_str(), &URL_COLUMNS)
+    let urls = delimited::entries(text.as_str(), &URL_COLUMNS)
         .with_context(|| format!("{list} is not a valid list of URLs"))?;
     anyhow::ensure!(!urls.is_empty(), "{list} contains no URLs; write one URL per line");
     anyhow::ensure!(urls.len() <= URLS_MAX, "{list} contains more than {URLS_MAX} URLs");
