@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use clap::Args;
-use sn17_input_file::{LIST_BYTES_MAX, key_file, read_within};
+use sn17_environment::file::{LIST_BYTES_MAX, key_file, read_within};
 
 #[derive(Args, Debug)]
 pub(crate) struct CheckPromptsArgs {

@@ -8,7 +8,7 @@ use std::path::Path;
 use clap::error::{ContextKind, ContextValue, Error, ErrorKind};
 use clap::{Arg, Command, CommandFactory as _};
 use sn17_environment::HIDDEN;
-use sn17_input_file::key_file::may_hold_key;
+use sn17_environment::file::key_file::may_hold_key;
 
 use crate::Cli;
 

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use serde_json::Value;
 use sn17_core::policy::Policy;
-use sn17_input_file::policy_file::Request;
+use sn17_environment::file::policy_file::Request;
 
 #[derive(Args, Debug)]
 pub struct PolicyArgs {

@@ -1,7 +1,8 @@
-//! Reads the command line and the environment of the programs that people start.
+//! Reads the command line, the environment and the [files](mod@file) of the programs that people start.
 //!
 //! No help text or error from this crate shows the value of a variable, or of an option that may hold a secret.
 
+pub mod file;
 mod named;
 mod pasted;
 mod paths;

@@ -7,8 +7,8 @@ use reqwest::Url;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
+use sn17_environment::file::TextFile;
 use sn17_import::UpAxes;
-use sn17_input_file::TextFile;
 
 use crate::preset::{Checked, Preset};
 

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use percent_encoding::percent_decode_str;
 use reqwest::Url;
 use secrecy::{ExposeSecret as _, SecretString};
-use sn17_input_file::key_file;
+use sn17_environment::file::key_file;
 use sn17_outbound::address;
 
 use crate::failure::{Diagnosis, OtherKindOnly};

@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use sn17_input_file::read_within;
+use sn17_environment::file::read_within;
 use sn17_splat::{Imported, Limits, SplatError, Splats, SpzDialect, decode, encode_spz};
 
 use crate::Up;

@@ -22,7 +22,7 @@ use std::path::Path;
 use anyhow::{Context as _, ensure};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
-use sn17_input_file::key_file;
+use sn17_environment::file::key_file;
 use sn17_splat::{Dialect, ImportError, Imported, Limits, SplatError, Splats};
 
 pub use fit::fit;
@@ -59,7 +59,7 @@ fn read_upright(path: &Path, up: UpAxes) -> anyhow::Result<(Imported, Vec<String
     let inside = sog::description_in(path);
     let path = inside.as_deref().unwrap_or(path);
     ensure!(!path.is_dir(), "{} is a folder: give the splat file in it", path.display());
-    let file = sn17_input_file::open(path)?;
+    let file = sn17_environment::file::open(path)?;
     let mut source = BufReader::with_capacity(128 << 10, file);
     let start = source.fill_buf().with_context(|| format!("cannot read {}", path.display()))?.to_vec();
     import_upright(source, path.parent(), &own_limits(), up).map_err(|error| {

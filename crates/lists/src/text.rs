@@ -1,6 +1,6 @@
 //! Decides whether a text is a table with a header, a table without a header, or one prompt on each line.
 
-use sn17_input_file::{WRITTEN_BYTES_MAX, decode_text, key_file};
+use sn17_environment::file::{WRITTEN_BYTES_MAX, decode_text, key_file};
 use sn17_teams::model::batch::list_file::ParsedList;
 
 use crate::appearance::Appearance;

@@ -10,7 +10,7 @@ use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, Server
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{ClientConfig, DigitallySignedStruct, SignatureScheme};
-use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
+use sn17_environment::file::{TextFile, WRITTEN_BYTES_MAX};
 
 const ADVICE: &str = "the network's certificate is not trusted. If it is self-signed, ask its operator for \
      tls/certificate.pem of the data folder, and name that file with --trust-certificate";

@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime};
 use anyhow::Context as _;
 use sn17_app::App;
 use sn17_core::state::Neuron;
-use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
+use sn17_environment::file::{TextFile, WRITTEN_BYTES_MAX};
 use sn17_wire::metagraph::MetagraphError;
 
 /// How often to check whether the file has changed.

@@ -6,8 +6,8 @@ use sn17_app::records::Records as _;
 use sn17_app::{PolicyKind, PolicyTraces};
 use sn17_core::UnixMs;
 use sn17_core::policy::Policy;
+use sn17_environment::file::policy_file::Request;
 use sn17_http::Routes;
-use sn17_input_file::policy_file::Request;
 use sn17_store::Embedded;
 
 use crate::config::{Config, PolicyOptions, Verdicts};

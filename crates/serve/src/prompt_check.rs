@@ -6,7 +6,7 @@ use std::sync::Arc;
 use anyhow::Context as _;
 use clap::Args;
 use sn17_app::PromptCheck;
-use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
+use sn17_environment::file::{TextFile, WRITTEN_BYTES_MAX};
 use sn17_lists::delimited;
 use sn17_llm::ModerationArgs;
 use sn17_wire::prompt::RefusedWords;

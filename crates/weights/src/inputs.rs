@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use serde::Deserialize;
-use sn17_input_file::key_file;
+use sn17_environment::file::key_file;
 use sn17_wire::text;
 
 /// Maximum size of a file in bytes, several times what is needed for all miners of a subnet.

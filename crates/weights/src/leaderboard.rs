@@ -10,7 +10,7 @@ use clap::ValueEnum;
 use sn17_chain::{Endpoint, EndpointError, Snapshot};
 use sn17_core::policy::{WeightRules, WeightScheme};
 use sn17_core::{UnixMs, ss58};
-use sn17_input_file::key_file;
+use sn17_environment::file::key_file;
 use sn17_wire::leaderboard::LeaderboardReply;
 
 use crate::inputs::read_text;

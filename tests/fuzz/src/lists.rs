@@ -3,7 +3,7 @@
 use std::io::{Cursor, Write as _};
 
 use serde_json::Value;
-use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
+use sn17_environment::file::{TextFile, WRITTEN_BYTES_MAX};
 use sn17_lists::columns::{self, Header};
 use sn17_lists::delimited;
 use zip::write::SimpleFileOptions;

@@ -90,7 +90,6 @@ const BANS: &[(&str, &[&str])] = &[
     ("sn17-environment", RUNTIMES),
     ("sn17-export", RUNTIMES),
     ("sn17-glb", RUNTIMES),
-    ("sn17-input-file", RUNTIMES),
     ("sn17-import", RUNTIMES),
     ("sn17-wire", RUNTIMES),
     ("sn17-chain", SERVERS),

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
-use sn17_input_file::{LIST_BYTES_MAX, PICTURE_BYTES_MAX, TextFile, read_within};
+use sn17_environment::file::{LIST_BYTES_MAX, PICTURE_BYTES_MAX, TextFile, read_within};
 use sn17_wire::v1::{ChoiceBody, Measured, TaskReply, TaskResult};
 
 use crate::api::Api;

@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use sn17_input_file::read_within;
+use sn17_environment::file::read_within;
 use sn17_program::output::check_folder;
 use sn17_teams::model::file_name::{folded, numbered};
 use tempfile::TempPath;

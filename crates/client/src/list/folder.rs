@@ -155,7 +155,7 @@ pub(super) fn hash(bytes: &[u8]) -> String {
 fn hash_of(file: &Path) -> Option<String> {
     const FILE_BYTES_MAX: u64 = 2 << 30;
     file.symlink_metadata().ok().filter(fs::Metadata::is_file)?;
-    Some(hash(&sn17_input_file::read_within(file, FILE_BYTES_MAX).ok()?))
+    Some(hash(&sn17_environment::file::read_within(file, FILE_BYTES_MAX).ok()?))
 }
 
 #[cfg(test)]

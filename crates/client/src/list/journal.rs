@@ -8,7 +8,7 @@ use std::io::ErrorKind;
 
 use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
-use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
+use sn17_environment::file::{TextFile, WRITTEN_BYTES_MAX};
 use sn17_program::host;
 use sn17_teams::decisions::batch::pairing::is_same_list_name;
 use sn17_teams::model::cost;

@@ -8,7 +8,7 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
-use sn17_input_file::{PICTURE_BYTES_MAX, read_within};
+use sn17_environment::file::{PICTURE_BYTES_MAX, read_within};
 use sn17_teams::model::asset::MeshSettings;
 use sn17_teams::model::asset::field::Field;
 use sn17_teams::model::batch::api::ListRow;

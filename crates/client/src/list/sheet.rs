@@ -3,7 +3,7 @@
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use sn17_input_file::{PICTURE_BYTES_MAX, read_within};
+use sn17_environment::file::{PICTURE_BYTES_MAX, read_within};
 use sn17_page::shared::escaped;
 use sn17_wire::v1::Warning;
 

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use sn17_input_file::read_within;
+use sn17_environment::file::read_within;
 use sn17_lists::FILE_BYTES_MAX;
 use sn17_teams::model::batch::api::{LIST_ROWS_MAX, ListRow};
 use sn17_wire::labels::{NAME_CHARS_MAX, TAG_CHARS_MAX, read_name};

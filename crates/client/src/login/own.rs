@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use anyhow::Context as _;
 use secrecy::SecretString;
 use serde::{Deserialize, Serialize};
-use sn17_input_file::TextFile;
+use sn17_environment::file::TextFile;
 use sn17_program::network_url::network_url;
 use sn17_program::settings_folder::settings_folder;
 use sn17_program::whole_file::write_secret;

@@ -4,8 +4,8 @@ use std::fs::File;
 use std::io::Read as _;
 use std::path::Path;
 
+use sn17_environment::file::{key_file, read_within};
 use sn17_import::{Up, own_limits, read_upright_and_tell, source_glb_with_notes};
-use sn17_input_file::{key_file, read_within};
 use sn17_splat::Dialect;
 use sn17_teams::model::mesh_export::MESH_INCOMPLETE;
 use sn17_wire::v1::Warning;

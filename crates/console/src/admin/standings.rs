@@ -9,7 +9,7 @@ use sn17_app::{RestoreMode, STANDINGS_PAGE_MAX};
 use sn17_core::standings::{MinerStanding, Snapshot};
 use sn17_core::state::Neuron;
 use sn17_core::{Hotkey, ss58};
-use sn17_input_file::TextFile;
+use sn17_environment::file::TextFile;
 use sn17_program::apart::keep_apart;
 use sn17_program::host::SystemClock;
 use sn17_program::table::{Column, table_lines};

@@ -8,7 +8,7 @@ use std::{fmt, io};
 use anyhow::Context as _;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sn17_input_file::{LIST_BYTES_MAX, PICTURE_BYTES_MAX, TextFile, read_within};
+use sn17_environment::file::{LIST_BYTES_MAX, PICTURE_BYTES_MAX, TextFile, read_within};
 
 use super::name;
 use super::report::{Report, Settings};

@@ -6,7 +6,7 @@ use std::path::Path;
 use anyhow::Context as _;
 use sn17_core::policy::TaskRules;
 use sn17_core::prompts::grammar;
-use sn17_input_file::{PICTURE_BYTES_MAX, read_within};
+use sn17_environment::file::{PICTURE_BYTES_MAX, read_within};
 use sn17_lists::prompt_set::PromptList;
 use sn17_lists::prompt_set::pictures::{files_in, fitted};
 use sn17_splat::procedural;

@@ -18,7 +18,7 @@ use sn17_program::output::check_file;
 use sn17_program::stop_signal;
 
 use sink::Sink;
-use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
+use sn17_environment::file::{TextFile, WRITTEN_BYTES_MAX};
 use sn17_lists::delimited;
 
 /// The models that the original generator's documentation names.

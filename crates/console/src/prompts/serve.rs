@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use clap::Args;
 use sn17_core::policy::Policy;
 use sn17_core::{Hotkey, ss58};
+use sn17_environment::file::policy_file;
 use sn17_http::Routes;
-use sn17_input_file::policy_file;
 use sn17_serve::{ChainArgs, Config, JudgeChoice, JudgingArgs, ListenerArgs, Server, Verdicts};
 
 #[derive(Args, Debug)]

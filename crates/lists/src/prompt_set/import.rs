@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use sn17_app::ports::PortResult;
 use sn17_app::{Pages, PromptImage, PromptSet, sha256};
 use sn17_core::policy::TaskRules;
-use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
+use sn17_environment::file::{TextFile, WRITTEN_BYTES_MAX};
 use sn17_outbound::Outbound;
 use sn17_wire::prompt::RefusedWords;
 

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use serde_json::Value;
 use sn17_core::policy::TaskRules;
-use sn17_input_file::{LIST_BYTES_MAX, TextFile};
+use sn17_environment::file::{LIST_BYTES_MAX, TextFile};
 use sn17_wire::client::{ClientError, read_prompt};
 use sn17_wire::prompt::RefusedWords;
 

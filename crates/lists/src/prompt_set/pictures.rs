@@ -12,7 +12,7 @@ use sn17_app::ports::{BlobKey, Blobs, PortResult};
 use sn17_core::policy::TaskRules;
 use sn17_picture::{Frame, Picture};
 
-use sn17_input_file::{PICTURE_BYTES_MAX, TextFile, WRITTEN_BYTES_MAX, read_within};
+use sn17_environment::file::{PICTURE_BYTES_MAX, TextFile, WRITTEN_BYTES_MAX, read_within};
 use sn17_outbound::Outbound;
 
 use crate::delimited;

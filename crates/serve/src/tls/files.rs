@@ -8,7 +8,7 @@ use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::{self, PemObject as _};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
-use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX, read_within};
+use sn17_environment::file::{TextFile, WRITTEN_BYTES_MAX, read_within};
 
 /// What a file is wanted for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

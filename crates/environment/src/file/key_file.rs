@@ -92,7 +92,7 @@ pub fn may_hold_key(content: &[u8]) -> bool {
 
 /// Describes an error in a JSON text without repeating any of the text's values.
 pub fn unquoted_error(text: &str, error: &serde_json::Error, expected: &'static str) -> anyhow::Error {
-    unquoted_fault(text, error, &crate::text::reason_of(error), expected)
+    unquoted_fault(text, error, &crate::file::text::reason_of(error), expected)
 }
 
 /// As [`unquoted_error`], with another reason than serde's.

@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use serde::de::DeserializeOwned;
 
-use crate::bounded::read_within;
-use crate::key_file::{self, may_hold_key};
+use crate::file::bounded::read_within;
+use crate::file::key_file::{self, may_hold_key};
 
 /// Size limit for files that a person writes, such as a policy or a key, in bytes.
 pub const WRITTEN_BYTES_MAX: u64 = 16 << 20;

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use sn17_core::policy::{OnDemandRules, Policy};
 use sn17_wire::policy::{from_json, migrate};
 
-use crate::{TextFile, WRITTEN_BYTES_MAX};
+use crate::file::{TextFile, WRITTEN_BYTES_MAX};
 
 /// Maximum number of names that an error proposes.
 const PROPOSED_MAX: usize = 3;
