@@ -1,4 +1,5 @@
-//! Reads the command line, the environment and the [files](mod@file) of the programs that people start.
+//! Reads the command line, the environment and the [files](mod@file) of the programs that people start, and removes their
+//! [temporary folders](Scratch).
 //!
 //! No help text or error from this crate shows the value of a variable, or of an option that may hold a secret.
 
@@ -6,6 +7,7 @@ pub mod file;
 mod named;
 mod pasted;
 mod paths;
+mod scratch;
 mod variables;
 
 use std::collections::BTreeMap;
@@ -20,6 +22,7 @@ use clap::{FromArgMatches, Parser};
 pub use named::HIDDEN;
 pub use pasted::{trimmed, unseen_within};
 pub use paths::from_home;
+pub use scratch::Scratch;
 
 /// Reads the program's arguments from its command line and its variables, and ends the program if an argument is wrong. The
 /// error names the variable if the value came from one.

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use bytes::Bytes;
-use sn17_cleanup::Scratch;
+use sn17_environment::Scratch;
 use sn17_environment::file::read_within;
 use sn17_import::{BadMesh, Turn, Up, UpAxes, encode_for_network, import_upright, source_glb_with_notes};
 use sn17_splat::{Container, Dialect, Format, Limits};

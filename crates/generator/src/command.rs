@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use rustix::process::{Pid, Signal, kill_process_group};
-use sn17_cleanup::Scratch;
+use sn17_environment::Scratch;
 use sn17_teams::model::category::Category;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 use tokio::io::{AsyncRead, AsyncReadExt as _};

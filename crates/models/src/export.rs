@@ -14,7 +14,7 @@ use std::process::{Command, Stdio};
 
 use serde::Deserialize;
 use sha2::{Digest as _, Sha256};
-use sn17_cleanup::Scratch;
+use sn17_environment::Scratch;
 
 use crate::files::replace;
 use crate::place::{self, PlaceError};

@@ -14,7 +14,7 @@ use std::process::{Command, Stdio};
 use ort::environment::Environment;
 use ort::logging::LogLevel;
 use parking_lot::Mutex;
-use sn17_cleanup::Scratch;
+use sn17_environment::Scratch;
 
 use crate::advice::for_unwritable;
 

@@ -146,7 +146,7 @@ pub(super) fn check_is_not_real(folder: &DataFolder, data: &Path) -> anyhow::Res
 }
 
 fn has_real_scores(store: &Path) -> anyhow::Result<bool> {
-    let scratch = sn17_cleanup::Scratch::new(tempfile::tempdir()?);
+    let scratch = sn17_environment::Scratch::new(tempfile::tempdir()?);
     let copy = scratch.path().join("ledger");
     sn17_store::copy_to_read(store, &copy)?;
     let copy = match Embedded::open(&copy, sn17_store::Clock::system(), Options::default()) {

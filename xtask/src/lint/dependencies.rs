@@ -85,7 +85,6 @@ const BANS: &[(&str, &[&str])] = &[
     ("sn17-model", &["http", "rand", "getrandom", "uuid", "chrono"]),
     ("sn17-app", RUNTIMES),
     ("sn17-aws-emulator", RUNTIMES),
-    ("sn17-cleanup", RUNTIMES),
     ("sn17-deploy", RUNTIMES),
     ("sn17-environment", RUNTIMES),
     ("sn17-export", RUNTIMES),

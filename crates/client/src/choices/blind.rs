@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use clap::Args;
-use sn17_cleanup::Scratch;
+use sn17_environment::Scratch;
 use sn17_program::host;
 use sn17_program::output::check_file;
 use sn17_program::terminal::{print, printable};

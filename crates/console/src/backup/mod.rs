@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::Args;
-use sn17_cleanup::Scratch;
+use sn17_environment::Scratch;
 use sn17_program::apart::real_path;
 use sn17_program::runtime;
 use sn17_serve::data::{BLOBS, COPIED, DUMP, DataFolder, Finding, LEDGER, PaidFile, inside};

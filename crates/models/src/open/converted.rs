@@ -5,7 +5,7 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
 use ring::digest::{self, SHA256};
-use sn17_cleanup::Scratch;
+use sn17_environment::Scratch;
 use sn17_score::manifest::File;
 
 use crate::files::WriteError;
