@@ -6,6 +6,8 @@
 //! ```
 //!
 //! A task's id and seed name its paid job: asking again with the same ones resumes it, until [`Generator::release`].
+//!
+//! [`prompt_writer`] generates a network's own prompts, with the same image servers.
 
 mod adapter;
 mod answer;
@@ -45,6 +47,7 @@ mod placeholders;
 mod pool;
 mod preset;
 mod prompt;
+pub mod prompt_writer;
 mod redaction;
 mod retirement;
 mod secrets;

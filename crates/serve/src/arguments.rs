@@ -8,11 +8,11 @@ use ipnet::IpNet;
 use sn17_app::{NetworkInfo, OverloadResponse, PolicyKind, PublicUrl};
 use sn17_core::{Hotkey, ss58};
 use sn17_environment::file::policy_file::Request;
+use sn17_generator::prompt_writer::WriterArgs;
 use sn17_http::RateLimits;
 use sn17_jobs::{DeviceArgs, PoolArgs};
 use sn17_listen::Proxies;
 use sn17_models::Choice;
-use sn17_prompt_writer::WriterArgs;
 
 use super::chain::ChainArgs;
 use super::cluster::ClusterArgs;

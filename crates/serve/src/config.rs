@@ -7,11 +7,11 @@ use sn17_app::{NetworkInfo, OverloadResponse, PolicyKind, PublicUrl};
 use sn17_core::Hotkey;
 use sn17_core::policy::Policy;
 use sn17_environment::file::policy_file::Request;
+use sn17_generator::prompt_writer::WriterArgs;
 use sn17_http::{RateLimits, Routes};
 use sn17_jobs::{DeviceArgs, PoolArgs};
 use sn17_listen::Proxies;
 use sn17_models::Choice;
-use sn17_prompt_writer::WriterArgs;
 
 use crate::chain::ChainArgs;
 use crate::cluster::ClusterArgs;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use sn17_app::{App, Host};
-use sn17_prompt_writer::{ImageWriter, TextWriter, WriterArgs};
+use sn17_generator::prompt_writer::{ImageWriter, TextWriter, WriterArgs};
 use tokio::task::JoinHandle;
 
 /// The writers that the options ask for.

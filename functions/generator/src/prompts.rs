@@ -15,8 +15,8 @@ use sn17_aws::native;
 use sn17_aws::settings::Role;
 use sn17_bedrock::Bedrock;
 use sn17_functions::{ModerationSettings, Started};
+use sn17_generator::prompt_writer::{ImageModel, ImageWriter, Model, Provider, TextWriter, WriterArgs};
 use sn17_generator::{Environment, image_prompt};
-use sn17_prompt_writer::{ImageModel, ImageWriter, Model, Provider, TextWriter, WriterArgs};
 use tokio::sync::Mutex;
 
 /// The model that turns a writer off in a stack whose `Bedrock` would give it a default.

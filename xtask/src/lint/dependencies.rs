@@ -98,7 +98,6 @@ const BANS: &[(&str, &[&str])] = &[
     ("sn17-models", SERVERS),
     ("sn17-outbound", SERVERS),
     ("sn17-program", SERVERS),
-    ("sn17-prompt-writer", SERVERS),
     ("sn17-score", SERVERS),
     ("sn17-store", SERVERS),
     ("sn17-edge-spin", AT_AN_EDGE),
@@ -110,7 +109,8 @@ const BANS: &[(&str, &[&str])] = &[
     ("sn17-aws", &["axum", "aws-lc-rs", "openssl"]),
     ("sn17-aws-cli", &["aws-lc-rs", "openssl"]),
     ("sn17-render", &["tokio"]),
-    ("sn17-generator", &["aws-*", "ort", "wgpu"]),
+    ("sn17-generator", SERVERS),
+    ("sn17-generator", &["ort", "wgpu"]),
     // It holds a key, so there is little else in it.
     ("sn17-weights", &["axum", "aws-*", "openssl", "sn17-app"]),
     // The server, the miner and the client know nothing of each other; the console may use them.

@@ -11,12 +11,12 @@ use sn17_app::records::ONLY;
 use sn17_app::{App, Host, PromptModelsNote, SubmitPromptsError};
 use sn17_core::UnixMs;
 use sn17_core::prompts::Seen;
-use sn17_generator::Environment;
 use sn17_llm::generators::{Generator, Harvest, Method, Settings};
 use sn17_llm::{BUDGET_USED_UP, Chat, DailyBudget, Endpoint, Transport};
 use tokio::time::{Instant, timeout_at};
 
-use crate::args::{Model, RUN_TIME, WriterArgs};
+use crate::Environment;
+use crate::prompt_writer::args::{Model, RUN_TIME, WriterArgs};
 
 const KEY_VARIABLE: &str = "SN17_LLM_API_KEY";
 const DAY_SECS: u64 = 24 * 3600;

@@ -10,12 +10,12 @@ use secrecy::SecretString;
 use sn17_app::ports::PortResult;
 use sn17_app::{App, ImageOccasion, ImageOutcome};
 use sn17_core::policy::TaskRules;
-use sn17_generator::{Environment, ImageServer};
 use sn17_lists::prompt_set::pictures::fitted;
 use sn17_llm::without_key;
 use sn17_picture::Picture;
 
-use crate::args::{Model, RUN_TIME, WriterArgs};
+use crate::prompt_writer::args::{Model, RUN_TIME, WriterArgs};
+use crate::{Environment, ImageServer};
 
 /// The variables from which an image server may get its key.
 const KEY_VARIABLES: [&str; 2] = ["SN17_PICTURE_KEY", "OPENAI_API_KEY"];
