@@ -31,7 +31,7 @@ import { startStudio } from "./studio.js";
 import { ends, PROGRAM, skip, until } from "./two-miners.js";
 import { unzip } from "./unzip.js";
 
-/** @typedef {import("../../crates/page/assets/api.js").Task} Task */
+/** @typedef {import("../../crates/http/assets/api.js").Task} Task */
 
 /** Larger files come from the bucket. */
 const LINK_ABOVE_BYTES = 6 << 20;

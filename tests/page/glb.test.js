@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { TEXTURE_PIXELS_MAX, TEXTURES_MAX, TRIANGLES_MAX } from "../../crates/page/assets/viewer-glb.js";
+import { TEXTURE_PIXELS_MAX, TEXTURES_MAX, TRIANGLES_MAX } from "../../crates/http/assets/viewer-glb.js";
 import { openPage, startBrowser } from "./browser.js";
 import { glbOf, square } from "./glb-files.js";
 import { serveAssets } from "./serve-assets.js";

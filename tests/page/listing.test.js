@@ -5,7 +5,7 @@ import { test } from "node:test";
 
 const document = { querySelector: () => ({ getAttribute: () => "on-demand" }) };
 Object.assign(globalThis, { document, window: globalThis, addEventListener() {} });
-const { Listing } = await import("../../crates/page/assets/listing.js");
+const { Listing } = await import("../../crates/http/assets/listing.js");
 
 const HOUR_MS = 3_600_000;
 /** A week, rounded up to whole days. */

@@ -3,14 +3,14 @@
 import assert from "node:assert/strict";
 import { createHash, randomBytes } from "node:crypto";
 import { test } from "node:test";
-import { distinctNames, stemOfName, stemOfPrompt } from "../../crates/page/assets/file-name.js";
-import { digest } from "../../crates/page/assets/sha256.js";
-import { ZIP_BYTES_MAX, ZIP_FILES_MAX, Zip } from "../../crates/page/assets/zip.js";
+import { distinctNames, stemOfName, stemOfPrompt } from "../../crates/http/assets/file-name.js";
+import { digest } from "../../crates/http/assets/sha256.js";
+import { ZIP_BYTES_MAX, ZIP_FILES_MAX, Zip } from "../../crates/http/assets/zip.js";
 import { unzip } from "./unzip.js";
 
 const document = { querySelector: () => null };
 Object.assign(globalThis, { document, window: globalThis, addEventListener() {} });
-const { attachImages } = await import("../../crates/page/assets/list-source.js");
+const { attachImages } = await import("../../crates/http/assets/list-source.js");
 
 test("SHA-256 is right on both sides of each block's end", () => {
     for (const length of [0, 1, 55, 56, 63, 64, 65, 119, 120, 100_000]) {

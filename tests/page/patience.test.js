@@ -5,9 +5,9 @@ import { test } from "node:test";
 
 const document = { querySelector: () => null };
 Object.assign(globalThis, { document, window: globalThis, addEventListener() {} });
-const { json, withPatience } = await import("../../crates/page/assets/api.js");
-const { deleteTask, purgeTask } = await import("../../crates/page/assets/task-changes.js");
-const { postOnce } = await import("../../crates/page/assets/send.js");
+const { json, withPatience } = await import("../../crates/http/assets/api.js");
+const { deleteTask, purgeTask } = await import("../../crates/http/assets/task-changes.js");
+const { postOnce } = await import("../../crates/http/assets/send.js");
 
 /** @typedef {[string, ResponseInit]} Reply */
 

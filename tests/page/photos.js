@@ -1,6 +1,6 @@
 // Makes photos for the tests in a browser, and describes images.
 
-import { crc32 } from "../../crates/page/assets/crc32.js";
+import { crc32 } from "../../crates/http/assets/crc32.js";
 
 /** @typedef {import("playwright-core").Page} Page */
 /** @typedef {"jpeg" | "png" | "webp"} Format */

@@ -1,7 +1,7 @@
 // What a colleague who has only a browser does with a batch. Each step works on every host, and needs a logged-in page.
 
 import assert from "node:assert/strict";
-import { Zip } from "../../crates/page/assets/zip.js";
+import { Zip } from "../../crates/http/assets/zip.js";
 import { saved } from "./browser.js";
 import { unzip } from "./unzip.js";
 

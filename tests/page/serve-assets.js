@@ -7,7 +7,7 @@ import { createServer, request as sendRequest } from "node:http";
 import { extname } from "node:path";
 import { pathToFileURL } from "node:url";
 
-const ASSETS = new URL("../../crates/page/assets/", import.meta.url);
+const ASSETS = new URL("../../crates/http/assets/", import.meta.url);
 
 /** The content security policy of the real server. */
 export const POLICY =

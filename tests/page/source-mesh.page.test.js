@@ -34,7 +34,7 @@ describe("a source mesh", { skip }, () => {
     let studio;
     /** @type {import("playwright-core").Browser} */
     let browser;
-    /** @type {import("../../crates/page/assets/api.js").Task} */
+    /** @type {import("../../crates/http/assets/api.js").Task} */
     let task;
     let address = "";
     let key = "";

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, before, describe, test } from "node:test";
 import { promisify } from "node:util";
-import { isImageName } from "../../crates/page/assets/file-name.js";
+import { isImageName } from "../../crates/http/assets/file-name.js";
 import { openPage, saved, startBrowser } from "./browser.js";
 import { glbOf, paint, sphere } from "./glb-files.js";
 import { button } from "./second-day.js";

@@ -3,7 +3,7 @@
 import { openPage } from "./browser.js";
 import { POLICY } from "./serve-assets.js";
 
-/** @typedef {import("../../crates/page/assets/viewer.js").Viewer} Viewer */
+/** @typedef {import("../../crates/http/assets/viewer.js").Viewer} Viewer */
 
 /**
  * Opens a page whose whole window is a viewer. Its title lists what the viewer has reported.

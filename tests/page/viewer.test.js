@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { gzipSync } from "node:zlib";
-import { SplatFile } from "../../crates/page/assets/splat-file.js";
+import { SplatFile } from "../../crates/http/assets/splat-file.js";
 import { PHONE, startBrowser } from "./browser.js";
 import { serveAssets } from "./serve-assets.js";
 import { ball, openViewer, show } from "./viewer-page.js";

@@ -79,7 +79,7 @@ impl Server {
         headers.insert(ACCEPT_RANGES, HeaderValue::from_static("bytes"));
         set(headers, &about.tag);
         if let Some(name) = about.filename
-            && let Ok(value) = HeaderValue::try_from(sn17_page::file_name::attachment(&name))
+            && let Ok(value) = HeaderValue::try_from(crate::page::file_name::attachment(&name))
         {
             headers.insert(CONTENT_DISPOSITION, value);
         }

@@ -2,7 +2,7 @@
 //!
 //! `routes` declares every path, by the surface that it belongs to, that is, who it is for: clients, miners, operators or
 //! the public. `hygiene` is the middleware for every request and response. `refusal` words the errors of each surface. A
-//! handler calls one use case.
+//! handler calls one use case. [`page`] has the files of the web UI.
 //!
 //! A host adds the extension [`RemoteIp`] to each request, and time-outs for slow clients: with [`Arriving`] where
 //! the platform has none for request bodies. Nothing here has a timer of its own.
@@ -28,6 +28,7 @@ mod listing_query;
 mod metrics;
 mod observer;
 mod options;
+pub mod page;
 mod pasted_key;
 mod patience;
 mod recent_errors;

@@ -4,7 +4,7 @@ use sn17_app::GatewayName;
 use sn17_chain::{ChainName, Endpoint, SpecVersions};
 use sn17_core::state::ShareName;
 use sn17_core::{TaskId, language, ss58};
-use sn17_page::shared::{Object, SourceMesh};
+use sn17_http::page::shared::{Object, SourceMesh};
 use sn17_wire::members::{JoinLink, read_name};
 use sn17_wire::prompt::{self, RefusedWords};
 use sn17_wire::{sr25519, text};

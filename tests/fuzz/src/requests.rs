@@ -86,7 +86,7 @@ impl Target {
             ("$share", share.to_string()),
             ("$key", network.api_key.clone()),
             ("$prefix", network.api_key[..8].to_owned()),
-            ("$assets", sn17_page::hash().to_owned()),
+            ("$assets", sn17_http::page::hash().to_owned()),
             ("$miner", ss58::encode(&miner.hotkey())),
             ("$held", json_of("task_id")),
             ("$assigned", text_of(&submission["task_id"])),

@@ -77,9 +77,7 @@ const BANS: &[(&str, &[&str])] = &[
     ("sn17-teams", RUNTIMES),
     ("sn17-splat", IMPURE),
     ("sn17-picture", IMPURE),
-    ("sn17-page", IMPURE),
     ("sn17-picture", &["serde_json"]),
-    ("sn17-page", &["serde_json"]),
     // Simulations run on every host that the rules run on.
     ("sn17-model", RUNTIMES),
     ("sn17-model", &["http", "rand", "getrandom", "uuid", "chrono"]),

@@ -3,8 +3,8 @@
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
+use quick_xml::escape::escape;
 use sn17_environment::file::{PICTURE_BYTES_MAX, read_within};
-use sn17_page::shared::escaped;
 use sn17_wire::v1::Warning;
 
 use super::folder::Folder;
@@ -21,8 +21,8 @@ pub(super) fn page(
     items: &[Item],
     folder: &Folder,
 ) -> String {
-    let name = escaped(name);
-    let summary = escaped(summary);
+    let name = escape(name);
+    let summary = escape(summary);
     let warnings: String = warnings.iter().map(paragraph).collect();
     let cards: String = items.iter().map(|item| card(item, folder)).collect();
     format!(
@@ -42,39 +42,39 @@ pub(super) fn page(
 }
 
 fn card(item: &Item, folder: &Folder) -> String {
-    let subject = escaped(&item.subject);
+    let subject = escape(&item.subject);
     let picture = match read_within(&folder.own().join(item.job.thumbnail()), PICTURE_BYTES_MAX) {
         Ok(jpeg) if !jpeg.is_empty() => {
             format!(r#"<img alt="{subject}" src="data:image/jpeg;base64,{}">"#, BASE64_STANDARD.encode(jpeg))
         }
         Ok(_) | Err(_) => format!(r#"<p class="blank">{}</p>"#, item.state.word()),
     };
-    let mut caption = format!(r#"<h2 dir="auto">{}</h2>"#, escaped(&item.title));
+    let mut caption = format!(r#"<h2 dir="auto">{}</h2>"#, escape(&item.title));
     if item.state == State::Saved {
         // These are the only characters in a file name that change the meaning of a relative URL.
         let path = item.file.replace('%', "%25").replace('#', "%23");
-        caption += &format!(r#"<a href="./{}">{}</a>"#, escaped(&path), escaped(&item.file));
+        caption += &format!(r#"<a href="./{}">{}</a>"#, escape(&path), escape(&item.file));
     }
     if item.subject != item.title {
         caption += &format!(r#"<p dir="auto">{subject}</p>"#);
     }
     if let Some(object) = item.object() {
         let score = item.score().map(|score| format!(" · {score}")).unwrap_or_default();
-        caption += &format!("<p>{}{score}</p>", escaped(&object.maker));
+        caption += &format!("<p>{}{score}</p>", escape(&object.maker));
     }
     if !item.choice().is_empty() {
-        caption += &format!("<p>{}</p>", escaped(item.choice()));
+        caption += &format!("<p>{}</p>", escape(item.choice()));
     }
     let warnings = item.warnings();
     let repeats_warning =
         warnings.iter().any(|warning| item.note() == crate::warnings::line(&warning.message));
     if !item.note().is_empty() && !repeats_warning {
-        caption += &format!(r#"<p class="note">{}</p>"#, escaped(&item.note()));
+        caption += &format!(r#"<p class="note">{}</p>"#, escape(item.note()));
     }
     caption.extend(warnings.iter().map(paragraph));
     format!("<figure>{picture}<figcaption>{caption}</figcaption></figure>\n")
 }
 
 fn paragraph(warning: &Warning) -> String {
-    format!(r#"<p class="warning">Warning: {}</p>"#, escaped(&warning.message))
+    format!(r#"<p class="warning">Warning: {}</p>"#, escape(&warning.message))
 }

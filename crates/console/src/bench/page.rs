@@ -3,7 +3,7 @@
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use sn17_core::glicko::Outcome;
-use sn17_page::shared::escaped;
+use sn17_http::page::shared::escaped;
 
 use super::duel;
 use super::duel::Duel;

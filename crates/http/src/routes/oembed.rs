@@ -8,13 +8,13 @@ use axum::http::request::Parts;
 use axum::response::{IntoResponse as _, Response};
 use serde_json::{Value, json};
 use sn17_app::PublicUrl;
-use sn17_page::shared::{self, FRAME_PX, escaped};
 
 use super::Route;
 use super::methods::get;
 use super::shared::{FRONT_PX, find, gone, maker_of, prompt_of, public};
 use crate::Server;
 use crate::address::VARIES;
+use crate::page::shared::{self, FRAME_PX, escaped};
 use crate::refusal::Refusal;
 use crate::reply::{json, parameter};
 

@@ -9,12 +9,12 @@ use axum::http::header::{
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
-use sn17_page::{ImageLimits, Kind};
 
 use super::Route;
 use super::client::prompt;
 use super::methods::get;
 use crate::etag::{entity_tag, is_known};
+use crate::page::{self, ImageLimits, Kind};
 use crate::refusal::Refusal;
 use crate::{Routes, Server, gzip};
 
@@ -47,8 +47,7 @@ pub(super) async fn answer(parts: &Parts, server: &Server) -> Response {
     let kind = if app.on_demand().is_some() { Kind::OnDemand } else { Kind::Competition };
     let contact = options.network.contact.as_deref().unwrap_or_default();
     let rules = &app.policy().tasks;
-    let page =
-        sn17_page::index(options.network.shown_name(), contact, rules.copies, kind, image_limits(server));
+    let page = page::index(options.network.shown_name(), contact, rules.copies, kind, image_limits(server));
     let store_url = server.store_url().await;
     // Each encoding is a representation with its own tag.
     let encoding = if gzip::is_accepted(&parts.headers) { "gzip" } else { "" };
@@ -59,7 +58,7 @@ pub(super) async fn answer(parts: &Parts, server: &Server) -> Response {
         *response.body_mut() = Body::empty();
         response.headers_mut().remove(CONTENT_ENCODING);
     }
-    set_policy(&mut response, sn17_page::CONTENT_SECURITY_POLICY, store_url.as_deref());
+    set_policy(&mut response, page::CONTENT_SECURITY_POLICY, store_url.as_deref());
     let headers = response.headers_mut();
     headers.insert(REFERRER_POLICY, HeaderValue::from_static("no-referrer"));
     headers.insert(CACHE_CONTROL, ASKED_EACH_TIME);
@@ -71,7 +70,7 @@ pub(super) async fn answer(parts: &Parts, server: &Server) -> Response {
 
 /// Sets a content security policy that allows downloads from the blob store.
 pub(super) fn set_policy(response: &mut Response, policy: &'static str, store_url: Option<&str>) {
-    let value = HeaderValue::try_from(sn17_page::with_store(policy, store_url));
+    let value = HeaderValue::try_from(page::with_store(policy, store_url));
     let value = value.unwrap_or_else(|_| HeaderValue::from_static(policy));
     response.headers_mut().insert(CONTENT_SECURITY_POLICY, value);
 }
@@ -93,13 +92,13 @@ fn image_limits(server: &Server) -> ImageLimits {
 
 /// `GET /assets/{hash}/{name}`: a file of the page.
 async fn asset(Path((hash, name)): Path<(String, String)>, request: Request) -> Result<Response, Refusal> {
-    let asset = sn17_page::asset(&hash, &name)
+    let asset = page::asset(&hash, &name)
         .ok_or_else(|| Refusal::not_found("unknown_path", "the web UI has been updated: reload the page"))?;
     let mut response = gzip::text_response(request.headers(), asset.media_type(), asset.content);
     let headers = response.headers_mut();
     headers.insert(CACHE_CONTROL, FOR_EVER);
     // The sorting worker is one of the files, and has a policy of its own.
-    headers.insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(sn17_page::CONTENT_SECURITY_POLICY));
+    headers.insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(page::CONTENT_SECURITY_POLICY));
     Ok(safe(response))
 }
 

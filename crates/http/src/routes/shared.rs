@@ -11,8 +11,6 @@ use futures_util::TryStreamExt as _;
 use sn17_app::{Picture, PublicUrl, SharedResult};
 use sn17_core::ss58;
 use sn17_core::state::{Prompt, ShareName};
-use sn17_page::file_name;
-use sn17_page::shared::{self, Object, SourceMesh};
 use sn17_splat::Export;
 use sn17_wire::v1::timestamp;
 
@@ -22,6 +20,8 @@ use super::{Route, page};
 use crate::address::VARIES;
 use crate::conversion::Content;
 use crate::file::About;
+use crate::page::file_name;
+use crate::page::shared::{self, Object, SourceMesh};
 use crate::refusal::Refusal;
 use crate::reply::parameter;
 use crate::store_link::NOT_KEPT;
@@ -193,7 +193,7 @@ impl Server {
     ) -> Result<Response, Refusal> {
         let splat = self.app.result_splat(of.task, of.result).await?.ok_or_else(gone)?;
         let (spz, memory) = self.convert(splat, Export::SpzV2, of.holder).await?.into_whole()?;
-        let (tag, filename) = (of.tag("object.html", sn17_page::hash()), Some(format!("{}.html", of.name)));
+        let (tag, filename) = (of.tag("object.html", crate::page::hash()), Some(format!("{}.html", of.name)));
         let about = About { media_type: "text/html; charset=utf-8", tag, filename };
         self.send_file(parts, Content::Memory(object.one_file(&spz).into(), memory), about, of.holder)
     }

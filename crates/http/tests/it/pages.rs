@@ -44,7 +44,8 @@ async fn visit_with(world: &World, address: &str, encodings: &str, known_tag: &s
 async fn pages_scripts_and_styles_are_compressed_for_clients_that_accept_gzip() {
     let (world, _, share) = shared().await;
     let url = share["url"].as_str().unwrap();
-    let [script, style] = ["app.js", "style.css"].map(|name| format!("/assets/{}/{name}", sn17_page::hash()));
+    let [script, style] =
+        ["app.js", "style.css"].map(|name| format!("/assets/{}/{name}", sn17_http::page::hash()));
     for address in ["/", &script, &style, url, &format!("{url}/embed")] {
         let plain = visit(&world, address).await;
         assert!(plain.header("vary").contains("accept-encoding"), "{address}");

@@ -49,7 +49,7 @@ pub(super) async fn share(
     };
     let url = format!("{origin}{}", shared.url);
     Ok(json(&ShareBody {
-        embed: sn17_page::shared::snippet(&url, task.prompt.as_deref()),
+        embed: crate::page::shared::snippet(&url, task.prompt.as_deref()),
         picture: format!("{url}/front.png"),
         download: format!("{url}/object.html"),
         expires_at: task.expires_at,

@@ -3,7 +3,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
-use crate::{ASSETS, asset, hash};
+use crate::page::{ASSETS, asset, hash};
 
 /// As the policy of the main page, but any other page may embed these.
 pub const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
@@ -287,6 +287,7 @@ pub fn escaped(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::page::{ImageLimits, Kind, index};
 
     const ROBOT: Object<'static> =
         Object { prompt: Some("a robot"), maker: "a", network: "b", expires: None, origin: "", path: "/s/c" };
@@ -320,8 +321,8 @@ mod tests {
         let others = [
             snippet(markup, Some(markup)),
             gone(markup),
-            crate::index(markup, "", 4, crate::Kind::OnDemand, crate::ImageLimits::default()),
-            crate::index("a", markup, 4, crate::Kind::OnDemand, crate::ImageLimits::default()),
+            index(markup, "", 4, Kind::OnDemand, ImageLimits::default()),
+            index("a", markup, 4, Kind::OnDemand, ImageLimits::default()),
         ];
         let source = SourceMesh::Ready { bytes: 1 };
         for page in [object.page(source, false), object.embedded(source), object.one_file(b"")]

@@ -23,7 +23,7 @@ const IN_ASCII: [(char, &str); 9] = [
 
 /// A name without an ending for what was made of a prompt: its letters and digits, in any script.
 #[must_use]
-pub fn of_prompt(prompt: &str) -> String {
+pub(crate) fn of_prompt(prompt: &str) -> String {
     // Scripts such as Thai and Devanagari cannot be read without their marks, but those of emoji are no word.
     let words = prompt.split(|letter: char| !letter.is_alphanumeric() && !is_combining_mark(letter));
     joined(words.map(|word| word.trim_start_matches(is_combining_mark)))
@@ -31,7 +31,7 @@ pub fn of_prompt(prompt: &str) -> String {
 
 /// The `Content-Disposition` that saves a file under this name (RFC 6266), or under one like it where a program knows only ASCII.
 #[must_use]
-pub fn attachment(name: &str) -> String {
+pub(crate) fn attachment(name: &str) -> String {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-._".contains(&byte);
     if name.bytes().all(is_plain) {
         return format!("attachment; filename=\"{name}\"");

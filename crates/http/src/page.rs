@@ -3,7 +3,7 @@
 //! The modules are under an address with the hash of all files, so that browsers may keep them for ever and never mix old
 //! ones with new ones. Their relative imports work without a build step.
 
-pub mod file_name;
+pub(crate) mod file_name;
 pub mod shared;
 
 use std::sync::OnceLock;
@@ -11,12 +11,12 @@ use std::sync::OnceLock;
 use sha2::{Digest as _, Sha256};
 
 /// What the page may load, and from where: nothing but its own files, without inline script or style.
-pub const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; \
+pub(crate) const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; \
      connect-src 'self'; worker-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
 /// A content security policy that also lets scripts fetch files from below the blob store's URL.
 #[must_use]
-pub fn with_store(policy: &str, store_url: Option<&str>) -> String {
+pub(crate) fn with_store(policy: &str, store_url: Option<&str>) -> String {
     const OWN: &str = "connect-src 'self'";
     store_url.map_or_else(|| policy.to_owned(), |url| policy.replace(OWN, &format!("{OWN} {url}")))
 }
@@ -27,14 +27,14 @@ const INDEX: &str = include_str!("../assets/index.html");
 
 /// A file of the page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Asset {
-    pub name: &'static str,
-    pub content: &'static str,
+pub(crate) struct Asset {
+    pub(crate) name: &'static str,
+    pub(crate) content: &'static str,
 }
 
 impl Asset {
     #[must_use]
-    pub fn media_type(&self) -> &'static str {
+    pub(crate) fn media_type(&self) -> &'static str {
         match self.name.rsplit_once('.') {
             Some((_, "js")) => "text/javascript; charset=utf-8",
             Some((_, "css")) => "text/css; charset=utf-8",
@@ -165,23 +165,29 @@ const ASSETS: &[Asset] = assets![
 
 /// Which words and views the page has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub(crate) enum Kind {
     Competition,
     OnDemand,
 }
 
 /// Tells the web UI when and how far to scale a photo down.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct ImageLimits {
+pub(crate) struct ImageLimits {
     /// The largest image file that this host accepts.
-    pub upload_bytes_max: u64,
+    pub(crate) upload_bytes_max: u64,
     /// The width and height in pixels to which the server scales every larger image.
-    pub side_max: u32,
+    pub(crate) side_max: u32,
 }
 
 /// The page itself, which names the others. Its scripts read these settings from its head.
 #[must_use]
-pub fn index(network: &str, contact: &str, results_max: u8, kind: Kind, images: ImageLimits) -> String {
+pub(crate) fn index(
+    network: &str,
+    contact: &str,
+    results_max: u8,
+    kind: Kind,
+    images: ImageLimits,
+) -> String {
     let kind = match kind {
         Kind::Competition => "competition",
         Kind::OnDemand => "on-demand",
@@ -200,7 +206,7 @@ pub fn index(network: &str, contact: &str, results_max: u8, kind: Kind, images: 
 
 /// The file of this name in the folder of this hash. None if there is none, or if the page is of another version.
 #[must_use]
-pub fn asset(folder: &str, name: &str) -> Option<&'static Asset> {
+pub(crate) fn asset(folder: &str, name: &str) -> Option<&'static Asset> {
     ASSETS.iter().find(|asset| folder == hash() && asset.name == name)
 }
 
