@@ -89,7 +89,7 @@ enum Command {
     /// Run the signing service that a validator needs to pull other networks' tasks.
     Signer(signer::SignerArgs),
     /// Redirect miners' requests from a fixed IP address to a serverless deployment.
-    Redirector(sn17_redirector::RedirectorArgs),
+    Redirector(sn17_listen::redirector::RedirectorArgs),
     /// Render a splat or mesh file to an image.
     Render(render::RenderArgs),
     /// Score a splat or mesh file against its prompt, as a network would.
@@ -168,7 +168,7 @@ fn main() -> ExitCode {
         Command::Restore(args) => backup::restore(&args),
         Command::Policy(args) => policy::run(&args),
         Command::Signer(args) => signer::run(&args),
-        Command::Redirector(args) => sn17_redirector::run(args),
+        Command::Redirector(args) => sn17_listen::redirector::run(args),
         Command::Render(args) => render::run(&args),
         Command::Score(args) => score::run(&args),
         Command::Judge(command) => judge::run(&command),

@@ -1,8 +1,7 @@
 //! Plain HTTP and TLS on one TCP port, HTTP/3 on the UDP port beside it: miners speak plain HTTP/1.1, clients what they
 //! like.
 //!
-//! This is a crate of its own so that it can be optimised in full: every request runs through this code, but through
-//! little else of the program.
+//! The [`redirector`] limits its connections in the same way.
 
 pub mod address;
 mod frames;
@@ -12,6 +11,7 @@ mod leaving;
 mod limited_listener;
 mod opening;
 mod proxies;
+pub mod redirector;
 mod streams;
 
 use std::net::{IpAddr, SocketAddr, UdpSocket};

@@ -127,7 +127,7 @@ pub(super) fn redirector(workspace: &Workspace) -> anyhow::Result<PathBuf> {
     let folder = workspace.keep().join("front");
     let mut build =
         workspace.cargo(&["lambda", "build", "--locked", "--target", TARGET, "--profile", PROFILE]);
-    build.args(["--package", "sn17-redirector", "--lambda-dir"]).arg(&folder);
+    build.args(["--package", "sn17-listen", "--lambda-dir"]).arg(&folder);
     compile(build.env("PATH", tools::path_with(&[&tools(Architecture::Arm64)?])?))?;
     Ok(folder.join("redirector/bootstrap"))
 }

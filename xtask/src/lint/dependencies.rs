@@ -102,7 +102,8 @@ const BANS: &[(&str, &[&str])] = &[
     ("sn17-edge-worker", AT_AN_EDGE),
     // No socket and no other way out: `mio` stands for tokio's `net`.
     ("sn17-http", &["mio", "socket2", "reqwest", "aws-*", "ort", "wgpu", "sn17-store"]),
-    ("sn17-listen", &["aws-*", "reqwest"]),
+    // It is the front's whole image.
+    ("sn17-listen", &["aws-*", "fjall", "ort", "wgpu"]),
     // One adapter for every host: a runtime comes with the SDK's native configuration only, never from here.
     ("sn17-aws", &["axum", "aws-lc-rs", "openssl"]),
     ("sn17-aws-cli", &["aws-lc-rs", "openssl"]),

@@ -19,7 +19,7 @@ const SHIPPED: [&str; 9] = [
     "sn17-functions",
     "sn17-generator-function",
     "sn17-gpu-workers",
-    "sn17-redirector",
+    "sn17-listen",
     "sn17-weights",
 ];
 /// The snapshot tests compile `wire`, `app` and `http` again, since `openapi` would lengthen every first build.

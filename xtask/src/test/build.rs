@@ -21,7 +21,7 @@ use crate::workspace::Workspace;
 pub(crate) const BUILD_LIMIT: Duration = Duration::from_secs(7200);
 
 /// What is deployed to AWS or runs beside a deployment. The black-box suite is built with these.
-const AWS_PACKAGES: [&str; 9] = [
+const AWS_PACKAGES: [&str; 8] = [
     "sn17-aws",
     "sn17-aws-cli",
     "sn17-bedrock",
@@ -29,7 +29,6 @@ const AWS_PACKAGES: [&str; 9] = [
     "sn17-functions",
     "sn17-generator-function",
     "sn17-gpu-workers",
-    "sn17-redirector",
     "sn17-weights",
 ];
 
@@ -100,9 +99,10 @@ impl Programs {
     }
 }
 
-/// Builds `sn17`, which costs nothing after the README's first command.
+/// Builds `sn17`, and the redirector that the tests of `sn17-aws` deploy. That costs one link after the README's first command.
 pub(crate) fn build_sn17(workspace: &Workspace) -> anyhow::Result<()> {
-    let mut build = workspace.cargo(&["build", "--quiet", "--package", "sn17-cli"]);
+    let mut build =
+        workspace.cargo(&["build", "--quiet", "--package", "sn17-cli", "--package", "sn17-listen"]);
     process::succeed(&mut build, BUILD_LIMIT).context("sn17 cannot be built")?;
     Ok(())
 }

@@ -24,11 +24,12 @@ use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
-use sn17_listen::{LimitedListener, Proxies};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, Interest, sink};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::watch;
 use tokio_io_timeout::TimeoutStream;
+
+use crate::{LimitedListener, Proxies};
 
 /// Maximum number of open connections; further ones wait in the system's backlog. Each takes up to 128 KiB in the
 /// kernel (Linux doubles the receive buffer) and 40 KiB in this process, so that all together stay within 350 MiB

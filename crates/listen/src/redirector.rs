@@ -32,13 +32,13 @@ const HEADER_BYTES_MAX: usize = 16 << 10;
 pub struct RedirectorArgs {
     /// The address to listen on for plain HTTP. Miners connect to the IP address and port that the validator publishes
     /// on the chain (its axon).
-    #[arg(long, default_value = "0.0.0.0:4443", env = "SN17_LISTEN", value_parser = sn17_listen::address::redirector)]
+    #[arg(long, default_value = "0.0.0.0:4443", env = "SN17_LISTEN", value_parser = crate::address::redirector)]
     listen: SocketAddr,
     /// The network's base URL on AWS or an edge, to redirect miners to. Each request's path is appended to this URL.
     #[arg(long, env = "SN17_EDGE_URL")]
     edge: Edge,
     /// Serve Prometheus metrics at `GET /metrics` on this address [default: disabled].
-    #[arg(long, env = "SN17_METRICS_LISTEN", value_parser = sn17_listen::address::metrics)]
+    #[arg(long, env = "SN17_METRICS_LISTEN", value_parser = crate::address::metrics)]
     metrics: Option<SocketAddr>,
 }
 

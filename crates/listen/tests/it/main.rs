@@ -1,4 +1,4 @@
-//! The program of the front's image. Without a test here, `cargo test` would not build it for those of `sn17-aws`.
+//! The program of the front's image.
 
 use std::io::{self, BufRead as _, BufReader, Write as _};
 use std::net::TcpStream;
