@@ -6,22 +6,35 @@
 #[macro_use]
 extern crate sn17_program;
 
+mod admin;
+mod backup;
+mod bench;
 mod check_generators;
 mod check_prompts;
 mod demo;
+mod devices;
 mod help;
 mod hints;
+mod judge;
+mod keys;
+mod library;
 mod manual;
+mod miners;
+mod models;
 mod own_network;
+mod picture_file;
+mod policy;
+mod price;
+mod prompts;
+mod proportion;
+mod render;
+mod score;
 
 use std::io::IsTerminal as _;
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, Parser, Subcommand};
 use sn17_client::{assets, batches, choices, generators, login, mcp, objects, spz};
-use sn17_console::{
-    admin, backup, bench, devices, judge, keys, library, miners, models, policy, prompts, render, score,
-};
 use sn17_program::log::{self, Log};
 use sn17_program::{failure, terminal};
 use sn17_score::runtime;

@@ -16,12 +16,13 @@ use std::path::Path;
 
 use clap::Args;
 use sn17_client::login::{self, LocalGenerator, LocalNetwork, OwnLogin};
-use sn17_console::price::Price;
 use sn17_core::ss58;
 use sn17_generator::{Generator, GeneratorArgs};
 use sn17_serve::data::DataFolder;
 use sn17_serve::{ServeArgs, Server};
 use sn17_wire::members::read_name;
+
+use crate::price::Price;
 
 pub(crate) use for_make::{MakeCommand, run as make};
 use identities::Wanted;

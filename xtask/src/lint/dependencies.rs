@@ -112,7 +112,7 @@ const BANS: &[(&str, &[&str])] = &[
     ("sn17-generator", &["ort", "wgpu"]),
     // It holds a key, so there is little else in it.
     ("sn17-weights", &["axum", "aws-*", "openssl", "sn17-app"]),
-    // The server, the miner and the client know nothing of each other; the console may use them.
+    // The server, the miner and the client know nothing of each other; `sn17-cli` joins them.
     ("sn17-serve", &["sn17-miner", "sn17-client"]),
     ("sn17-miner", &["sn17-serve", "sn17-client"]),
     ("sn17-client", &["sn17-serve", "sn17-miner"]),

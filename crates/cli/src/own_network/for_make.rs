@@ -13,7 +13,6 @@ use sn17_client::api::Api;
 use sn17_client::login::{self, LocalGenerator, LocalNetwork, OwnLogin};
 use sn17_client::make::local::{self, Connection, MinerStart};
 use sn17_client::make::{GivenUp, MakeArgs};
-use sn17_console::price::Price;
 use sn17_core::ss58;
 use sn17_generator::{Generator, plain_spelling};
 use sn17_program::runtime;
@@ -29,6 +28,7 @@ use super::make_target::{self, is_generator_definition};
 use super::miners::Miners;
 use super::other_commands::{Locks, open_lock};
 use super::{NetworkArgs, identities, names, operator_key, payment_notes};
+use crate::price::Price;
 
 /// How long the network of another process may take to start listening, and a miner to report to its network.
 const STARTUP_MAX: Duration = Duration::from_secs(120);

@@ -1,8 +1,9 @@
 //! The options of `sn17 make` for the generators that the command starts itself.
 
 use clap::Args;
-use sn17_console::price::Price;
 use sn17_teams::model::concurrency::CONCURRENCY_MAX;
+
+use crate::price::Price;
 
 // These options have no environment variables here. A variable is read when a generator starts, and is no error otherwise.
 #[derive(Args, Debug)]

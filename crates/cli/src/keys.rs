@@ -32,7 +32,7 @@ const PREFIX_CHARS: usize = 8;
 #[command(mut_arg("url", |url| url.global(true).requires(Resettable::Reset)))]
 #[command(mut_arg("admin_key", |key| key.global(true)))]
 #[command(mut_arg("trust_certificate", |file| file.global(true)))]
-pub struct KeysArgs {
+pub(crate) struct KeysArgs {
     #[command(flatten)]
     data_source: default_folder::DataSource,
     /// The network's data folder. If the default folder does not exist, the local network of `sn17 make` is used.
@@ -89,7 +89,7 @@ impl Action {
     }
 }
 
-pub fn run(mut args: KeysArgs) -> anyhow::Result<()> {
+pub(crate) fn run(mut args: KeysArgs) -> anyhow::Result<()> {
     if args.data_source.is_default && args.network.url.is_none() {
         args.data = default_folder::or_local_network(args.data);
     }

@@ -5,7 +5,7 @@
 
 mod health;
 mod metagraph;
-pub mod server;
+pub(crate) mod server;
 mod smoke;
 mod standings;
 mod status;
@@ -29,11 +29,11 @@ use sn17_store::OpenError;
 
 use server::AdminClient;
 pub(crate) use status::library_text;
-pub use status::{StatusArgs, show_status};
+pub(crate) use status::{StatusArgs, show_status};
 pub(crate) use target::Target;
 
 #[derive(Args, Debug)]
-pub struct AdminArgs {
+pub(crate) struct AdminArgs {
     /// The network's data folder.
     #[arg(long, default_value = "data", env = "SN17_DATA", global = true)]
     data: PathBuf,
@@ -76,7 +76,7 @@ enum Action {
     Smoke(smoke::SmokeArgs),
 }
 
-pub fn run(args: AdminArgs) -> anyhow::Result<()> {
+pub(crate) fn run(args: AdminArgs) -> anyhow::Result<()> {
     let AdminArgs { data, action } = args;
     runtime()?.block_on(async {
         match action {

@@ -22,7 +22,7 @@ use sn17_score::{Checked, ScoreError, Scorer, ScorerOptions, verify};
 
 /// Lists the sets of models: size, licence, and whether they are on this machine. Its subcommands get, check and delete them.
 #[derive(Args, Debug)]
-pub struct ModelsArgs {
+pub(crate) struct ModelsArgs {
     #[command(subcommand)]
     command: Option<ModelsCommand>,
     /// List the sets of scoring models as JSON.
@@ -109,7 +109,7 @@ enum ModelsCommand {
 ///
 /// # Errors
 /// Fails if the folder cannot be written, or is not as its manifest says.
-pub fn run(args: &ModelsArgs) -> anyhow::Result<()> {
+pub(crate) fn run(args: &ModelsArgs) -> anyhow::Result<()> {
     let Some(command) = &args.command else { return list::print(args.json) };
     match command {
         ModelsCommand::Get { set, to } => get(*set, to.as_deref())?,

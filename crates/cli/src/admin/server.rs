@@ -30,9 +30,8 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(60);
 /// Timeout of the whole store, which may be written to a slow disk.
 const DUMPED_WITHIN: Duration = Duration::from_secs(6 * 3600);
 
-/// A client for the admin routes of a running network.
-#[expect(missing_debug_implementations, reason = "its URL may have a password")]
-pub struct AdminClient {
+/// A client for the admin routes of a running network. The type has no `Debug`, because its URL may have a password.
+pub(crate) struct AdminClient {
     client: reqwest::Client,
     base: String,
     admin_key: SecretString,
@@ -40,9 +39,9 @@ pub struct AdminClient {
 
 /// The registered miners and the network's validator.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Roster {
+pub(crate) struct Roster {
     /// The validator's ss58 address.
-    pub validator: String,
+    pub(crate) validator: String,
     pub(super) neurons: Vec<NeuronEntry>,
 }
 
@@ -75,7 +74,7 @@ impl AdminClient {
 
     /// A client for a network on this machine, which is reached over plain HTTP. It uses no proxy, and no certificates:
     /// small systems have none, and without any the client would be refused.
-    pub fn local(url: &str, admin_key: impl Into<SecretString>) -> anyhow::Result<Self> {
+    pub(crate) fn local(url: &str, admin_key: impl Into<SecretString>) -> anyhow::Result<Self> {
         Self::new(reqwest::Client::builder().no_proxy().tls_certs_only([]), url, admin_key.into())
     }
 
@@ -86,7 +85,7 @@ impl AdminClient {
         Ok(Self { client, base, admin_key })
     }
 
-    pub async fn add_key(&self, owner: &str, limits: KeyLimits) -> anyhow::Result<String> {
+    pub(crate) async fn add_key(&self, owner: &str, limits: KeyLimits) -> anyhow::Result<String> {
         let KeyLimits { hourly, daily } = limits;
         let body = serde_json::json!({ "owner": owner, "hourly": hourly, "daily": daily });
         Ok(self.send::<Made>(self.client.post(self.url("keys")).json(&body)).await?.key)
@@ -223,18 +222,18 @@ impl AdminClient {
         Ok(self.send::<Redriven>(request).await?.redriven)
     }
 
-    pub async fn roster(&self) -> anyhow::Result<Roster> {
+    pub(crate) async fn roster(&self) -> anyhow::Result<Roster> {
         self.send(self.client.get(self.url("metagraph"))).await
     }
 
     /// Replaces the registered miners by these; returns how many there are.
-    pub async fn register(&self, metagraph: &Metagraph) -> anyhow::Result<usize> {
+    pub(crate) async fn register(&self, metagraph: &Metagraph) -> anyhow::Result<usize> {
         let request = self.client.put(self.url("metagraph")).json(metagraph);
         Ok(self.send::<Applied>(request).await?.miners)
     }
 
     /// One page of the miners' standings, in the order of their uids. It begins after uid `after`, or with the first.
-    pub async fn standings(&self, after: Option<u16>) -> anyhow::Result<Snapshot> {
+    pub(crate) async fn standings(&self, after: Option<u16>) -> anyhow::Result<Snapshot> {
         let query = after.map_or_else(String::new, |uid| format!("&after={uid}"));
         let request = self.client.get(self.url(&format!("standings?synthetic=true{query}")));
         let page = self.send::<Standings>(request).await?.check();

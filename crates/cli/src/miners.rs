@@ -60,7 +60,7 @@ struct InviteArgs {
 }
 
 #[derive(Args, Debug)]
-pub struct MinersArgs {
+pub(crate) struct MinersArgs {
     #[command(subcommand)]
     action: Action,
 }
@@ -233,7 +233,7 @@ pub(crate) fn listening_url(listen: SocketAddr) -> Option<String> {
     read_address(&format!("{}:{}", str::from_utf8(&output.stdout).ok()?.trim(), listen.port())).ok()
 }
 
-pub fn run(args: MinersArgs) -> anyhow::Result<()> {
+pub(crate) fn run(args: MinersArgs) -> anyhow::Result<()> {
     runtime()?.block_on(async {
         match args.action {
             Action::Invite(invitation) => invite(invitation).await?,

@@ -13,7 +13,7 @@ use crate::admin::{Admin, Target, library_text};
 const PROGRESS_TASKS: usize = 500;
 
 #[derive(Args, Debug)]
-pub struct LibraryArgs {
+pub(crate) struct LibraryArgs {
     /// Set the storage quota that all teams share, such as 500GB. When the quota is reached, new tasks are rejected and
     /// nothing is deleted.
     #[arg(long, value_name = "SIZE", value_parser = read_size)]
@@ -34,7 +34,7 @@ pub struct LibraryArgs {
     network: Target,
 }
 
-pub fn run(args: LibraryArgs) -> anyhow::Result<()> {
+pub(crate) fn run(args: LibraryArgs) -> anyhow::Result<()> {
     let change =
         LibraryChange { keeps: (args.keep || args.expire).then_some(args.keep), room_bytes: args.quota };
     let only_looks = change == LibraryChange::default();

@@ -28,7 +28,7 @@ const SPLATS_MAX: usize = 2_000_000;
 
 /// Scores a splat file as the network does.
 #[derive(Args, Debug)]
-pub struct ScoreArgs {
+pub(crate) struct ScoreArgs {
     /// A splat file (PLY, SPZ, .splat, .ksplat, .sog, glTF) or mesh (GLB, glTF, OBJ, PLY).
     file: PathBuf,
     /// Rotate the object 180° around the x axis. Most PLY scans need this rotation. Files in .splat and .ksplat format
@@ -69,7 +69,7 @@ fn picture_as_miners_get_it(file: &Path) -> anyhow::Result<Vec<u8>> {
 ///
 /// # Errors
 /// Fails if a file cannot be read, if it is no splat that can be scored, or if the models fail.
-pub fn run(args: &ScoreArgs) -> anyhow::Result<()> {
+pub(crate) fn run(args: &ScoreArgs) -> anyhow::Result<()> {
     if let Some(file) = args.prompt.as_deref().filter(|text| Path::new(text).is_file()) {
         let file = printable(file);
         eprintln!(

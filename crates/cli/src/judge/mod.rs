@@ -31,13 +31,13 @@ use question::{ask, draw};
 use report::{Asked, Report};
 
 #[derive(Debug, Subcommand)]
-pub enum JudgeCommand {
+pub(crate) enum JudgeCommand {
     /// Test the built-in judge or a vision model on pairs of objects whose winner is known.
     Try(TryArgs),
 }
 
 #[derive(Args, Debug)]
-pub struct TryArgs {
+pub(crate) struct TryArgs {
     /// The number of pairs to judge. Without --votes, each pair has one good object and one bad object. Half of the bad
     /// objects do not match the prompt, and the other half are damaged. Press Ctrl-C to stop early and print the
     /// results so far.
@@ -65,7 +65,7 @@ pub struct TryArgs {
     people: ChoicesArgs,
 }
 
-pub fn run(JudgeCommand::Try(args): &JudgeCommand) -> anyhow::Result<()> {
+pub(crate) fn run(JudgeCommand::Try(args): &JudgeCommand) -> anyhow::Result<()> {
     check_folder(&args.out).context("--out")?;
     runtime()?.block_on(async {
         // First, since opening the judge may download models.

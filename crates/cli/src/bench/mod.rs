@@ -39,7 +39,7 @@ use report::{Against, Report, Settings};
 use run::{Outage, Run, Until};
 
 #[derive(Args, Debug)]
-pub struct BenchArgs {
+pub(crate) struct BenchArgs {
     /// The generator to benchmark, in the same form as for `sn17 miner`. `builtin:procedural` builds test objects from
     /// simple shapes, and variants such as `builtin:noise=0.3` add defects. Repeat the option to split the prompts
     /// across several instances of the same generator.
@@ -98,7 +98,7 @@ enum Rival {
     Report(Folder, Box<Report>),
 }
 
-pub fn run(args: &BenchArgs) -> anyhow::Result<()> {
+pub(crate) fn run(args: &BenchArgs) -> anyhow::Result<()> {
     runtime()?.block_on(async {
         tokio::select! {
             ended = bench(args) => ended,

@@ -12,7 +12,7 @@ use clap::{Args, Subcommand};
 use sn17_program::runtime;
 
 #[derive(Args, Debug)]
-pub struct PromptsArgs {
+pub(crate) struct PromptsArgs {
     #[command(subcommand)]
     action: Action,
 }
@@ -29,7 +29,7 @@ enum Action {
     Images(pictures::PicturesArgs),
 }
 
-pub fn run(args: PromptsArgs) -> anyhow::Result<()> {
+pub(crate) fn run(args: PromptsArgs) -> anyhow::Result<()> {
     match args.action {
         Action::Generate(args) => runtime()?.block_on(generate::run(args)),
         Action::Collect(args) => runtime()?.block_on(collect::run(&args)),

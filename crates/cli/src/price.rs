@@ -6,7 +6,7 @@ use sn17_teams::model::spending::{BadPrice, MicroUsd};
 
 /// The price of a call on the command line, where `none` removes it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Price(pub Option<MicroUsd>);
+pub(crate) struct Price(pub Option<MicroUsd>);
 
 impl FromStr for Price {
     type Err = String;

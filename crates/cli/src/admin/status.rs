@@ -21,7 +21,7 @@ use super::{Admin, Target};
 const CAUSES_MAX: usize = 10;
 
 #[derive(Args, Debug)]
-pub struct StatusArgs {
+pub(crate) struct StatusArgs {
     /// The network's data folder.
     #[arg(long, default_value = "data", env = "SN17_DATA")]
     data: PathBuf,
@@ -32,7 +32,7 @@ pub struct StatusArgs {
     network: Target,
 }
 
-pub fn show_status(args: StatusArgs) -> anyhow::Result<()> {
+pub(crate) fn show_status(args: StatusArgs) -> anyhow::Result<()> {
     let status = runtime()?.block_on(async { args.network.open(&args.data)?.status().await })?;
     if args.json {
         return print_json(&status);

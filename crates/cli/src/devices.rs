@@ -8,7 +8,7 @@ use sn17_models::Choice;
 use sn17_program::runtime;
 
 #[derive(Args, Debug)]
-pub struct DevicesArgs {
+pub(crate) struct DevicesArgs {
     /// The scoring models to time. Accepts a folder, `open` (the openly licensed models),
     /// `original` (404-GEN's models) or `synthetic` (test stubs) [default: open].
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
@@ -21,7 +21,7 @@ pub struct DevicesArgs {
 ///
 /// # Errors
 /// Fails if a required device is missing, or if the models cannot be loaded or run.
-pub fn run(args: &DevicesArgs) -> anyhow::Result<()> {
+pub(crate) fn run(args: &DevicesArgs) -> anyhow::Result<()> {
     args.check.run(|| models_folder(args.models.as_ref()))
 }
 

@@ -8,7 +8,7 @@ use sn17_core::policy::Policy;
 use sn17_environment::file::policy_file::Request;
 
 #[derive(Args, Debug)]
-pub struct PolicyArgs {
+pub(crate) struct PolicyArgs {
     /// The policy to print: `default` (a competition), `small` (a competition for two to ten miners), `on-demand` (for
     /// your own generators), or a JSON file to validate.
     #[arg(default_value = "default")]
@@ -21,7 +21,7 @@ pub struct PolicyArgs {
     on_demand: bool,
 }
 
-pub fn run(args: &PolicyArgs) -> anyhow::Result<()> {
+pub(crate) fn run(args: &PolicyArgs) -> anyhow::Result<()> {
     let request = Request::read(&args.policy)?;
     let policy = if args.on_demand { request.on_demand() } else { request }.policy;
     policy.validate()?;

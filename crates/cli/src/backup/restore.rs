@@ -28,7 +28,7 @@ use super::{check, files, sums};
 const STACK_POLICY: &str = "policy.json";
 
 #[derive(Args, Debug)]
-pub struct RestoreArgs {
+pub(crate) struct RestoreArgs {
     /// A backup folder created by `sn17 backup`.
     backup: PathBuf,
     /// The data folder to restore into. If the folder has the same network, which must be stopped, its files move to a
@@ -43,7 +43,7 @@ pub struct RestoreArgs {
     json: bool,
 }
 
-pub fn restore(args: &RestoreArgs) -> anyhow::Result<()> {
+pub(crate) fn restore(args: &RestoreArgs) -> anyhow::Result<()> {
     let (backup, data) = (&args.backup, &args.data);
     let previous = (!args.dry_run).then(|| Previous::find(data)).transpose()?;
     let runtime = runtime()?;

@@ -25,12 +25,12 @@ use tokio::runtime::Runtime;
 use crate::admin::Admin;
 use check::Contents;
 use files::Listing;
-pub use restore::{RestoreArgs, restore};
+pub(crate) use restore::{RestoreArgs, restore};
 use stop::Stop;
 use sums::Sums;
 
 #[derive(Args, Debug)]
-pub struct BackupArgs {
+pub(crate) struct BackupArgs {
     /// The folder to write the backup to, which must be new or empty. The backup contains the network's secrets, in
     /// files that only your user account can read.
     backup: PathBuf,
@@ -42,7 +42,7 @@ pub struct BackupArgs {
     json: bool,
 }
 
-pub fn back_up(args: &BackupArgs) -> anyhow::Result<()> {
+pub(crate) fn back_up(args: &BackupArgs) -> anyhow::Result<()> {
     let folder = DataFolder::open(&args.data)?.making_nothing();
     let (backup, shown) = (real_path(&args.backup), args.backup.display());
     anyhow::ensure!(

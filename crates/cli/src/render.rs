@@ -25,7 +25,7 @@ const TIME_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// Renders a splat file as the scoring does.
 #[derive(Args, Debug)]
-pub struct RenderArgs {
+pub(crate) struct RenderArgs {
     /// A splat file (PLY, SPZ, .splat, .ksplat, .sog, glTF) or mesh (GLB, glTF, OBJ, PLY).
     file: PathBuf,
     /// The image file to write: .png, .jpg or .webp. Use `-` for standard output.
@@ -80,7 +80,7 @@ enum Backend {
 ///
 /// # Errors
 /// Fails if the file cannot be read or decoded, if it cannot be rendered, or if the picture cannot be written.
-pub fn run(args: &RenderArgs) -> anyhow::Result<()> {
+pub(crate) fn run(args: &RenderArgs) -> anyhow::Result<()> {
     let format = args.output.file().map_or(Ok(PictureFormat::Png), PictureFormat::of)?;
     args.output.check(Some(&args.file))?;
     let mut splats = sn17_import::read_upright_and_tell(&args.file, args.up)?.splats;
