@@ -21,8 +21,11 @@ use files::Files;
 
 /// The programs, by package and name.
 pub(crate) const PROGRAMS: [(&str, &str); 3] =
-    [("sn17-cli", "sn17"), ("sn17-weights", "sn17-weights"), ("sn17-aws-cli", AWS)];
+    [("sn17-cli", "sn17"), ("sn17-weights", "sn17-weights"), ("sn17-deploy", AWS)];
 const AWS: &str = "sn17-aws";
+/// Cargo's arguments for the released features. They leave out `as-tested` and with it the workspace hack, which only spare developers
+/// a second build.
+pub(crate) const FEATURES: [&str; 2] = ["--no-default-features", "--features=sn17-deploy/program"];
 pub(crate) const CHECKSUMS: &str = "SHA256SUMS";
 /// Files of the repository and their places in the archive. Its folders `bin`, `lib` and `share` are those of `/usr/local`,
 /// so that whoever copies them there has everything where the system looks for it.
@@ -138,8 +141,7 @@ pub(crate) fn strip(program: &Path, stripped: &Path) -> anyhow::Result<()> {
 /// Builds the programs as they are released; the folder that then holds them.
 pub(crate) fn built(workspace: &Workspace) -> anyhow::Result<PathBuf> {
     let mut build = workspace.cargo(&["build", "--release", "--locked"]);
-    // Leaves out `as-tested` and with it the workspace hack, which only spare developers a second build.
-    build.arg("--no-default-features");
+    build.args(FEATURES);
     build.args(PROGRAMS.iter().flat_map(|(package, program)| ["--package", package, "--bin", program]));
     let status = build.status().context("cannot run cargo")?;
     anyhow::ensure!(status.success(), "the programs do not build");

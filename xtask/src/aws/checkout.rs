@@ -49,7 +49,7 @@ impl<'a> Checkout<'a> {
         let sn17 = if self.build == Build::Dev {
             self.sn17(progress)?
         } else {
-            build::compile(&mut workspace.cargo(&["build", "--package", "sn17-aws-cli"]))?;
+            build::compile(&mut workspace.cargo(&["build", "--package", "sn17-deploy"]))?;
             Self { build: Build::Done, ..self }.sn17(progress)?
         };
         if command == "restore" {

@@ -32,7 +32,7 @@ pub(crate) fn compile(workspace: &Workspace) -> anyhow::Result<()> {
 /// Adds the packages to a cargo command. With `sn17-cli` among them, their dependencies get the features of the README's demo.
 pub(crate) fn select(cargo: &mut Command) {
     cargo.args(build::PACKAGES);
-    for package in ["sn17-cli", "sn17-aws-cli", "sn17-listen", "sn17-gpu-workers"] {
+    for package in ["sn17-cli", "sn17-deploy", "sn17-listen", "sn17-gpu-workers"] {
         cargo.args(["--package", package]);
     }
 }

@@ -158,7 +158,8 @@ fn resolved(module: &Module, path: &str) -> Module {
     let mut whole = module.clone();
     for part in path.split("::") {
         match part {
-            "crate" => whole.clear(),
+            // `src/bin/NAME` is the root of a crate of its own.
+            "crate" => whole.truncate(if module.first().is_some_and(|top| top == "bin") { 2 } else { 0 }),
             "super" => drop(whole.pop()),
             "self" => {}
             name => whole.push(name.to_owned()),
@@ -207,6 +208,12 @@ mod tests {
             ("c.rs", "use crate::b::Some;"),
         ];
         assert_eq!(found(&files), ["a, a::inner, b"]);
+    }
+
+    #[test]
+    fn a_program_beside_a_library_has_its_own_root() {
+        let files = [("bin/p/a.rs", "use crate::b::B;"), ("bin/p/b.rs", "use crate::a::A;"), ("a.rs", "")];
+        assert_eq!(found(&files), ["bin::p::a, bin::p::b"]);
     }
 
     #[test]

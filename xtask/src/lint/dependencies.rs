@@ -83,7 +83,6 @@ const BANS: &[(&str, &[&str])] = &[
     ("sn17-model", &["http", "rand", "getrandom", "uuid", "chrono"]),
     ("sn17-app", RUNTIMES),
     ("sn17-aws-emulator", RUNTIMES),
-    ("sn17-deploy", RUNTIMES),
     ("sn17-environment", RUNTIMES),
     ("sn17-export", RUNTIMES),
     ("sn17-glb", RUNTIMES),
@@ -106,7 +105,7 @@ const BANS: &[(&str, &[&str])] = &[
     ("sn17-listen", &["aws-*", "fjall", "ort", "wgpu"]),
     // One adapter for every host: a runtime comes with the SDK's native configuration only, never from here.
     ("sn17-aws", &["axum", "aws-lc-rs", "openssl"]),
-    ("sn17-aws-cli", &["aws-lc-rs", "openssl"]),
+    ("sn17-deploy", &["aws-lc-rs", "openssl"]),
     ("sn17-render", &["tokio"]),
     ("sn17-generator", SERVERS),
     ("sn17-generator", &["ort", "wgpu"]),
@@ -127,6 +126,7 @@ const BANS: &[(&str, &[&str])] = &[
     ("sn17-specimens", &["sn17-score"]),
     // It builds everything else, so it cannot wait for it.
     ("xtask", &["sn17-core"]),
+    ("xtask", RUNTIMES),
 ];
 
 /// Keys of `[package]` that come from the workspace.
@@ -154,7 +154,7 @@ fn layer_of(workspace: &Workspace, package: &Package) -> Layer {
         "sn17-splat" | "sn17-wire" => Layer::Formats,
         "sn17-teams" => Layer::Teams,
         "sn17-app" => Layer::UseCases,
-        "sn17-aws-cli" | "sn17-cli" => Layer::EntryPoints,
+        "sn17-cli" | "sn17-deploy" => Layer::EntryPoints,
         _ if is_in(&["crates"]) => Layer::Adapters,
         _ if is_in(&["edge", "functions", "gpu-workers"]) => Layer::EntryPoints,
         _ => Layer::NotShipped,

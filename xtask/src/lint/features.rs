@@ -5,15 +5,15 @@ use std::process::Command;
 use std::time::Duration;
 
 use crate::aws::dev_build;
-use crate::process;
 use crate::test::build::Packages;
 use crate::workspace::Workspace;
+use crate::{dist, process};
 
 const HACK: &str = "sn17-workspace-hack";
 /// The packages of the release archive, the zips, the images and the edges.
 const SHIPPED: [&str; 9] = [
-    "sn17-aws-cli",
     "sn17-cli",
+    "sn17-deploy",
     "sn17-edge-spin",
     "sn17-edge-worker",
     "sn17-functions",
@@ -66,7 +66,8 @@ pub(super) fn check(workspace: &Workspace) -> anyhow::Result<Vec<String>> {
         }
     }
 
-    let mut shipped = workspace.cargo(&["tree", "--edges", "no-dev", "--no-default-features"]);
+    let mut shipped = workspace.cargo(&["tree", "--edges", "no-dev"]);
+    shipped.args(dist::FEATURES);
     shipped.args(SHIPPED.into_iter().flat_map(|name| ["--package", name]));
     if read_tree(&mut shipped)?.keys().any(|package| package.starts_with(HACK)) {
         problems.push(format!(

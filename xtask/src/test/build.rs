@@ -21,9 +21,8 @@ use crate::workspace::Workspace;
 pub(crate) const BUILD_LIMIT: Duration = Duration::from_secs(7200);
 
 /// What is deployed to AWS or runs beside a deployment. The black-box suite is built with these.
-const AWS_PACKAGES: [&str; 8] = [
+const AWS_PACKAGES: [&str; 7] = [
     "sn17-aws",
-    "sn17-aws-cli",
     "sn17-bedrock",
     "sn17-deploy",
     "sn17-functions",

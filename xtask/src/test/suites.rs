@@ -24,7 +24,7 @@ pub(crate) const ADAPTERS: &str = "aws/it";
 /// Many miners that compete for the tasks of one table, which takes minutes of CPU time.
 pub(super) const CONTENTION: &str = "aws/contention";
 /// The tests of `sn17-aws`.
-pub(crate) const OPERATING: &str = "aws-cli/it";
+pub(crate) const OPERATING: &str = "deploy/it";
 
 /// What serves a deployed network. The tests that need it lie in modules of its name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

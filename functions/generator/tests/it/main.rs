@@ -1,4 +1,4 @@
-//! The function's program, outside Lambda. The failure table of `sn17-cli` tests its steps, and `sn17-aws-cli` tests it in a stack.
+//! The function's program, outside Lambda. The failure table of `sn17-cli` tests its steps, and `sn17-deploy` tests it in a stack.
 
 use std::process::Command;
 
