@@ -56,10 +56,6 @@ use cloud::Cloud;
 use field::Field;
 use surface::Surface;
 
-/// The triangles that a mesh has at most, unless another number is asked for.
-pub const TRIANGLES_DEFAULT: u32 = Options::DEFAULT.triangles;
-/// The fewest triangles that can be asked for.
-pub const TRIANGLES_MIN: u32 = *Options::TRIANGLES.start();
 /// How often a coarser grid is tried if a surface is too tangled. The last one has a tenth of the cells along each side.
 const COARSER_MAX: usize = 7;
 /// From this share of the splats' area on, what a mesh lacks is worth a warning.
@@ -111,7 +107,11 @@ impl Mesh {
     }
 
     /// The same for one format only: STL needs no texture.
-    pub fn for_format(splats: Splats, options: Options, format: MeshFormat) -> Result<Self, MeshError> {
+    pub(crate) fn for_format(
+        splats: Splats,
+        options: Options,
+        format: MeshFormat,
+    ) -> Result<Self, MeshError> {
         splats.check()?;
         let mut cloud = Cloud::of(splats, options.triangles).ok_or(MeshError::NoSurface)?;
         let (surface, loss) = closed_surface(&mut cloud, options.triangles)?;
@@ -129,7 +129,7 @@ impl Mesh {
     }
 
     /// Sets the scale of the files that are encoded later.
-    pub const fn set_scale(&mut self, scale: Option<Scale>) {
+    pub(crate) const fn set_scale(&mut self, scale: Option<Scale>) {
         self.options.scale = scale;
     }
 

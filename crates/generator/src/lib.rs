@@ -87,7 +87,7 @@ pub use kept::KEPT_FOLDER;
 pub use key::{Environment, KeyUse};
 pub use naming::{PublicName, plain_spelling};
 pub use order::{Ask, Inputs, Order, request_hash};
-pub use pictures::{ImageServer, image_prompt};
+pub use pictures::image_prompt;
 pub use preset::Checked;
 pub use prompt::random_seed;
 pub use secrets::{without_public_addresses, words_for_clients};

@@ -25,10 +25,10 @@ const OPENAI: (&str, &str) = ("api.openai.com", "OPENAI_API_KEY");
 
 /// A text-to-image server for a caller that limits the paid requests itself.
 #[derive(Debug)]
-pub struct ImageServer(Job);
+pub(crate) struct ImageServer(Job);
 
 impl ImageServer {
-    pub fn new(
+    pub(crate) fn new(
         url: &str,
         model: &str,
         timeout: Duration,
@@ -40,7 +40,7 @@ impl ImageServer {
     }
 
     /// Requests one image of `subject` with a random seed. A failed request is not repeated.
-    pub async fn draw(&self, subject: &str) -> anyhow::Result<Vec<u8>> {
+    pub(crate) async fn draw(&self, subject: &str) -> anyhow::Result<Vec<u8>> {
         let seed = random_seed();
         let task = ProtocolTask {
             kind: PromptKind::Text,

@@ -27,7 +27,7 @@ struct Chunk<'a> {
 }
 
 /// The file length in the header. `None` if the file does not start with a GLB header.
-pub fn declared_length(file: &[u8]) -> Option<usize> {
+pub(crate) fn declared_length(file: &[u8]) -> Option<usize> {
     let length = file.strip_prefix(MAGIC)?.get(size_of_val(&VERSION)..)?.first_chunk()?;
     Some(u32::from_le_bytes(*length) as usize)
 }

@@ -162,7 +162,7 @@ impl<'a> Document<'a> {
 
 /// # Errors
 /// If the chunk is too large, or holds no JSON object.
-pub fn parse_json_chunk(text: &[u8]) -> anyhow::Result<Value> {
+pub(crate) fn parse_json_chunk(text: &[u8]) -> anyhow::Result<Value> {
     ensure!(
         text.len() <= JSON_BYTES_MAX,
         "its JSON has over {JSON_BYTES_MAX} bytes; export it with its data in the binary chunk"

@@ -18,11 +18,10 @@ mod unused;
 mod write;
 
 pub use accessor::{Accessor, ComponentType, Layout};
-pub use container::{Container, MAGIC, declared_length};
+pub use container::{Container, MAGIC};
 pub use decompress::COMPRESSION_EXTENSIONS;
-pub use document::{DECODED_BYTES_MAX, Document, Target, index_of, items, parse_json_chunk};
+pub use document::{DECODED_BYTES_MAX, Document, Target, index_of, items};
 pub use embedded::EmbeddedFile;
 pub use png::encode_png;
 pub use reader::Reader;
 pub use tables::{AccessorEntry, Tables, View};
-pub use unused::remove_unused;

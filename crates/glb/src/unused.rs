@@ -45,7 +45,7 @@ const BUFFERS: List = List { name: "buffers", references: &["bufferViews/*/buffe
 
 /// # Errors
 /// If a texture has no image, or an index is out of range.
-pub fn remove_unused(document: &mut Value) -> anyhow::Result<()> {
+pub(crate) fn remove_unused(document: &mut Value) -> anyhow::Result<()> {
     // A texture that lay only in a removed extension would be lost without a word.
     for (index, texture) in document["textures"].as_array().into_iter().flatten().enumerate() {
         let has_image = texture["source"].is_u64() || texture.pointer(WEBP_SOURCE).is_some();

@@ -23,12 +23,12 @@ pub fn collector(text: &str) -> Result<SocketAddr, String> {
 }
 
 /// Reads the address of a redirector.
-pub fn redirector(text: &str) -> Result<SocketAddr, String> {
+pub(crate) fn redirector(text: &str) -> Result<SocketAddr, String> {
     read(text, REDIRECTOR)
 }
 
 /// Reads the address of a redirector's metrics, which are for this machine unless it says otherwise.
-pub fn metrics(text: &str) -> Result<SocketAddr, String> {
+pub(crate) fn metrics(text: &str) -> Result<SocketAddr, String> {
     read(text, METRICS)
 }
 

@@ -39,7 +39,7 @@ use tokio_rustls::TlsAcceptor;
 use tower::Service as _;
 
 use kept_timer::KeptTimer;
-pub use limited_listener::{ConnectionSlot, LimitedListener};
+use limited_listener::LimitedListener;
 use opening::Opening;
 pub use proxies::Proxies;
 

@@ -16,7 +16,7 @@ const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 /// A listener with a connection limit. Further connections wait in the system's backlog. Once an address has so many
 /// that too few slots would be left for others, its further connections are closed.
 #[derive(Debug)]
-pub struct LimitedListener {
+pub(crate) struct LimitedListener {
     listener: TcpListener,
     places: Arc<Semaphore>,
     by_address: Arc<FairUse>,
@@ -25,21 +25,21 @@ pub struct LimitedListener {
 
 /// A connection's slot. Dropping it frees the slot.
 #[derive(Debug)]
-pub struct ConnectionSlot {
+pub(crate) struct ConnectionSlot {
     _permit: Option<OwnedSemaphorePermit>,
     _share: Reserved,
 }
 
 impl LimitedListener {
     /// Allows `places` connections at once. Trusted proxies may use all of them.
-    pub fn new(listener: TcpListener, places: usize, proxies: Proxies) -> Self {
+    pub(crate) fn new(listener: TcpListener, places: usize, proxies: Proxies) -> Self {
         let places = places.min(Semaphore::MAX_PERMITS);
         Self { listener, places: Arc::new(Semaphore::new(places)), by_address: FairUse::new(places), proxies }
     }
 
     /// Waits for a free slot, and then for the next connection. A connection that cannot be accepted is logged and
     /// skipped.
-    pub async fn next(&self) -> (TcpStream, SocketAddr, ConnectionSlot) {
+    pub(crate) async fn next(&self) -> (TcpStream, SocketAddr, ConnectionSlot) {
         // This never fails, because nobody closes the semaphore.
         let permit = Arc::clone(&self.places).acquire_owned().await.ok();
         loop {
@@ -57,7 +57,7 @@ impl LimitedListener {
     }
 
     /// Stops listening. Open connections go on, and keep their permits of the semaphore that this returns.
-    pub fn close(self) -> Arc<Semaphore> {
+    pub(crate) fn close(self) -> Arc<Semaphore> {
         self.places
     }
 }

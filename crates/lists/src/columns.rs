@@ -5,7 +5,7 @@ use anyhow::Context as _;
 use crate::delimited::{DELIMITERS, LINES_ABOVE_MAX, first_line, reader};
 
 /// Maximum number of columns, which is a spreadsheet's. A longer line is no header.
-pub const COLUMNS_MAX: usize = 16_384;
+pub(crate) const COLUMNS_MAX: usize = 16_384;
 /// A last row that no text has. If it turns up within a cell, that cell's quote was never closed.
 const END: &str = "\0";
 
@@ -33,7 +33,7 @@ pub struct Row<const N: usize> {
 
 /// All cells of a row, whichever table the row belongs to.
 #[derive(Debug)]
-pub struct Record {
+pub(crate) struct Record {
     /// The line in which it begins.
     pub line: usize,
     pub cells: Vec<String>,
@@ -65,17 +65,17 @@ impl<const N: usize> Header<N> {
     }
 
     /// The header of a table that has none: the wanted columns are the first `N`.
-    pub fn absent(delimiter: char) -> Self {
+    pub(crate) fn absent(delimiter: char) -> Self {
         Self { line: 0, names: vec![String::new(); N], places: std::array::from_fn(Some), delimiter }
     }
 
     /// The header in a line that is known to be one, without wanted columns.
-    pub fn of_line(line: usize, content: &str, delimiter: char) -> Self {
+    pub(crate) fn of_line(line: usize, content: &str, delimiter: char) -> Self {
         Self { line, names: cells_of(content, delimiter), places: [None; N], delimiter }
     }
 
     /// The same header with other wanted columns.
-    pub fn with_places<const M: usize>(&self, places: [Option<usize>; M]) -> Header<M> {
+    pub(crate) fn with_places<const M: usize>(&self, places: [Option<usize>; M]) -> Header<M> {
         Header { line: self.line, names: self.names.clone(), places, delimiter: self.delimiter }
     }
 
@@ -112,13 +112,13 @@ impl<const N: usize> Header<N> {
     }
 
     /// The lines above it that have text. Each line is split on its own, because a title may have a stray quote.
-    pub fn records_above(&self, text: &str) -> impl Iterator<Item = Record> {
+    pub(crate) fn records_above(&self, text: &str) -> impl Iterator<Item = Record> {
         let above = first_lines(text).take_while(|(line, _)| *line < self.line);
         above.map(|(line, content)| Record { line, cells: cells_of(content, self.delimiter) })
     }
 
     /// The rows below it, unchecked.
-    pub fn records_below(&self, text: &str) -> impl Iterator<Item = Record> {
+    pub(crate) fn records_below(&self, text: &str) -> impl Iterator<Item = Record> {
         let start = text.split_inclusive('\n').take(self.line).map(str::len).sum();
         let below = text[start..].trim_start_matches('\u{feff}');
         let records =

@@ -14,8 +14,9 @@ use sn17_lists::prompt_set::pictures::fitted;
 use sn17_llm::without_key;
 use sn17_picture::Picture;
 
+use crate::Environment;
+use crate::pictures::ImageServer;
 use crate::prompt_writer::args::{Model, RUN_TIME, WriterArgs};
-use crate::{Environment, ImageServer};
 
 /// The variables from which an image server may get its key.
 const KEY_VARIABLES: [&str; 2] = ["SN17_PICTURE_KEY", "OPENAI_API_KEY"];

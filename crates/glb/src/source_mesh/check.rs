@@ -3,7 +3,8 @@
 use anyhow::{Context as _, ensure};
 use serde_json::Value;
 
-use crate::{Container, declared_length, parse_json_chunk};
+use crate::container::{Container, declared_length};
+use crate::document::parse_json_chunk;
 
 /// Returns the file's chunks and its parsed JSON.
 ///

@@ -12,7 +12,9 @@ use std::borrow::Cow;
 use anyhow::Context as _;
 use serde_json::Value;
 
-use crate::{Container, declared_length, parse_json_chunk};
+use crate::container::{Container, declared_length};
+use crate::document::parse_json_chunk;
+use crate::unused::remove_unused;
 
 /// The file with the same geometry, materials and pixels, and without metadata. It is unchanged if it has none.
 ///
@@ -24,7 +26,7 @@ pub fn glb_without_metadata(file: &[u8]) -> anyhow::Result<Cow<'_, [u8]>> {
 
     let mut document = given.clone();
     members::remove_unknown(&mut document)?;
-    crate::remove_unused(&mut document)?;
+    remove_unused(&mut document)?;
     let binary = buffers::clean(&mut document, glb.binary)?;
 
     // Of two members with one name the parser has seen only the last, and the text still holds the first.

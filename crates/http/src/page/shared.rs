@@ -6,14 +6,14 @@ use base64::engine::general_purpose::STANDARD;
 use crate::page::{ASSETS, asset, hash};
 
 /// As the policy of the main page, but any other page may embed these.
-pub const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
+pub(crate) const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
      connect-src 'self'; worker-src 'self'; base-uri 'none'; form-action 'none'";
 /// What is said of an address without a result.
-pub const GONE: &str =
+pub(crate) const GONE: &str =
     "Nothing is shared at this URL. The owner may have stopped sharing, or the link has expired.";
 
 /// Width and height of the frame that shows a public result in another page, in pixels.
-pub const FRAME_PX: u32 = 480;
+pub(crate) const FRAME_PX: u32 = 480;
 
 const UNTITLED: &str = "An object made from an image";
 /// A heading, and the files under it: each with its path, its name and its use.
@@ -144,7 +144,7 @@ impl Object<'_> {
 
     /// A page that holds the viewer and this SPZ in gzip.
     #[must_use]
-    pub fn one_file(&self, spz: &[u8]) -> String {
+    pub(crate) fn one_file(&self, spz: &[u8]) -> String {
         let head = format!(
             r#"<style>{}</style><script type="module" src="{}"></script>"#,
             content("shared.css"),
@@ -209,7 +209,7 @@ pub fn title(prompt: Option<&str>) -> &str {
 
 /// HTML that shows the public result at this URL in another page.
 #[must_use]
-pub fn snippet(url: &str, prompt: Option<&str>) -> String {
+pub(crate) fn snippet(url: &str, prompt: Option<&str>) -> String {
     frame(url, prompt, FRAME_PX, FRAME_PX)
 }
 

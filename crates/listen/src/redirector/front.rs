@@ -29,7 +29,8 @@ use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::watch;
 use tokio_io_timeout::TimeoutStream;
 
-use crate::{LimitedListener, Proxies};
+use crate::Proxies;
+use crate::limited_listener::LimitedListener;
 
 /// Maximum number of open connections; further ones wait in the system's backlog. Each takes up to 128 KiB in the
 /// kernel (Linux doubles the receive buffer) and 40 KiB in this process, so that all together stay within 350 MiB
