@@ -27,6 +27,8 @@ const HOST: &str = "ministack";
 /// Those at once: they wait for the engine more than they compute.
 const ADAPTERS_THREADS: &str = "16";
 const RUN_LIMIT: Duration = Duration::from_secs(1800);
+/// Each test of `sn17-aws` deploys stacks of its own, which takes minutes on two cores.
+const OPERATING_LIMIT: Duration = Duration::from_secs(3600);
 
 /// Installs the tools that deploy and use a stack, and tests the templates' transform.
 pub(crate) fn without_compiler(workspace: &Workspace, report: &Report) {
@@ -88,7 +90,7 @@ fn test_adapters(workspace: &Workspace, programs: &Programs, report: &Report) {
 fn test_operating(workspace: &Workspace, programs: &Programs, report: &Report) {
     let Some(program) = programs.suite(OPERATING) else { return };
     let local = Local::named(workspace, "aws-operating");
-    libtest::run(report, &program.suite, HOST, RUN_LIMIT, || {
+    libtest::run(report, &program.suite, HOST, OPERATING_LIMIT, || {
         let endpoint =
             local.start(workspace, &[("THROTTLE_BULK_CALLS", "true")], |engine| Ok(engine.endpoint()))?;
         let release = local.folder().join("release");
