@@ -5,7 +5,7 @@ use serde_json::json;
 
 use crate::account::Account;
 use crate::sdk;
-use crate::table_format::{key, read_row, write_row};
+use crate::table_format::{FORMAT, key, read_row, write_row};
 
 const SORT: &str = "upgrade";
 
@@ -25,7 +25,12 @@ impl Note {
     }
 
     pub(super) fn write(&self, account: &Account, table: &str) -> anyhow::Result<()> {
-        let attributes = json!({ "resumes": { "BOOL": self.resumes }, "roll_back": { "S": self.roll_back } });
+        let attributes = json!({
+            // The earlier release must be able to create a backup until the table's own format is raised.
+            "v": { "S": (FORMAT - 1).to_string() },
+            "resumes": { "BOOL": self.resumes },
+            "roll_back": { "S": self.roll_back },
+        });
         write_row(account, table, SORT, attributes)
             .with_context(|| format!("cannot note the upgrade in the table {table}: run the command again"))
     }

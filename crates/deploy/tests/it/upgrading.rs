@@ -118,6 +118,7 @@ fn an_upgrade_keeps_the_queued_work_though_each_step_is_interrupted() {
     // Until the format is raised, the operator can give the upgrade up.
     operator.kills(DEPLOY, "waiting for verdicts");
     assert_eq!(state(&operator), "paused in format 7");
+    assert_eq!(row(&operator, table_format::PARTITION, "upgrade")["v"]["S"], "7");
     operator.succeeds("sn17-aws resume", "is running");
 
     operator.kills(DEPLOY, "waiting for open tasks");
