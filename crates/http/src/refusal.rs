@@ -31,8 +31,8 @@ pub(crate) struct Refusal {
     pub(crate) kind: ProblemKind,
     /// Its label in metrics.
     pub(crate) reason: &'static str,
-    /// The id of the invariant that it enforces, such as `AU-1`; empty if there is none. `ARCHITECTURE.md` lists
-    /// them.
+    /// The id of the invariant that it enforces, such as `AU-1`; empty if there is none. The ids are listed in
+    /// `docs/internals/invariants.md`.
     pub(crate) invariant: &'static str,
     /// What the sender is told.
     pub(crate) words: Words,

@@ -1,4 +1,4 @@
-//! Sees every commit and every answer, and checks the invariants of ARCHITECTURE.md on them.
+//! Sees every commit and every answer, and checks the invariants (`docs/internals/invariants.md`) on them.
 //!
 //! It repeats each commit on a ledger of its own, which the store must agree with. The laws of the simulated season are
 //! checked there. `commits` adds those that need to know what was sent, `answers` what clients and miners are told, and
