@@ -160,7 +160,7 @@ async fn a_repeated_request_is_one_task_and_a_deleted_task_is_gone(host: Host) {
 }
 
 /// Not on every host: the shared deployment ends a task a second after its first result, and a choice needs two.
-/// `xtask/src/test/on_demand.rs` checks the same on Lambda and the edges, whose tasks wait there.
+/// `tests/it/on_demand_stack.rs` checks the same on Lambda and the edges, whose tasks wait there.
 #[tokio::test]
 async fn a_preferred_result_is_downloaded_until_the_choice_is_withdrawn() {
     let policy =

@@ -1,4 +1,4 @@
-//! The port for small typed records, which hold the state that the frozen items have no place for.
+//! The port for small typed records, which hold the state that needs no index.
 //!
 //! Adapters implement [`Records`] on JSON texts. Use cases read records with [`read`] and [`list`], and change records in a
 //! transaction. [`write()`] stores a checkpoint without a retry, and [`update`] serves programs that have a store but no `App`.

@@ -1,4 +1,4 @@
-//! The one retry loop for write conflicts.
+//! The use cases' retry loop for write conflicts. A ledger also retries the conflicts of a decision's items.
 
 use crate::port_error::{PortError, PortErrorKind, PortResult};
 

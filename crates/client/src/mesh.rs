@@ -128,7 +128,7 @@ impl Files {
 impl MeshArgs {
     pub(crate) fn options(self) -> ExportOptions {
         ExportOptions {
-            // Released versions accept any larger budget.
+            // A larger budget is accepted, and means the largest.
             triangles: self.triangles.map(|budget| budget.min(*TRIANGLES.end())),
             scale: self.size.map(Scale::LongestSide).or(self.height.map(Scale::Height)),
             origin: self.origin.map(|origin| match origin {
@@ -167,7 +167,7 @@ fn texture_formats() -> impl TypedValueParser<Value = TextureFormat> {
         .try_map(|name| name.parse::<TextureFormat>())
 }
 
-/// A plain number may exceed the largest budget of a cell, as in released versions.
+/// A plain number may exceed the largest budget of a cell.
 fn triangles(text: &str) -> Result<u32, String> {
     let plain = text.parse().ok().filter(|budget| budget >= TRIANGLES.start());
     plain.or_else(|| measures::read_triangles(text.trim())).ok_or_else(|| {
@@ -183,7 +183,7 @@ fn length_with_warning(text: &str) -> Result<f32, String> {
     Ok(length)
 }
 
-/// A plain number keeps the meaning that it has in released versions, although a cell rejects `1.250` and `1e3`.
+/// A plain number is read as millimetres, although a cell rejects `1.250` and `1e3`.
 pub(crate) fn millimetres(text: &str) -> Result<f32, String> {
     let plain = text
         .trim()

@@ -53,7 +53,7 @@ pub struct Usage {
     pub webhook_secret: String,
 }
 
-/// The frozen [`Usage`], and what came after it.
+/// A key's [`Usage`], with the members that only some keys or networks have.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct UsageReply {

@@ -35,7 +35,7 @@ async fn measure(app: &App, rules: FleetRules, has_announced: bool) -> PortResul
         messages += queue.backlog(name).await?;
     }
     let has_scored = noted_pace(app, 0).await.last_scored >= app.now();
-    // Containers announce themselves only in a competition, and only since 0.8.0. Without a function, a score is a sign of them too.
+    // Containers announce themselves only in a competition. Without a function, a score is a sign of them too.
     let has_worker = if rules.has_function {
         app.policy.makes_duels().then_some(has_announced)
     } else {

@@ -46,12 +46,11 @@ pub enum StatusScope {
     Process,
 }
 
-/// The answer of `/admin/status`: the released figures, and those added since.
+/// The answer of `/admin/status`: the network's figures, with its health and further details.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct FullStatus {
     #[serde(flatten)]
     pub figures: Status,
-    /// None from an earlier release.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub health: Option<Health>,
     /// None while the network runs.

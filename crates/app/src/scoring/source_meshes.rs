@@ -15,7 +15,7 @@ use crate::ports::{BlobKey, Disposition, PortErrorKind, PortResult};
 use crate::scoring::scorer::Scorer;
 use crate::transaction::transact;
 
-/// Handles a scoring message for a settled submission. `Effect` is frozen, so the check has no message type of its own.
+/// Handles a scoring message for a settled submission. The check has no message type of its own.
 pub(crate) async fn check_source_mesh(
     app: &App,
     task: TaskId,

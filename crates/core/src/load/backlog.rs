@@ -16,7 +16,7 @@ pub struct Backlog {
     pub at: UnixMs,
     /// The results that no scorer has taken yet.
     pub waiting: u64,
-    /// The messages that a client's new result would wait for. With workers up to 0.7.0, these are all messages.
+    /// The messages that a client's new result would wait for.
     pub ahead_of_clients: u64,
     /// The registered miners.
     pub miners: usize,

@@ -22,7 +22,7 @@ use crate::on_demand::{ask, deliver, pull, task};
 use crate::teams::add_key;
 use crate::world::{Answer, FORM, World, form, measured, miner, world, world_on_demand};
 
-/// This miner reports views and options. The other one is a released miner.
+/// This miner reports views and options. The other miner reports neither.
 const ABLE: u8 = 1;
 const PLAIN: u8 = 2;
 

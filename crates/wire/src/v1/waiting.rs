@@ -70,7 +70,7 @@ impl Waiting {
         Self { reason, blocked: false, fails_at: None, miners: Vec::new(), no_miner_online: false }
     }
 
-    /// That of a competition's task while no miner is online. Released clients cancel a blocked task, so it is not blocked.
+    /// That of a competition's task while no miner is online. Clients may cancel a blocked task, so it is not blocked.
     #[must_use]
     pub fn without_miners(fails_at: UnixMs) -> Self {
         Self {

@@ -17,7 +17,7 @@ use crate::http::{self, Response};
 use crate::wait::eventually;
 use crate::{list_file, object};
 
-/// A report of 0.7.0 lists at most 16 parked jobs. This is also the concurrency: with less room than tasks, the network's order
+/// This generator's report lists at most 16 parked jobs. This is also the concurrency: with less room than tasks, the network's order
 /// would decide which jobs are bought, and the model does not cover that order.
 pub(crate) const JOBS_MAX: usize = 16;
 

@@ -47,7 +47,7 @@ const PARAMETERS: [Name; 10] = [
     CURSOR,
 ];
 
-/// The frozen `TaskPage`, whose tasks have the members that came later.
+/// A `TaskPage` whose tasks have all the members of a [`TaskReply`].
 #[derive(serde::Serialize)]
 struct Page {
     tasks: Vec<TaskReply>,
