@@ -24,7 +24,7 @@ pub enum JobError {
     #[error("cannot decode the prompt image")]
     PromptPicture(#[from] PictureError),
     /// Rendering failed on our side: the device failed, or it took too long. A splat that is too costly to render is
-    /// not an error but [`Measured::Invalid`](crate::Measured::Invalid).
+    /// not an error but a finding of an invalid splat.
     #[error(transparent)]
     Render(#[from] RenderError),
     /// A view cannot be written as PNG.

@@ -8,7 +8,7 @@
 //!
 //! ```
 //! use sn17_core::ss58;
-//! use crate::sr25519;
+//! use sn17_wire::sr25519;
 //!
 //! // Real secrets and the randomness of a signature come from the operating system.
 //! let miner = sr25519::Keypair::from_mini_secret(&[7; 32]);
