@@ -14,9 +14,7 @@ use sn17_teams::model::library::catalogue::Progress;
 use sn17_teams::model::library::folding::fold;
 use sn17_wire::labels;
 use sn17_wire::names::Name;
-#[cfg(feature = "openapi")]
-use sn17_wire::v1::TaskPage;
-use sn17_wire::v1::{Status, TaskReply, read_day, read_status};
+use sn17_wire::v1::{Status, TaskPage, read_day, read_status};
 
 use super::task_response::body_of;
 use super::{number, paths};
@@ -46,13 +44,6 @@ const PARAMETERS: [Name; 10] = [
     LIMIT,
     CURSOR,
 ];
-
-/// A `TaskPage` whose tasks have all the members of a [`TaskReply`].
-#[derive(serde::Serialize)]
-struct Page {
-    tasks: Vec<TaskReply>,
-    next_cursor: Option<String>,
-}
 
 /// List and search tasks
 ///
@@ -103,7 +94,7 @@ pub(super) async fn list(
     let found = Box::pin(server.app.find_tasks(&caller, &filter, before, tasks_max)).await?;
     let next_cursor = found.next.map(|position| format!("{}.{}", position.created.0, position.task));
     let link = next_cursor.as_deref().and_then(|cursor| next_link(&parts, limit, cursor));
-    let mut response = json(&Page { tasks: found.tasks.iter().map(body_of).collect(), next_cursor });
+    let mut response = json(&TaskPage { tasks: found.tasks.iter().map(body_of).collect(), next_cursor });
     if let Some(link) = link {
         response.headers_mut().insert("link", link);
     }
