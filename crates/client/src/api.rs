@@ -19,7 +19,7 @@ use sn17_program::proxy::{self, Proxy};
 use sn17_program::terminal::printable;
 use sn17_program::trust::{self, Trust};
 use sn17_wire::labels::Labels;
-use sn17_wire::v1::{Problem, ShareBody, Status, TaskReply, TaskResult, UsageReply, Waiting, Warning};
+use sn17_wire::v1::{Problem, ShareBody, Status, TaskReply, TaskResult, Usage, Waiting, Warning};
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
@@ -124,11 +124,6 @@ impl Api {
         Self { how_to_start, ..self }
     }
 
-    /// Asks what the key may do. It tries again only if the server says when, so a wrong address is told at once.
-    pub async fn usage(&self) -> anyhow::Result<sn17_wire::v1::Usage> {
-        Ok(self.account().await?.usage)
-    }
-
     /// Reads the JSON at a path of the API.
     pub async fn get<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {
         self.call(self.request(Method::GET, path)?).await
@@ -138,7 +133,7 @@ impl Api {
     pub(super) async fn create_once(
         &self,
         order: Order<'_>,
-        account: &UsageReply,
+        account: &Usage,
         idempotency_key: &str,
     ) -> anyhow::Result<Ordered> {
         let request = TaskRequest::new(order, &Controls::default(), account)?;
@@ -298,18 +293,18 @@ pub(super) fn task_id(text: &str) -> anyhow::Result<TaskId> {
 }
 
 /// That the library is nearly full, or full.
-pub(super) fn warning(account: &UsageReply) -> Option<String> {
+pub(super) fn warning(account: &Usage) -> Option<String> {
     Some(format!("warning: {}", printable(account.library.as_ref()?.warning.as_ref()?)))
 }
 
-pub(super) fn tell_warning(account: &UsageReply) {
+pub(super) fn tell_warning(account: &Usage) {
     if let Some(warning) = warning(account) {
         eprintln!("{warning}");
     }
 }
 
 /// What a user should know who asks for a task with these labels.
-pub(super) fn remark(account: &UsageReply, labels: &Labels) -> Option<String> {
+pub(super) fn remark(account: &Usage, labels: &Labels) -> Option<String> {
     if account.library.is_none() && *labels != Labels::default() {
         return Some("this network is a competition, and keeps no names or tags".to_owned());
     }
@@ -414,7 +409,7 @@ mod tests {
     async fn a_stopped_local_network_is_reported_without_causes() {
         sn17_program::choose_tls_library();
         let api = Api::new(&sn17_test_support::harness::closed_url(), "key", &Trust::default()).unwrap();
-        let error = api.with_start_advice(Some("start it".to_owned())).usage().await.unwrap_err();
+        let error = api.with_start_advice(Some("start it".to_owned())).account().await.unwrap_err();
         assert!(format!("{error:#}").ends_with("cannot be reached (start it)"), "{error:#}");
         assert!(CallError::may_pass(&error));
     }

@@ -120,7 +120,7 @@ pub fn run(LoginArgs { link, access: args }: &LoginArgs) -> anyhow::Result<()> {
         }
         login.key = secret.into();
         let account = login.api()?.account().await?;
-        Ok(Admission { key: login.key.clone(), owner: account.usage.key.owner, team: account.team })
+        Ok(Admission { key: login.key.clone(), owner: account.key.owner, team: account.team })
     })?;
     login.key = key;
     file.parent()

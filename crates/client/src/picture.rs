@@ -15,7 +15,7 @@ use sn17_environment::{from_home, trimmed};
 pub(super) use sn17_lists::image::named_by;
 use sn17_lists::image::{OTHER_EXTENSIONS, scheme};
 use sn17_picture::{Frame, Picture, PictureError};
-use sn17_wire::v1::{CreateTask, FieldError, ImageSource, UsageReply, Warning};
+use sn17_wire::v1::{CreateTask, FieldError, ImageSource, Usage, Warning};
 
 const IMAGE_SCALED: &str = "image_scaled";
 /// Maximum size of all images in one request. Lambda accepts 6 MB, and may base64-encode the base64 images once more.
@@ -72,7 +72,7 @@ impl Source {
 }
 
 /// The limits of the images that a network passes to its miners. Without an account, those of the default policy.
-pub(super) fn frame_of(account: Option<&UsageReply>) -> Frame {
+pub(super) fn frame_of(account: Option<&Usage>) -> Frame {
     let usual = TaskRules::default();
     let bytes_max = account.and_then(|account| account.image_bytes_max).unwrap_or(usual.image_bytes_max);
     Frame {

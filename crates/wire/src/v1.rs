@@ -39,7 +39,7 @@ pub use waiting::{MinerState, Waiting};
 pub use warning::Warning;
 
 /// An API key's limits and usage.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Usage {
     /// The API key.
@@ -51,38 +51,26 @@ pub struct Usage {
     pub storage: Option<Storage>,
     /// The secret that signs the webhooks of its tasks (Standard Webhooks).
     pub webhook_secret: String,
-}
-
-/// A key's [`Usage`], with the members that only some keys or networks have.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct UsageReply {
-    /// The members of every network.
-    #[serde(flatten)]
-    pub usage: Usage,
-    /// The key's team.
+    /// The key's team, if it is in one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
     pub team: Option<String>,
-    /// Only a network on demand has one, and takes names, tags and a choice of miners.
+    /// On-demand networks only.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(value_type = LibraryState))]
     pub library: Option<LibraryState>,
-    /// What the key's tasks have cost so far. None if none has had a paid call.
+    /// What the key's tasks have cost so far, if one has had a paid call.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(value_type = Cost))]
     pub cost: Option<Cost>,
-    /// The longest side, in pixels, of the images that miners get. Absent if the limit is the default.
+    /// The longest side, in pixels, of the images that miners get. Absent if the limit is the default of 1024.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
     pub image_pixels_max: Option<u32>,
-    /// The size, in bytes, of the images that miners get. Absent if the limit is the default.
+    /// The size, in bytes, of the images that miners get. Absent if the limit is the default of 2 MiB.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
     pub image_bytes_max: Option<usize>,
-}
-
-impl UsageReply {
-    /// A reply with nothing added.
-    #[must_use]
-    pub const fn new(usage: Usage) -> Self {
-        Self { usage, team: None, library: None, cost: None, image_pixels_max: None, image_bytes_max: None }
-    }
 }
 
 /// The body of the webhook that is sent when a task has ended.
@@ -145,7 +133,6 @@ pub fn timestamp(at: UnixMs) -> String {
     time.format(&Rfc3339).unwrap_or_default()
 }
 
-/// For `skip_serializing_if`.
 /// For `skip_serializing_if`.
 #[must_use]
 pub const fn is_zero(count: &u64) -> bool {

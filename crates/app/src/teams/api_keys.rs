@@ -257,7 +257,17 @@ impl App {
             });
         }
         let key = UsedKey { owner: caller.key.owner.clone(), prefix: caller.key.prefix.clone() };
-        Ok(Usage { key, limits, storage: None, webhook_secret: self.keys.webhook_secret(&caller.hash) })
+        Ok(Usage {
+            key,
+            limits,
+            storage: None,
+            webhook_secret: self.keys.webhook_secret(&caller.hash),
+            team: None,
+            library: None,
+            cost: None,
+            image_pixels_max: None,
+            image_bytes_max: None,
+        })
     }
 }
 

@@ -128,7 +128,7 @@ impl<'a> Journey<'a> {
     }
 
     async fn run(&mut self) -> anyhow::Result<()> {
-        let receiver = Receiver::start(&self.api.usage().await?.webhook_secret).await?;
+        let receiver = Receiver::start(&self.api.account().await?.webhook_secret).await?;
         let (text, shared_page) = self.ask_in_words(&receiver).await?;
         self.ask_by_picture().await?;
         let duels = self.fight().await?;

@@ -4,7 +4,7 @@ use reqwest::{Method, Url};
 use secrecy::SecretString;
 use serde::Deserialize;
 use serde_json::json;
-use sn17_wire::v1::{GeneratorList, TaskReply, UsageReply};
+use sn17_wire::v1::{GeneratorList, TaskReply, Usage};
 
 use super::Api;
 use super::error::CallError;
@@ -42,8 +42,8 @@ pub(crate) fn tag_filter(tags: &[String]) -> anyhow::Result<Option<(&'static str
 }
 
 impl Api {
-    /// [`usage`](Self::usage), with the key's team and the library.
-    pub(crate) async fn account(&self) -> anyhow::Result<UsageReply> {
+    /// Asks what the key may do. It tries again only if the server says when, so a wrong address is told at once.
+    pub async fn account(&self) -> anyhow::Result<Usage> {
         self.parse(&self.send_often(self.request(Method::GET, "/v1/usage")?, 1).await?)
     }
 

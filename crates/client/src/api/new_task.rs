@@ -9,7 +9,7 @@ use sn17_picture::Frame;
 use sn17_program::host;
 use sn17_teams::model::file_name::folded;
 use sn17_teams::model::id::AssetId;
-use sn17_wire::v1::{UsageReply, Warning};
+use sn17_wire::v1::{Usage, Warning};
 
 use super::error::CallError;
 use super::{Api, Failure, NO_CHOICE, OWN_CLOCK, Order, Ordered, task_id};
@@ -50,7 +50,7 @@ impl TaskRequest {
     pub(crate) fn for_network(
         mut order: Order<'_>,
         controls: &Controls,
-        account: &UsageReply,
+        account: &Usage,
     ) -> anyhow::Result<Self> {
         if account.library.is_none() {
             anyhow::ensure!(order.generators.is_empty(), NO_CHOICE);
@@ -62,7 +62,7 @@ impl TaskRequest {
     }
 
     /// Scales the images to the limits of the account's network.
-    pub(super) fn new(order: Order<'_>, controls: &Controls, account: &UsageReply) -> anyhow::Result<Self> {
+    pub(super) fn new(order: Order<'_>, controls: &Controls, account: &Usage) -> anyhow::Result<Self> {
         let frame = frame_of(Some(account));
         let default_frame = frame_of(None);
         let mut request = Self::within(order, controls, frame)?;

@@ -10,7 +10,7 @@ use sn17_teams::model::batch::api::{ListRow, PlanRequest};
 use sn17_teams::model::batch::estimate::Estimate;
 use sn17_teams::model::id::BatchId;
 use sn17_wire::labels::read_tags;
-use sn17_wire::v1::{TaskReply, UsageReply, Warning};
+use sn17_wire::v1::{TaskReply, Usage, Warning};
 use tokio::sync::Mutex;
 
 use super::batch_state::{AssetLink, Batch};
@@ -77,7 +77,7 @@ pub(crate) struct ListRun<'a> {
     pub(super) receipts: Receipts,
     /// The batches in the journal that the network has for this login.
     pub(super) known_batches: BTreeSet<BatchId>,
-    pub(super) account: UsageReply,
+    pub(super) account: Usage,
     /// `None` if the network has no batches.
     pub(super) batch: Option<Batch>,
     /// `None` if the batch is downloaded without a list.
@@ -255,7 +255,7 @@ impl<'a> ListRun<'a> {
         lines.push(format!("{}: {}", self.name, self.tally()));
 
         let to_make = self.places(&State::ToMake).len();
-        for limit in &self.account.usage.limits {
+        for limit in &self.account.limits {
             let left = limit.limit.map(|most| most.saturating_sub(limit.used.unwrap_or(0)));
             if let Some(left) = left.filter(|left| to_make > *left as usize) {
                 lines.push(format!(

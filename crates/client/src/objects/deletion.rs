@@ -81,7 +81,7 @@ pub(super) async fn delete(api: &Api, objects: &[String], is_confirmed: bool) ->
 }
 
 async fn confirm_for_colleagues(api: &Api, ids: &[String]) -> anyhow::Result<()> {
-    let owner = api.account().await?.usage.key.owner;
+    let owner = api.account().await?.key.owner;
     let is_colleagues =
         |task: &TaskReply| task.asked_by.as_ref().is_some_and(|requester| *requester != owner);
     let mut tasks = Vec::new();

@@ -1,10 +1,9 @@
-//! Describes the members that libraries, teams, prices and choices add to the bodies of other routes.
+//! Describes the members of a new task and of a miner's history whose schemas `sn17-wire` does not derive.
 
 #![expect(dead_code, reason = "these types are only described")]
 
 use std::collections::BTreeMap;
 
-use sn17_wire::v1::{Cost, LibraryState};
 use utoipa::openapi::{RefOr, Schema};
 use utoipa::{PartialSchema as _, ToSchema};
 
@@ -53,20 +52,6 @@ struct OfForm {
 }
 
 #[derive(ToSchema)]
-struct OfUsage {
-    /// The key's team, if it is in one.
-    team: String,
-    /// On-demand networks only.
-    library: LibraryState,
-    /// What the key's tasks have cost so far, if one has had a paid call.
-    cost: Cost,
-    /// The longest side, in pixels, of the images that miners get. Absent if the limit is the default of 1024.
-    image_pixels_max: u32,
-    /// The size, in bytes, of the images that miners get. Absent if the limit is the default of 2 MiB.
-    image_bytes_max: usize,
-}
-
-#[derive(ToSchema)]
 struct OfMiner {
     #[schema(inline)]
     status: MinerStatus,
@@ -97,7 +82,6 @@ pub(super) fn add_to(schemas: &mut BTreeMap<String, RefOr<Schema>>) {
         ("CreateTaskBody", OfBody::schema()),
         ("CreateTaskForm", OfForm::schema()),
         ("MinerReply", OfMiner::schema()),
-        ("Usage", OfUsage::schema()),
     ];
     for (name, addition) in additions {
         if let Some(RefOr::T(Schema::Object(body))) = schemas.get_mut(name)

@@ -12,7 +12,7 @@ use sn17_core::policy::TaskRules;
 use sn17_teams::model::library::room::Library;
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::TaskReply;
-use sn17_wire::v1::{Usage, UsageReply};
+use sn17_wire::v1::Usage;
 
 use super::task_response::body_of;
 use super::{answer, read_id, unknown_task};
@@ -70,16 +70,20 @@ pub(super) async fn usage(
     Known(caller): Known<Caller>,
 ) -> Result<Response, Refusal> {
     let storage = Some(server.app.storage(&caller).await?);
-    let mut reply = UsageReply::new(Usage { storage, ..server.app.usage(&caller).await? });
-    reply.library = server.app.active_library().await?.as_ref().map(Library::state);
-    reply.team = caller.team.as_deref().map(str::to_owned);
-    reply.cost = server.app.cost_of_account(caller.account).await?;
+    let quotas = server.app.usage(&caller).await?;
+    let library = server.app.active_library().await?.as_ref().map(Library::state);
+    let cost = server.app.cost_of_account(caller.account).await?;
     let rules = &server.app.policy().tasks;
     let defaults = TaskRules::default();
-    reply.image_pixels_max =
-        Some(rules.image_pixels_max).filter(|pixels| *pixels != defaults.image_pixels_max);
-    reply.image_bytes_max = Some(rules.image_bytes_max).filter(|bytes| *bytes != defaults.image_bytes_max);
-    let mut response = json(&reply);
+    let mut response = json(&Usage {
+        storage,
+        team: caller.team.as_deref().map(str::to_owned),
+        library,
+        cost,
+        image_pixels_max: Some(rules.image_pixels_max).filter(|pixels| *pixels != defaults.image_pixels_max),
+        image_bytes_max: Some(rules.image_bytes_max).filter(|bytes| *bytes != defaults.image_bytes_max),
+        ..quotas
+    });
     response.headers_mut().insert(CACHE_CONTROL, SECRET);
     Ok(response)
 }
