@@ -51,8 +51,7 @@ pub enum StatusScope {
 pub struct FullStatus {
     #[serde(flatten)]
     pub figures: Status,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub health: Option<Health>,
+    pub health: Health,
     /// None while the network runs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mode: Option<Mode>,
@@ -142,7 +141,7 @@ impl App {
         self.write_counts().await;
         Ok(FullStatus {
             figures,
-            health: Some(self.health().await?),
+            health: self.health().await?,
             mode,
             disk: self.ports.blobs.disk_space(),
             weights: self.record(ONLY).await?.map(|note: weights::WeightsNote| note.shown),
@@ -158,9 +157,7 @@ impl App {
     /// Adds the warnings, which depend on the options that the running network was started with.
     pub async fn with_warnings(&self, mut status: FullStatus) -> PortResult<FullStatus> {
         status.warnings.extend(self.memory.scoring_obstacle.lock().clone());
-        if let Some(health) = &status.health {
-            status.warnings.extend(health.warnings(status.figures.miners, needs_own_miners(self)));
-        }
+        status.warnings.extend(status.health.warnings(status.figures.miners, needs_own_miners(self)));
         // The weights are recorded only for a validator that is registered on a chain.
         let pays_on_chain = status.weights.is_some() && self.policy.makes_duels();
         // An unreadable bucket must not hide the rest of the status.

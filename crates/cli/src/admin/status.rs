@@ -58,7 +58,7 @@ pub(crate) fn show_status(args: StatusArgs) -> anyhow::Result<()> {
     print!("{}", miner_text(&status.miner_states, status.figures.open_tasks > 0));
     print!("{}", status.library.as_ref().map(library_text).unwrap_or_default());
     print!("{}", status.disk.as_ref().map(disk_text).unwrap_or_default());
-    print!("{}", status.health.as_ref().map(super::health::health_text).unwrap_or_default());
+    print!("{}", super::health::health_text(&status.health));
     print!("{}", text(&status.figures, now));
     Ok(())
 }
@@ -71,10 +71,7 @@ impl Admin {
             Self::Store(app) => {
                 let status = app.network_status(StatusScope::Process).await?;
                 let full = app.full_status(Status { uptime_secs: None, verdicts: None, ..status }).await?;
-                Ok(FullStatus {
-                    health: full.health.map(|health| Health { miners_online: 0, ..health }),
-                    ..full
-                })
+                Ok(FullStatus { health: Health { miners_online: 0, ..full.health }, ..full })
             }
         }
     }
