@@ -4,6 +4,7 @@ pub mod csv;
 pub mod feed;
 
 use serde::{Deserialize, Serialize};
+use sn17_core::miner::activity::MinerActivity;
 use sn17_core::state::{SubmissionState, TaskKind};
 use sn17_core::verdicts::{Shown, Warning};
 
@@ -21,6 +22,11 @@ pub struct MinerReply {
     pub next: Option<u64>,
     /// The alerts, latest first. Only on the first page.
     pub alerts: Vec<MinerAlert>,
+    /// What the miner is doing. Only in a competition, and only on the first page.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    // `sn17-core` derives no schemas, so `sn17-http` replaces this placeholder.
+    #[cfg_attr(feature = "openapi", schema(value_type = Object))]
+    pub status: Option<MinerActivity>,
 }
 
 /// The public outcome of a submission.

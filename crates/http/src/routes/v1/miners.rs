@@ -8,10 +8,8 @@ use axum::http::HeaderValue;
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use axum::response::Response;
 use futures_util::{StreamExt as _, stream};
-use serde::Serialize;
 use sn17_app::App;
 use sn17_app::ports::{BlobRead, PortResult};
-use sn17_core::miner::activity::MinerActivity;
 use sn17_core::{Hotkey, ss58};
 use sn17_wire::history::{MinerAlert, MinerReply, MinerVerdict, csv, feed};
 
@@ -30,14 +28,6 @@ const PAGE_MAX: u64 = 200;
 const CSV_PART: u64 = 784;
 /// The highest whole number that every reader of JSON takes as it is.
 const NUMBER_MAX: u64 = (1 << 53) - 1;
-
-#[derive(Serialize)]
-struct MinerResponse {
-    #[serde(flatten)]
-    history: MinerReply,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    status: Option<MinerActivity>,
-}
 
 /// List a miner's verdicts
 #[cfg_attr(feature = "openapi", utoipa::path(
@@ -62,7 +52,7 @@ pub(super) async fn miner(
     let alerts = if before.is_none() { current_alerts(app, hotkey).await? } else { Vec::new() };
     let since = app.now().secs().saturating_sub(app.policy().history.lifetime_secs);
     let status = if before.is_none() { app.miner_activity(hotkey).await? } else { None };
-    Ok(json(&MinerResponse { history: MinerReply { since, verdicts, next, alerts }, status }))
+    Ok(json(&MinerReply { since, verdicts, next, alerts, status }))
 }
 
 /// Get all of a miner's verdicts as CSV
