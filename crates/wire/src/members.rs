@@ -130,7 +130,6 @@ impl FromStr for JoinLink {
 
 /// The body of `POST /join`.
 #[derive(Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 #[expect(missing_debug_implementations, reason = "it holds a secret")]
 pub struct JoinRequest {
     /// The address of the link's validator.

@@ -20,7 +20,6 @@ pub enum ChoiceVerdict {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct ChoiceRequest {
     /// The voter's verdict.
     pub verdict: ChoiceVerdict,

@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 /// The URLs of a result's closed mesh, which has at most 50,000 triangles. The first request for each takes a few seconds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[non_exhaustive]
 pub struct Meshes {
     /// Binary glTF with a texture, for Blender and engines.
     pub glb: String,
@@ -26,7 +25,6 @@ pub struct Meshes {
 /// The source mesh that a result's generator returned, with its materials.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[non_exhaustive]
 pub struct Original {
     /// The URL of the GLB file.
     pub glb: String,

@@ -153,7 +153,6 @@ pub struct TaskReply {
 /// A result that the network has rejected. The client can still download it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[non_exhaustive]
 pub struct RefusedResult {
     /// The miner's hotkey.
     pub hotkey: String,

@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 /// Something that was substituted, thinned or dropped between the request and the result.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[non_exhaustive]
 pub struct Warning {
     /// A stable identifier for programs, such as `source_mesh_missing`. Later versions may add codes.
     pub code: String,
