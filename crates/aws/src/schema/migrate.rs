@@ -37,7 +37,7 @@ mod tests {
         assert_eq!(read(&session), Item::Session(samples::session(5)));
 
         let record = json!({ "Record": {
-            "rating": { "rating": 1500.0, "deviation": 350.0, "volatility": 0.06 },
+            "rating": { "rating": 1500.0, "deviation": 350.0, "volatility": 0.03 },
             "average_score": 1.0, "accepted": [], "duels": 0, "wins": 0,
         } });
         assert_eq!(
