@@ -80,7 +80,8 @@ fn roster(service: &Service) -> Option<Value> {
     let puts = service.asked("PutItem").into_iter();
     let mut puts = puts.map(|asked| serde_json::from_str::<Value>(&asked.body).unwrap());
     let last = puts.rfind(|put| put["Item"]["pk"]["S"] == ROSTER)?;
-    let value: Value = serde_json::from_str(last["Item"]["v"]["S"].as_str().unwrap()).unwrap();
+    let value: Value =
+        serde_json::from_str(last["Item"][sn17_aws::schema::ITEM]["S"].as_str().unwrap()).unwrap();
     Some(value["Roster"].clone())
 }
 

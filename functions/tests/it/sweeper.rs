@@ -257,7 +257,7 @@ async fn the_schedule_makes_duels_where_there_is_a_judge() {
     let service = Service::new(idle);
     judging_sweeper(&service, NOW).handle(schedule()).await.unwrap();
     let item = put(&service, "X#matchmaker").expect("the first look notes the time");
-    let value: Value = serde_json::from_str(item["v"]["S"].as_str().unwrap()).unwrap();
+    let value: Value = serde_json::from_str(item[sn17_aws::schema::ITEM]["S"].as_str().unwrap()).unwrap();
     assert_eq!(value["Matchmaker"]["since"], NOW.0);
     let asked = service.asked("GetQueueAttributes");
     assert_eq!(asked.iter().filter(|asked| asked.body.contains("/1/judging\"")).count(), 1, "{asked:?}");
