@@ -7,8 +7,7 @@ use sn17_program::whole_file::write_secret;
 
 use super::kind::UPGRADE;
 use super::{
-    ADMIN_KEY, COPIED, DataFolder, LEDGER, METAGRAPH, RUNNING, SAVED_POLICY, SECRET_HASH, STARTED_WITH,
-    TRUSTED_TIME,
+    ADMIN_KEY, COPIED, DataFolder, LEDGER, METAGRAPH, RUNNING, SAVED_POLICY, SECRET_HASH, TRUSTED_TIME,
 };
 use crate::metagraph;
 
@@ -31,20 +30,16 @@ impl DataFolder {
         })
     }
 
-    /// Takes the admin key and the metagraph from a later state of this network, because both grant access. Ignores a file unless
-    /// the file was written, or its network was started, after `since`. Returns the names of the files that have changed.
+    /// Takes the admin key and the metagraph from a later state of this network, because both grant access. Ignores a file that
+    /// was last written before `since`. Returns the names of the files that have changed.
     pub fn take_access_files(&self, later: &Self, since: UnixMs) -> anyhow::Result<Vec<&'static str>> {
         let has_metagraph = later.has(METAGRAPH) && metagraph::read(&later.metagraph()).is_ok();
-        let is_recent = |name: &str| {
-            let modified = later.root.join(name).metadata().and_then(|file| file.modified());
-            modified.is_ok_and(|modified| modified >= UNIX_EPOCH + Duration::from_millis(since.0))
-        };
         let mut changed = Vec::new();
         for (name, is_usable) in [(ADMIN_KEY, later.admin_key().is_ok()), (METAGRAPH, has_metagraph)] {
             let own = self.root.join(name);
-            // `mv` and `rsync` keep the time of a file that was prepared earlier.
             if is_usable
-                && (is_recent(name) || is_recent(STARTED_WITH))
+                && later.root.join(name).metadata()?.modified()?
+                    >= UNIX_EPOCH + Duration::from_millis(since.0)
                 && let content = std::fs::read(later.root.join(name))?
                 && !std::fs::read(&own).is_ok_and(|own| own.trim_ascii() == content.trim_ascii())
             {

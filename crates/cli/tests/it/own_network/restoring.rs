@@ -228,20 +228,6 @@ fn a_replaced_admin_key_stays_replaced_although_the_store_is_damaged() {
 }
 
 #[test]
-fn an_admin_key_with_an_old_time_is_taken_from_a_damaged_folder_that_has_run_with_the_key() {
-    let (operator, _) = with_revoked_key();
-    let replaced = "7".repeat(64);
-    operator.write("data/admin-key", &replaced);
-    let file = fs::File::options().write(true).open(operator.path("data/admin-key")).unwrap();
-    file.set_modified(std::time::UNIX_EPOCH).unwrap();
-    drop(operator.serve("--no-worker"));
-
-    operator.write("data/ledger/version", "damaged");
-    restore(&operator, "saved");
-    assert_eq!(operator.read_text("data/admin-key"), replaced);
-}
-
-#[test]
 fn the_admin_key_of_a_damaged_folder_that_is_older_than_the_backup_is_not_taken() {
     let (operator, _) = with_revoked_key();
     restore(&operator, "saved --data moved");
