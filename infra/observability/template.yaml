@@ -439,7 +439,7 @@ Resources:
       AlarmActions: [!Ref AlarmTopic]
       OKActions: [!Ref AlarmTopic]
 
-  # ---- A task's way (docs/operators/one-machine.md) --------------------------------------------------------------------------
+  # ---- A task's way (docs/operators/monitoring.md) --------------------------------------------------------------------------
 
   TaskQuery:
     Type: AWS::Logs::QueryDefinition

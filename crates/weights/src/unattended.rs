@@ -24,7 +24,7 @@ impl Unattended {
         let board = Board::of(leaderboard, now)?;
         anyhow::ensure!(
             !board.is_synthetic(),
-            "the standings come from synthetic models (docs/operators/one-machine.md#weights)"
+            "the standings come from synthetic models (docs/operators/weights.md)"
         );
         let snapshot = Metagraph::new(self.nodes.clone())?.fetch(now, None).await;
         let snapshot = snapshot.context("the chain cannot be read; use other nodes if this continues")?;
@@ -34,7 +34,7 @@ impl Unattended {
         let relative = Weights::relative(&board.paid(Scheme::Network, &snapshot)?)?;
         let plan = match weights::preflight(&snapshot, &self.keypair.hotkey(), relative, self.version_key) {
             Err(Obstacle::TooFast { .. }) => return Ok(None),
-            plan => plan.context("the chain would reject them (docs/operators/one-machine.md#weights)")?,
+            plan => plan.context("the chain would reject them (docs/operators/weights.md)")?,
         };
         let call = call_of(&plan, &snapshot, None, now)?;
         let mut failures = Vec::new();

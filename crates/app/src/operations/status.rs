@@ -36,7 +36,7 @@ use weights::ChainWeights;
 /// How long ago an active miner has got its last task at most, in milliseconds.
 const ACTIVE_MS: u64 = 3_600_000;
 const GRAMMAR_WARNING: &str = "this network pays miners on a chain, but the built-in grammar writes some or all of its prompts, so \
-    miners can answer from stock: let language models write the prompts (docs/operators/competition.md#generating-prompts)";
+    miners can answer from stock: let language models write the prompts (docs/operators/prompts.md#generating-prompts)";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StatusScope {

@@ -1,4 +1,4 @@
-//! Logs the stages of tasks. `docs/operators/one-machine.md` defines the stages and their durations.
+//! Logs the stages of tasks. `docs/operators/monitoring.md` defines the stages and their durations.
 //!
 //! A decision reports a stage only if its commit reaches the stage, so a retry or a duplicate message logs nothing twice.
 

@@ -96,7 +96,7 @@ pub(super) async fn restore(args: RestoreArgs, data: &Path) -> anyhow::Result<()
     }
     if snapshot.miners.iter().any(|miner| miner.record.last_synthetic > Some(0)) {
         eprintln!(
-            "warning: synthetic models have scored these miners; no weights are set while that counts (docs/operators/one-machine.md#weights)"
+            "warning: synthetic models have scored these miners; no weights are set while that counts (docs/operators/weights.md)"
         );
     }
     let mode = args.target.mode();

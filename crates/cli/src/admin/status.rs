@@ -221,7 +221,7 @@ fn age(weights: &ChainWeights, now: u64) -> String {
     let age = span(now.saturating_sub(weights.set_at));
     match weights.expire_at.checked_sub(now) {
         Some(left) => format!("{age} old, expire in {}", span(left)),
-        None => format!("{age} old and EXPIRED: they pay nobody (docs/operators/one-machine.md#weights)"),
+        None => format!("{age} old and EXPIRED: they pay nobody (docs/operators/weights.md)"),
     }
 }
 

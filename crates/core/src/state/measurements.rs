@@ -39,7 +39,7 @@ pub enum Doubt {
 }
 
 impl Doubt {
-    /// The code of the warning. `docs/clients/api.md` lists the codes.
+    /// The code of the warning. `docs/clients/reference.md` lists the codes.
     pub const fn code(&self) -> &'static str {
         match self {
             Self::MissingColour(_) | Self::ForeignColours => "wrong_colour",

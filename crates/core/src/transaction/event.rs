@@ -7,7 +7,7 @@ use crate::{Hotkey, TaskId, UnixMs};
 
 #[derive(Clone, Debug)]
 pub enum Event {
-    /// A task reached a stage of its trace. `docs/operators/one-machine.md` defines the durations.
+    /// A task reached a stage of its trace. `docs/operators/monitoring.md` defines the durations.
     Stage { task: TaskId, kind: TaskKind, stage: Stage },
     /// In a competition, a task has a result and no miner works on the task, so the task may end early.
     TaskIdle(TaskId, Box<Task>),

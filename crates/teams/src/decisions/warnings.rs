@@ -1,4 +1,4 @@
-//! Decides which warnings a task has. `docs/clients/api.md` lists the codes.
+//! Decides which warnings a task has. `docs/clients/reference.md` lists the codes.
 
 use sn17_core::policy::Policy;
 use sn17_core::state::{Priority, Task, TaskResult, TaskState};
