@@ -263,11 +263,12 @@ mod tests {
     }
 
     #[test]
-    fn the_readme_quotes_the_price_of_its_own_command() {
+    fn the_cost_guide_quotes_the_price_of_the_readmes_command() {
         let readme = include_str!("../../../../README.md");
+        let guide = include_str!("../../../../docs/operators/costs.md");
         let ten_miners = dollars("", Rates { cooldown_secs: 60.0, ..DEFAULT }, None)[1];
         assert!(readme.contains("aws deploy --region YOUR_REGION --policy small\n"));
-        assert!(readme.contains(&format!("${ten_miners} with ten miners")), "{ten_miners}");
+        assert!(guide.contains(&format!("${ten_miners} with ten miners")), "{ten_miners}");
     }
 
     #[test]
