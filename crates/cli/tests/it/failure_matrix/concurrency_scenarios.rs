@@ -133,8 +133,7 @@ fn one_job_tests_a_generator_whose_jobs_have_all_failed(rig: &mut Rig) -> Result
         Ok(rig.failed_jobs() == JOBS && tasks.iter().all(|task| task["status"] == "queued"))
     })?;
     rig.quirks.lock().fails_paid_jobs = false;
-    rig.kill_and_restart_miner()?;
-    rig.redeploy();
+    rig.restart_between_paid_requests()?;
     rig.service.set_faults(|_, _| None);
     rig.wait_until("another job starts", |rig| Ok(rig.service.jobs().len() > JOBS))?;
     wait_for_polls(rig)?;

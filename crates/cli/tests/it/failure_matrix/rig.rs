@@ -263,6 +263,12 @@ impl Rig {
         self.start_miner()
     }
 
+    /// For a miner that keeps sending paid requests. A kill could interrupt one, and rightly fail its task.
+    pub(super) fn restart_between_paid_requests(&mut self) -> Result<()> {
+        self.redeploy();
+        if self.function.is_some() { Ok(()) } else { self.stop_and_restart_miner(false) }
+    }
+
     /// Makes a function forget its schedules and backoffs, as a miner's restart does.
     pub(super) fn redeploy(&self) {
         self.function.iter().for_each(|function| function.redeploy(|_| ()));
