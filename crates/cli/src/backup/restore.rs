@@ -8,7 +8,6 @@ use anyhow::Context as _;
 use clap::Args;
 use sn17_app::records::{self, ONLY};
 use sn17_app::{LastRestore, Revocations};
-use sn17_core::UnixMs;
 use sn17_program::host::SystemClock;
 use sn17_program::runtime;
 use sn17_program::terminal::printable;
@@ -209,18 +208,22 @@ impl Restore<'_> {
         let (now, folder) = (SystemClock::default().now(), DataFolder::at(draft).making_nothing());
         let dump = BufReader::new(self.stop.reading(File::open(self.backup.join(DUMP))?));
         let backup = sn17_store::transfer::access(dump, now)?;
-        let (mut notes, mut others, mut latest) = (Vec::new(), Vec::new(), None);
+        let (mut notes, mut others, mut file_notes) = (Vec::new(), Vec::new(), None);
+        // The first folder that is not known to be older than the backup decides on the admin key and the metagraph.
         for other in self.previous.folders() {
             match previous::access(&other, draft, now) {
                 Ok(access) => {
-                    latest = latest.or(access.is_as_recent_as(&backup).then_some((other, UnixMs(0))));
+                    if file_notes.is_none() && access.is_as_recent_as(&backup) {
+                        file_notes = Some(folder.take_access_files(&other)?);
+                    }
                     others.push(access);
                 }
                 Err(error) => {
                     let store = other.ledger().display().to_string();
                     notes.push(format!("warning: the revocations in {store} cannot be read: {error:#}"));
-                    // Only the files' own times can tell whether they are newer than the backup.
-                    latest = latest.or(Some((other, backup.active_at)));
+                    if file_notes.is_none() {
+                        file_notes = Some(folder.keep_common_access(&other)?);
+                    }
                 }
             }
         }
@@ -230,10 +233,7 @@ impl Restore<'_> {
             self.runtime.block_on(app.carry_over(&revocations))?;
         }
         notes.extend(revocations.report());
-        let taken = latest.map(|(latest, since)| folder.take_access_files(&latest, since)).transpose()?;
-        for name in taken.unwrap_or_default() {
-            notes.push(format!("{name} has changed since the backup, and the newer file is kept"));
-        }
+        notes.extend(file_notes.unwrap_or_default());
         Ok(notes)
     }
 

@@ -1,9 +1,9 @@
 //! What a restore needs to know about the network that it replaces.
 
-use std::time::{Duration, UNIX_EPOCH};
-
-use sn17_core::UnixMs;
-use sn17_program::whole_file::write_secret;
+use sn17_core::state::Neuron;
+use sn17_program::host;
+use sn17_program::whole_file::{write_secret, write_whole};
+use sn17_wire::metagraph::Metagraph;
 
 use super::kind::UPGRADE;
 use super::{
@@ -30,27 +30,79 @@ impl DataFolder {
         })
     }
 
-    /// Takes the admin key and the metagraph from a later state of this network, because both grant access. Ignores a file that
-    /// was last written before `since`. Returns the names of the files that have changed.
-    pub fn take_access_files(&self, later: &Self, since: UnixMs) -> anyhow::Result<Vec<&'static str>> {
-        let has_metagraph = later.has(METAGRAPH) && metagraph::read(&later.metagraph()).is_ok();
-        let mut changed = Vec::new();
-        for (name, is_usable) in [(ADMIN_KEY, later.admin_key().is_ok()), (METAGRAPH, has_metagraph)] {
-            let own = self.root.join(name);
-            if is_usable
-                && later.root.join(name).metadata()?.modified()?
-                    >= UNIX_EPOCH + Duration::from_millis(since.0)
-                && let content = std::fs::read(later.root.join(name))?
-                && !std::fs::read(&own).is_ok_and(|own| own.trim_ascii() == content.trim_ascii())
-            {
-                write_secret(&own, &content)?;
-                changed.push(name);
-            }
+    /// Takes the admin key and the metagraph from a later state of this network, because both grant access. Returns lines for
+    /// the operator.
+    pub fn take_access_files(&self, later: &Self) -> anyhow::Result<Vec<String>> {
+        let key_note = match later.admin_key() {
+            // Deleting the file is a way to revoke the key.
+            Err(_) if !later.is_linked(ADMIN_KEY) => Some(self.renew_admin_key()?),
+            key => self.take(later, ADMIN_KEY, key)?,
+        };
+        Ok(key_note.into_iter().chain(self.take(later, METAGRAPH, later.neurons())?).collect())
+    }
+
+    /// Like [`Self::take_access_files`], if `other` may be earlier or later. Grants only the access that both states grant. The
+    /// files' times are no evidence, because `mv` and `rsync` keep them.
+    pub fn keep_common_access(&self, other: &Self) -> anyhow::Result<Vec<String>> {
+        let key_note = match other.admin_key() {
+            key if other.is_linked(ADMIN_KEY) => self.take(other, ADMIN_KEY, key)?,
+            Ok(key) if self.admin_key().is_ok_and(|own| own == key) => None,
+            Ok(_) | Err(_) => Some(self.renew_admin_key()?),
+        };
+        let metagraph_note = match (self.neurons(), other.neurons()) {
+            (Ok(own), Ok(others)) if !other.is_linked(METAGRAPH) => self.keep_common_neurons(own, &others)?,
+            (_, neurons) => self.take(other, METAGRAPH, neurons)?,
+        };
+        Ok(key_note.into_iter().chain(metagraph_note).collect())
+    }
+
+    /// A restore leaves such a link in place, because its target is kept up to date elsewhere.
+    fn is_linked(&self, name: &str) -> bool {
+        self.root.join(name).is_symlink() && self.root.join(name).exists()
+    }
+
+    fn neurons(&self) -> anyhow::Result<Vec<Neuron>> {
+        metagraph::read(&self.metagraph())
+    }
+
+    /// Copies a file that differs, unless parsing it has failed.
+    fn take<T>(&self, from: &Self, name: &str, parsed: anyhow::Result<T>) -> anyhow::Result<Option<String>> {
+        if parsed.is_err() {
+            return Ok(None);
         }
-        if changed.contains(&ADMIN_KEY) {
+        let (own, content) = (self.root.join(name), std::fs::read(from.root.join(name))?);
+        if std::fs::read(&own).is_ok_and(|own| own.trim_ascii() == content.trim_ascii()) {
+            return Ok(None);
+        }
+        write_secret(&own, &content)?;
+        if name == ADMIN_KEY {
             self.note_start()?;
         }
-        Ok(changed)
+        Ok(Some(format!("{name} has changed since the backup, and the newer file is kept")))
+    }
+
+    fn renew_admin_key(&self) -> anyhow::Result<String> {
+        write_secret(&self.root.join(ADMIN_KEY), hex::encode(host::random_secret()).as_bytes())?;
+        self.note_start()?;
+        Ok(format!(
+            "{ADMIN_KEY} has a new key, because the replaced network lacks the backup's key, which may have been revoked: give the \
+             new key to the programs that need it"
+        ))
+    }
+
+    fn keep_common_neurons(&self, mut own: Vec<Neuron>, others: &[Neuron]) -> anyhow::Result<Option<String>> {
+        let count = own.len();
+        own.retain(|neuron| others.iter().any(|other| other.hotkey == neuron.hotkey));
+        if own.len() < count {
+            write_whole(&self.metagraph(), &serde_json::to_vec_pretty(&Metagraph::of(&own))?)?;
+        }
+        let left_out = count + others.len() - 2 * own.len();
+        Ok((left_out > 0).then(|| {
+            format!(
+                "{METAGRAPH} has only the hotkeys that both the damaged network and the backup register ({left_out} left out): \
+                 replace the file with the current metagraph"
+            )
+        }))
     }
 
     /// Whether the folder has all of its policy. Earlier releases saved only the kind.

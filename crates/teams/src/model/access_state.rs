@@ -25,7 +25,7 @@ pub struct AccessState {
     pub(crate) pages: BTreeMap<ShareName, TaskId>,
     roster_revision: u64,
     /// When the network last ran or changed a key. No deletion lowers this time.
-    pub active_at: UnixMs,
+    active_at: UnixMs,
     pub(crate) last_restore: LastRestore,
 }
 

@@ -218,28 +218,66 @@ fn without_a_readable_store_the_keys_that_work_are_listed() {
 }
 
 #[test]
-fn a_replaced_admin_key_stays_replaced_although_the_store_is_damaged() {
+fn a_damaged_folder_with_another_admin_key_gets_a_new_key() {
     let (operator, _) = with_revoked_key();
-    let replaced = "7".repeat(64);
-    operator.write("data/admin-key", &replaced);
+    let saved = operator.admin_key();
     operator.write("data/ledger/version", "damaged");
-    assert!(restore(&operator, "saved").contains("admin-key has changed since the backup"));
-    assert_eq!(operator.read_text("data/admin-key"), replaced);
+    assert!(!restore(&operator, "saved").contains("admin-key"));
+    assert_eq!(operator.admin_key(), saved);
+
+    let other = "7".repeat(64);
+    operator.write("data/admin-key", &other);
+    // As after `mv` or `rsync`.
+    let file = fs::File::options().write(true).open(operator.path("data/admin-key")).unwrap();
+    file.set_modified(std::time::UNIX_EPOCH).unwrap();
+    operator.write("data/ledger/version", "damaged");
+    let said = restore(&operator, "saved");
+    let new = operator.admin_key();
+    assert!(said.contains("admin-key has a new key") && !said.contains(&new), "{said}");
+    let network = operator.serve("--no-worker");
+    let is_admin = |key: &String| Client::admin(&network.url, key).get("/admin/status").is_ok();
+    assert_eq!([&saved, &other, &new].map(is_admin), [false, false, true]);
 }
 
 #[test]
-fn the_admin_key_of_a_damaged_folder_that_is_older_than_the_backup_is_not_taken() {
+fn a_deleted_admin_key_does_not_return() {
     let (operator, _) = with_revoked_key();
-    restore(&operator, "saved --data moved");
-    let replaced = "7".repeat(64);
-    operator.write("moved/admin-key", &replaced);
-    drop(operator.serve("--no-worker --data moved"));
-    add_key(&operator, "--owner late --data moved");
-    operator.stdout("backup newer --data moved");
+    let deleted = operator.admin_key();
+    fs::remove_file(operator.path("data/admin-key")).unwrap();
+    assert!(restore(&operator, "saved").contains("admin-key has a new key"));
+    assert_ne!(operator.admin_key(), deleted);
+}
 
+#[test]
+fn a_damaged_folder_keeps_its_linked_admin_key() {
+    let (operator, _) = with_revoked_key();
+    let linked = "7".repeat(64);
+    operator.write("key", &linked);
+    fs::remove_file(operator.path("data/admin-key")).unwrap();
+    std::os::unix::fs::symlink("../key", operator.path("data/admin-key")).unwrap();
     operator.write("data/ledger/version", "damaged");
-    restore(&operator, "newer");
-    assert_eq!(operator.read_text("data/admin-key"), replaced);
+    assert!(!restore(&operator, "saved").contains("has a new key"));
+    assert_eq!(operator.admin_key(), linked);
+}
+
+#[test]
+fn a_damaged_folder_with_another_metagraph_registers_only_the_common_hotkeys() {
+    let (operator, _) = with_revoked_key();
+    let [both, saved, other] =
+        ["both", "saved", "other"].map(|name| operator.stdout(&format!("miner new-key {name}.json")));
+    let register = |second: &str| {
+        let neurons = json!({ "neurons": [{ "uid": 1, "hotkey": both }, { "uid": 2, "hotkey": second }] });
+        operator.write("data/metagraph.json", neurons.to_string());
+    };
+    register(&saved);
+    operator.stdout("backup registered");
+    register(&other);
+    operator.write("data/ledger/version", "damaged");
+
+    assert!(restore(&operator, "registered").contains("(2 left out)"));
+    let metagraph = operator.read_text("data/metagraph.json");
+    assert_eq!([&both, &saved, &other].map(|hotkey| metagraph.contains(hotkey)), [true, false, false]);
+    assert!(operator.read_text("data/before-restore-1/metagraph.json").contains(&other));
 }
 
 #[test]
