@@ -12,9 +12,15 @@ use std::time::Duration;
 use fs_err as fs;
 
 use crate::process;
-use crate::tools::mdbook;
+use crate::tools::conda::RustProgram;
 use crate::workspace::Workspace;
 
+const MDBOOK: RustProgram = RustProgram {
+    name: "mdbook",
+    version: "0.5.2",
+    build: "hb17b654_0",
+    sha256: "2657d098213214b835a905e8fadb4e07420e74743462e3fa8951c5b7cc6e1947",
+};
 const BUILD_LIMIT: Duration = Duration::from_secs(600);
 /// The program that shows a file in the user's browser.
 const OPENER: &str = if cfg!(target_os = "macos") { "open" } else { "xdg-open" };
@@ -46,7 +52,7 @@ pub(crate) fn build(workspace: &Workspace, options: Options) -> anyhow::Result<P
     reference::add(workspace, &sources, options)?;
     fs::copy(workspace.root.join("docs/book.toml"), folder.join("book.toml"))?;
 
-    let mut mdbook = Command::new(mdbook::program(workspace)?);
+    let mut mdbook = Command::new(MDBOOK.install(workspace)?);
     mdbook.arg("build").arg(&folder).env("MDBOOK_LOG", "warn");
     let finished = process::run(&mut mdbook, BUILD_LIMIT)?;
     // It only warns of text that gets lost, such as a `<NAME>` outside backticks.

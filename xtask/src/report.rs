@@ -20,6 +20,11 @@ pub(crate) use times::minutes;
 const HOUSE: &str = "house";
 /// The host of a test that needs no client, runtime or deployment.
 pub(crate) const NATIVE: &str = "native";
+/// Modules that name the host of the tests in them.
+const HOSTS: [&str; 4] = ["embedded", "lambda", "worker", "spin"];
+/// Rust cannot skip a test that has started. A test that lacks something panics with this prefix, so that it never counts
+/// as passed.
+const CANNOT_RUN: &str = "cannot run here: ";
 /// How many of the slowest tests are named at the end.
 const SLOWEST: usize = 10;
 /// Quicker tests are not among them.
@@ -51,6 +56,23 @@ pub(crate) struct Test {
     /// How long it took, where its program tells.
     #[serde(rename = "seconds", serialize_with = "as_seconds", skip_serializing_if = "Option::is_none")]
     pub(crate) took: Option<Duration>,
+}
+
+impl Test {
+    /// The test's own module overrides `host` if that module names a host.
+    pub(crate) fn passed(suite: &str, host: &str, name: &str) -> Self {
+        let host = name.rsplit("::").nth(1).filter(|module| HOSTS.contains(module)).unwrap_or(host);
+        let result = TestResult::Passed;
+        Self { suite: suite.into(), host: host.into(), name: name.into(), result, reason: None, took: None }
+    }
+
+    /// Marks the test as failed, or as skipped if its output says that it cannot run here.
+    pub(crate) fn fail(&mut self, output: String) {
+        (self.result, self.reason) = match output.lines().find_map(|line| line.strip_prefix(CANNOT_RUN)) {
+            Some(reason) => (TestResult::Skipped, Some(reason.to_owned())),
+            None => (TestResult::Failed, Some(output)),
+        };
+    }
 }
 
 /// Collects tests as they end, from any thread. Clones add to the same results.

@@ -12,9 +12,10 @@ pub(crate) mod guards;
 pub(crate) mod images;
 mod language_model;
 mod libtest;
+mod nextest;
 pub(crate) mod page;
 pub(crate) mod product;
-mod program;
+pub(crate) mod programs;
 mod python;
 pub(crate) mod readme;
 mod sdk;
@@ -31,10 +32,12 @@ use crate::edge::kind::{Edge, Profile};
 use crate::report::{NATIVE, Report};
 use crate::tools::{Variables, vulkan};
 use crate::workspace::Workspace;
-use build::{BUILD_LIMIT, Packages, Programs};
-use program::IGNORED_TESTS;
+use build::{BUILD_LIMIT, Packages};
+use programs::{Programs, Run};
 use stacks::EntryPoint;
-use suites::{BLACK_BOX, COMMAND_LINE, PAID_JOB_FILTERS};
+use suites::{
+    BLACK_BOX, COMMAND_LINE, LANGUAGE_MODEL, LANGUAGE_MODEL_FILTER, MODELS, PAID_JOB_FILTERS, binary, part,
+};
 
 /// Tests of other packages that say the most about a crate, by its folder; they are run with it.
 const CLOSEST: [(&str, &[&str]); 1] = [("core", &["model"])];
@@ -77,26 +80,41 @@ pub(crate) fn test_product(workspace: &Workspace) -> anyhow::Result<bool> {
 /// Runs the tests that plain `cargo test` ignores, and a part of the black-box suite again over HTTP/3.
 pub(crate) fn test_long(workspace: &Workspace, product: &Programs, report: &Report) {
     let variables = report.check("vulkan", || vulkan::variables(workspace)).unwrap_or_default();
-    for program in product.each() {
-        let mut selection = vec![IGNORED_TESTS];
-        // The job `guards` runs these.
-        if program.suite == COMMAND_LINE {
-            selection.extend(PAID_JOB_FILTERS.into_iter().flat_map(|filter| ["--skip", filter]));
-        }
-        program.run_selected(&selection, workspace, &variables, report);
-    }
-    if let Some(program) = product.suite(BLACK_BOX) {
-        black_box::run_over_http3(workspace, program, report);
-    }
+    // The job `guards` runs the paid jobs, and the other two parts follow.
+    let others = [
+        part(COMMAND_LINE, &PAID_JOB_FILTERS),
+        binary(MODELS),
+        part(LANGUAGE_MODEL, &[LANGUAGE_MODEL_FILTER]),
+    ];
+    let ignored = |label| Run { only_ignored: true, ..Run::new(label) };
+    run_except(workspace, product, report, ignored("long tests"), &others.join(" | "), &variables);
+    product.run_in_one_process(workspace, report, ignored("scoring models"), MODELS, |command| {
+        command.envs(variables);
+    });
+    black_box::run_over_http3(workspace, product, report);
     language_model::run(workspace, product, report);
 }
 
 /// Runs the tests of the tools, the simulations, the fuzzing and the vectors for WASM.
 pub(crate) fn test_tools(workspace: &Workspace, tools: &Programs, report: &Report) {
     let variables = wasm_variables(workspace, report);
-    for program in tools.each() {
-        program.run(workspace, &variables, report);
-    }
+    // The build includes `sn17-cli` only for its features.
+    run_except(workspace, tools, report, Run::new("the tools"), "package(=sn17-cli)", &variables);
+}
+
+/// Runs the tests that are not in the filterset `others`.
+fn run_except(
+    workspace: &Workspace,
+    programs: &Programs,
+    report: &Report,
+    run: Run<'_>,
+    others: &str,
+    variables: &Variables,
+) {
+    programs.run(workspace, report, run, &format!("not ({others})"), |command| {
+        command.envs(variables.iter().cloned());
+        Ok(())
+    });
 }
 
 /// Runs others' programs against `sn17 serve`, which must be built.
@@ -136,9 +154,9 @@ pub(crate) fn test_only(workspace: &Workspace, names: &[String]) -> anyhow::Resu
     if !packages.is_empty() {
         let needs_wasm = packages.contains(&wasm::PACKAGE);
         let variables = if needs_wasm { wasm_variables(workspace, &report) } else { Variables::new() };
-        for program in Programs::build(workspace, Packages::Named(&packages), &report).each() {
-            program.run(workspace, &variables, &report);
-        }
+        let programs = Programs::build(workspace, Packages::Named(&packages), &report);
+        let needs_server = part(LANGUAGE_MODEL, &[LANGUAGE_MODEL_FILTER]);
+        run_except(workspace, &programs, &report, Run::new("the packages"), &needs_server, &variables);
     }
     if !stages.is_empty() && report.check("build of sn17", || build::build_sn17(workspace)).is_some() {
         for stage in stages {
@@ -153,9 +171,8 @@ impl Stage {
         let build = |packages| Programs::build(workspace, packages, report);
         match self {
             Self::Serve => {
-                if let Some(program) = build(Packages::Product).suite(BLACK_BOX) {
-                    program.run(workspace, &[], report);
-                }
+                let run = Run::new("black-box tests");
+                build(Packages::Product).run(workspace, report, run, &binary(BLACK_BOX), |_| Ok(()));
             }
             Self::Miners => python::run(workspace, report),
             Self::Page => page::run(workspace, report),

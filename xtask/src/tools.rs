@@ -2,7 +2,6 @@
 
 pub(crate) mod conda;
 pub(crate) mod debian;
-pub(crate) mod mdbook;
 pub(crate) mod onnx_runtime;
 pub(crate) mod qemu;
 pub(crate) mod rustup;

@@ -1,7 +1,7 @@
 //! The workspace as `cargo metadata` describes it.
 
 use std::env;
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -83,6 +83,13 @@ impl Workspace {
         self.packages.iter().find(is_there).map(|package| package.name.as_str())
     }
 
+    pub(crate) fn folder_of(&self, package: &str) -> anyhow::Result<&Path> {
+        let found = self.packages.iter().find(|candidate| candidate.name == package);
+        found
+            .and_then(|found| found.manifest_path.parent())
+            .with_context(|| format!("{package} is no package"))
+    }
+
     /// The folder of reports and of what is kept between runs, beside the root manifest wherever cargo builds.
     pub(crate) fn keep(&self) -> PathBuf {
         self.root.join("target")
@@ -90,8 +97,15 @@ impl Workspace {
 
     /// A command of cargo in the root folder, as if it came from a shell.
     pub(crate) fn cargo(&self, arguments: &[&str]) -> Command {
-        let mut command = Command::new(cargo());
-        command.current_dir(&self.root).args(arguments);
+        let mut command = self.command(cargo());
+        command.args(arguments);
+        command
+    }
+
+    /// The same for a program that runs cargo.
+    pub(crate) fn command(&self, program: impl AsRef<OsStr>) -> Command {
+        let mut command = Command::new(program);
+        command.current_dir(&self.root);
         // Cargo has told this program about its own package. Some build scripts, that of `ring` among them, are run again
         // when that changes, and all that depends on them is compiled again.
         for (name, _) in env::vars_os() {

@@ -38,7 +38,8 @@ fn write_options(workspace: &Workspace, folder: &Path) -> anyhow::Result<Vec<Str
     // The GPU workers define their options in a library.
     for (packages, targets) in [(Packages::Product, &["--bins"][..]), (Packages::Aws, &["--bins", "--lib"])] {
         println!("generating the options of {}", packages.name());
-        let mut command = packages.cargo_test(workspace);
+        let mut command = workspace.cargo(&["test"]);
+        packages.select(workspace, &mut command);
         command.args(targets).args(["--quiet", "options_page"]).env("SN17_REFERENCE_DIR", folder);
         process::succeed(&mut command, BUILD_LIMIT)?;
     }

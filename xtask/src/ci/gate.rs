@@ -14,8 +14,8 @@ use crate::report::{self, minutes};
 use crate::workspace::Workspace;
 
 /// Variables with these prefixes can select another binary, fewer cases or another build than the commit describes.
-const OVERRIDE_PREFIXES: [&str; 6] =
-    ["SN17_", "CARGO_PROFILE_", "CARGO_BUILD_", "RUSTC", "PROPTEST_", "ORT_DYLIB_PATH"];
+const OVERRIDE_PREFIXES: [&str; 7] =
+    ["SN17_", "CARGO_PROFILE_", "CARGO_BUILD_", "RUSTC", "NEXTEST_", "PROPTEST_", "ORT_DYLIB_PATH"];
 /// `.cargo/config.toml` sets the seed.
 const ALLOWED_VARIABLES: [&str; 5] =
     ["SN17_FULL", "SN17_FIXTURES", "SN17_CHROMIUM", "CARGO_BUILD_JOBS", "PROPTEST_RNG_SEED"];

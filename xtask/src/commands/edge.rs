@@ -9,7 +9,8 @@ use crate::edge::kind::{Edge, Profile};
 use crate::edge::{build_all, chosen};
 use crate::report::Report;
 use crate::test;
-use crate::test::build::{Packages, Programs};
+use crate::test::build::Packages;
+use crate::test::programs::Programs;
 use crate::test::stacks::EntryPoint;
 use crate::workspace::Workspace;
 

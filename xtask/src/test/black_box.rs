@@ -2,14 +2,11 @@
 
 use std::path::Path;
 
-use anyhow::Context;
-
 use super::suites::Host;
 use crate::report::Report;
-use crate::test::build::Programs;
-use crate::test::program::{Program, RUN_LIMIT};
-use crate::test::suites::BLACK_BOX;
-use crate::test::{libtest, python};
+use crate::test::programs::{Programs, Run};
+use crate::test::python;
+use crate::test::suites::{BLACK_BOX, binary};
 use crate::workspace::Workspace;
 
 /// Tests of a deployment at once, all that there are: they wait for each other more than they compute, and go on sooner if
@@ -32,12 +29,14 @@ const DEV_EDGE_MODULES: [&str; 10] = [
 
 /// Runs the black-box suite once more, its requests over HTTP/3: what every host must do, or in short what miners and
 /// validators do.
-pub(crate) fn run_over_http3(workspace: &Workspace, program: &Program, report: &Report) {
-    let mut command = program.command(workspace);
-    let filters: &[&str] =
+pub(crate) fn run_over_http3(workspace: &Workspace, product: &Programs, report: &Report) {
+    let names: &[&str] =
         if workspace.is_full { &["::embedded::"] } else { &["mining::embedded::", "validators::embedded::"] };
-    command.args(filters).env("SN17_OVER_HTTP3", "1");
-    libtest::run(report, &program.suite, "http/3", RUN_LIMIT, || Ok(command));
+    let run = Run { host: "http/3", names, ..Run::new("black-box tests, http/3") };
+    product.run(workspace, report, run, &binary(BLACK_BOX), |command| {
+        command.env("SN17_OVER_HTTP3", "1");
+        Ok(())
+    });
 }
 
 /// Runs the Python miners and the black-box tests on one host of the deployment that `outputs` describes.
@@ -65,18 +64,19 @@ pub(super) fn run_on_dev_edge(
     run_matching(workspace, host, &filters.each_ref().map(String::as_str), outputs, programs, report);
 }
 
+/// The tests of a deployment share its registered miners and one scripted worker (`tests/it/deployment.rs`). With a worker
+/// for each test, the long polls of ended workers would take the next test's submissions.
 fn run_matching(
     workspace: &Workspace,
     host: Host,
-    filters: &[&str],
+    names: &[&str],
     outputs: &Path,
     programs: &Programs,
     report: &Report,
 ) {
-    report.suite(&format!("{BLACK_BOX}, {}", host.name()), || {
-        let program = programs.suite(BLACK_BOX).context("the black-box tests were not built")?;
-        let mut command = program.command(workspace);
-        command.env("SN17_AWS_OUTPUTS", outputs).env("RUST_TEST_THREADS", DEPLOYED_THREADS);
-        program.run_filtered(&mut command, filters, host.name())
+    let label = format!("black-box tests, {}", host.name());
+    let run = Run { host: host.name(), names, ..Run::new(&label) };
+    programs.run_in_one_process(workspace, report, run, BLACK_BOX, |command| {
+        command.env("SN17_AWS_OUTPUTS", outputs).args(["--test-threads", DEPLOYED_THREADS]);
     });
 }

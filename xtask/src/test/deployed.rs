@@ -14,9 +14,9 @@ use crate::aws::build;
 use crate::aws::checkout::Checkout;
 use crate::aws::deployment::{Outputs, State};
 use crate::aws::local::Local;
-use crate::report::{NATIVE, Report, Test, TestResult};
-use crate::test::build::Programs;
-use crate::test::suites::{ADAPTERS, BLACK_BOX, CONTENTION, OPERATING, TEMPLATE_FILTERS};
+use crate::report::{Report, Test, TestResult};
+use crate::test::programs::{Programs, Run};
+use crate::test::suites::{ADAPTERS, BLACK_BOX, CONTENTION, OPERATING, TEMPLATE_FILTERS, binary};
 use crate::test::{libtest, python};
 use crate::tools::environment;
 use crate::workspace::Workspace;
@@ -27,8 +27,6 @@ const HOST: &str = "ministack";
 /// Those at once: they wait for the engine more than they compute.
 const ADAPTERS_THREADS: &str = "16";
 const RUN_LIMIT: Duration = Duration::from_secs(1800);
-/// Each test of `sn17-aws` deploys stacks of its own, which takes minutes on two cores.
-const OPERATING_LIMIT: Duration = Duration::from_secs(3600);
 
 /// Installs the tools that deploy and use a stack, and tests the templates' transform.
 pub(crate) fn without_compiler(workspace: &Workspace, report: &Report) {
@@ -47,9 +45,7 @@ pub(crate) fn test_without_stack(workspace: &Workspace, programs: &Programs, rep
 
 /// Tests the commands that deploy and operate a stack, contention, and that the emulator enforces Lambda's limits.
 pub(crate) fn run_operations(workspace: &Workspace, programs: &Programs, report: &Report) {
-    if let Some(program) = programs.suite(CONTENTION) {
-        program.run(workspace, &[], report);
-    }
+    programs.run(workspace, report, Run::new("contention"), &binary(CONTENTION), |_| Ok(()));
     test_in_python(workspace, "limits of lambda", "limits.py", report);
     deploy::run_alone(workspace, report);
     test_operating(workspace, programs, report);
@@ -57,30 +53,23 @@ pub(crate) fn run_operations(workspace: &Workspace, programs: &Programs, report:
 
 /// The tests that need no emulator.
 fn test_packages(workspace: &Workspace, programs: &Programs, report: &Report) {
-    for program in programs.each() {
-        match program.suite.as_str() {
-            ADAPTERS | CONTENTION | OPERATING => {}
-            BLACK_BOX => {
-                let mut command = program.command(workspace);
-                command.args(TEMPLATE_FILTERS);
-                libtest::run(report, "templates and manifests", NATIVE, RUN_LIMIT, || Ok(command));
-            }
-            _ => program.run(workspace, &[], report),
-        }
-    }
+    let others = [ADAPTERS, CONTENTION, OPERATING, BLACK_BOX].map(binary).join(" | ");
+    programs.run(workspace, report, Run::new("the AWS packages"), &format!("not ({others})"), |_| Ok(()));
+    let run = Run { names: &TEMPLATE_FILTERS, ..Run::new("templates and manifests") };
+    programs.run(workspace, report, run, &binary(BLACK_BOX), |_| Ok(()));
 }
 
 /// The adapters need engines and no network, and keep these busy: so they have their own.
 fn test_adapters(workspace: &Workspace, programs: &Programs, report: &Report) {
     let local = Local::named(workspace, "aws-adapters");
     let endpoint = report.check("aws emulator", || local.up_empty(workspace));
-    if let Some(program) = programs.suite(ADAPTERS) {
-        let mut command = program.command(workspace);
-        command.env("RUST_TEST_THREADS", ADAPTERS_THREADS);
+    let run = Run { host: HOST, ..Run::new("aws adapters") };
+    programs.run(workspace, report, run, &binary(ADAPTERS), |command| {
+        command.args(["--test-threads", ADAPTERS_THREADS]);
         // What needs the engine skips itself without one.
         command.envs(endpoint.iter().map(|endpoint| ("SN17_AWS_ENDPOINT", endpoint)));
-        libtest::run(report, &program.suite, HOST, RUN_LIMIT, || Ok(command));
-    }
+        Ok(())
+    });
     if endpoint.is_some() {
         report.check("aws emulator, down", || local.down());
     }
@@ -88,9 +77,9 @@ fn test_adapters(workspace: &Workspace, programs: &Programs, report: &Report) {
 
 /// Tests `sn17-aws` in a folder like the unpacked archive, against an engine that throttles it.
 fn test_operating(workspace: &Workspace, programs: &Programs, report: &Report) {
-    let Some(program) = programs.suite(OPERATING) else { return };
     let local = Local::named(workspace, "aws-operating");
-    libtest::run(report, &program.suite, HOST, OPERATING_LIMIT, || {
+    let run = Run { host: HOST, ..Run::new("aws operating") };
+    programs.run(workspace, report, run, &binary(OPERATING), |command| {
         let endpoint =
             local.start(workspace, &[("THROTTLE_BULK_CALLS", "true")], |engine| Ok(engine.endpoint()))?;
         let release = local.folder().join("release");
@@ -99,15 +88,14 @@ fn test_operating(workspace: &Workspace, programs: &Programs, report: &Report) {
             fs::copy(workspace.program(name), bin.join(name))?;
         }
         Checkout::dev(workspace).write_release(&release, Progress::hidden())?;
-        let mut command = program.command(workspace);
         for (name, value) in engine::variables(&endpoint) {
             match value {
                 Some(value) => command.env(name, value),
                 None => command.env_remove(name),
             };
         }
-        command.env("SN17_RELEASE", release).env("RUST_TEST_THREADS", "3");
-        Ok(command)
+        command.env("SN17_RELEASE", release).args(["--test-threads", "3"]);
+        Ok(())
     });
     report.check("aws operating, down", || local.down());
 }

@@ -11,7 +11,7 @@ use fs_err as fs;
 use crate::aws::local::Local;
 use crate::dist;
 use crate::report::Report;
-use crate::test::build::Programs;
+use crate::test::programs::{Programs, Run};
 use crate::test::suites::{BLACK_BOX, IMAGES_FILTER};
 use crate::workspace::Workspace;
 use buildah::Buildah;
@@ -98,11 +98,12 @@ impl Images {
 
     /// Runs them beside the deployment that `outputs` describes, whose queues nobody else may take from meanwhile.
     fn test(&self, workspace: &Workspace, outputs: &Path, programs: &Programs, report: &Report) {
-        let Some(program) = programs.suite(BLACK_BOX) else { return };
-        let mut command = program.command(workspace);
-        command.env("SN17_AWS_OUTPUTS", outputs);
-        command.env("SN17_BUILDAH", self.buildah.script()).env("SN17_IMAGES", self.names.join(" "));
-        report.suite("images, tests", || program.run_filtered(&mut command, &[IMAGES_FILTER], "buildah"));
+        let run = Run { host: "buildah", names: &[IMAGES_FILTER], ..Run::new("images, tests") };
+        // They take turns on the deployment, as the other black-box tests do.
+        programs.run_in_one_process(workspace, report, run, BLACK_BOX, |command| {
+            command.env("SN17_AWS_OUTPUTS", outputs);
+            command.env("SN17_BUILDAH", self.buildah.script()).env("SN17_IMAGES", self.names.join(" "));
+        });
         report.check("images, down", || self.buildah.clean());
     }
 }

@@ -1,19 +1,13 @@
 //! The tests that need a real implementation of the OpenAI API.
 
-use std::process::Command;
-use std::time::Duration;
-
-use super::suites::{LANGUAGE_MODEL, LANGUAGE_MODEL_FILTER};
+use super::suites::{LANGUAGE_MODEL, LANGUAGE_MODEL_FILTER, binary};
 use crate::report::{IN_FULL, Report, Skipped};
-use crate::test::build::Programs;
-use crate::test::libtest;
+use crate::test::programs::{Programs, Run};
 use crate::tools::environment::Environment;
 use crate::workspace::Workspace;
 
 /// The program that starts the server, and then what it is told to run.
 const SCRIPT: &str = "tests/python/real_llm.py";
-/// Bound on the run: a small model on a busy machine says a few words a second.
-const RUN_LIMIT: Duration = Duration::from_secs(1800);
 /// What is served, in the report.
 const HOST: &str = "llama.cpp";
 
@@ -34,16 +28,14 @@ const SERVER: Environment = Environment {
     module: "xllamacpp",
 };
 
-/// Runs them beside the server, one after another: it has one place.
+/// Runs them beside the server.
 pub(crate) fn run(workspace: &Workspace, programs: &Programs, report: &Report) {
-    if let Some(program) = programs.suite(LANGUAGE_MODEL) {
-        libtest::run(report, LANGUAGE_MODEL, HOST, RUN_LIMIT, || {
-            anyhow::ensure!(workspace.is_full, Skipped(IN_FULL.into()));
-            let mut command = Command::new(SERVER.programs()?.join("python"));
-            command.arg(workspace.root.join(SCRIPT));
-            program.append_to(workspace, &mut command);
-            command.args([LANGUAGE_MODEL_FILTER, "--test-threads", "1"]);
-            Ok(command)
-        });
-    }
+    let run = Run { host: HOST, names: &[LANGUAGE_MODEL_FILTER], ..Run::new("language model") };
+    programs.run(workspace, report, run, &binary(LANGUAGE_MODEL), |nextest| {
+        anyhow::ensure!(workspace.is_full, Skipped(IN_FULL.into()));
+        let mut python = workspace.command(SERVER.programs()?.join("python"));
+        python.arg(SCRIPT).arg(nextest.get_program()).args(nextest.get_args());
+        *nextest = python;
+        Ok(())
+    });
 }

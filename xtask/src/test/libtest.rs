@@ -1,7 +1,5 @@
-//! Reads what libtest prints. The tests in Python and JavaScript print the same, so that one report counts them all.
-//!
-//! libtest cannot skip a test that has begun. One that lacks something fails with `cannot run here: REASON`, so that it
-//! never shows as passed, and is reported as skipped here.
+//! Reads the results that nextest does not collect, in libtest's format: those of `cargo test` itself, of the tests that share
+//! one process, and of the Python and JavaScript tests.
 
 use std::collections::BTreeMap;
 use std::process::Command;
@@ -10,20 +8,10 @@ use std::time::Duration;
 use crate::process::{self, Finished};
 use crate::report::{NATIVE, Report, Test, TestResult};
 
-/// What the message of a test begins with that lacks something.
-const CANNOT_RUN: &str = "cannot run here: ";
 /// The name of the test that stands for a whole program.
 const PROGRAM: &str = "(program)";
-/// Modules that say what the tests in them run on: each test's own one, if it is one of these.
-const HOSTS: [&str; 4] = ["embedded", "lambda", "worker", "spin"];
 /// How many lines of its output are shown of a program that ended badly.
 const TAIL_LINES: usize = 20;
-
-/// Has a test program say how long each test took, which libtest does in this way alone. A stable toolchain's allows it
-/// where the variable is set.
-pub(crate) fn report_times(command: &mut Command) {
-    command.args(["-Z", "unstable-options", "--report-time"]).env("RUSTC_BOOTSTRAP", "1");
-}
 
 /// Runs a test program, or any program that prints in the same form, and reports its tests. `prepare` gives the command.
 pub(crate) fn run(
@@ -50,16 +38,12 @@ pub(super) fn read(suite: &str, host: &str, finished: &Finished) -> Vec<Test> {
         let Some((name, result, reason)) = test_line(line) else {
             continue;
         };
-        let output = shown.get(name);
-        let lack = output.and_then(|lines| lines.iter().find_map(|line| line.strip_prefix(CANNOT_RUN)));
+        let mut test = Test { result, reason, took, ..Test::passed(suite, host, name) };
         has_failed |= result == TestResult::Failed;
-        let (result, reason) = match (result, lack) {
-            (TestResult::Failed, Some(lack)) => (TestResult::Skipped, Some(lack.to_owned())),
-            (TestResult::Failed, None) => (result, output.map(|lines| lines.join("\n"))),
-            (TestResult::Passed | TestResult::Skipped, _) => (result, reason),
-        };
-        let host = name.rsplit("::").nth(1).filter(|module| HOSTS.contains(module)).unwrap_or(host);
-        tests.push(Test { suite: suite.into(), host: host.into(), name: name.into(), result, reason, took });
+        if let (TestResult::Failed, Some(output)) = (result, shown.get(name)) {
+            test.fail(output.join("\n"));
+        }
+        tests.push(test);
     }
     let fault = if !finished.is_success && !has_failed {
         Some(format!("the program ended badly ({})", finished.ending))
@@ -72,14 +56,7 @@ pub(super) fn read(suite: &str, host: &str, finished: &Finished) -> Vec<Test> {
         let lines: Vec<&str> = output.lines().collect();
         let tail = &lines[lines.len().saturating_sub(TAIL_LINES)..];
         let reason = Some(format!("{fault}\n{}", tail.join("\n")));
-        tests.push(Test {
-            suite: suite.into(),
-            host: host.into(),
-            name: PROGRAM.into(),
-            result: TestResult::Failed,
-            reason,
-            took: None,
-        });
+        tests.push(Test { result: TestResult::Failed, reason, ..Test::passed(suite, host, PROGRAM) });
     }
     tests
 }

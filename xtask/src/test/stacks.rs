@@ -4,10 +4,10 @@ use std::path::Path;
 use std::thread;
 use std::time::Duration;
 
-use anyhow::{Context, ensure};
+use anyhow::ensure;
 
-use super::build::Programs;
-use super::suites::{BLACK_BOX, Host, ON_DEMAND_FILTER};
+use super::programs::{Programs, Run};
+use super::suites::{BLACK_BOX, Host, ON_DEMAND_FILTER, binary};
 use super::{black_box, deploy, deployed, sdk};
 use crate::aws::deployment::{Outputs, Setup};
 use crate::aws::local::Local;
@@ -174,10 +174,10 @@ impl EntryPoint<'_> {
         outputs_file: &Path,
         programs: &Programs,
     ) {
-        self.report.suite(label, || {
-            let program = programs.suite(BLACK_BOX).context("the black-box tests were not built")?;
-            let mut command = program.command(workspace);
-            program.run_filtered(command.env("SN17_AWS_OUTPUTS", outputs_file), &[filter], self.host().name())
+        let run = Run { host: self.host().name(), names: &[filter], ..Run::new(label) };
+        programs.run(workspace, &self.report, run, &binary(BLACK_BOX), |command| {
+            command.env("SN17_AWS_OUTPUTS", outputs_file);
+            Ok(())
         });
     }
 

@@ -55,8 +55,6 @@ fn cargo_build(folder: &Path) -> Command {
             build.env_remove(name);
         }
     }
-    // xtask sets it to get the tests' times. Here it would have every procedural macro compiled again.
-    build.env_remove("RUSTC_BOOTSTRAP");
     build
 }
 
