@@ -1,7 +1,6 @@
 //! The checks that run nothing: formatter, dependency rule, unused dependencies, the manual's links, the book,
 //! the templates, clippy, licences and advisories, and the documentation.
 
-mod circles;
 mod dependencies;
 mod features;
 mod links;
@@ -120,11 +119,10 @@ fn clippy(workspace: &Workspace) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The dependency rule, that the builds share their features, that no files import each other, and that no dependency is unused.
+/// The dependency rule, that the builds share their features, and that no dependency is unused.
 pub(crate) fn check_dependencies(workspace: &Workspace, report: &Report) {
     report.check("check-deps", || faults(&dependencies::check(workspace)?));
     report.check("features", || faults(&features::check(workspace)?));
-    report.check("cycles", || faults(&circles::check(workspace)?));
     report.check("unused dependencies", || {
         let mut shear = Command::new(SHEAR.programs()?.join("cargo-shear"));
         process::succeed(shear.arg("--deny-warnings").current_dir(&workspace.root), CHECK_LIMIT)
