@@ -1,7 +1,6 @@
 //! `cargo xtask book`: the manual as a book with search, which mdBook builds from a copy of the pages.
 
 mod api;
-mod html;
 mod reference;
 mod sources;
 
@@ -13,6 +12,7 @@ use fs_err as fs;
 
 use crate::process;
 use crate::tools::conda::RustProgram;
+use crate::tools::lychee;
 use crate::workspace::Workspace;
 
 const MDBOOK: RustProgram = RustProgram {
@@ -60,7 +60,7 @@ pub(crate) fn build(workspace: &Workspace, options: Options) -> anyhow::Result<P
     anyhow::ensure!(is_clean, "{}\n`mdbook`: {}", finished.stderr.trim_end(), finished.ending);
 
     let built = folder.join("html");
-    let faults = html::broken_links(&built)?;
-    anyhow::ensure!(faults.is_empty(), "in {}:\n{}", workspace.relative(&built).display(), faults.join("\n"));
+    // mdBook does not name all headings as GitHub does, so the check of the Markdown is not enough.
+    lychee::check(&built, ["**/*.html"])?;
     Ok(built.join("index.html"))
 }

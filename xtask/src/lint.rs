@@ -3,23 +3,23 @@
 
 mod dependencies;
 mod features;
-mod links;
 mod templates;
 mod workflows;
 
+use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
 
 use clap::ValueEnum as _;
 
-use crate::book;
 use crate::edge::kind::{DEV_PROFILE, Edge};
 use crate::process::{self, BESIDE_LIMIT};
 use crate::report::{IN_FULL, Report, Skipped};
 use crate::test::suites::HOSTS_FEATURE;
 use crate::tools::environment::Environment;
-use crate::tools::rustup;
+use crate::tools::{lychee, rustup};
 use crate::workspace::Workspace;
+use crate::{book, manual};
 
 /// Bound on a check that compiles nothing.
 const CHECK_LIMIT: Duration = Duration::from_secs(600);
@@ -58,7 +58,7 @@ pub(crate) fn run(workspace: &Workspace, report: &Report) {
 pub(crate) fn without_compiler(workspace: &Workspace, report: &Report) {
     report.check("fmt", || process::succeed(&mut workspace.cargo(&["fmt", "--all", "--check"]), CHECK_LIMIT));
     check_dependencies(workspace, report);
-    report.check("links", || faults(&links::check(workspace)?));
+    report.check("links", || check_links(workspace));
     report.check("book", || book::build(workspace, book::Options::Omit));
     report.check("python", || check_python(workspace));
     report.check("cfn-lint", || templates::check(&workspace.root));
@@ -127,6 +127,12 @@ pub(crate) fn check_dependencies(workspace: &Workspace, report: &Report) {
         let mut shear = Command::new(SHEAR.programs()?.join("cargo-shear"));
         process::succeed(shear.arg("--deny-warnings").current_dir(&workspace.root), CHECK_LIMIT)
     });
+}
+
+fn check_links(workspace: &Workspace) -> anyhow::Result<()> {
+    let mut pages = manual::pages(&workspace.root)?;
+    pages.extend(["sdk/*/README.md", "tests/*/README.md"].map(PathBuf::from));
+    lychee::check(&workspace.root, pages)
 }
 
 fn check_python(workspace: &Workspace) -> anyhow::Result<()> {

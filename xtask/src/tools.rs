@@ -2,6 +2,7 @@
 
 pub(crate) mod conda;
 pub(crate) mod debian;
+pub(crate) mod lychee;
 pub(crate) mod onnx_runtime;
 pub(crate) mod qemu;
 pub(crate) mod rustup;
