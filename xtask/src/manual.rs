@@ -8,8 +8,6 @@ use walkdir::WalkDir;
 const FOLDERS: [&str; 2] = ["docs", "infra"];
 /// Folders whose pages are only at their top. Their subfolders may hold builds and `node_modules`.
 const SOURCE_FOLDERS: [&str; 3] = ["edge", "functions", "gpu-workers"];
-/// The folder of the decision records.
-pub(crate) const DECISIONS: &str = "docs/internals/adr";
 
 /// All pages as seen from `root`, sorted.
 pub(crate) fn pages(root: &Path) -> anyhow::Result<Vec<PathBuf>> {

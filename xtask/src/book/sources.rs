@@ -40,7 +40,7 @@ pub(super) fn write(root: &Path, copy: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The table of contents as seen from the root, with the decision records below its last entry.
+/// The table of contents as seen from the root.
 fn summary(root: &Path, chapters: &[PathBuf]) -> anyhow::Result<String> {
     let mut unlisted = chapters.to_vec();
     let mut summary = String::new();
@@ -57,16 +57,8 @@ fn summary(root: &Path, chapters: &[PathBuf]) -> anyhow::Result<String> {
         }
         writeln!(summary, "{line}")?;
     }
-    for chapter in unlisted {
-        let name = chapter.display();
-        anyhow::ensure!(
-            chapter.starts_with(manual::DECISIONS),
-            "{name} is not in the book: list it in {SUMMARY}"
-        );
-        let record = fs::read_to_string(root.join(&chapter))?;
-        let title = markdown::lines(&record).find_map(markdown::Line::heading);
-        let (_, title) = title.with_context(|| format!("{name} has no heading"))?;
-        writeln!(summary, "  - [{title}]({name})")?;
+    if let Some(chapter) = unlisted.first() {
+        anyhow::bail!("{} is not in the book: list it in {SUMMARY}", chapter.display());
     }
     Ok(summary)
 }
@@ -108,15 +100,14 @@ mod tests {
 
     use super::*;
 
-    const FILES: [(&str, &str); 8] = [
+    const FILES: [(&str, &str); 7] = [
         ("README.md", "![a](docs/a.jpg) [b](docs/b.md#c) [d](#d)"),
         ("template.yaml", "source"),
         ("docs/a.jpg", "picture"),
         ("docs/b.md", "[a](../README.md#d) [t](../template.yaml) [e](https://example.com/README.md)"),
         ("infra/host/archive.md", "no chapter"),
-        ("docs/internals/adr/README.md", "[a](../../../infra/host/archive.md)"),
-        ("docs/internals/adr/0001-first.md", "# First"),
-        (SUMMARY, "[A](../README.md)\n- [B](b.md)\n- [Decisions](internals/adr/README.md)\n"),
+        ("docs/design/README.md", "[a](../../infra/host/archive.md)"),
+        (SUMMARY, "[A](../README.md)\n- [B](b.md)\n- [Design](design/README.md)\n"),
     ];
 
     fn copied(more: &[(&str, &str)]) -> anyhow::Result<TempDir> {
@@ -133,12 +124,9 @@ mod tests {
             text("docs/b.md"),
             "[a](../index.md#d) [t](../template.yaml.txt) [e](https://example.com/README.md)"
         );
-        assert_eq!(text("docs/internals/adr/index.md"), "[a](../../../infra/host/archive.txt)");
+        assert_eq!(text("docs/design/index.md"), "[a](../../infra/host/archive.txt)");
         assert_eq!([text("template.yaml.txt"), text("docs/a.jpg")], ["source", "picture"]);
-        assert_eq!(
-            text("SUMMARY.md"),
-            "[A](index.md)\n- [B](docs/b.md)\n- [Decisions](docs/internals/adr/index.md)\n  - [First](docs/internals/adr/0001-first.md)\n"
-        );
+        assert_eq!(text("SUMMARY.md"), "[A](index.md)\n- [B](docs/b.md)\n- [Design](docs/design/index.md)\n");
     }
 
     #[test]
