@@ -71,6 +71,12 @@ jobs:
           path: ~/.cache/sn17
           key: edge-tools-${{ hashFiles('xtask/src/edge/*.rs', 'edge/worker/package-lock.json') }}
       - run: .ci/run ${{ matrix.job }}
+      - name: Keep the test reports
+        if: ${{ !cancelled() }}
+        uses: actions/upload-artifact@v5
+        with:
+          name: report-${{ matrix.job }}
+          path: target/report
       - name: Show the disk that is left
         if: always()
         run: df -h .

@@ -39,7 +39,7 @@ jobs:
       - run: cargo xtask dist
       - uses: actions/upload-artifact@v5
         with:
-          name: ${{ matrix.system }}
+          name: archive-${{ matrix.system }}
           path: target/dist/*.tar.gz
           if-no-files-found: error
 
@@ -51,6 +51,7 @@ jobs:
     steps:
       - uses: actions/download-artifact@v5
         with:
+          pattern: archive-*
           merge-multiple: true
       - name: Take the functions' zips out of an archive
         run: tar --extract --file sn17-*-x86_64-unknown-linux-gnu.tar.gz --wildcards '*.zip' --transform 's|.*/|function-|'
