@@ -9,6 +9,7 @@ use sn17_core::UnixMs;
 use sn17_wire::client::{ClientError, missing_api_key, read_api_key};
 use sn17_wire::dendrite::btauth::{self, Claim};
 use sn17_wire::dendrite::{DendriteHeaders, HeaderError, NonceWindow, VerifiedDendrite, header_in_query};
+use sn17_wire::v1::ProblemKind;
 
 use crate::body::check_announced;
 use crate::endpoint::{Access, Endpoint};
@@ -17,7 +18,7 @@ use crate::refusal::{Refusal, Words};
 use crate::reply::{parameter, parameter_names};
 use crate::signed_url::{IsSigned, SIGNATURE};
 use crate::upstream::ARRIVED_AT_EDGE;
-use crate::{InClear, Server, pasted_key, remote_network};
+use crate::{InClear, Server, remote_network};
 
 const API_KEY: HeaderName = HeaderName::from_static("x-api-key");
 const ADMIN_KEY: HeaderName = HeaderName::from_static("x-admin-key");
@@ -79,11 +80,34 @@ pub(crate) async fn check(server: &Server, access: Access, parts: &mut Parts) ->
 }
 
 fn is_signed_instead_of_keyed(parts: &Parts) -> bool {
-    // A browser behind a proxy's basic authentication sends that `Authorization` header with every request.
-    let authorization = parts.headers.get(AUTHORIZATION).map(|value| pasted_key::trimmed(value.as_bytes()));
-    let has_key = parts.headers.contains_key(API_KEY)
-        || authorization.is_some_and(|value| pasted_key::bearer(&value).is_some());
-    !has_key && parameter(parts, SIGNATURE).is_some()
+    offered_api_key(parts).is_none() && parameter(parts, SIGNATURE).is_some()
+}
+
+/// The key in `x-api-key`, or else in `Authorization: Bearer KEY`. It may be empty. Other schemes are ignored, because a browser
+/// behind a proxy's basic authentication sends that `Authorization` header with every request.
+fn offered_api_key(parts: &Parts) -> Option<&[u8]> {
+    let header = |name| parts.headers.get(name).map(|value| value.as_bytes().trim_ascii());
+    header(API_KEY).or_else(|| {
+        let mut words = header(AUTHORIZATION)?.splitn(2, u8::is_ascii_whitespace);
+        let is_bearer = words.next()?.eq_ignore_ascii_case(b"bearer");
+        is_bearer.then(|| words.next().unwrap_or_default().trim_ascii())
+    })
+}
+
+/// Checks the format of an API key. A refusal names the first character that people may not find by looking, such as a
+/// byte-order mark.
+fn checked_api_key(key: &[u8]) -> Result<&str, Refusal> {
+    let Some(index) = key.iter().position(|byte| !byte.is_ascii_graphic()) else {
+        return Ok(read_api_key(Some(key))?);
+    };
+    let code = String::from_utf8_lossy(&key[index..]).chars().next().map_or(0, u32::from);
+    let error = ClientError::MalformedApiKey;
+    let message = format!(
+        "{}: character {} is U+{code:04X}, which is not valid in a key; copy the key again",
+        error.detail(),
+        index + 1
+    );
+    Err(Refusal { words: Words::Plain(message.into()), kind: ProblemKind::Unauthorized, ..error.into() })
 }
 
 /// A redirector also writes a dendrite's headers into the URL, because some hosts on the way drop them.
@@ -100,15 +124,13 @@ impl Server {
     /// Finds the caller by the request's API key. Wrong keys are limited by address, but good keys from the same
     /// address go on working.
     async fn caller(&self, parts: &Parts) -> Result<Caller, Refusal> {
-        let read = |name| parts.headers.get(name).map(|value| pasted_key::trimmed(value.as_bytes()));
-        let (own, authorization) = (read(API_KEY), read(AUTHORIZATION));
-        let Some(key) = own.as_deref().or_else(|| pasted_key::bearer(authorization.as_deref()?)) else {
+        let Some(key) = offered_api_key(parts) else {
             let parameters = parameter_names(parts);
             let names =
                 parts.headers.keys().map(HeaderName::as_str).chain(parameters.iter().map(AsRef::as_ref));
             return Err(missing_api_key(names).into());
         };
-        let key = pasted_key::api_key(key)?;
+        let key = checked_api_key(key)?;
         match self.app.authenticate(key).await? {
             Some(caller) => Ok(caller),
             None => Err(match self.wrong_key(parts) {
@@ -139,8 +161,8 @@ impl Server {
     /// Finds the generator by the request's API key. The original collector refuses unknown callers with 403, never with
     /// 401.
     async fn generator(&self, parts: &Parts) -> Result<Caller, Refusal> {
-        let key = parts.headers.get(API_KEY).map(|value| pasted_key::trimmed(value.as_bytes()));
-        if let Ok(key) = read_api_key(key.as_deref().map(str::as_bytes))
+        let key = parts.headers.get(API_KEY).map(|value| value.as_bytes().trim_ascii());
+        if let Ok(key) = read_api_key(key)
             && let Some(caller) = self.app.authenticate(key).await?
             && caller.is_generator()
         {
@@ -259,9 +281,7 @@ impl Server {
         }
         let offered = parts.headers.get(ADMIN_KEY).map(HeaderValue::as_bytes);
         let is_good = match (&self.options.admin_key, offered) {
-            (Some(key), Some(offered)) => {
-                key.matches(offered) || key.matches(pasted_key::trimmed(offered).as_bytes())
-            }
+            (Some(key), Some(offered)) => key.matches(offered.trim_ascii()),
             (_, _) => false,
         };
         if is_good {

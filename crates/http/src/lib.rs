@@ -29,7 +29,6 @@ mod metrics;
 mod observer;
 mod options;
 pub mod page;
-mod pasted_key;
 mod patience;
 mod recent_errors;
 mod refusal;

@@ -6,45 +6,35 @@ use serde_json::{Value, json};
 
 use crate::world::{ADMIN_KEY, Answer, FORM, World, form, world};
 
-/// A zero-width space, a byte-order mark, a no-break space, marks of direction, a soft hyphen, a tag, a tab.
-const INVISIBLE: [&str; 7] =
-    ["\u{200b}", "\u{feff}", "\u{a0}", "\u{202a}\u{200e}", "\u{ad}", "\u{e0001}", "\t\u{2060} "];
-
 async fn with_header(world: &World, path: &str, name: &str, value: &[u8]) -> Answer {
     world.send(Request::get(path).header(name, value).body(Body::empty()).unwrap()).await
 }
 
 #[tokio::test]
-async fn what_cannot_be_seen_around_a_key_is_taken_off() {
+async fn spaces_around_a_key_and_the_case_of_its_scheme_are_ignored() {
     let world = world().await;
     let key = &world.key;
-    for mark in INVISIBLE {
-        for (path, name, value) in [
-            ("/v1/usage", "x-api-key", format!("{mark}{key}{mark}")),
-            ("/v1/usage", "authorization", format!("Bearer {mark}{key}{mark}")),
-            ("/v1/usage", "authorization", format!("{key}{mark}")),
-            ("/admin/keys", "x-admin-key", format!("{mark}{ADMIN_KEY}{mark}")),
-        ] {
-            assert_eq!(with_header(&world, path, name, value.as_bytes()).await.status, 200, "{value:?}");
-        }
+    for (path, name, value) in [
+        ("/v1/usage", "x-api-key", format!(" {key}\t")),
+        ("/v1/usage", "authorization", format!("bEARER  {key} ")),
+        ("/admin/keys", "x-admin-key", format!(" {ADMIN_KEY}\t")),
+    ] {
+        assert_eq!(with_header(&world, path, name, value.as_bytes()).await.status, 200, "{value:?}");
     }
-    let latin_1 = [key.as_bytes(), b"\xa0"].concat();
-    assert_eq!(with_header(&world, "/v1/usage", "x-api-key", &latin_1).await.status, 200);
-    let nothing = with_header(&world, "/v1/usage", "authorization", "Bearer \u{200b}".as_bytes()).await;
-    assert!(nothing.text().contains("the key is empty"), "{}", nothing.text());
 }
 
 #[tokio::test]
 async fn au_1_a_strange_character_within_a_key_is_named() {
     let world = world().await;
-    let (start, end) = world.key.split_at(8);
-    for (mark, words) in [
-        ('\u{200b}', "U+200B, which is invisible"),
-        (' ', "U+0020, which is invisible"),
-        ('\u{2011}', "U+2011, which is not valid in a key"),
-    ] {
-        let detail = format!("Invalid API key format: character 9 is {words}; copy the key again");
-        for (name, before) in [("x-api-key", "\u{feff}"), ("authorization", "Bearer ")] {
+    for (mark, code, index) in
+        [('\u{feff}', "FEFF", 0), ('\u{200b}', "200B", 36), (' ', "0020", 8), ('\u{2011}', "2011", 8)]
+    {
+        let (start, end) = world.key.split_at(index);
+        let detail = format!(
+            "Invalid API key format: character {} is U+{code}, which is not valid in a key; copy the key again",
+            index + 1
+        );
+        for (name, before) in [("x-api-key", ""), ("authorization", "Bearer ")] {
             let value = format!("{before}{start}{mark}{end}");
             let new = with_header(&world, "/v1/usage", name, value.as_bytes()).await;
             assert_eq!((new.status, &new.json()["detail"]), (401, &json!(detail)));
