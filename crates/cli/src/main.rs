@@ -14,7 +14,6 @@ mod check_prompts;
 mod demo;
 mod devices;
 mod help;
-mod hints;
 mod judge;
 mod keys;
 mod library;
@@ -134,9 +133,7 @@ enum Command {
 }
 
 fn main() -> ExitCode {
-    let command =
-        sn17_environment::parse_with_paths_in::<Cli, sn17_models::Choice>(help::arranged, hints::with_hint)
-            .command;
+    let command = sn17_environment::parse_with_paths_in::<Cli, sn17_models::Choice>(help::arranged).command;
     let level = if let Command::Demo(args) = &command {
         args.log_filter()
     } else if matches!(command, Command::Make(_)) {

@@ -8,6 +8,7 @@ mod named;
 mod pasted;
 mod paths;
 mod scratch;
+mod unexpected;
 mod variables;
 
 use std::collections::BTreeMap;
@@ -19,7 +20,6 @@ use std::process::Command;
 use clap::error::ErrorKind;
 use clap::{FromArgMatches, Parser};
 
-pub use named::HIDDEN;
 pub use pasted::{trimmed, unseen_within};
 pub use paths::from_home;
 pub use scratch::Scratch;
@@ -27,24 +27,21 @@ pub use scratch::Scratch;
 /// Reads the program's arguments from its command line and its variables, and ends the program if an argument is wrong. The
 /// error names the variable if the value came from one.
 pub fn parse<P: Parser>() -> P {
-    parse_with_paths_in::<P, PathBuf>(|program| program, |error, _| error)
+    parse_with_paths_in::<P, PathBuf>(|program| program)
 }
 
 /// The same for a program whose arguments of the type `T` may be paths too, and whose help is laid out by `arrange`.
-/// `advise` gets an error and the command line, and may add a hint.
 pub fn parse_with_paths_in<P: Parser, T: From<OsString> + Clone + Send + Sync + 'static>(
     arrange: fn(clap::Command) -> clap::Command,
-    advise: fn(clap::Error, &[OsString]) -> clap::Error,
 ) -> P {
     let line: Vec<OsString> = std::env::args_os().collect();
-    parse_line::<P, T>(arrange(P::command()), &line, advise).unwrap_or_else(|error| error.exit())
+    parse_line::<P, T>(arrange(P::command()), &line).unwrap_or_else(|error| error.exit())
 }
 
 /// Reads a command line and the variables in the same way, but returns the error.
 pub fn parse_line<A: FromArgMatches, T: From<OsString> + Clone + Send + Sync + 'static>(
     mut program: clap::Command,
     line: &[OsString],
-    advise: fn(clap::Error, &[OsString]) -> clap::Error,
 ) -> Result<A, clap::Error> {
     let found: BTreeMap<OsString, OsString> = std::env::vars_os().collect();
     let mistakes = variables::mistakes(&program, &found);
@@ -62,7 +59,7 @@ pub fn parse_line<A: FromArgMatches, T: From<OsString> + Clone + Send + Sync + '
         Err(error) => {
             program.build();
             let is_private = named::has_private_value(&error, &program, &found, line);
-            let error = advise(named::name_variables(error, &program, &found, line), line);
+            let error = named::name_variables(unexpected::explained(error), &program, &found, line);
             Err(if is_private { named::without_value(error) } else { error })
         }
     }

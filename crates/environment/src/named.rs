@@ -11,7 +11,7 @@ use secrecy::SecretString;
 use crate::paths;
 
 /// What an error shows instead of a value that may be a secret.
-pub const HIDDEN: &str = "***";
+pub(crate) const HIDDEN: &str = "***";
 /// A shorter value, such as `0`, is no key, and may occur in a parser's message by chance.
 const SECRET_BYTES_MIN: usize = 8;
 

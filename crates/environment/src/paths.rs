@@ -73,7 +73,7 @@ fn meant(argument: &Arg, typed: PathBuf) -> Result<PathBuf, String> {
     } else {
         from_home(&typed)
     };
-    // Releases took these names literally. A network whose data are there must not start empty elsewhere.
+    // A folder may really be named `~`. A network whose data are there must not start empty elsewhere.
     if meant.as_ref() != Ok(&typed) && typed.exists() {
         let name = typed.display();
         crate::warn(&format!(

@@ -273,8 +273,7 @@ fn network_args(
         vec!["serve".into(), "--listen=127.0.0.1:0".into(), "--data".into(), data.as_os_str().to_owned()];
     line.extend(generators.iter().map(|generator| format!("--generator={generator}").into()));
     let serve = NetworkArgs::augment_args(clap::Command::new("sn17 serve"));
-    let mut args =
-        sn17_environment::parse_line::<NetworkArgs, sn17_models::Choice>(serve, &line, |error, _| error)?;
+    let mut args = sn17_environment::parse_line::<NetworkArgs, sn17_models::Choice>(serve, &line)?;
     args.price = options.price;
     if let Some(calls_per_day) = options.calls_per_day {
         args.generating.calls_per_day = calls_per_day;

@@ -39,7 +39,7 @@ fn a_text_file_in_place_of_an_object_gets_a_remedy() {
 
 #[test]
 fn a_wrong_command_line_gets_a_hint() {
-    new_user().is_told("make a red robot", 2, &["put the prompt in quotes"]);
+    new_user().is_told("make a red robot", 2, &["put a value that has spaces in quotes"]);
 }
 
 #[test]
