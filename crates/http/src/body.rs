@@ -13,6 +13,7 @@ use bytes::Bytes;
 use futures_util::{StreamExt as _, stream};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use sn17_wire::json::{self, JsonError};
 use sn17_wire::text;
 
 use crate::endpoint::Endpoint;
@@ -153,12 +154,12 @@ async fn collect(body: Body, bytes_max: u64) -> Result<Bytes, BodyError> {
 /// Parses JSON, in UTF-8 or UTF-16, with or without a byte-order mark.
 pub(crate) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Refusal> {
     let text = text::decode(body).map_err(|error| malformed(&error.to_string()))?;
-    serde_json::from_str(&text).map_err(|error| malformed(&shape::describe(&error, &text)))
+    json::from_slice(text.as_bytes()).map_err(|error| malformed_json(&error, text.as_bytes()))
 }
 
 /// The refusal of a body that a parser outside this module has failed on. Like [`parse`], it repeats no value of the wrong type.
-pub(crate) fn malformed_json(error: &serde_json::Error, body: &[u8]) -> Refusal {
-    malformed(&shape::describe(error, &String::from_utf8_lossy(body)))
+pub(crate) fn malformed_json(error: &JsonError, body: &[u8]) -> Refusal {
+    malformed(&shape::describe(error, body))
 }
 
 fn malformed(cause: &str) -> Refusal {
@@ -169,11 +170,10 @@ fn malformed(cause: &str) -> Refusal {
 pub(crate) fn parse_with_whole_floats<T: DeserializeOwned>(body: &[u8]) -> Result<T, Refusal> {
     // Only the first attempt's error has a position in the text, but it may blame a whole float.
     parse(body).or_else(|refusal| {
-        let mut json = parse(body)?;
-        let converted = convert_whole_floats(&mut json);
-        T::deserialize(&json).map_err(|error| {
-            if converted == 0 { refusal } else { malformed(&shape::describe_value::<T>(&error, &json)) }
-        })
+        let mut value = parse(body)?;
+        let converted = convert_whole_floats(&mut value);
+        json::from_value(&value)
+            .map_err(|error| if converted == 0 { refusal } else { malformed_json(&error, body) })
     })
 }
 

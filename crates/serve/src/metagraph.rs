@@ -19,7 +19,7 @@ const EXAMPLE: &str = r#"{"neurons": [{"uid": 1, "hotkey": "SS58-ADDRESS"}]}"#;
 pub fn read(file: &Path) -> anyhow::Result<Vec<Neuron>> {
     let text = TextFile::read_as(file, WRITTEN_BYTES_MAX, "a metagraph")?;
     let neurons = sn17_wire::metagraph::Metagraph::read(text.as_bytes()).map_err(|error| {
-        if let MetagraphError::Malformed(json) = &error { text.malformed(json) } else { error.into() }
+        if let MetagraphError::Malformed(json) = &error { text.malformed(&json.cause) } else { error.into() }
     });
     neurons.with_context(|| format!("{} is not a metagraph; write it as {EXAMPLE}", file.display()))
 }

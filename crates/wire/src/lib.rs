@@ -29,6 +29,7 @@ pub mod duels;
 pub mod feedback;
 pub mod history;
 pub mod inputs;
+pub mod json;
 pub mod labels;
 pub mod leaderboard;
 pub mod members;

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use sn17_core::ss58::{self, Ss58Error};
 use sn17_core::state::Neuron;
 
+use crate::json::{JsonError, from_slice};
 use crate::names::{self, Name};
 
 /// Maximum number of slots in a network: the chain's limit under Yuma consensus. Null consensus allows more, which sn17 refuses.
@@ -44,7 +45,7 @@ pub struct NeuronEntry {
 pub enum MetagraphError {
     /// It is not the JSON of a [`Metagraph`].
     #[error("malformed JSON: {0}")]
-    Malformed(serde_json::Error),
+    Malformed(JsonError),
     /// More neurons than a subnet has slots.
     #[error("more than {NEURONS_MAX} neurons")]
     TooMany,
@@ -82,8 +83,8 @@ impl Metagraph {
     /// # Errors
     /// [`MetagraphError`] for the first thing that is wrong.
     pub fn read(json: &[u8]) -> Result<Vec<Neuron>, MetagraphError> {
-        let metagraph: Self = serde_json::from_slice(json).map_err(MetagraphError::Malformed)?;
-        serde_json::from_slice::<Spelling>(json).map_err(MetagraphError::Malformed)?;
+        let metagraph: Self = from_slice(json).map_err(MetagraphError::Malformed)?;
+        from_slice::<Spelling>(json).map_err(MetagraphError::Malformed)?;
         metagraph.check()
     }
 

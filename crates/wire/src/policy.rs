@@ -2,29 +2,30 @@
 
 pub mod migrate;
 
-use serde::Deserialize as _;
 use serde_json::Value;
 use sn17_core::policy::{DuelRules, Policy, TaskRules};
+
+use crate::json::{self, JsonError};
 
 /// Reads a policy file. If the file has the section `on_demand`, omitted settings are as in [`Policy::on_demand`].
 ///
 /// # Errors
 /// If the text is no policy. [`Policy::validate`] checks whether the values fit together.
-pub fn from_json(text: &str) -> serde_json::Result<Policy> {
+pub fn from_json(text: &str) -> Result<Policy, JsonError> {
     // A `Policy` cannot tell a setting that the file names from an omitted setting.
     let named: Value = serde_json::from_str(text)?;
     // Only an error from the text itself has a line.
-    let mut policy: Policy = match serde_json::from_str(text) {
+    let mut policy: Policy = match json::from_slice(text.as_bytes()) {
         // This section may be repeated, and the last occurrence counts.
         Err(error) if error.to_string().starts_with("duplicate field `on_demand`") => {
-            Policy::deserialize(&named)?
+            json::from_value(&named)?
         }
         parsed => parsed?,
     };
     if policy.on_demand.is_some() {
         let mut settings = serde_json::to_value(Policy::on_demand())?;
         overlay(&mut settings, named);
-        return Policy::deserialize(&settings);
+        return json::from_value(&settings);
     }
     hold_named_defaults(&mut policy, &named);
     Ok(policy)
@@ -102,7 +103,7 @@ mod tests {
             "{\n\"on_demand\": null}",
             "{\"tasks\": {},\n\"tasks\": {}}",
         ] {
-            assert_eq!(from_json(text).unwrap_err().line(), 2, "{text}");
+            assert_eq!(from_json(text).unwrap_err().cause.line(), 2, "{text}");
         }
     }
 

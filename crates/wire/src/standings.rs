@@ -10,6 +10,7 @@ use sn17_core::state::{DuelNonce, History, RatingPoint, Record};
 use sn17_core::window::ResultWindow;
 use sn17_core::{Hotkey, UnixMs};
 
+use crate::json::{JsonError, from_slice};
 use crate::metagraph::NEURONS_MAX;
 
 /// Version of the document that is written, and the only version that is accepted.
@@ -102,7 +103,7 @@ pub struct DuelEntry {
 pub enum StandingsError {
     /// The document is not the JSON of [`Standings`].
     #[error("malformed JSON: {0}")]
-    Malformed(serde_json::Error),
+    Malformed(JsonError),
     /// The document has another version than [`VERSION`].
     #[error("version {0} of the standings is not supported; expected version {VERSION}")]
     Version(u32),
@@ -162,11 +163,11 @@ impl Standings {
         struct Versioned {
             version: u32,
         }
-        let Versioned { version } = serde_json::from_slice(json).map_err(StandingsError::Malformed)?;
+        let Versioned { version } = from_slice(json).map_err(StandingsError::Malformed)?;
         if version != VERSION {
             return Err(StandingsError::Version(version));
         }
-        serde_json::from_slice::<Self>(json).map_err(StandingsError::Malformed)?.check()
+        from_slice::<Self>(json).map_err(StandingsError::Malformed)?.check()
     }
 
     /// Checks what the types alone do not guarantee. The returned miners are sorted by uid.

@@ -87,7 +87,7 @@ pub(super) async fn export(args: ExportArgs, data: &Path) -> anyhow::Result<()> 
 pub(super) async fn restore(args: RestoreArgs, data: &Path) -> anyhow::Result<()> {
     let text = TextFile::read_as(&args.file, standings::BYTES_MAX, "a file of standings")?;
     let snapshot = Standings::read(text.as_bytes()).map_err(|error| {
-        if let StandingsError::Malformed(json) = &error { text.malformed(json) } else { error.into() }
+        if let StandingsError::Malformed(json) = &error { text.malformed(&json.cause) } else { error.into() }
     });
     let snapshot = snapshot.with_context(|| format!("{} does not contain standings", args.file.display()))?;
     let Destination { json, .. } = args.target;

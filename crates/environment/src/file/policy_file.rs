@@ -1,17 +1,15 @@
-//! The policy that `--policy` names: a built-in one, or a file, with help for misspelt names.
+//! The policy that `--policy` names: a built-in one, or a file.
 
-use std::cmp::Reverse;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use serde_json::{Value, json};
-use sn17_core::policy::{OnDemandRules, Policy};
+use sn17_core::policy::Policy;
+use sn17_wire::json::JsonError;
 use sn17_wire::policy::{from_json, migrate};
 
 use crate::file::{TextFile, WRITTEN_BYTES_MAX};
 
-/// Maximum number of names that an error proposes.
-const PROPOSED_MAX: usize = 3;
 /// Follows the remedy for any file that cannot be read.
 const IF_MISSING: &str = "or name a built-in policy: `on-demand`, `default` or `small` \
     (`sn17 policy > FILE` writes a policy file to edit)";
@@ -109,11 +107,9 @@ fn read_file(file: &Path) -> anyhow::Result<Request> {
 
 /// `json` is the file's text, or its upgraded form.
 fn request_of(file: &Path, text: &TextFile, json: &str) -> anyhow::Result<Request> {
-    let policy = from_json(json).map_err(|error| {
-        match unknown_name(&error.to_string()).and_then(|name| proposal(name, json)) {
-            Some(words) => text.fault(&error, &words),
-            None => anyhow::anyhow!("{}; {IF_MALFORMED}", text.malformed(&error)),
-        }
+    let policy = from_json(json).map_err(|JsonError { path, cause }| {
+        let setting = if path.is_empty() { path } else { format!("in `{path}`, ") };
+        anyhow::anyhow!("{setting}{}; {IF_MALFORMED}", text.malformed(&cause))
     });
     let no_policy = || format!("{} is not a policy", file.display());
     let policy = policy.with_context(no_policy)?;
@@ -124,7 +120,7 @@ fn request_of(file: &Path, text: &TextFile, json: &str) -> anyhow::Result<Reques
 }
 
 /// The policy `on-demand` with the settings of a file that lacks that part.
-fn over_on_demand(text: &str) -> serde_json::Result<Policy> {
+fn over_on_demand(text: &str) -> Result<Policy, JsonError> {
     from_json(&with_on_demand(text)?)
 }
 
@@ -132,95 +128,6 @@ fn with_on_demand(text: &str) -> serde_json::Result<String> {
     let mut parts: serde_json::Map<String, Value> = serde_json::from_str(text)?;
     parts.insert("on_demand".to_owned(), json!({}));
     serde_json::to_string_pretty(&parts)
-}
-
-/// The name that serde's message says is unknown.
-fn unknown_name(message: &str) -> Option<&str> {
-    Some(message.strip_prefix("unknown field `")?.split_once('`')?.0)
-}
-
-/// Proposes the known names that are nearest to an unknown one: those in the same part of the policy first, unless another
-/// part has the very name.
-fn proposal(unknown: &str, text: &str) -> Option<String> {
-    let mut known = json!(Policy::default());
-    known["on_demand"] = json!(OnDemandRules::default());
-    let known = names(&known);
-    let given = names(&serde_json::from_str(text).unwrap_or_default());
-    // The parts that have the unknown name.
-    let parts: Vec<&str> =
-        given.iter().filter(|path| path.name == unknown).map(|path| path.part.as_str()).collect();
-    let rank = |name: &Name| {
-        let distance = distance(unknown, name)?;
-        Some((Reverse(distance == 0), !parts.contains(&name.part.as_str()), distance))
-    };
-    let mut nearest: Vec<_> = known.iter().filter_map(|name| Some((rank(name)?, name))).collect();
-    nearest.sort_by_key(|(rank, name)| (*rank, &name.part, &name.name));
-    let first = nearest.first()?.0;
-    let nearest = nearest.iter().take_while(|(rank, _)| *rank == first).take(PROPOSED_MAX);
-    let words: Vec<String> = nearest.map(|(_, name)| name.words()).collect();
-    Some(format!("unknown field `{unknown}`, did you mean {}?", words.join(" or ")))
-}
-
-/// The name of a setting, or of a part of the policy.
-#[derive(Debug)]
-struct Name {
-    /// The names around it, separated by dots; empty for a part of the policy itself.
-    part: String,
-    name: String,
-}
-
-impl Name {
-    fn words(&self) -> String {
-        if self.part.is_empty() {
-            format!("`{}`", self.name)
-        } else {
-            format!("`{}` in `{}`", self.name, self.part)
-        }
-    }
-}
-
-/// Every name in an object, and in the objects within.
-fn names(value: &Value) -> Vec<Name> {
-    fn collect(value: &Value, part: &str, names: &mut Vec<Name>) {
-        for (name, value) in value.as_object().into_iter().flatten() {
-            names.push(Name { part: part.to_owned(), name: name.clone() });
-            let inner = if part.is_empty() { name.clone() } else { format!("{part}.{name}") };
-            collect(value, &inner, names);
-        }
-    }
-    let mut names = Vec::new();
-    collect(value, "", &mut names);
-    names
-}
-
-/// How far an unknown name is from a known one, or `None` if nobody would take one for the other. Case and punctuation
-/// do not count. The unknown name may be a whole path such as `tasks.copies`.
-fn distance(unknown: &str, known: &Name) -> Option<usize> {
-    let bare = |text: &str| {
-        let kept = text.chars().filter(|character| character.is_alphanumeric());
-        kept.flat_map(char::to_lowercase).collect::<Vec<char>>()
-    };
-    let (given, name, path) =
-        (bare(unknown), bare(&known.name), bare(&format!("{}{}", known.part, known.name)));
-    if given.len().min(name.len()) < 2 {
-        return None;
-    }
-    if given == name || given == path {
-        return Some(0);
-    }
-    let (short, long) = if given.len() < name.len() { (&given, &name) } else { (&name, &given) };
-    if short.len() >= 4 {
-        // `cooldown` for `cooldown_secs`.
-        if long.starts_with(short) {
-            return Some(1);
-        }
-        // `delay_secs` for `start_delay_secs`.
-        if long.ends_with(short) {
-            return Some(2);
-        }
-    }
-    let edits = strsim::generic_levenshtein(&given, &name);
-    (edits <= name.len() / 3).then_some(1 + edits)
 }
 
 #[cfg(test)]
@@ -240,26 +147,21 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_setting_is_answered_with_the_nearest() {
-        for (text, words) in [
-            (r#"{"miners": {"cooldown": 1}}"#, "`cooldown`, did you mean `cooldown_secs` in `miners`?"),
-            (r#"{"miners": {"cooldownSecs": 1}}"#, "did you mean `cooldown_secs` in `miners`?"),
-            (r#"{"miners": {"penalty_sec": 1}}"#, "did you mean `penalty_secs` in `miners`?"),
-            (r#"{"tasks": {"promt_chars_max": 1}}"#, "did you mean `prompt_chars_max` in `tasks`?"),
-            (r#"{"cooldown_secs": 1}"#, "did you mean `cooldown_secs` in `miners`?"),
-            (r#"{"miners.cooldown_secs": 1}"#, "did you mean `cooldown_secs` in `miners`?"),
-            (r#"{"duels": {"delay_secs": 1}}"#, "did you mean `start_delay_secs` in `duels`?"),
-            (r#"{"duels": {"duels_per_minute": 1}}"#, "did you mean `per_minute` in `duels`?"),
-            (r#"{"tasks": {"open_secs": 1}}"#, "did you mean `open_secs` in `duels`?"),
-            (r#"{"copies": 1}"#, "did you mean `copies` in `lending` or `copies` in `tasks`?"),
-            (r#"{"miner": {"cooldown_secs": 1}}"#, "did you mean `miners`?"),
-            (r#"{"glicko": {"initial": {"raiting": 1}}}"#, "did you mean `rating` in `glicko.initial`?"),
-            (r#"{"on_demand": {"idle": 1}}"#, "did you mean `idle_secs` in `on_demand`?"),
-            (r#"{"incentives": {"duel_shares": 1}}"#, "did you mean `duel_share` in `incentives`?"),
-            (r#"{"miners": {"colour": "red"}}"#, "unknown field `colour`, expected one of `cooldown_secs`"),
+    fn a_wrong_setting_is_named_with_its_section() {
+        for (text, place, words) in [
+            (
+                r#"{"miners": {"cooldown": 1}}"#,
+                "in `miners`, ",
+                "`cooldown`, expected one of `cooldown_secs`",
+            ),
+            (r#"{"miner": {}}"#, "", "unknown field `miner`, expected one of "),
+            (r#"{"glicko": {"initial": {"raiting": 1}}}"#, "in `glicko.initial`, ", "`rating`"),
+            (r#"{"on_demand": {"idle": 1}}"#, "in `on_demand`, ", "`idle_secs`"),
+            (r#"{"tasks": {"copies": "2"}}"#, "in `tasks.copies`, ", "expected a whole number"),
         ] {
             let error = format!("{:#}", read_text(text).unwrap_err());
-            assert!(error.contains(" is not a policy: line 1, column ") && error.contains(words), "{error}");
+            assert!(error.contains(&format!(" is not a policy: {place}line 1, column ")), "{error}");
+            assert!(error.contains(words), "{error}");
         }
     }
 

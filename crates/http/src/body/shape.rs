@@ -1,45 +1,23 @@
 //! Describes a JSON value of the wrong type by its path, instead of by the Rust type that serde expected.
 
-use std::fmt::Write as _;
-
-use serde::de::DeserializeOwned;
-use serde_json::Value;
+use sn17_wire::json::JsonError;
 
 /// How serde begins the errors that end with `, expected TYPE`.
 const TYPE_ERRORS: [&str; 3] = ["invalid type: ", "invalid value: ", "invalid length "];
-/// Maximum number of characters of a field's name that an error repeats.
-const NAME_CHARS_MAX: usize = 64;
 
-/// One step from a container to a value in it.
-enum Step<'a> {
-    Field(&'a str),
-    Index(usize),
-}
-
-/// The message for an error in `json`.
-pub(super) fn describe(error: &serde_json::Error, json: &str) -> String {
-    let message = error.to_string();
-    if json.trim().is_empty() {
+/// The message for an error in `json`. Unlike serde's message, it does not quote a value of the wrong type.
+pub(super) fn describe(JsonError { path, cause }: &JsonError, json: &[u8]) -> String {
+    let (message, json) = (cause.to_string(), json.trim_ascii_start());
+    if json.is_empty() {
         return "the body is empty: send a JSON object".to_owned();
     }
     let Some(expected) = expected_type(&message) else { return with_remedy(message) };
     // Serde reads an array as the fields of a struct, in their order, and would blame the first element.
-    if json.trim_start().starts_with('[') {
+    if json.starts_with(b"[") {
         return "the body must be an object".to_owned();
     }
-    let path = path_at_end(text_before(error, json));
     let subject = if path.is_empty() { "the body".to_owned() } else { format!("`{path}`") };
     format!("{subject} must be {}", in_json_terms(expected))
-}
-
-/// The message for an error in reading `json` as a `T`. Only an error in a text has the position that gives a path.
-pub(super) fn describe_value<T: DeserializeOwned>(error: &serde_json::Error, json: &Value) -> String {
-    let message = error.to_string();
-    if expected_type(&message).is_none() {
-        return with_remedy(message);
-    }
-    let text = json.to_string();
-    serde_json::from_str::<T>(&text).err().map_or(message, |error| describe(&error, &text))
 }
 
 fn with_remedy(mut message: String) -> String {
@@ -76,77 +54,15 @@ fn in_json_terms(expected: &str) -> &str {
     }
 }
 
-/// The text that the parser had read when it failed.
-fn text_before<'a>(error: &serde_json::Error, json: &'a str) -> &'a str {
-    let earlier_lines = json.split_inclusive('\n').take(error.line().saturating_sub(1));
-    let end = earlier_lines.map(str::len).sum::<usize>() + error.column();
-    json.get(..end).unwrap_or_default()
-}
-
-/// The path of the value at which the start of a JSON text ends, such as `rows[2].seed`.
-fn path_at_end(json: &str) -> String {
-    let mut path = String::new();
-    for step in steps_at_end(json) {
-        match step {
-            Step::Field(name) => {
-                if !path.is_empty() {
-                    path.push('.');
-                }
-                path.extend(name.chars().take(NAME_CHARS_MAX));
-            }
-            Step::Index(index) => {
-                // Writing to a string cannot fail.
-                let _ = write!(path, "[{index}]");
-            }
-        }
-    }
-    path
-}
-
-fn steps_at_end(json: &str) -> Vec<Step<'_>> {
-    let mut steps = Vec::new();
-    let mut last_string = "";
-    let mut bytes = json.bytes().enumerate();
-    while let Some((offset, byte)) = bytes.next() {
-        match (byte, steps.last_mut()) {
-            (b'"', _) => {
-                let end = skip_string(&mut bytes).unwrap_or(json.len());
-                last_string = json.get(offset + 1..end).unwrap_or_default();
-            }
-            (b':', Some(Step::Field(name))) => *name = last_string,
-            (b',', Some(Step::Index(index))) => *index += 1,
-            (b'{', _) => steps.push(Step::Field("")),
-            (b'[', _) => steps.push(Step::Index(0)),
-            (b'}' | b']', _) => {
-                steps.pop();
-            }
-            _ => {}
-        }
-    }
-    steps
-}
-
-/// Reads the rest of a string, and returns the offset of its closing quote.
-fn skip_string(bytes: &mut impl Iterator<Item = (usize, u8)>) -> Option<usize> {
-    while let Some((offset, byte)) = bytes.next() {
-        if byte == b'"' {
-            return Some(offset);
-        }
-        if byte == b'\\' {
-            bytes.next();
-        }
-    }
-    None
-}
-
 #[cfg(test)]
 mod tests {
     use sn17_teams::model::batch::api::PlanRequest;
+    use sn17_wire::json::from_slice;
 
-    use super::{NAME_CHARS_MAX, describe, path_at_end};
+    use super::describe;
 
     fn error_of(json: &str) -> String {
-        describe(&serde_json::from_str::<PlanRequest>(json).unwrap_err(), json)
+        describe(&from_slice::<PlanRequest>(json.as_bytes()).unwrap_err(), json.as_bytes())
     }
 
     #[test]
@@ -170,12 +86,5 @@ mod tests {
     #[test]
     fn an_unknown_field_keeps_its_message() {
         assert!(error_of(r#"{"row": []}"#).starts_with("unknown field `row`"));
-    }
-
-    #[test]
-    fn a_long_name_is_shortened() {
-        let longest = "é".repeat(NAME_CHARS_MAX);
-        assert_eq!(path_at_end(&format!(r#"{{"{longest}": 7"#)), longest);
-        assert_eq!(path_at_end(&format!(r#"{{"{longest}x": 7"#)), longest);
     }
 }
