@@ -135,7 +135,7 @@ async fn every_body_error_of_add_task_has_its_text() {
         (text(&[]), 400, "Bad request: Must provide either prompt or image"),
         (both, 400, "Bad request: Cannot provide both prompt and image. Choose one."),
         (
-            (FORM, form(&[("image", b"GIF89a and more")])),
+            (FORM, form(&[("image", b"GIF89a\x01\0\x01\0")])),
             400,
             "Bad request: Image format 'gif' not allowed. Allowed formats: [\"png\", \"jpg\", \"webp\"]",
         ),
