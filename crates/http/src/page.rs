@@ -8,6 +8,7 @@ pub mod shared;
 
 use std::sync::OnceLock;
 
+use askama::filters::{Html, escape};
 use sha2::{Digest as _, Sha256};
 
 /// What the page may load, and from where: nothing but its own files, without inline script or style.
@@ -192,7 +193,7 @@ pub(crate) fn index(
         Kind::Competition => "competition",
         Kind::OnDemand => "on-demand",
     };
-    let [network, contact] = [network, contact].map(shared::escaped);
+    let [network, contact] = [network, contact].map(escaped);
     // Escaped texts have no quotes or angle brackets, so none is taken for what is replaced after it.
     INDEX
         .replace(PLACEHOLDER, &format!("/assets/{}/", hash()))
@@ -202,6 +203,12 @@ pub(crate) fn index(
         .replace("IMAGE_SIDE", &images.side_max.to_string())
         .replace(">sn17<", &format!(">{network}<"))
         .replace(r#"name="contact" content="""#, &format!(r#"name="contact" content="{contact}""#))
+}
+
+/// A text for HTML or XML, also between the quotes of an attribute.
+pub(crate) fn escaped(text: &str) -> String {
+    let Ok(escaped) = escape(text, Html);
+    escaped.to_string()
 }
 
 /// The file of this name in the folder of this hash. None if there is none, or if the page is of another version.

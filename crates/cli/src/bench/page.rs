@@ -1,9 +1,9 @@
 //! A report's page: one file with its pictures, and without a script.
 
+use askama::Template;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use sn17_core::glicko::Outcome;
-use sn17_http::page::shared::escaped;
 
 use super::duel;
 use super::duel::Duel;
@@ -12,81 +12,22 @@ use super::report::{Report, SYNTHETIC};
 use super::row::Row;
 use super::summary::{megabytes, seconds};
 
+const STYLE: &str = include_str!("page.css");
+
 type Side<'a> = (&'a Folder, &'a Report);
 
+#[derive(Template)]
+#[template(path = "bench.html")]
+struct Page<'a> {
+    folder: &'a Folder,
+    report: &'a Report,
+    other: Option<Side<'a>>,
+    /// Worst first.
+    rows: Vec<(&'a Row, Option<&'a Duel>)>,
+}
+
 /// The page of a report, beside the one that it is compared with.
-pub(super) fn write(own: Side<'_>, other: Option<Side<'_>>) -> String {
-    let (_, report) = own;
-    let title = escaped(&report.settings.name());
-    let warning =
-        if report.is_synthetic() { format!(r#"<p class="warning">{SYNTHETIC}</p>"#) } else { String::new() };
-    let conclusion = report.against.as_ref().map(|against| {
-        format!(
-            r#"<p class="conclusion">{}</p><p class="soft">{}</p>"#,
-            against.conclusion(),
-            escaped(&against.details())
-        )
-    });
-    format!(
-        r#"<!doctype html>
-<html lang="en">
-<meta charset="utf-8">
-<meta name="viewport" content="width=device-width, initial-scale=1">
-<meta http-equiv="Content-Security-Policy" content="default-src 'none'; img-src data:; style-src 'unsafe-inline'">
-<title>Bench of {title}</title>
-<style>{style}</style>
-<header><h1>Bench of <code>{title}</code></h1>
-<p class="soft">{count} prompts, seed {seed}, accepted from a score of {threshold}. Written by {version}.</p>
-{warning}{conclusion}</header>
-<main><div class="overview">{figures}{reasons}</div>
-<h2>Objects, worst first</h2>
-<div class="objects{pairs}">{objects}</div></main>
-</html>
-"#,
-        style = include_str!("page.css"),
-        count = report.rows.len(),
-        seed = report.settings.seed,
-        threshold = report.settings.threshold,
-        version = escaped(&report.version),
-        conclusion = conclusion.unwrap_or_default(),
-        figures = figures(report),
-        reasons = reasons(report),
-        pairs = if other.is_some() { " pairs" } else { "" },
-        objects = objects(own, other),
-    )
-}
-
-fn figures(report: &Report) -> String {
-    let row = |(name, figures): (&str, Vec<String>)| {
-        let cells: String = figures.iter().map(|figure| format!("<td>{}", escaped(figure))).collect();
-        let class = if name.starts_with(' ') { r#" class="part""# } else { "" };
-        format!(r#"<tr{class}><th scope="row">{}{cells}"#, name.trim())
-    };
-    format!(
-        "<section><h2>Figures</h2><table>{}</table></section>",
-        report.figures().into_iter().map(row).collect::<String>()
-    )
-}
-
-fn reasons(report: &Report) -> String {
-    let other =
-        report.against.as_ref().map(|against| ("Not accepted from the second generator", &against.summary));
-    let lists = [("Not accepted", &report.summary)].into_iter().chain(other).map(|(title, summary)| {
-        let rows = summary.reasons.iter().map(|reason| {
-            format!(r#"<tr><th scope="row">{}<td>{}"#, reason.heading(), escaped(&reason.reason))
-        });
-        let rows: String = rows.collect();
-        let list = if rows.is_empty() {
-            r#"<p class="soft">None.</p>"#.to_owned()
-        } else {
-            format!("<table>{rows}</table>")
-        };
-        format!("<h2>{title}</h2>{list}")
-    });
-    format!("<section>{}</section>", lists.collect::<String>())
-}
-
-fn objects((folder, report): Side<'_>, other: Option<Side<'_>>) -> String {
+pub(super) fn write((folder, report): Side<'_>, other: Option<Side<'_>>) -> String {
     let duel_of =
         |row: &Row| report.against.as_ref()?.duels.iter().find(|duel| duel.prompt_key == row.prompt_key);
     let mut rows: Vec<(&Row, Option<&Duel>)> = report.rows.iter().map(|row| (row, duel_of(row))).collect();
@@ -97,56 +38,37 @@ fn objects((folder, report): Side<'_>, other: Option<Side<'_>>) -> String {
             .then(one.score().total_cmp(&other.score()))
             .then(one.verdict.cmp(&other.verdict))
     });
-    let article = |(row, duel): (&Row, Option<&Duel>)| {
-        let asked = row.is_picture.then(|| picture(folder, row, Part::SmallPrompt, "The prompt")).flatten();
-        let rival = other.and_then(|(folder, other)| Some(object(folder, other.row_of(&row.prompt_key)?)));
-        let outcome = duel.map(|duel| {
-            let name = duel::name(duel.outcome);
-            format!(r#"<p class="duel"><b class="{name}">{name}</b> {}</p>"#, escaped(&duel.reason))
-        });
-        format!(
-            r#"<article><h3>{}<span class="soft">{}</span> <bdi>{}</bdi></h3>{}{}{}</article>
-"#,
-            asked.unwrap_or_default(),
-            row.number,
-            escaped(&row.prompt),
-            outcome.unwrap_or_default(),
-            object(folder, row),
-            rival.unwrap_or_default(),
-        )
-    };
-    rows.into_iter().map(article).collect()
+    Page { folder, report, other, rows }.to_string()
 }
 
-fn object(folder: &Folder, row: &Row) -> String {
-    let views =
-        row.measured.and_then(|_| picture(folder, row, Part::SmallViews, "The object from four sides"));
-    let score = row.measured.map(|measured| format!(" <strong>{:.3}</strong>", measured.score));
-    let faults: String =
-        row.reason.iter().chain(&row.remarks).map(|fault| format!("<p>{}</p>", escaped(fault))).collect();
-    let metrics = row.measured.map(|measured| {
-        let metrics = measured.metrics;
-        format!(
-            "quality {:.2}, alignment {:.2}, depth {:.2}<br>",
-            metrics.iqa, metrics.alignment, measured.likeness.sides
-        )
-    });
+impl Page<'_> {
+    /// The second generator's result for the same prompt.
+    fn rival_of(&self, row: &Row) -> Option<(&Folder, &Row)> {
+        let (folder, report) = self.other?;
+        Some((folder, report.row_of(&row.prompt_key)?))
+    }
+}
+
+const fn outcome_of(duel: &Duel) -> &'static str {
+    duel::name(duel.outcome)
+}
+
+fn time_and_size(row: &Row) -> String {
     let size =
         row.size.map(|size| format!(", {} splats, {}", size.splats, megabytes(size.file_bytes as f64)));
-    format!(
-        r#"<figure>{}<figcaption><p><b class="{verdict}">{verdict}</b>{}</p>{faults}<p class="soft">{}{}{}</p></figcaption></figure>"#,
-        views.unwrap_or_else(|| r#"<div class="none">no image</div>"#.to_owned()),
-        score.unwrap_or_default(),
-        metrics.unwrap_or_default(),
-        row.seconds.map(seconds).unwrap_or_default(),
-        size.unwrap_or_default(),
-        verdict = row.verdict.name(),
-    )
+    row.seconds.map(seconds).into_iter().chain(size).collect()
 }
 
-fn picture(folder: &Folder, row: &Row, part: Part, words: &str) -> Option<String> {
-    let jpeg = BASE64_STANDARD.encode(folder.read(row.number, part).ok()?);
-    Some(format!(r#"<img alt="{words}" loading="lazy" src="data:image/jpeg;base64,{jpeg}">"#))
+fn prompt_image(folder: &Folder, row: &Row) -> Option<String> {
+    row.is_picture.then(|| in_base64(folder, row, Part::SmallPrompt))?
+}
+
+fn views(folder: &Folder, row: &Row) -> Option<String> {
+    row.measured.and_then(|_| in_base64(folder, row, Part::SmallViews))
+}
+
+fn in_base64(folder: &Folder, row: &Row, part: Part) -> Option<String> {
+    Some(BASE64_STANDARD.encode(folder.read(row.number, part).ok()?))
 }
 
 #[cfg(test)]
@@ -175,6 +97,6 @@ mod tests {
         let page = write((&folder, &report), Some((&folder, &other)));
         let [first, second, third] = order(&page);
         assert!(first < second && second < third);
-        assert!(!page.contains("<script") && page.contains("&lt;script&gt;&quot;x"));
+        assert!(!page.contains("<script") && page.contains("&#60;script&#62;&#34;x"));
     }
 }

@@ -140,7 +140,7 @@ fn a_list_that_is_killed_edited_and_sent_to_another_address_pays_nothing_twice()
     assert_eq!(studio.user.read_text("props-3d/previous/Green Chair.untracked.spz"), "mine");
     assert_eq!(studio.user.read_text("props-3d/results.csv"), "mine");
     assert!(studio.user.read_text("props-3d/results-2.csv").contains("\"'=<b>椅子\""));
-    assert!(studio.user.read_text("props-3d/contact-sheet.html").contains(">=&lt;b&gt;椅子<"));
+    assert!(studio.user.read_text("props-3d/contact-sheet.html").contains(">=&#60;b&#62;椅子<"));
 
     // Neither a deleted file nor a new name makes a new object, nor does the wrong key.
     fs::remove_file(user.path("props-3d/x.spz")).unwrap();

@@ -1,6 +1,9 @@
-//! The pages of a public result. They are written here and not by a script, since chats run none.
+//! The pages of a public result. The server renders them from `templates/shared`, because chats run no scripts.
 
+use askama::Template;
 use base64::Engine as _;
+use base64::display::Base64Display;
+use base64::engine::GeneralPurpose;
 use base64::engine::general_purpose::STANDARD;
 
 use crate::page::{ASSETS, asset, hash};
@@ -62,8 +65,8 @@ const SPLATS: Downloads = (
     ],
 );
 const UNTOUCHED: &str = "original.glb";
-const PENDING: &str =
-    "<p>The source mesh has not arrived yet, so these meshes are rebuilt from the splat.</p>";
+/// Enough for the markup and the texts of the offline page, so that its buffer of megabytes does not have to grow.
+const MARKUP_BYTES: usize = 16 << 10;
 
 /// The state of a result's source mesh.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -93,112 +96,97 @@ pub struct Object<'a> {
     pub path: &'a str,
 }
 
+#[derive(Template)]
+#[template(path = "shared/page.html")]
+struct Page<'a> {
+    object: &'a Object<'a>,
+    source: SourceMesh,
+    has_store: bool,
+    url: &'a str,
+    oembed: String,
+    snippet: String,
+    downloads: [Downloads; 3],
+}
+
+#[derive(Template)]
+#[template(path = "shared/embedded.html")]
+struct Embedded<'a> {
+    object: &'a Object<'a>,
+    source: SourceMesh,
+}
+
+#[derive(Template)]
+#[template(path = "shared/one-file.html")]
+struct OneFile<'a> {
+    object: &'a Object<'a>,
+    style: &'static str,
+    script: &'a str,
+    spz: Base64Display<'a, 'a, GeneralPurpose>,
+}
+
+#[derive(Template)]
+#[template(path = "shared/frame.html")]
+struct Frame<'a> {
+    url: &'a str,
+    title: &'a str,
+    width: u32,
+    height: u32,
+}
+
+#[derive(Template)]
+#[template(path = "shared/gone.html")]
+struct Gone<'a> {
+    network: &'a str,
+}
+
 impl Object<'_> {
     /// `has_store` says whether large files can be downloaded from the blob store.
     #[must_use]
     pub fn page(&self, source: SourceMesh, has_store: bool) -> String {
-        let url = [self.origin, self.path].concat();
+        let url = &[self.origin, self.path].concat();
         let in_query: String = form_urlencoded::byte_serialize(url.as_bytes()).collect();
-        let oembed = escaped(&format!("{}/oembed?url={in_query}", self.origin));
-        let [title, network, snippet, url] =
-            [self.title(), self.network, &snippet(&url, self.prompt), &url].map(escaped);
-        let head = format!(
-            r#"<meta property="og:type" content="website">
-<meta property="og:site_name" content="{network}">
-<meta property="og:title" content="{title}">
-<meta property="og:description" content="A 3D object to turn, zoom and download.">
-<meta property="og:url" content="{url}">
-<meta property="og:image" content="{url}/card.jpg">
-<meta property="og:image:alt" content="{title}">
-<meta name="twitter:card" content="summary_large_image">
-<link rel="alternate" type="application/json+oembed" href="{oembed}&amp;format=json" title="{title}">
-<link rel="alternate" type="text/xml+oembed" href="{oembed}&amp;format=xml" title="{title}">
-{}"#,
-            linked("shared-page.js")
-        );
-        let expiry = self.expires.map(|expires| {
-            let day = escaped(expires.split('T').next().unwrap_or_default());
-            format!(r#"<p>This page expires on <time datetime="{}">{day}</time>.</p>"#, escaped(expires))
-        });
-        let expiry = expiry.unwrap_or_default();
-        let path = escaped(self.path);
-        let store = if has_store { " data-store" } else { "" };
-        let more = format!(
-            r#"{expiry}
-<h2>Download</h2>{}<p id="meshing" role="status" data-mesh="{path}/mesh.glb"{store}></p>
-<h2>Pass it on</h2>
-<div class="copy"><code>{url}</code><button hidden>Copy link</button></div>
-<div class="copy"><code>{snippet}</code><button hidden>Copy HTML</button></div>"#,
-            self.downloads(source)
-        );
-        document(self.title(), &head, &[&header(self.network), &self.stage(source), &self.about(&more)])
+        let [for_games, for_printing] = match source {
+            SourceMesh::Absent | SourceMesh::Pending => REBUILT_MESHES,
+            SourceMesh::Ready { .. } => SOURCE_EXPORTS,
+        };
+        let page = Page {
+            object: self,
+            source,
+            has_store,
+            url,
+            oembed: format!("{}/oembed?url={in_query}", self.origin),
+            snippet: snippet(url, self.prompt),
+            downloads: [for_games, for_printing, SPLATS],
+        };
+        page.to_string()
     }
 
     /// Only the object, for a frame in another page.
     #[must_use]
     pub fn embedded(&self, source: SourceMesh) -> String {
-        let [title, path] = [self.title(), self.path].map(escaped);
-        let caption = format!(r#"<a class="caption" dir="auto" href="{path}" target="_blank">{title}</a>"#);
-        document(self.title(), &linked("shared.js"), &[&self.stage(source), &caption])
+        Embedded { object: self, source }.to_string()
     }
 
     /// A page that holds the viewer and this SPZ in gzip.
     #[must_use]
     pub(crate) fn one_file(&self, spz: &[u8]) -> String {
-        let head = format!(
-            r#"<style>{}</style><script type="module" src="{}"></script>"#,
-            content("shared.css"),
-            inlined("shared.js")
-        );
-        let stage = r#"<figure data-splats="data:application/gzip;base64,"#;
-        document(self.title(), &head, &[stage, &STANDARD.encode(spz), r#""></figure>"#, &self.about("")])
+        let (style, script) = (content("shared.css"), &inlined("shared.js"));
+        let mut page =
+            String::with_capacity(spz.len().div_ceil(3) * 4 + style.len() + script.len() + MARKUP_BYTES);
+        let template = OneFile { object: self, style, script, spz: Base64Display::new(spz, &STANDARD) };
+        // Writing to a string cannot fail.
+        let _ = template.render_into(&mut page);
+        page
     }
 
     fn title(&self) -> &str {
         title(self.prompt)
     }
+}
 
-    fn downloads(&self, source: SourceMesh) -> String {
-        let (note, meshes) = match source {
-            SourceMesh::Absent => ("", REBUILT_MESHES),
-            SourceMesh::Pending => (PENDING, REBUILT_MESHES),
-            SourceMesh::Ready { .. } => ("", SOURCE_EXPORTS),
-        };
-        let meshes = meshes.map(|group| self.links(group, true)).concat();
-        [note, &meshes, &self.links(SPLATS, false)].concat()
-    }
-
-    /// The script applies the page's export options to the links that have `data-export`.
-    fn links(&self, (purpose, files): Downloads, are_meshes: bool) -> String {
-        let path = escaped(self.path);
-        let mut links = Vec::new();
-        for [file, name, fits] in files {
-            let export = if are_meshes && *file != UNTOUCHED { "data-export " } else { "" };
-            // Safari opens a link in AR only if its first child is a picture.
-            let opening = if *name == "USDZ" { r#"rel="ar"><img alt="" hidden>"# } else { "download>" };
-            links.push(format!(r#"<a href="{path}/{file}" {export}{opening}<b>{name}</b> {fits}</a>"#));
-        }
-        format!(r#"<h3>{purpose}</h3><nav aria-label="{purpose}">{}</nav>"#, links.concat())
-    }
-
-    fn stage(&self, source: SourceMesh) -> String {
-        let [title, path] = [self.title(), self.path].map(escaped);
-        let source = match source {
-            SourceMesh::Ready { bytes } => {
-                format!(r#" data-source="{path}/{UNTOUCHED}" data-source-bytes="{bytes}""#)
-            }
-            SourceMesh::Absent | SourceMesh::Pending => String::new(),
-        };
-        let image = format!(r#"<img src="{path}/front.png" alt="{title}">"#);
-        format!(r#"<figure data-splats="{path}/unpacked.spz"{source}>{image}</figure>"#)
-    }
-
-    fn about(&self, more: &str) -> String {
-        let [title, network, maker] = [self.title(), self.network, self.maker].map(escaped);
-        format!(
-            r#"<section><h1 dir="auto">{title}</h1><p>Made on <bdi>{network}</bdi> by {maker}</p>{more}</section>"#
-        )
-    }
+/// Whether the script applies the page's export options to this download.
+fn takes_export_options(file: &str) -> bool {
+    file != UNTOUCHED && (file.starts_with("original.") || file.starts_with("mesh."))
 }
 
 /// What the result of this prompt is called; none stands for a picture.
@@ -216,47 +204,13 @@ pub(crate) fn snippet(url: &str, prompt: Option<&str>) -> String {
 /// The same in a size of so many pixels.
 #[must_use]
 pub fn frame(url: &str, prompt: Option<&str>, width: u32, height: u32) -> String {
-    let [url, title] = [url, title(prompt)].map(escaped);
-    let size = format!(r#"width="{width}" height="{height}" style="max-width:100%;border:0""#);
-    format!(r#"<iframe src="{url}/embed" title="{title}" {size} loading="lazy" allow="fullscreen"></iframe>"#)
+    Frame { url, title: title(prompt), width, height }.to_string()
 }
 
 /// The page at an address without a result, on the network of this name.
 #[must_use]
 pub fn gone(network: &str) -> String {
-    let body = [&header(network), "<section><h1>Nothing here</h1><p>", GONE, "</p></section>"];
-    document("Nothing here", &linked("shared.js"), &body)
-}
-
-fn header(network: &str) -> String {
-    let (folder, network) = (hash(), escaped(network));
-    let logo = format!(r#"<img src="/assets/{folder}/icon.svg" alt="" width="28" height="28">"#);
-    format!(
-        r#"<header><a href="/">{logo}<bdi>{network}</bdi></a><a class="main" href="/">Make your own</a></header>"#
-    )
-}
-
-fn document(title: &str, head: &str, body: &[&str]) -> String {
-    let start = format!(
-        r#"<!doctype html>
-<html lang="en">
-<meta charset="utf-8">
-<meta name="viewport" content="width=device-width, initial-scale=1">
-<title>{}</title>
-{head}
-<main>"#,
-        escaped(title)
-    );
-    [&[start.as_str()], body, &["</main>\n</html>\n"]].concat().concat()
-}
-
-fn linked(script: &str) -> String {
-    let folder = hash();
-    format!(
-        r#"<link rel="icon" href="/assets/{folder}/icon.svg">
-<link rel="stylesheet" href="/assets/{folder}/shared.css">
-<script type="module" src="/assets/{folder}/{script}"></script>"#
-    )
+    Gone { network }.to_string()
 }
 
 fn content(name: &str) -> &'static str {
@@ -277,13 +231,6 @@ fn inlined(name: &str) -> String {
     format!("data:text/javascript;base64,{}", STANDARD.encode(module))
 }
 
-/// A text for HTML, also between the quotes of an attribute.
-#[must_use]
-pub fn escaped(text: &str) -> String {
-    let marks = [("&", "&amp;"), ("<", "&lt;"), (">", "&gt;"), ("\"", "&quot;"), ("'", "&#39;")];
-    marks.into_iter().fold(text.to_owned(), |text, (mark, name)| text.replace(mark, name))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -299,11 +246,12 @@ mod tests {
         assert!(!page.contains(r#"href="/s/c/mesh."#), "{page}");
         assert!(page.contains(r#"href="/s/c/original.usdz" data-export rel="ar""#), "{page}");
         assert!(page.contains(r#"href="/s/c/original.glb" download"#), "{page}");
+        assert!(page.contains(r#"href="/s/c/splat.glb" download"#), "{page}");
         assert!(ROBOT.embedded(ready).contains(r#"data-source="/s/c/original.glb" data-source-bytes="7""#));
         for source in [SourceMesh::Absent, SourceMesh::Pending] {
             let page = ROBOT.page(source, false);
             assert!(page.contains(r#"href="/s/c/mesh.stl""#) && !page.contains("original."), "{page}");
-            assert_eq!(page.contains(PENDING), source == SourceMesh::Pending);
+            assert_eq!(page.contains("has not arrived yet"), source == SourceMesh::Pending);
         }
     }
 
@@ -330,7 +278,7 @@ mod tests {
             .chain(others)
         {
             assert!(!page.contains("<xmp") && !page.contains("'x'"), "{page}");
-            assert!(page.contains("&quot;&gt;&lt;xmp onload=&#39;x&#39;&gt;&amp;lt;"), "{page}");
+            assert!(page.contains("&#34;&#62;&#60;xmp onload=&#39;x&#39;&#62;&#38;lt;"), "{page}");
         }
     }
 }

@@ -14,7 +14,8 @@ use super::methods::get;
 use super::shared::{FRONT_PX, find, gone, maker_of, prompt_of, public};
 use crate::Server;
 use crate::address::VARIES;
-use crate::page::shared::{self, FRAME_PX, escaped};
+use crate::page::escaped;
+use crate::page::shared::{self, FRAME_PX};
 use crate::refusal::Refusal;
 use crate::reply::{json, parameter};
 

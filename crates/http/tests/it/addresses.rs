@@ -39,7 +39,7 @@ async fn check(world: &World, id: &str, way: Way<'_>, origin: &str) {
         assert!(shared[field].as_str().unwrap().contains(&format!("{url}/")), "{field}: {way:?}");
     }
     let page = ask(world, Method::GET, path, way).await;
-    for link in [format!("\"{url}\""), format!("\"{url}/card.jpg\""), format!("&quot;{url}/embed&quot;")] {
+    for link in [format!("\"{url}\""), format!("\"{url}/card.jpg\""), format!("&#34;{url}/embed&#34;")] {
         assert!(page.text().contains(&link), "{link}: {way:?}");
     }
     assert_eq!(page.header("content-location"), url);

@@ -15,7 +15,7 @@ use crate::results::succeeded_in;
 use crate::world::{Answer, World, miner, options, world, world_with};
 
 const NAME: &str = "Clay & <Co>";
-const ESCAPED: &str = "Clay &amp; &lt;Co&gt;";
+const ESCAPED: &str = "Clay &#38; &#60;Co&#62;";
 
 async fn named() -> World {
     let network = NetworkInfo { name: Some(NAME.to_owned()), contact: Some("Ask \"Ann\"".to_owned()) };
@@ -77,7 +77,7 @@ async fn the_page_has_the_name_and_the_contact_as_text() {
     let (plain, named) = (visit(&world().await, "/").await, visit(&named().await, "/").await);
     assert!(plain.text().contains("<title>sn17</title>"));
     assert!(named.text().contains(&format!("<title>{ESCAPED}</title>")));
-    assert!(named.text().contains(r#"<meta name="contact" content="Ask &quot;Ann&quot;">"#));
+    assert!(named.text().contains(r#"<meta name="contact" content="Ask &#34;Ann&#34;">"#));
     assert_ne!(plain.header("etag"), named.header("etag"), "browsers get a new name");
 }
 
@@ -114,7 +114,7 @@ async fn oembed_is_discovered_and_ends_with_its_page() {
     assert_eq!(visit(&world, &endpoint).await.json(), expected);
     let xml = visit(&world, &discovered("text/xml")).await;
     assert_eq!(xml.header("content-type"), "text/xml; charset=utf-8");
-    for part in ["<oembed>", "<width>480</width>", "<html>&lt;iframe ", ESCAPED] {
+    for part in ["<oembed>", "<width>480</width>", "<html>&#60;iframe ", ESCAPED] {
         assert!(xml.text().contains(part), "{}", xml.text());
     }
     world.act(Method::DELETE, &id, "/share", "").await;

@@ -148,7 +148,7 @@ async fn a_late_warning_reaches_the_reports_of_every_later_run() {
         let csv = std::fs::read_to_string(reports.table).unwrap();
         assert!(csv.contains("\"choice\",\"warnings\"\n"), "{csv}");
         assert!(csv.trim_end().ends_with(r#""conversion: studio: <b>;'=1\u{1b}""#), "{csv}");
-        assert!(std::fs::read_to_string(reports.sheet).unwrap().contains("Warning: studio: &lt;b&gt;"));
+        assert!(std::fs::read_to_string(reports.sheet).unwrap().contains("Warning: studio: &#60;b&#62;"));
     }
 }
 
