@@ -41,10 +41,7 @@ impl TaskProtection {
     /// # Errors
     /// If the HTTP client cannot be created.
     pub fn new(agent_uri: &str) -> reqwest::Result<Self> {
-        // An error means that a provider is installed already.
-        #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
-        let _ = rustls::crypto::ring::default_provider().install_default();
-        let client = reqwest::Client::builder().no_proxy().timeout(REQUEST_TIMEOUT).build()?;
+        let client = sn17_outbound::client_builder().no_proxy().timeout(REQUEST_TIMEOUT).build()?;
         Ok(Self { client, url: format!("{}/{STATE_PATH}", agent_uri.trim_end_matches('/')) })
     }
 

@@ -160,7 +160,7 @@ async fn the_front_redirects_to_its_edge() {
     front.start(&[("SN17_EDGE_URL", "https://edge.example.org".to_owned())]);
     let url = front.url().await;
     assert_eq!(client().get(format!("{url}/healthz")).send().await.unwrap().status(), 200);
-    let still = reqwest::Client::builder().no_proxy().redirect(reqwest::redirect::Policy::none());
+    let still = sn17_outbound::client_builder().no_proxy().redirect(reqwest::redirect::Policy::none());
     let answer = still.build().unwrap().post(format!("{url}/PullTask")).send().await.unwrap();
     assert_eq!(answer.status(), 307);
     assert_eq!(answer.headers()["location"], "https://edge.example.org/PullTask");

@@ -126,8 +126,11 @@ async fn bl_1_a_result_above_the_platforms_limit_comes_from_the_bucket_or_stream
     assert_eq!(server.ended(&id).await["status"], "Success");
 
     let path = format!("/get_result?id={id}");
-    let still =
-        reqwest::Client::builder().no_proxy().redirect(reqwest::redirect::Policy::none()).build().unwrap();
+    let still = sn17_outbound::client_builder()
+        .no_proxy()
+        .redirect(reqwest::redirect::Policy::none())
+        .build()
+        .unwrap();
     let request = still.get(format!("{}{path}", server.url)).header("x-api-key", &server.api_key);
     let redirect = Answer::read(request.send().await.unwrap()).await.unwrap();
     assert_eq!(redirect.status, 302, "{}", redirect.text());

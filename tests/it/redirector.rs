@@ -296,7 +296,8 @@ async fn au_2_miners_follow_and_their_nonces_count_once(host: Host) {
     let server = host.mining(1).await;
     let redirector = Redirector::start(&server.url);
     let (miner, splat) = (server.miner(1), payload::robot());
-    let to_the_letter = reqwest::Client::builder().no_proxy().redirect(reqwest::redirect::Policy::none());
+    let to_the_letter =
+        sn17_outbound::client_builder().no_proxy().redirect(reqwest::redirect::Policy::none());
     let to_the_letter = to_the_letter.build().unwrap();
 
     let pull = miner.pull_request(&server);

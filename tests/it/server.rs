@@ -1,7 +1,6 @@
 //! A running network to test, as its miners, clients and operators see it.
 
 use std::path::PathBuf;
-use std::sync::Once;
 use std::sync::atomic::{AtomicI64, AtomicU16, Ordering};
 use std::time::{Duration, Instant, SystemTime};
 
@@ -490,14 +489,9 @@ impl Server {
 
 /// An HTTP client. Requests of this machine never go through a proxy.
 pub(crate) fn client() -> reqwest::Client {
-    static CRYPTO: Once = Once::new();
-    CRYPTO.call_once(|| {
-        // An error means that a provider is installed already, which is as good.
-        #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
-        let _ = rustls::crypto::ring::default_provider().install_default();
-    });
-    reqwest::Client::builder()
+    sn17_outbound::client_builder()
         .no_proxy()
+        .redirect(reqwest::redirect::Policy::default())
         .timeout(Duration::from_secs_f64(miner::TIMEOUT_SECS))
         // Every host keeps an idle connection for longer: a request must not be sent on one that is just being closed.
         .pool_idle_timeout(Duration::from_secs(1))

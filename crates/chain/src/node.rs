@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use jsonrpsee::core::client::ClientT as _;
 use jsonrpsee::core::params::ArrayParams;
-use jsonrpsee::http_client::{HttpClient, HttpClientBuilder};
+use jsonrpsee::http_client::{HeaderMap, HeaderValue, HttpClient, HttpClientBuilder};
 use jsonrpsee::rpc_params;
 use jsonrpsee::types::ErrorObject;
 use serde::Deserialize;
@@ -52,7 +52,11 @@ impl Node {
         answer_within: Duration,
         ask_every: Option<Duration>,
     ) -> Result<Self, CallError> {
+        // jsonrpsee has an HTTP client of its own, and installs the same crypto provider as sn17-outbound.
+        let mut headers = HeaderMap::new();
+        headers.insert("user-agent", HeaderValue::from_static(sn17_outbound::USER_AGENT));
         let client = HttpClientBuilder::new()
+            .set_headers(headers)
             .max_request_size(QUESTION_BYTES_MAX)
             .max_response_size(ANSWER_BYTES_MAX)
             .request_timeout(answer_within)

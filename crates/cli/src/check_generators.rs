@@ -55,7 +55,6 @@ fn check(definition: Definition, stored_keys: &[String]) -> anyhow::Result<Check
         std::env::var(variable).ok().filter(|key| !key.trim().is_empty()).or(stored)
     };
     let folder = tempfile::tempdir().context("cannot create a temporary folder")?;
-    sn17_program::choose_tls_library();
     let generator = hosted::generator(&definition, StateFolder::on_disk(folder.path()), &environment)?;
     Ok(Checked {
         key_variables: hosted::key_variables(&definition, &environment)?,

@@ -407,7 +407,6 @@ mod tests {
 
     #[tokio::test]
     async fn a_stopped_local_network_is_reported_without_causes() {
-        sn17_program::choose_tls_library();
         let api = Api::new(&sn17_test_support::harness::closed_url(), "key", &Trust::default()).unwrap();
         let error = api.with_start_advice(Some("start it".to_owned())).account().await.unwrap_err();
         assert!(format!("{error:#}").ends_with("cannot be reached (start it)"), "{error:#}");

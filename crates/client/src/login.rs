@@ -271,7 +271,6 @@ mod tests {
 
     #[test]
     fn debug_output_has_no_key() {
-        sn17_program::choose_tls_library();
         let access = AccessArgs::direct("https://net.example", "planted".into());
         let login = access.with(None).unwrap();
         let shown = format!("{access:?} {login:?} {:?}", login.api().unwrap());

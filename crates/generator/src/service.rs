@@ -385,12 +385,8 @@ pub(crate) fn host_of(url: &Url) -> &str {
 }
 
 pub(crate) fn builder_for(url: &Url) -> ClientBuilder {
-    sn17_program::choose_tls_library();
     let builder = proxy::client_for(host_of(url), Proxy::of(url.as_str()).as_ref());
-    builder
-        .user_agent(concat!("sn17/", env!("CARGO_PKG_VERSION")))
-        .referer(false)
-        .connect_timeout(CONNECT_TIMEOUT)
+    builder.connect_timeout(CONNECT_TIMEOUT)
 }
 
 fn builder_within_origin(base: &Url) -> ClientBuilder {

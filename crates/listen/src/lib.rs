@@ -238,8 +238,6 @@ mod tests {
 
     #[tokio::test]
     async fn a_trusted_proxy_ends_its_connections_itself() {
-        #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
-        let _ = rustls::crypto::ring::default_provider().install_default();
         let made = rcgen::generate_simple_self_signed(vec!["localhost".to_owned()]).unwrap();
         let (certificate, key) = (made.cert.der().clone(), made.signing_key.serialize_der());
         #[expect(deprecated, reason = "the process's provider is meant")]

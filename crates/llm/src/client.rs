@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderValue};
 use reqwest::{Client, Url};
-use rustls::crypto::CryptoProvider;
 use secrecy::SecretString;
 
 use crate::api_key;
@@ -16,24 +15,13 @@ const CONNECTED_WITHIN: Duration = Duration::from_secs(15);
 
 /// A client that sends JSON with this key to one URL. It follows no redirects, so that the key goes nowhere else, and uses
 /// no proxy for this machine.
-///
-/// If the process has no default crypto provider for TLS yet, ring is installed.
 pub fn of(url: &Url, api_key: Option<&SecretString>) -> Result<Client, EndpointError> {
     let mut headers = HeaderMap::from_iter([(CONTENT_TYPE, HeaderValue::from_static("application/json"))]);
     if let Some(key) = api_key {
         headers.insert(AUTHORIZATION, api_key::header(key)?);
     }
-    if CryptoProvider::get_default().is_none() {
-        // An error means that another thread has installed one first, which is fine.
-        #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
-        let _ = rustls::crypto::ring::default_provider().install_default();
-    }
-    let mut builder = Client::builder()
-        .default_headers(headers)
-        .connect_timeout(CONNECTED_WITHIN)
-        .redirect(reqwest::redirect::Policy::none())
-        .retry(reqwest::retry::never())
-        .referer(false);
+    let mut builder =
+        sn17_outbound::client_builder().default_headers(headers).connect_timeout(CONNECTED_WITHIN);
     if is_loopback(url) {
         builder = builder.no_proxy();
     }

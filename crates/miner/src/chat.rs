@@ -46,7 +46,7 @@ impl Webhook {
         let url = url.context("--notify takes a URL that begins with https:// or http://")?;
         let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']);
         let builder = proxy::client_for(host, Proxy::of(url.as_str()).as_ref());
-        let builder = builder.timeout(ANSWERED_WITHIN).referer(false);
+        let builder = builder.timeout(ANSWERED_WITHIN);
         let asked_pause = AskedPause::at_most(ASKED_PAUSE_MAX);
         Ok(Self {
             client: sn17_outbound::client_for_posts(host, builder)?,

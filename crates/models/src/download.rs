@@ -20,7 +20,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use reqwest::{Client, ClientBuilder};
+use reqwest::ClientBuilder;
+use sn17_outbound::client_builder;
 
 pub use error::DownloadError;
 pub use meter::{Progress, logged};
@@ -117,11 +118,8 @@ pub async fn download(
     folder: &Path,
     progress: &(dyn Fn(Progress) + Send + Sync),
 ) -> Result<(), DownloadError> {
-    // An error means that the program has chosen a provider already, which is as good.
-    #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
-    let _ = rustls::crypto::ring::default_provider().install_default();
     let hub = Hub::of_environment();
-    let client = if hub.is_loopback() { Client::builder().no_proxy() } else { Client::builder() };
+    let client = if hub.is_loopback() { client_builder().no_proxy() } else { client_builder() };
     let setup = Setup { client, hub, limits: LIMITS };
     download_with(setup, files, folder, progress).await
 }

@@ -1,14 +1,16 @@
-//! HTTP requests to URLs from untrusted sources. They reach the public internet only.
+//! Outgoing HTTP requests. Every client starts from [`client_builder`].
 //!
-//! A URL must not lead into the operator's private network, where machines trust each other and clouds hand out
-//! credentials (server-side request forgery). Addresses are checked after names are resolved, and again at each
-//! redirect. The connection goes to the very address that was checked, so that a name which resolves to another one the
-//! next time gains nothing (DNS rebinding).
+//! Requests to URLs from untrusted sources reach the public internet only. Such a URL must not lead into the operator's
+//! private network, where machines trust each other and clouds hand out credentials (server-side request forgery).
+//! Addresses are checked after names are resolved, and again at each redirect. The connection goes to the very address
+//! that was checked, so that a name which resolves to another one the next time gains nothing (DNS rebinding).
 //!
 //! A host that the user has named may have any address. Its redirects are checked, since the user has not chosen their
 //! targets, unless the host itself is in a private network.
 
 pub mod address;
+mod client;
+#[cfg(feature = "webhooks")]
 mod webhooks;
 
 use std::error::Error;
@@ -21,6 +23,8 @@ use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use reqwest::header::{HeaderMap, RETRY_AFTER};
 use reqwest::{Client, ClientBuilder, Response, Url, redirect};
 
+pub use client::{USER_AGENT, client_builder, crypto_provider};
+#[cfg(feature = "webhooks")]
 pub use webhooks::WebhookSender;
 
 /// Maximum number of redirects of one request.
@@ -129,11 +133,9 @@ impl Outbound {
     }
 
     fn reaching(reach: Reach, names: Arc<dyn Resolve>) -> anyhow::Result<Self> {
-        let builder = Client::builder()
-            .user_agent(concat!("sn17/", env!("CARGO_PKG_VERSION")))
+        let builder = client_builder()
             // A proxy would resolve names itself, and could connect to private addresses.
             .no_proxy()
-            .referer(false)
             .connect_timeout(CONNECTED_WITHIN);
         Ok(Self { client: within(builder, reach, names, None)?, reach })
     }
@@ -230,7 +232,6 @@ pub fn client_for_posts(host: &str, builder: ClientBuilder) -> reqwest::Result<C
         307 | 308 => checked.redirect(attempt),
         _ => attempt.stop(),
     });
-    install_tls();
     let names = CheckedNames { names: Arc::new(SystemNames), reach, home };
     builder.redirect(with_body).dns_resolver(Arc::new(names)).build()
 }
@@ -262,7 +263,6 @@ fn within(
     names: Arc<dyn Resolve>,
     home: Option<Arc<Home>>,
 ) -> reqwest::Result<Client> {
-    install_tls();
     let redirects = redirects(reach, home.clone());
     builder.redirect(redirects).dns_resolver(Arc::new(CheckedNames { names, reach, home })).build()
 }
@@ -277,12 +277,6 @@ fn redirects(reach: Reach, from: Option<Arc<Home>>) -> redirect::Policy {
             Ok(()) | Err(_) => attempt.follow(),
         }
     })
-}
-
-/// Installs the TLS library's cryptography, unless the program has done so.
-fn install_tls() {
-    #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
-    let _ = rustls::crypto::ring::default_provider().install_default();
 }
 
 /// The host that a user has named.

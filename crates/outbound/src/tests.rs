@@ -212,12 +212,11 @@ async fn every_redirect_is_looked_at_again() {
 #[tokio::test]
 async fn a_named_host_sends_on_only_to_the_public_internet_unless_it_is_elsewhere() {
     let here = serve(|path| path.strip_prefix("/to/").map_or_else(|| found(b"an answer"), redirect_to)).await;
-    outbound();
     // First as if the test's own server were on the public internet, then with its real, private address.
     let as_public: fn(IpAddr) -> bool = |ip| is_public(ip) || ip == IpAddr::from([127, 0, 0, 1]);
     for (may_connect, is_refused) in [(as_public, true), (is_public as fn(IpAddr) -> bool, false)] {
         let reach = Reach { schemes: &["https", "http"], may_connect };
-        let builder = Client::builder().no_proxy().connect_timeout(Duration::from_secs(1));
+        let builder = client_builder().no_proxy().connect_timeout(Duration::from_secs(1));
         let client = client_of_with(HERE, builder, reach, Arc::new(names())).unwrap();
         let get = async |path: &str| client.get(format!("{here}{path}")).send().await;
         assert_eq!(get("/to//picture").await.unwrap().status(), 200);

@@ -11,7 +11,7 @@ use sn17_app::{Upload, WebhookMessage, WebhookOutcome, Webhooks};
 use standardwebhooks::Webhook;
 
 use crate::{
-    CheckedNames, OutboundError, Reach, SystemNames, cause, install_tls, is_public, retry_after_secs,
+    CheckedNames, OutboundError, Reach, SystemNames, cause, client_builder, is_public, retry_after_secs,
 };
 
 /// The specification wants 15 to 30 seconds.
@@ -45,13 +45,10 @@ impl WebhookSender {
     }
 
     fn reaching(reach: Reach) -> anyhow::Result<Self> {
-        install_tls();
         let names = CheckedNames { names: Arc::new(SystemNames), reach, home: None };
-        let client = Client::builder()
-            .user_agent(concat!("sn17/", env!("CARGO_PKG_VERSION")))
+        let client = client_builder()
             // A proxy would resolve names itself, and could connect to private addresses.
             .no_proxy()
-            .referer(false)
             // A redirect is a failure by the specification.
             .redirect(redirect::Policy::none())
             .dns_resolver(Arc::new(names))

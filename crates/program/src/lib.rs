@@ -23,12 +23,5 @@ pub use stop_signal::stop_signal;
 
 /// The async runtime that every networked command uses.
 pub fn runtime() -> anyhow::Result<tokio::runtime::Runtime> {
-    choose_tls_library();
     tokio::runtime::Builder::new_multi_thread().enable_all().build().context("cannot start the async runtime")
-}
-
-/// Installs the crypto provider of rustls, unless there is one.
-pub fn choose_tls_library() {
-    #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
-    let _ = rustls::crypto::ring::default_provider().install_default();
 }

@@ -4,7 +4,8 @@ use std::fmt;
 use std::net::{IpAddr, SocketAddr, ToSocketAddrs as _, UdpSocket};
 
 use hyper_util::client::proxy::matcher::Matcher;
-use reqwest::{Client, ClientBuilder, Url};
+use reqwest::{ClientBuilder, Url};
+use sn17_outbound::client_builder;
 
 /// The variables that may name the proxy for URLs that begin with `http://` or `https://`, the first one that is set
 /// counts.
@@ -70,7 +71,7 @@ pub fn note(proxy: Option<&Proxy>) -> String {
 /// Options for a client of this host, which is asked through this proxy, if any. A host on this machine is asked directly: a
 /// proxy on another machine would look for it there.
 pub fn client_for(host: &str, proxy: Option<&Proxy>) -> ClientBuilder {
-    let builder = Client::builder();
+    let builder = client_builder();
     if is_here(host) {
         return builder.no_proxy();
     }
@@ -84,7 +85,7 @@ pub fn client_for(host: &str, proxy: Option<&Proxy>) -> ClientBuilder {
 /// Options for a client of this URL. The client uses the environment's proxy, unless the URL's host is this machine.
 pub fn client_for_url(url: &str) -> ClientBuilder {
     let is_direct = Url::parse(url).is_ok_and(|url| url.host_str().is_some_and(is_here));
-    if is_direct { Client::builder().no_proxy() } else { Client::builder() }
+    if is_direct { client_builder().no_proxy() } else { client_builder() }
 }
 
 /// Whether a host is this machine, by its name `localhost` or by any of its addresses.

@@ -11,6 +11,7 @@ use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{ClientConfig, DigitallySignedStruct, SignatureScheme};
 use sn17_environment::file::{TextFile, WRITTEN_BYTES_MAX};
+use sn17_outbound::crypto_provider;
 
 const ADVICE: &str = "the network's certificate is not trusted. If it is self-signed, ask its operator for \
      tls/certificate.pem of the data folder, and name that file with --trust-certificate";
@@ -55,8 +56,7 @@ impl Trust {
 
 /// Also trusts the certificate with this SHA-256, under any name.
 pub fn pin(builder: ClientBuilder, sha256: [u8; 32]) -> anyhow::Result<ClientBuilder> {
-    #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
-    let usual = rustls_platform_verifier::Verifier::new(rustls::crypto::ring::default_provider().into());
+    let usual = rustls_platform_verifier::Verifier::new(crypto_provider().into());
     let usual = usual.context("this system has no root certificates: install ca-certificates")?;
     Given { fingerprints: vec![sha256], usual }.add_to(builder)
 }
@@ -86,15 +86,13 @@ impl Given {
         let certificates: Vec<_> =
             CertificateDer::pem_slice_iter(pem.as_bytes()).collect::<Result<_, _>>()?;
         anyhow::ensure!(!certificates.is_empty(), "no line says BEGIN CERTIFICATE");
-        #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
-        let provider = rustls::crypto::ring::default_provider().into();
+        let provider = crypto_provider().into();
         let usual = rustls_platform_verifier::Verifier::new_with_extra_roots(certificates.clone(), provider)?;
         Ok(Self { fingerprints: certificates.iter().map(|given| sn17_app::sha256(given)).collect(), usual })
     }
 
     fn add_to(self, builder: ClientBuilder) -> anyhow::Result<ClientBuilder> {
-        #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
-        let config = ClientConfig::builder_with_provider(rustls::crypto::ring::default_provider().into())
+        let config = ClientConfig::builder_with_provider(crypto_provider().into())
             .with_safe_default_protocol_versions()?
             .dangerous()
             .with_custom_certificate_verifier(Arc::new(self));

@@ -372,7 +372,6 @@ mod tests {
 
     #[tokio::test]
     async fn a_silent_gateway_holds_up_no_other_and_a_task_is_taken_once() {
-        sn17_program::choose_tls_library();
         let folder = tempfile::tempdir().unwrap();
         let socket = folder.path().join("signer");
         let signing = signer::start(Arc::new(Keypair::from_mini_secret(&[7; 32])), &socket).await.unwrap();

@@ -149,7 +149,6 @@ mod tests {
     fn debug_output_has_no_password() {
         let url = "http://me:hidden@127.0.0.1:4443";
         let args = ClusterArgs { peers: vec![read_url(url).unwrap()], ..ClusterArgs::default() };
-        sn17_program::choose_tls_library();
         let link = GatewayLink::named(&url.parse().unwrap()).unwrap();
         assert!(!format!("{args:?} {link:?}").contains("hidden"));
     }

@@ -143,10 +143,7 @@ impl GatewayLink {
 }
 
 fn builder() -> reqwest::ClientBuilder {
-    Client::builder()
-        .user_agent(concat!("sn17/", env!("CARGO_PKG_VERSION")))
-        .connect_timeout(CONNECTED_WITHIN)
-        .timeout(ANSWERED_WITHIN)
+    sn17_outbound::client_builder().connect_timeout(CONNECTED_WITHIN).timeout(ANSWERED_WITHIN)
 }
 
 async fn read(request: RequestBuilder, bytes_max: usize) -> anyhow::Result<TasksReply> {
@@ -181,7 +178,6 @@ mod tests {
 
     #[test]
     fn only_public_hosts_are_taken_from_a_list() {
-        sn17_program::choose_tls_library();
         let link = GatewayLink::listed(&gateway("gateway-eu.example")).unwrap();
         assert_eq!(link.url, "https://gateway-eu.example:4443");
         assert!(link.is(&gateway("Gateway-EU.example")) && !link.is(&gateway("gateway-us.example")));

@@ -100,7 +100,6 @@ impl Server {
         config: &Config,
         before_listening: impl FnOnce() -> T,
     ) -> anyhow::Result<(Self, T)> {
-        sn17_program::choose_tls_library();
         // What is read of it before the store is open does not depend on the kind of policy.
         let expected = policy_choice::expected(config)?.policy;
         anyhow::ensure!(

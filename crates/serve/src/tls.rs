@@ -49,8 +49,11 @@ impl Certificate {
     /// TLS settings that use the certificate, renewed or not.
     pub(crate) fn config(self: &Arc<Self>) -> Arc<rustls::ServerConfig> {
         let resolver = Arc::clone(self) as Arc<dyn ResolvesServerCert>;
-        #[expect(deprecated, reason = "the process's provider is meant")]
-        let mut config = rustls::ServerConfig::builder().with_no_client_auth().with_cert_resolver(resolver);
+        let mut config = rustls::ServerConfig::builder_with_provider(sn17_outbound::crypto_provider().into())
+            .with_safe_default_protocol_versions()
+            .expect("the provider supports TLS 1.2 and 1.3")
+            .with_no_client_auth()
+            .with_cert_resolver(resolver);
         config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
         Arc::new(config)
     }
@@ -115,7 +118,6 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_renewed_certificate_is_taken_up_once_both_files_are_there() {
-        sn17_program::choose_tls_library();
         let (old, new) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         // A renewal comes months later, not in the same tick of the file system's clock.
         let renew = |from: &Path, to: &Path| {

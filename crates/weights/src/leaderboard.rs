@@ -73,10 +73,7 @@ impl Source {
 
 /// Requests `GET /leaderboard` from a network; redirects are not followed.
 async fn fetch(base: &Endpoint) -> anyhow::Result<Vec<u8>> {
-    // An error means that a crypto provider is already installed, which is fine.
-    #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
-    let _ = rustls::crypto::ring::default_provider().install_default();
-    let builder = reqwest::Client::builder();
+    let builder = sn17_outbound::client_builder();
     // A proxy on another machine would look for this machine's network there.
     let client = if base.is_local() { builder.no_proxy() } else { builder }
         .redirect(reqwest::redirect::Policy::none())

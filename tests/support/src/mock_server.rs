@@ -39,9 +39,6 @@ pub struct Mock {
 impl Mock {
     /// Starts a server that answers by `answer`, whose results come from [`answer`].
     pub async fn start(answer: impl Fn(&Asked) -> Vec<u8> + Send + Sync + 'static) -> Self {
-        // An error means that a provider is installed already, which is as good.
-        #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
-        let _ = rustls::crypto::ring::default_provider().install_default();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let mock = Self { address: listener.local_addr().unwrap(), asked: Arc::default() };
         let asked = Arc::clone(&mock.asked);
@@ -89,8 +86,6 @@ impl Mock {
 
 /// An address at which nothing listens.
 pub async fn nowhere() -> SocketAddr {
-    #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
-    let _ = rustls::crypto::ring::default_provider().install_default();
     TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap()
 }
 

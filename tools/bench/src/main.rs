@@ -78,9 +78,6 @@ enum Part {
 
 fn main() -> anyhow::Result<ExitCode> {
     let arguments = Arguments::parse();
-    // An error means that a provider is installed already, which is as good.
-    #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
-    let _ = rustls::crypto::ring::default_provider().install_default();
     if let Some(part) = &arguments.part {
         match part {
             Part::Bare { folder } => bare::serve(folder)?,

@@ -75,7 +75,7 @@ impl AdminClient {
     /// A client for a network on this machine, which is reached over plain HTTP. It uses no proxy, and no certificates:
     /// small systems have none, and without any the client would be refused.
     pub(crate) fn local(url: &str, admin_key: impl Into<SecretString>) -> anyhow::Result<Self> {
-        Self::new(reqwest::Client::builder().no_proxy().tls_certs_only([]), url, admin_key.into())
+        Self::new(sn17_outbound::client_builder().no_proxy().tls_certs_only([]), url, admin_key.into())
     }
 
     /// The client follows no redirects, so that the admin key goes to this URL only.
@@ -353,7 +353,6 @@ mod tests {
 
     #[tokio::test]
     async fn an_unreachable_network_is_reported_with_one_cause() {
-        sn17_program::choose_tls_library();
         let client = AdminClient::local(&closed_url(), "a key".to_owned()).unwrap();
         let error = client.keys().await.unwrap_err();
         assert_eq!(error.chain().count(), 1, "{error:#}");

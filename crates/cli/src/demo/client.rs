@@ -19,7 +19,7 @@ impl Client {
     pub(super) async fn new(network: &Server) -> anyhow::Result<Self> {
         let key = network.app.add_key("demo", sn17_app::KeyLimits::default()).await?.text;
         // On a busy machine a kept connection may be used just as the network closes it for being idle.
-        let http = reqwest::Client::builder().no_proxy().pool_max_idle_per_host(0).build()?;
+        let http = sn17_outbound::client_builder().no_proxy().pool_max_idle_per_host(0).build()?;
         Ok(Self { http, base: format!("http://{}", network.address), key })
     }
 

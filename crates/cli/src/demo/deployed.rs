@@ -191,8 +191,12 @@ impl<'a> Journey<'a> {
         // A deployment knows itself by the name of its distribution, which this machine does not have.
         let shared = reqwest::Url::parse(&shared.context("sn17 make has shared nothing")?.url)?;
         let page = format!("{}{}", self.url, shared.path());
-        let visitor =
-            reqwest::Client::builder().no_proxy().tls_certs_only([]).timeout(STEP_WITHIN).build()?;
+        let visitor = sn17_outbound::client_builder()
+            .no_proxy()
+            .tls_certs_only([])
+            .redirect(reqwest::redirect::Policy::default())
+            .timeout(STEP_WITHIN)
+            .build()?;
         let html = visitor.get(&page).send().await?.error_for_status()?.text().await?;
         anyhow::ensure!(html.contains("<html"), "the shared result at {page} is not a web page");
         self.report.line("visitor", &format!("fetched the shared page without a key, {} bytes", html.len()));

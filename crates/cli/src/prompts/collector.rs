@@ -102,7 +102,10 @@ impl Collector {
         let nonce = host::SystemClock::default().now().0 * 1_000_000;
         let request = GetPrompts::sign(keypair, nonce, host::random_secret());
         // The client follows redirects: for a large batch, the collector redirects to its store.
-        let client = sn17_program::proxy::client_for_url(&self.base).timeout(FETCHED_WITHIN).build()?;
+        let client = sn17_program::proxy::client_for_url(&self.base)
+            .redirect(redirect::Policy::default())
+            .timeout(FETCHED_WITHIN)
+            .build()?;
         fetch_batch(&client, &self.base, &request).await
     }
 }
@@ -119,6 +122,10 @@ fn pause(response: &Response) -> Duration {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn client() -> Client {
+        sn17_outbound::client_builder().no_proxy().build().unwrap()
+    }
     use sn17_test_support::mock_server::{Mock, answer, busy_for_a_moment};
 
     #[tokio::test]
@@ -126,7 +133,7 @@ mod tests {
         let receipt = serde_json::to_vec(&Receipt::default()).unwrap();
         let server = Mock::start(busy_for_a_moment(answer(200, "", &receipt))).await;
         let collector = Collector { base: server.url() };
-        collector.submit_some(&Client::new(), &"key".into(), &["a lamp".to_owned()]).await.unwrap();
+        collector.submit_some(&client(), &"key".into(), &["a lamp".to_owned()]).await.unwrap();
         assert_eq!(server.asked().len(), 2);
     }
 
@@ -136,7 +143,7 @@ mod tests {
             let body = br#"{"message": "bad key hunter2", "taken": "hunter2"}"#;
             let server = Mock::start(move |_| answer(status, "", body)).await;
             let collector = Collector { base: server.url() };
-            let error = collector.submit_some(&Client::new(), &"hunter2".into(), &[]).await.unwrap_err();
+            let error = collector.submit_some(&client(), &"hunter2".into(), &[]).await.unwrap_err();
             assert!(!format!("{error:?}").contains("hunter2"), "{error:?}");
         }
     }

@@ -12,9 +12,12 @@ pub(crate) struct Network {
 impl Network {
     /// Sends a request such as `GET /`, with the admin key; the status and the body of the answer.
     pub(crate) fn send(&self, request: &str, header: (&str, &str), body: &Value) -> (u16, Vec<u8>) {
-        sn17_program::choose_tls_library();
         let (method, path) = request.split_once(' ').unwrap();
-        let client = reqwest::Client::builder().no_proxy().build().unwrap();
+        let client = sn17_outbound::client_builder()
+            .no_proxy()
+            .redirect(reqwest::redirect::Policy::default())
+            .build()
+            .unwrap();
         let request = client.request(method.parse().unwrap(), format!("{}{path}", self.url));
         let request = request.header("x-admin-key", &self.admin_key).header(header.0, header.1);
         sn17_program::runtime().unwrap().block_on(async {

@@ -162,8 +162,6 @@ async fn a_server_that_is_down_is_found_without_a_task() {
 
 #[test]
 fn the_url_may_name_the_route_or_not() {
-    #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
-    let _ = rustls::crypto::ring::default_provider().install_default();
     for (given, route) in [
         ("127.0.0.1:10006", "http://127.0.0.1:10006/generate/"),
         ("localhost:10006/", "http://localhost:10006/generate/"),

@@ -24,7 +24,8 @@ impl FollowedCollector {
         let parsed = Url::parse(url).context("the collector's URL is invalid")?;
         let host = parsed.host_str().context("the collector's URL has no host")?;
         // This client does not let a public collector redirect into the operator's private network.
-        let client = sn17_outbound::client_of(host, Client::builder().referer(false).timeout(FETCH_TIMEOUT))?;
+        let builder = sn17_outbound::client_builder().timeout(FETCH_TIMEOUT);
+        let client = sn17_outbound::client_of(host, builder)?;
         Ok(Self { base_url: url.trim_end_matches('/').to_owned(), client })
     }
 

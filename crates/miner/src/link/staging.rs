@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use reqwest::header::{HeaderMap, IF_NONE_MATCH};
-use reqwest::{Client, RequestBuilder, StatusCode, Url};
+use reqwest::{RequestBuilder, StatusCode, Url};
 use serde_json::Value;
 use sn17_core::submit::staged_splat::STAGED_BYTES_MAX_HEADER;
 
@@ -38,7 +38,7 @@ impl Link {
         let request = if url.host_str() == Some(&self.axon.ip) {
             self.client.put(url)
         } else {
-            sn17_outbound::client_of_public(&url, Client::builder())?.put(url)
+            sn17_outbound::client_of_public(&url, sn17_outbound::client_builder())?.put(url)
         };
         Ok(with_upload(request, body))
     }

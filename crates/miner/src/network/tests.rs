@@ -30,9 +30,6 @@ pub(crate) fn miner(uid: u16) -> WireNeuron {
 
 /// The subnet at this node, looked at without a pause.
 pub(crate) fn subnet(node: &FakeNode, is_reachable: fn(IpAddr) -> bool) -> Subnet {
-    // An error means that a provider is installed already, which is as good.
-    #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
-    let _ = rustls::crypto::ring::default_provider().install_default();
     let settings =
         Settings { retry_after: Duration::from_millis(1), ..Settings::new(vec![node.endpoint.clone()]) };
     Subnet {

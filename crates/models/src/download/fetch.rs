@@ -33,7 +33,6 @@ impl<'a> Fetcher<'a> {
     ) -> Result<Self, DownloadError> {
         let Setup { client, hub, limits } = setup;
         let client = client
-            .user_agent(concat!("sn17/", env!("CARGO_PKG_VERSION")))
             .connect_timeout(limits.connected_within)
             .read_timeout(limits.silent_for)
             .redirect(redirect::Policy::none())

@@ -29,11 +29,9 @@ const PAUSES: &[Duration] = &[Duration::from_millis(1), Duration::from_millis(2)
 const ENDLESS_PAUSE: &[Duration] = &[Duration::from_secs(3600)];
 
 fn setup() -> Setup {
-    #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
-    let _ = rustls::crypto::ring::default_provider().install_default();
     // Every state is reported.
     let limits = Limits { pauses: PAUSES, seen_every: Duration::from_nanos(1), ..LIMITS };
-    Setup { client: Client::builder().no_proxy(), hub: Hub::default(), limits }
+    Setup { client: client_builder().no_proxy(), hub: Hub::default(), limits }
 }
 
 /// The published file with [`TEXT`].
@@ -337,7 +335,7 @@ async fn a_proxy_that_refuses_an_encrypted_connection_is_named() {
         Server::start([answer("407 Proxy Authentication Required", &["content-length: 0"], b"")]).await;
     let folder = tempfile::tempdir().unwrap();
     let mut setup = setup();
-    setup.client = Client::builder().proxy(Proxy::all(format!("http://{}", proxy.host)).unwrap());
+    setup.client = client_builder().proxy(Proxy::all(format!("http://{}", proxy.host)).unwrap());
     let file = file_at("https://hub.invalid/weights".to_owned());
     assert_says(get_with(setup, &file, folder.path()).await, "the proxy requires a login (407)");
     assert_eq!(proxy.requests(), ["connect hub.invalid:443 all"]);
@@ -385,7 +383,7 @@ async fn without_a_network_the_first_try_is_the_last() {
     // It never listens. A server that is just closing would reset the connection instead of refusing it.
     let closed = tokio::net::TcpSocket::new_v4().unwrap();
     closed.bind(([127, 0, 0, 1], 0).into()).unwrap();
-    let client = || Client::builder().no_proxy();
+    let client = || client_builder().no_proxy();
     for (url, client, words) in [
         (format!("http://{}/weights", closed.local_addr().unwrap()), client(), "refused"),
         (format!("https://{}/weights", silent.host), client(), "too long"),

@@ -52,8 +52,6 @@ async fn a_program_that_waits_continues_for_one_that_is_killed() {
 
 /// What the programs do that the test starts.
 async fn program(folder: &Path) {
-    #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
-    let _ = rustls::crypto::ring::default_provider().install_default();
     let file = Remote {
         url: "https://huggingface.co/owner/model/weights".into(),
         name: "weights".into(),

@@ -4,7 +4,6 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::Context as _;
-use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::{self, PemObject as _};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
@@ -45,7 +44,7 @@ pub(super) fn read(chain: &Path, key: &Path) -> anyhow::Result<Arc<CertifiedKey>
     let mut certificates = certificates.map_err(in_words).with_context(no_chain)?;
     let private =
         PrivateKeyDer::from_pem_slice(key_pem.text.as_bytes()).map_err(in_words).with_context(no_key)?;
-    let provider = CryptoProvider::get_default().context("no TLS library is installed")?;
+    let provider = sn17_outbound::crypto_provider();
     let private = provider.key_provider.load_private_key(private).with_context(no_key)?;
     let belongs = |certificate: &CertificateDer<'static>| {
         CertifiedKey::new(vec![certificate.clone()], Arc::clone(&private)).keys_match().is_ok()
@@ -160,7 +159,6 @@ mod tests {
 
     /// A certificate and its key in PEM.
     fn made() -> [String; 2] {
-        sn17_program::choose_tls_library();
         let made = rcgen::generate_simple_self_signed(vec!["localhost".to_owned()]).unwrap();
         [made.cert.pem(), made.signing_key.serialize_pem()]
     }

@@ -57,9 +57,6 @@ pub struct MockService {
 impl MockService {
     /// The last route that matches a request handles it. By default, a job succeeds with `object` at its first poll.
     pub fn start(routes: &'static [Route], object: Vec<u8>) -> Self {
-        // For clients in the test's process. An error means that a provider is already installed.
-        #[expect(deprecated, reason = "ADR 72 keeps the ring provider")]
-        let _ = rustls::crypto::ring::default_provider().install_default();
         let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let state = Arc::new(Mutex::new(State {

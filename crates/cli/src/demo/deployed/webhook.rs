@@ -57,8 +57,6 @@ mod tests {
 
     #[tokio::test]
     async fn only_what_is_signed_with_the_secret_is_taken() {
-        // An error means that another test has installed it.
-        sn17_program::choose_tls_library();
         let receiver = Receiver::start(SECRET).await.unwrap();
         assert_eq!(send(&receiver, "whsec_b3RoZXI=").await, 400);
         assert!(receiver.taken().is_empty());
@@ -74,7 +72,7 @@ mod tests {
         let body = json!({ "type": "task.succeeded", "timestamp": "", "data": task }).to_string();
         let now = i64::try_from(now_secs()).unwrap();
         let signature = Webhook::new(secret).unwrap().sign("msg_1", now, body.as_bytes()).unwrap();
-        let request = reqwest::Client::builder().no_proxy().build().unwrap().post(&receiver.url);
+        let request = sn17_outbound::client_builder().no_proxy().build().unwrap().post(&receiver.url);
         let request = request.header("webhook-id", "msg_1").header("webhook-timestamp", now);
         request.header("webhook-signature", signature).body(body).send().await.unwrap().status()
     }

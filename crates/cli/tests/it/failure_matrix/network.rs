@@ -39,7 +39,6 @@ pub(super) struct Network {
 impl Network {
     /// Starts a network with one API key and one registered miner. The admin API costs less CPU time than `sn17` commands.
     pub(super) fn start(operator: &User, runtime: Handle, is_in_process: bool) -> Self {
-        sn17_program::choose_tls_library();
         let mut network = Self {
             miner_options: String::new(),
             url: String::new(),
