@@ -3,8 +3,10 @@
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
 
+use backon::Retryable as _;
 use sn17_core::policy::SubmissionRules;
 use sn17_generator::Generator;
+use sn17_program::backoff;
 use sn17_teams::model::report::Report;
 use sn17_wire::synapse::{AnswerError, ProtocolTask};
 use tokio::sync::{Semaphore, SemaphorePermit};
@@ -128,18 +130,14 @@ pub(crate) async fn retry<T, F: Future<Output = Result<T, LinkError>>>(
     report: &impl Fn(Event<'_>),
     call: impl Fn() -> F,
 ) -> Result<T, LinkError> {
-    let (mut wait, mut outage) = (RETRY_FIRST, Outage::default());
-    loop {
-        match call().await {
-            Err(error) if may_pass(&error) => {
-                report(Event::Failed(format!("trying again: {error}")));
-                tell(outage.note(error.to_string()), report);
-            }
-            answer => return answer,
-        }
-        tokio::time::sleep(wait).await;
-        wait = (wait * 2).min(pause_max.unwrap_or(RETRY_MAX));
-    }
+    let mut outage = Outage::default();
+    call.retry(backoff::doubling(RETRY_FIRST, pause_max.unwrap_or(RETRY_MAX)))
+        .when(may_pass)
+        .notify(|error, _| {
+            report(Event::Failed(format!("trying again: {error}")));
+            tell(outage.note(error.to_string()), report);
+        })
+        .await
 }
 
 /// Whether the same request may succeed later: the validator did not answer, is busy, or has an internal error. Any

@@ -3,9 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use backon::Retryable as _;
 use sn17_core::alerts::{Alert, IN_A_ROW, Watch};
 use sn17_core::{TaskId, ss58};
 use sn17_generator::Generator;
+use sn17_program::backoff;
 use sn17_teams::model::category::Category;
 use sn17_wire::synapse::{ProtocolTask, PullTaskReply};
 use tokio::sync::{Semaphore, watch};
@@ -445,17 +447,17 @@ async fn until_ready<F: Future<Output = anyhow::Result<()>>>(
     check: impl Fn() -> F,
     mut alert: impl FnMut(&anyhow::Error, u32) -> Option<Trouble>,
 ) {
-    let (mut wait, mut before) = (CHECK_FIRST, 0);
-    while let Err(error) = check().await {
+    let mut before = 0_u32;
+    let checks = check.retry(backoff::doubling(CHECK_FIRST, pause_max)).notify(|error, wait| {
         report(Event::Failed(format!(
             "no task is pulled yet, checking again in {} s: {}",
             wait.as_secs(),
-            sn17_program::failure::describe(&error)
+            sn17_program::failure::describe(error)
         )));
-        tell(alert(&error, before), report);
-        tokio::time::sleep(wait).await;
-        (wait, before) = ((wait * 2).min(pause_max), before.saturating_add(1));
-    }
+        tell(alert(error, before), report);
+        before = before.saturating_add(1);
+    });
+    checks.await.expect("the backoff never ends, so only a success ends the checks");
 }
 
 /// Waits until a pull from this validator would be accepted.

@@ -3,6 +3,7 @@
 
 pub mod apart;
 pub mod asked_pause;
+pub mod backoff;
 pub mod exit_gate;
 pub mod failure;
 pub mod host;

@@ -15,7 +15,7 @@ use sn17_core::policy::TaskRules;
 use sn17_core::state::BorrowedTask;
 use sn17_core::{TaskId, UnixMs};
 use sn17_lists::prompt_set::pictures::fitted;
-use sn17_program::host;
+use sn17_program::{backoff, host};
 use sn17_wire::validators::{LentTask, Proof, TasksReply};
 use tokio::task::JoinSet;
 use tokio::time::MissedTickBehavior;
@@ -186,9 +186,8 @@ impl Borrower {
     /// Waits until a task has ended and returns it to its gateway, again and again while that does not answer.
     async fn return_task(self: Arc<Self>, link: GatewayLink, task: BorrowedTask) {
         let (gateway, its_id) = (link.url.as_str(), task.id);
-        let mut pause = RETRY_FIRST;
         let mut end = BorrowedEnd::Late;
-        while self.app.now() < task.until {
+        for pause in backoff::doubling(RETRY_FIRST, RETRY_MAX).take_while(|_| self.app.now() < task.until) {
             let (why, asked) = match self.try_to_return(&link, &task).await {
                 Ok(Returned::Accepted) => {
                     if self.has_recovered(gateway) {
@@ -216,7 +215,6 @@ impl Borrower {
             // A longer wait would lose the result, so one more try is made before its time is over.
             let left = Duration::from_millis(task.until.0.saturating_sub(self.app.now().0));
             tokio::time::sleep(pause.max(asked.min(left.saturating_sub(RETRY_MAX)))).await;
-            pause = (pause * 2).min(RETRY_MAX);
         }
         if end == BorrowedEnd::Late {
             tracing::warn!(gateway, %its_id, "a task could not be returned in time");

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use sn17_program::backoff;
 use tokio::time::Instant;
 use tracing::Instrument as _;
 
@@ -14,7 +15,7 @@ pub(super) async fn keep_running<F>(mine: impl Fn() -> F)
 where
     F: Future<Output = anyhow::Result<()>> + Send + 'static,
 {
-    let mut pause = PAUSE_MIN;
+    let mut pauses = backoff::doubling(PAUSE_MIN, PAUSE_MAX);
     loop {
         let started = Instant::now();
         // In a task of its own, a panic ends only that task.
@@ -25,11 +26,11 @@ where
             Err(_cancelled) => return,
         };
         if started.elapsed() >= PAUSE_MAX {
-            pause = PAUSE_MIN;
+            pauses = backoff::doubling(PAUSE_MIN, PAUSE_MAX);
         }
+        let pause = pauses.next().unwrap_or(PAUSE_MAX);
         tracing::error!("the miner {cause}; restarting it in {} s", pause.as_secs());
         tokio::time::sleep(pause).await;
-        pause = (pause * 2).min(PAUSE_MAX);
     }
 }
 
