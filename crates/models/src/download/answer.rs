@@ -3,7 +3,7 @@
 use std::error::Error;
 use std::time::{Duration, SystemTime};
 
-use reqwest::header::{CONTENT_RANGE, CONTENT_TYPE, DATE, HeaderMap, HeaderName, RETRY_AFTER};
+use reqwest::header::{CONTENT_RANGE, CONTENT_TYPE, HeaderMap, HeaderName};
 use reqwest::{Response, StatusCode, Url};
 
 use super::hub::{Address, has_user};
@@ -53,14 +53,6 @@ pub(super) fn body_of(
 
 /// The pause that a server asks for: the longer one of `Retry-After` and `RateLimit`.
 pub(super) fn asked_pause(headers: &HeaderMap, now: SystemTime) -> Option<Duration> {
-    let date = |text: &str| httpdate::parse_http_date(text).ok();
-    // The server's clock may differ from ours.
-    let now = headers.get(DATE).and_then(|sent| date(sent.to_str().ok()?)).unwrap_or(now);
-    let retry_after = headers.get(RETRY_AFTER).and_then(|value| {
-        let text = value.to_str().ok()?.trim();
-        let until = || Some(date(text)?.duration_since(now).unwrap_or_default());
-        text.parse().ok().map(Duration::from_secs).or_else(until)
-    });
     // Such as `"resolvers";r=0;t=55`: of that limit no request remains, and it is counted anew in 55 seconds.
     let limits = headers.get_all("ratelimit").iter().filter_map(|value| value.to_str().ok());
     let resets = limits.flat_map(|limits| limits.split(',')).filter_map(|limit| {
@@ -69,7 +61,7 @@ pub(super) fn asked_pause(headers: &HeaderMap, now: SystemTime) -> Option<Durati
         };
         number("t=").filter(|_| number("r=").is_none_or(|remaining| remaining == 0))
     });
-    resets.map(Duration::from_secs).chain(retry_after).max()
+    resets.chain(sn17_outbound::retry_after_secs(headers, now)).max().map(Duration::from_secs)
 }
 
 /// Checks that the body can be the whole file.

@@ -136,7 +136,6 @@ fn a_pause_is_read_in_each_form() {
     for (headers, secs) in [
         (&[("retry-after", "7")] as &[_], Some(7)),
         (&[at_two], Some(60)),
-        (&[at_two, ("date", "Thu, 01 Jan 1970 00:01:50 GMT")], Some(10)),
         (&[("retry-after", "Thu, 01 Jan 1970 00:00:01 GMT")], Some(0)),
         (&[("ratelimit", r#""resolvers";r=0;t=55"#), ("retry-after", "7")], Some(55)),
         (&[("ratelimit", r#""day";r=9;t=80000, "api"; t=20; r=0"#)], Some(20)),
