@@ -210,7 +210,8 @@ pub fn check_secrecy(url: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn is_loopback(host: &str) -> bool {
+/// Whether a host is `localhost` or a loopback address.
+pub fn is_loopback(host: &str) -> bool {
     let host = host.trim_matches(['[', ']']);
     host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.to_canonical().is_loopback())
 }

@@ -128,7 +128,7 @@ fn against_refusal(address: &Address, refuser: &Url) -> &'static str {
     } else if has_user(&address.url) {
         "check the user and the password in HF_ENDPOINT"
     } else if address.token.is_some() {
-        "check the token in HF_TOKEN, or if a proxy blocks it, name a mirror in HF_ENDPOINT"
+        "check the token in HF_TOKEN, or unset HF_TOKEN; if a proxy blocks the file, name a mirror in HF_ENDPOINT"
     } else {
         "if it requires a token, set HF_TOKEN; if a proxy blocks it, name a mirror in HF_ENDPOINT"
     }

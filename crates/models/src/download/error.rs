@@ -14,6 +14,11 @@ pub enum DownloadError {
         "the variable HF_ENDPOINT is not the URL of a server; set it to one, such as https://huggingface.co, or unset it"
     )]
     Endpoint,
+    /// The variable `HF_TOKEN` cannot be sent in a header.
+    #[error(
+        "the variable HF_TOKEN contains a line break or another control character; correct the token, or unset HF_TOKEN"
+    )]
+    Token,
     /// A file's URL is none.
     #[error("`{0}` is not a URL; update sn17")]
     Address(String),

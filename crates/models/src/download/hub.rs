@@ -2,11 +2,10 @@
 
 use std::env;
 use std::ffi::{OsStr, OsString};
-use std::net::IpAddr;
 
 use reqwest::Url;
 use reqwest::header::HeaderValue;
-use secrecy::SecretString;
+use secrecy::{ExposeSecret as _, SecretString};
 
 use super::DownloadError;
 
@@ -42,7 +41,7 @@ impl Hub {
         let is_yes = |word: String| matches!(&*word.to_ascii_lowercase(), "1" | "on" | "true" | "yes");
         Self {
             endpoint: variable("HF_ENDPOINT").filter(|endpoint| !endpoint.is_empty()),
-            token: text("HF_TOKEN").filter(|token| is_sendable(token)).map(SecretString::from),
+            token: text("HF_TOKEN").filter(|token| !token.is_empty()).map(SecretString::from),
             is_offline: text("HF_HUB_OFFLINE").is_some_and(is_yes),
         }
     }
@@ -50,8 +49,7 @@ impl Hub {
     /// Whether the endpoint is on this machine, where a proxy would not look for it.
     pub(super) fn is_loopback(&self) -> bool {
         let url = self.endpoint.as_ref().and_then(|endpoint| Url::parse(endpoint.to_str()?).ok());
-        let host = url.as_ref().and_then(Url::host_str).unwrap_or_default().trim_matches(['[', ']']);
-        host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
+        url.as_ref().and_then(Url::host_str).is_some_and(sn17_outbound::is_loopback)
     }
 
     /// The address to download from: `url`, with the endpoint in place of Hugging Face's server.
@@ -64,6 +62,9 @@ impl Hub {
         let url = Url::parse(&address).map_err(|_| DownloadError::Address(url.to_owned()))?;
         // A user and a password in the endpoint take the same header, and are surely meant for this server.
         let token = self.token.clone().filter(|_| path.is_some() && !has_user(&url));
+        if token.as_ref().is_some_and(|token| HeaderValue::from_str(token.expose_secret()).is_err()) {
+            return Err(DownloadError::Token);
+        }
         Ok(Address { url, token })
     }
 }
@@ -77,14 +78,6 @@ pub(super) fn on_main(url: &str) -> Option<String> {
     let (model, rest) = url.split_once(RESOLVE)?;
     let (revision, file) = rest.split_once('/')?;
     (revision != "main").then(|| format!("{model}{RESOLVE}main/{file}"))
-}
-
-fn is_sendable(token: &str) -> bool {
-    let is_valid = HeaderValue::from_str(token).is_ok();
-    if !is_valid {
-        tracing::warn!("HF_TOKEN contains invalid characters, and is not sent");
-    }
-    is_valid && !token.is_empty()
 }
 
 /// The endpoint without slashes at its end.

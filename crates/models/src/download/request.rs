@@ -1,8 +1,8 @@
 //! Asks for a file. Redirects are followed here, to know who has answered, and to keep a token from other servers.
 
 use reqwest::header::{ACCEPT_ENCODING, LOCATION, RANGE};
-use reqwest::{Client, Response, StatusCode, Url};
-use secrecy::{ExposeSecret as _, SecretString};
+use reqwest::{Client, Response, Url};
+use secrecy::ExposeSecret as _;
 
 use super::DownloadError;
 use super::answer::{failure, host_of};
@@ -29,24 +29,7 @@ impl Requests {
         address: &Address,
         range: Option<&str>,
     ) -> Result<Response, DownloadError> {
-        let response = self.follow(&address.url, address.token.as_ref(), range).await?;
-        let is_refused = matches!(response.status(), StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN);
-        if is_refused && address.token.is_some() && response.url().origin() == address.url.origin() {
-            // The token may have expired, or be meant for another server, while the file is public.
-            let without = self.follow(&address.url, None, range).await?;
-            if without.status().is_success() {
-                return Ok(without);
-            }
-        }
-        Ok(response)
-    }
-
-    async fn follow(
-        &mut self,
-        first: &Url,
-        token: Option<&SecretString>,
-        range: Option<&str>,
-    ) -> Result<Response, DownloadError> {
+        let Address { url: first, token } = address;
         let mut url = first.clone();
         for _ in 0..=REDIRECTS_MAX {
             let is_first_origin = url.origin() == first.origin();
@@ -55,7 +38,7 @@ impl Requests {
                 let _ = (url.set_username(first.username()), url.set_password(first.password()));
             }
             let mut request = self.client.get(url.clone()).header(ACCEPT_ENCODING, "identity");
-            if let Some(token) = token.filter(|_| is_first_origin) {
+            if let Some(token) = token.as_ref().filter(|_| is_first_origin) {
                 request = request.bearer_auth(token.expose_secret());
             }
             if let Some(range) = range {

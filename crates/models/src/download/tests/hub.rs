@@ -69,11 +69,12 @@ async fn a_token_or_a_password_goes_to_the_hub_and_to_no_other_origin() {
 }
 
 #[tokio::test]
-async fn a_public_file_comes_in_spite_of_a_bad_token() {
-    let hub = Server::start([status("401 Unauthorized"), ok(BYTES, TEXT), ok(BYTES, TEXT)]).await;
-    from_hub(&hub.host, &[TOKEN]).await.unwrap();
-    from_hub(&hub.host, &[(TOKEN.0, "two\nlines")]).await.unwrap();
-    assert_eq!(credentials(&hub), [BEARER, "none", "none"]);
+async fn a_malformed_token_is_named_but_neither_quoted_nor_sent() {
+    let hub = Server::start([ok(BYTES, TEXT)]).await;
+    let error = from_hub(&hub.host, &[(TOKEN.0, "made-up\ntoken")]).await.unwrap_err();
+    assert!(!format!("{error} {error:?}").contains("made-up"), "{error:?}");
+    assert_says(Err(error), "HF_TOKEN contains a line break");
+    assert!(hub.requests().is_empty());
 }
 
 #[tokio::test]
