@@ -4,7 +4,6 @@ use std::fs;
 use std::path::PathBuf;
 
 use sn17_scaling::costs::{self, Traffic};
-use sn17_scaling::{Size, Trials, table};
 
 use crate::costs::measure;
 use crate::templates::stacks;
@@ -40,15 +39,4 @@ async fn the_costs_are_as_documented_and_within_their_budgets() {
     assert!(waiting <= 2.0, "1,000 tasks that wait a week cost ${waiting:.2}");
     let million = costs::million_tasks(&operations, &stacks.lambda);
     assert!(million <= 200.0, "a million tasks cost ${million:.2}");
-}
-
-#[test]
-#[ignore = "takes minutes, with SN17_FULL=1 only; `cargo xtask ci tools` runs it"]
-fn the_scaling_is_as_documented() {
-    if ["SN17_FULL", "SN17_WRITE_DOCS"].map(std::env::var_os) == [None, None] {
-        panic!("cannot run here: its trials take minutes; SN17_FULL=1 runs them");
-    }
-    let trials = Trials::run(Size::Small);
-    check("docs/reference/scaling.md", &table::document(&trials));
-    trials.assert_bounds();
 }

@@ -1,4 +1,4 @@
-//! What the network's operations cost, measured, and how far its keys carry, simulated; and that the documents say so.
+//! What the network's operations cost, measured, and that the cost model's page says so.
 
 #[path = "../../../crates/aws/tests/it/calls.rs"]
 mod calls;

@@ -22,9 +22,9 @@ use sn17_aws::schema::units::{Commit, write};
 use sn17_core::UnixMs;
 use sn17_core::ledger::{DecisionId, Effect, QueueName};
 use sn17_core::policy::Policy;
+use sn17_core::random::SplitMix;
 use sn17_core::state::Neuron;
 use sn17_scaling::costs::Operation;
-use sn17_scaling::random::Random;
 use sn17_store::{Clock, Embedded, MemoryBlobs, Options};
 use sn17_wire::dendrite::{DendriteHeaders, NonceWindow, VerifiedDendrite};
 use sn17_wire::sr25519::Keypair;
@@ -366,10 +366,10 @@ impl Network {
 
 /// A host in virtual time, whose randomness is the same in every run.
 fn host(time: &Time) -> Host {
-    let (time, random) = (time.clone(), Mutex::new(Random::new(17)));
+    let (time, random) = (time.clone(), Mutex::new(SplitMix(17)));
     let random = move || {
         let mut random = random.lock();
-        u128::from(random.next()) << 64 | u128::from(random.next())
+        u128::from(random.bits()) << 64 | u128::from(random.bits())
     };
     Host { now: Arc::new(move || time.now()), random: Arc::new(random) }
 }

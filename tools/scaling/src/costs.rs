@@ -10,7 +10,6 @@ pub mod waiting;
 
 use std::collections::BTreeMap;
 
-use crate::meter::float;
 use crate::prices::{ALL, BY_UNIT, READ_UNIT, S3_GET, S3_PUT, SQS_REQUEST, WRITE_UNIT};
 
 pub use estimate::figures;
@@ -66,6 +65,11 @@ fn per_million(operations: &[Operation], name: &str) -> f64 {
 #[expect(clippy::cast_precision_loss, reason = "times far below 2^52 milliseconds")]
 fn seconds(ms: u64) -> f64 {
     ms as f64 / 1000.0
+}
+
+#[expect(clippy::cast_precision_loss, reason = "counts far below 2^52")]
+const fn float(count: usize) -> f64 {
+    count as f64
 }
 
 /// A row of a table.

@@ -197,8 +197,3 @@ impl Price {
         count * self.per_million / 1e6
     }
 }
-
-/// Dollars a day for so many write and read request units a second.
-pub fn table_per_day(writes_per_sec: f64, reads_per_sec: f64) -> f64 {
-    86_400.0 * (WRITE_UNIT.of(writes_per_sec) + READ_UNIT.of(reads_per_sec))
-}

@@ -32,7 +32,7 @@ const AWS_PACKAGES: [&str; 7] = [
 const BUILT_SEPARATELY: [&str; 2] = ["sn17-snapshots", "xtask"];
 
 /// Their tests make millions of decisions.
-const SIMULATIONS: [&str; 4] = ["sn17-faults", "sn17-model", "sn17-scaling", "sn17-season"];
+const SIMULATIONS: [&str; 3] = ["sn17-faults", "sn17-model", "sn17-season"];
 /// Cargo's arguments for those. They recompile nearly all of our crates, which only full-size simulations repay.
 pub(super) const OPTIMISED_RULES: [&str; 2] = ["--config", "profile.dev.package.sn17-core.opt-level=2"];
 

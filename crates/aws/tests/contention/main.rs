@@ -4,7 +4,7 @@
 //! DynamoDB, 64 processes of it as on Lambda, and on the embedded one. There are as many tasks as make about four
 //! hundred assignments: a task goes to one strong miner more if none was strong. With `SN17_FULL=1` there are 10,000
 //! tasks, which costs some ten minutes of processor time for one copy of each, most of it in an SDK that is not
-//! optimised; `docs/reference/scaling.md` has the result of this command:
+//! optimised. This command prints the share of commits that conflict:
 //!
 //! ```text
 //! SN17_FULL=1 cargo test -p sn17-aws --test contention one_miner -- --nocapture

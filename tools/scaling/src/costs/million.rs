@@ -2,7 +2,6 @@
 
 use super::stack::Stack;
 use super::{Operation, VERDICT_MS, per_million, row, seconds};
-use crate::load::{ADD_MS, PULL_MS, STATUS_MS};
 use crate::prices::{READ_UNIT, SQS_REQUEST, WRITE_UNIT};
 
 /// Miners of a task.
@@ -11,6 +10,12 @@ pub(super) const COPIES: f64 = 4.0;
 pub(super) const STATUSES: f64 = 20.0;
 /// Milliseconds of a submission's longest wait (`Policy`).
 const WAIT_MS_MAX: u64 = 25_000;
+/// Milliseconds that a function is busy with an `add_task`, which makes three calls to DynamoDB.
+const ADD_MS: u64 = 20;
+/// The same for a status request, which makes one call.
+const STATUS_MS: u64 = 8;
+/// The same for a pull, which makes seven calls.
+const PULL_MS: u64 = 40;
 /// Milliseconds that a function is busy with a submission of 1.5 MB besides its wait.
 const SUBMIT_MS: u64 = 200;
 /// The memory of `miner` for which [`PULL_MS`] and [`SUBMIT_MS`] hold. Lambda shares out the processor by memory.

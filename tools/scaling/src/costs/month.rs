@@ -5,7 +5,7 @@ use sn17_core::policy::{OnDemandRules, Policy};
 
 use super::million::{self, COPIES, STATUSES, million_tasks};
 use super::stack::{Machine, Stack};
-use super::{Operation, VERDICT_MS, find, per_million, seconds};
+use super::{Operation, VERDICT_MS, find, float, per_million, seconds};
 use crate::prices::{self, HOURS, READ_UNIT, S3_GET, S3_PUT, SQS_REQUEST, WRITE_UNIT};
 
 pub(super) const SECS: f64 = HOURS * 3600.0;
@@ -150,7 +150,7 @@ pub(super) fn lines(operations: &[Operation], stack: &Stack, traffic: Traffic) -
 
 /// DynamoDB asks KMS for the table's key every five minutes for each caller: a function, or a kind of container.
 fn secrets_and_key(stack: &Stack) -> f64 {
-    let callers = crate::meter::float(stack.functions.len() + stack.services.len());
+    let callers = float(stack.functions.len() + stack.services.len());
     prices::SECRET.of(stack.secrets) + prices::KMS_REQUEST.of(callers * SECS / 300.0)
 }
 
@@ -226,7 +226,7 @@ fn scheduled(stack: &Stack) -> f64 {
 fn metrics(stack: &Stack, traffic: Traffic) -> f64 {
     let routes = if traffic.results > 0.0 { ROUTE_METRICS } else { 0.0 };
     let roster = if stack.functions.contains_key("Chain") { 1.0 } else { 0.0 };
-    let services = crate::meter::float(stack.services.len());
+    let services = float(stack.services.len());
     let wanted_workers = if stack.services.contains_key("scorer") { 1.0 } else { 0.0 };
     prices::METRIC.of(routes
         + roster
