@@ -6,4 +6,4 @@ pub mod policy_file;
 mod text;
 
 pub use bounded::{PICTURE_BYTES_MAX, open, read_within};
-pub use text::{LIST_BYTES_MAX, TextFile, WRITTEN_BYTES_MAX, decode_text};
+pub use text::{LIST_BYTES_MAX, TextFile, WRITTEN_BYTES_MAX, decode_text, json_error};

@@ -71,8 +71,7 @@ fn read_upright(path: &Path, up: UpAxes) -> anyhow::Result<(Imported, Vec<String
     })
 }
 
-/// Replaces the error for an unknown format, which quotes a text. Any plain text may be a password, so only a saved error page or
-/// JSON response is quoted, and only if it has no key.
+/// Replaces the error for an unknown format, which quotes a text. Any text may be a password.
 fn without_key(error: anyhow::Error, start: &[u8]) -> anyhow::Error {
     let is_text = match error.downcast_ref() {
         Some(ImportError::Text { .. }) => true,
@@ -82,8 +81,7 @@ fn without_key(error: anyhow::Error, start: &[u8]) -> anyhow::Error {
     if let Err(key_file) = key_file::refuse(start, "a splat or mesh file") {
         return key_file.into();
     }
-    let is_response = matches!(start.trim_ascii_start().first(), Some(b'{' | b'<'));
-    if is_text && (!is_response || key_file::may_hold_key(start)) {
+    if is_text {
         return anyhow::anyhow!("this is a text file, not a splat ({TEXT_ADVICE})");
     }
     error

@@ -13,7 +13,8 @@ const EXPECTED: &str = "a list of prompts";
 
 pub(crate) fn decode(bytes: &[u8]) -> anyhow::Result<String> {
     anyhow::ensure!(bytes.len() as u64 <= WRITTEN_BYTES_MAX, "it has more than {WRITTEN_BYTES_MAX} bytes");
-    decode_text(bytes.to_vec(), EXPECTED)
+    key_file::refuse(bytes, EXPECTED)?;
+    decode_text(bytes)
 }
 
 pub(crate) fn read(text: &str, format: Format, appearance: &Appearance) -> anyhow::Result<ParsedList> {

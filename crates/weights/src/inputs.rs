@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use serde::Deserialize;
-use sn17_environment::file::key_file;
+use sn17_environment::file::json_error;
 use sn17_wire::text;
 
 /// Maximum size of a file in bytes, several times what is needed for all miners of a subnet.
@@ -39,8 +39,8 @@ pub(crate) fn weights(file: &Path) -> anyhow::Result<Vec<(u16, f64)>> {
 }
 
 fn parse_weights(text: &str) -> anyhow::Result<Vec<(u16, f64)>> {
-    let entries: Vec<WeightEntry> = serde_json::from_str(text)
-        .map_err(|error| key_file::unquoted_error(text, &error, "a list of weights"))?;
+    let entries: Vec<WeightEntry> =
+        serde_json::from_str(text).map_err(|error| json_error(text, &error, "a list of weights"))?;
     Ok(entries.into_iter().map(|entry| (entry.uid, entry.weight)).collect())
 }
 

@@ -10,7 +10,7 @@ use clap::ValueEnum;
 use sn17_chain::{Endpoint, EndpointError, Snapshot};
 use sn17_core::policy::{WeightRules, WeightScheme};
 use sn17_core::{UnixMs, ss58};
-use sn17_environment::file::key_file;
+use sn17_environment::file::json_error;
 use sn17_wire::leaderboard::LeaderboardReply;
 
 use crate::inputs::read_text;
@@ -98,9 +98,8 @@ async fn fetch(base: &Endpoint) -> anyhow::Result<Vec<u8>> {
 
 impl Board {
     fn parse(bytes: &[u8], now: UnixMs) -> anyhow::Result<Self> {
-        let reply = serde_json::from_slice(bytes).map_err(|error| {
-            key_file::unquoted_error(&String::from_utf8_lossy(bytes), &error, "a leaderboard")
-        });
+        let reply = serde_json::from_slice(bytes)
+            .map_err(|error| json_error(&String::from_utf8_lossy(bytes), &error, "a leaderboard"));
         Self::of(reply.context("it is not a leaderboard")?, now)
     }
 

@@ -270,19 +270,18 @@ fn has_content(value: &serde_json::Value) -> bool {
     }
 }
 
+/// Does not quote the body, which may be a key file that was sent by mistake.
 fn invalid_json(body: &[u8], cause: &str) -> ClientError {
-    match text::beginning(body) {
-        shown if shown.is_empty() => ClientError::InvalidJson("the body is empty".to_owned()),
-        shown => ClientError::InvalidJson(format!("{cause}. The body begins with: {shown}")),
-    }
+    ClientError::InvalidJson(if body.is_empty() { "the body is empty" } else { cause }.to_owned())
 }
 
 /// The parser's error, and what has probably led to it.
 fn explained(text: &str, error: &serde_json::Error) -> String {
     const IN_A_FILE: &str = "write the JSON to a file and send it with `--data-binary @FILE`";
     // Such an error repeats the value.
-    if error.to_string().starts_with("invalid type: ") && text::may_begin_with_key(text.as_bytes()) {
-        return format!("a value has the wrong type at line {} column {}", error.line(), error.column());
+    if let Some(reason) = error.to_string().strip_prefix("invalid type: ") {
+        let (_, expected) = reason.rsplit_once(", expected ").unwrap_or_default();
+        return format!("a value has the wrong type, expected {expected}");
     }
     let text = text.trim_start();
     let inside = text.trim_start_matches(['\'', '{', ' ', '\r', '\n', '\t']);

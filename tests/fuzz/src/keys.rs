@@ -29,7 +29,7 @@ pub(crate) fn hotkey_file(input: &[u8]) -> bool {
 
 /// Addresses, ids, endpoints, prompts and lists of refused words.
 pub(crate) fn names(input: &[u8]) -> bool {
-    let _ = (ShareName::parse(input), text::beginning(input));
+    let _ = ShareName::parse(input);
     let Ok(text) = text::decode(input) else { return false };
     if let Ok(hotkey) = ss58::decode(&text) {
         assert_eq!(ss58::decode(&ss58::encode(&hotkey)), Ok(hotkey));

@@ -346,7 +346,7 @@ mod tests {
         earlier.settings.generator = vec!["http://gpu/?token=hidden".to_owned()];
         earlier.rows[0].reason =
             Some("the generator at http://gpu/generate/?token=hidden does not answer".to_owned());
-        let file = TextFile::of(Path::new("report.json"), serde_json::to_vec(&earlier).unwrap()).unwrap();
+        let file = TextFile::of(Path::new("report.json"), &serde_json::to_vec(&earlier).unwrap()).unwrap();
         assert!(!serde_json::to_string(&Report::read(&file).unwrap()).unwrap().contains("hidden"));
     }
 }

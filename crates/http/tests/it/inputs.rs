@@ -66,14 +66,11 @@ async fn what_is_no_prompt_is_refused_with_the_cause() {
     assert_eq!(refused(FORM, &form(&[("prompt", "\u{3000}\n".as_bytes())])).await, blank);
     let shell = refused(JSON, b"'{prompt: a red robot}'").await;
     assert!(shell.starts_with("Bad request: Invalid JSON: "), "{shell}");
-    assert!(
-        shell.contains("the shell has probably taken") && shell.ends_with(": '{prompt: a red robot}'"),
-        "{shell}"
-    );
+    assert!(shell.contains("the shell has probably taken") && !shell.contains("robot}"), "{shell}");
     let latin1 = refused(JSON, b"{\"prompt\": \"gr\xfcn\"}").await;
     assert!(latin1.contains("save the text as UTF-8"), "{latin1}");
     let latin1 = refused(FORM, &form(&[("prompt", b"gr\xfcn")])).await;
-    assert!(latin1.ends_with("save the text as UTF-8. The field begins with: gr\\xfcn"), "{latin1}");
+    assert!(latin1.ends_with("save the text as UTF-8"), "{latin1}");
     let picture = refused(JSON, b"{\"image\": \"iVBORw0KGgo=\"}").await;
     assert!(picture.contains("curl -F image=@photo.jpg"), "{picture}");
 }
@@ -108,7 +105,9 @@ async fn every_route_reads_json_in_the_same_way() {
             world.send(request.body(body.into()).unwrap()).await
         };
         let marked = format!("\u{feff}{json}\r\n");
-        for body in [marked.clone().into(), utf16(&marked, u16::to_le_bytes), utf16(json, u16::to_be_bytes)] {
+        for body in
+            [marked.clone().into(), utf16(&marked, u16::to_le_bytes), utf16(&marked, u16::to_be_bytes)]
+        {
             let answer = ask(body).await;
             assert!(answer.status < 300, "{path}: {}", answer.text());
         }

@@ -152,7 +152,9 @@ impl<R: AsyncFn(&OwnFile) -> PortResult<Vec<u8>>, L: Fn() -> bool> Import<'_, R,
             )));
         }
         let read = async |list: &&OwnFile| {
-            Ok(TextFile::list_of(Path::new(&list.name), (self.read)(list).await?, "a list"))
+            let bytes = (self.read)(list).await?;
+            let checked = sn17_environment::file::key_file::refuse(&bytes, "a list").map_err(Into::into);
+            Ok(checked.and_then(|()| TextFile::of(Path::new(&list.name), &bytes)))
         };
         let texts: Vec<PortResult<_>> =
             stream::iter(lists).map(read).buffered(FETCHED_AT_ONCE).collect().await;

@@ -4,11 +4,14 @@ use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 
 use super::{is_joiner, is_left_out};
-use crate::text;
+use crate::text::{without_bullet, without_comment};
 
 /// What separates two phrases on one line: the commas of all scripts, semicolons and tabs. No phrase needs one, since
 /// punctuation between words does not count.
 const COMMAS: [char; 8] = [',', '，', '、', '،', ';', '；', '؛', '\t'];
+
+/// Maximum number of characters of an entry that an error quotes.
+const QUOTED_CHARS_MAX: usize = 40;
 
 /// Words and phrases that no prompt may have.
 ///
@@ -39,21 +42,28 @@ pub struct NoWord {
 }
 
 impl RefusedWords {
-    /// Reads a list: one word or phrase a line, or several that are separated by commas. Empty lines and those that begin
-    /// with `#` are skipped.
+    /// Reads a list: one word or phrase a line, or several that are separated by commas. `#` begins a comment.
     ///
     /// # Errors
     /// For the first entry without a letter or digit.
     pub fn read(list: &str) -> Result<Self, NoWord> {
+        let lines = (1..).zip(list.trim_start_matches('\u{feff}').lines());
+        Self::of_lines(lines.filter(|(_, text)| !text.trim_start().starts_with('#')))
+    }
+
+    /// Reads numbered lines that are not comments. A bullet before a phrase and a comment after it are not a part of the phrase.
+    ///
+    /// # Errors
+    /// For the first entry without a letter or digit.
+    pub fn of_lines<'a>(lines: impl IntoIterator<Item = (usize, &'a str)>) -> Result<Self, NoWord> {
         let mut phrases = Vec::new();
-        for (line, text) in (1..).zip(list.trim_start_matches('\u{feff}').lines()) {
-            if text.trim_start().starts_with('#') {
-                continue;
-            }
-            for entry in text.split(COMMAS).map(str::trim).filter(|entry| !entry.is_empty()) {
+        for (line, text) in lines {
+            let entries = without_bullet(without_comment(text.trim())).split(COMMAS);
+            for entry in entries.map(|entry| without_bullet(entry.trim())).filter(|entry| !entry.is_empty()) {
                 let words = words_of(entry);
                 if words.is_empty() {
-                    return Err(NoWord { line, entry: text::beginning(entry.as_bytes()) });
+                    let entry = entry.chars().take(QUOTED_CHARS_MAX).flat_map(char::escape_debug).collect();
+                    return Err(NoWord { line, entry });
                 }
                 phrases.push(Phrase { words: words.into(), written: entry.into() });
             }
@@ -196,6 +206,15 @@ mod tests {
         assert!(!list.is_empty() && refused("# none yet\n\n,\n").is_empty());
         let error = RefusedWords::read("gun\n\nknife, !?!\n").unwrap_err();
         assert_eq!(error.to_string(), "line 3: `!?!` has no letter or digit");
+    }
+
+    #[test]
+    fn numbers_bullets_and_comments_are_no_part_of_a_phrase() {
+        let list = refused("1. gun, 2) rifle\n-\tknife\nbomb  # explosives, mines\n9 mm");
+        for word in ["gun", "rifle", "knife", "bomb", "9 mm"] {
+            assert_eq!(list.find(&format!("a {word}")), Some(word));
+        }
+        assert_eq!(list.find("mines of 3 mm"), None);
     }
 
     proptest! {

@@ -116,31 +116,25 @@ fn json_is_read_in_every_encoding_and_explained_if_it_is_none() {
     let robot = AddTaskJson { prompt: Some("grüner Käfer".into()), seed: None };
     let text = "\u{feff}{\"prompt\": \"grüner Käfer\"}";
     let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
-    for body in [text.as_bytes(), &utf16, &utf16[2..]] {
+    for body in [text.as_bytes(), &utf16] {
         assert_eq!(AddTaskJson::parse(body), Ok(robot.clone()));
     }
     let by_shell = "the shell has probably taken or changed the quotes; write the JSON to a file";
-    for (body, cause, beginning) in [
-        (&b"'{prompt: a red robot}'"[..], by_shell, "'{prompt: a red robot}'"),
-        (b"{prompt:a red robot}", by_shell, "{prompt:a red robot}"),
-        (b"{'prompt': 'a red robot'}", "JSON needs double quotes", "{'prompt': 'a red robot'}"),
-        (b"------5def59c2", "omit the Content-Type header", "------5def59c2"),
-        (br#"{\"prompt\": \"x\"}"#, "left the backslashes in", r#"{\"prompt\": \"x\"}"#),
-        (b"@task.json", "a file name", "@task.json"),
-        ("{“prompt”: “x”}".as_bytes(), "the quotes are typographic", "{“prompt”: “x”}"),
-        (
-            b"{\"prompt\": \"gr\xfcn\"}",
-            "byte 15 is not UTF-8: save the text as UTF-8",
-            "{\"prompt\": \"gr\\xfcn\"}",
-        ),
-        (b"\x1b[1m", "expected value", "\\u{1b}[1m"),
+    for (body, cause) in [
+        (&b"'{prompt: a tulip}'"[..], by_shell),
+        (b"{prompt:a tulip}", by_shell),
+        (b"{'prompt': 'a tulip'}", "JSON needs double quotes"),
+        (b"------tulip", "omit the Content-Type header"),
+        (br#"{\"prompt\": \"tulip\"}"#, "left the backslashes in"),
+        (b"@tulip.json", "a file name"),
+        ("{“prompt”: “tulip”}".as_bytes(), "the quotes are typographic"),
+        (b"{\"prompt\": \"tulip, gr\xfcn\"}", "line 1 is not UTF-8: save the text as UTF-8"),
+        (b"\"tulip\"", "a value has the wrong type, expected "),
+        (b"\x1b[1m", "expected value"),
     ] {
         let (status, text) = answer(AddTaskJson::parse(body));
         assert!(status == 400 && text.starts_with("Bad request: Invalid JSON: "), "{text}");
-        assert!(
-            text.contains(cause) && text.ends_with(&format!("The body begins with: {beginning}")),
-            "{text}"
-        );
+        assert!(text.contains(cause) && !text.contains("tulip"), "{text}");
     }
     check(AddTaskJson::parse(b""), 400, "Bad request: Invalid JSON: the body is empty");
 }

@@ -204,7 +204,7 @@ fn files_with_a_mark_are_read_and_broken_ones_quoted() {
         let said = format!("{error:#}");
         assert!(
             said.contains(
-                "ratings.json are not a 404-GEN validator's ratings: line 2, column 3, in `'ratings': []`"
+                "ratings.json are not a 404-GEN validator's ratings: line 2, column 3: key must be a string"
             ),
             "{said}"
         );

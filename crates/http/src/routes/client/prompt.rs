@@ -356,10 +356,7 @@ async fn read_text(mut field: Field<'_>) -> Result<String, Refusal> {
     }
     match text::decode(&text) {
         Ok(text) => Ok(text.into_owned()),
-        Err(error) => {
-            let beginning = text::beginning(&text);
-            Err(ClientError::Field(format!("{error}. The field begins with: {beginning}")).into())
-        }
+        Err(error) => Err(ClientError::Field(error.to_string()).into()),
     }
 }
 
