@@ -1,10 +1,10 @@
-//! `sn17 check-prompts`, with which `sn17-aws deploy` makes sure that it uploads no key file as `--prompts`.
+//! `sn17 check-prompts`, with which `sn17-aws deploy` makes sure that it uploads neither a key file nor an ambiguous list as `--prompts`.
 
 use std::path::PathBuf;
 
-use anyhow::Context as _;
 use clap::Args;
-use sn17_environment::file::{LIST_BYTES_MAX, key_file, read_within};
+use sn17_environment::file::LIST_BYTES_MAX;
+use sn17_lists::{Kind, ListFile};
 
 #[derive(Args, Debug)]
 pub(crate) struct CheckPromptsArgs {
@@ -14,6 +14,5 @@ pub(crate) struct CheckPromptsArgs {
 
 /// The stack's sweeper checks the prompts themselves, because the rules depend on the stack's policy.
 pub(crate) fn run(args: &CheckPromptsArgs) -> anyhow::Result<()> {
-    key_file::refuse(&read_within(&args.file, LIST_BYTES_MAX)?, "a list of prompts")
-        .with_context(|| format!("cannot upload {}", args.file.display()))
+    ListFile::read(&args.file, LIST_BYTES_MAX)?.entries(Kind::Prompts).map(drop)
 }

@@ -1,218 +1,117 @@
-//! Finds a table's header, and decides what each column holds.
-
-use crate::columns::{Header, Names, plain_name};
+//! Finds the header of a delimited text, and recognises a row that may be the header of another table.
 
 use crate::cell::has_article;
-use crate::measures::{self, Unit};
+use crate::columns::{Names, is_among, is_prompt, plain_name};
+use crate::delimited::{DELIMITERS, NO_DELIMITER, Record};
+use crate::document::Format;
+use crate::image;
+use crate::kind::Kind;
 
-/// Where a text comes from, which says how likely the text is to be a table.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Format {
-    /// A CSV or TSV file.
-    Table,
-    /// A workbook's sheet, converted to tab-separated text.
-    Sheet,
-    Pasted,
-    Text,
-}
+/// The header is one of this many first lines with text, because titles may be above it.
+const SEARCHED_LINES_MAX: usize = 10;
+/// Maximum number of words in a column's name.
+const NAME_WORDS_MAX: usize = 3;
+/// Names of columns that nobody writes as a prompt.
+const HEADINGS: Names = &["description", "name", "value", "values", "tags", "notes", "height"];
 
-#[rustfmt::skip]
-const NAME: Names = &[
-    "name", "names", "title", "assetname", "propname", "objectname", "filename", "asset", "prop", "object", "item",
-];
-const PROMPT: Names = &["prompt", "prompts", "textprompt", "text", "description", "caption"];
-const IMAGE: Names =
-    &["image", "images", "picture", "pictures", "photo", "imageurl", "imagepath", "imagefile"];
-const TAGS: Names = &["tags", "tag", "labels", "keywords", "category"];
-const SEED: Names = &["seed", "seeds"];
-const GENERATORS: Names = &["generator", "generators", "miner", "miners"];
-
-// The following names count only in a table that cannot be read with the names above. In other tables, release 0.6.0 ignored
-// these columns, and reading them now would change rows that are already paid for.
-#[rustfmt::skip]
-const OTHER_NAME: Names = &[
-    "assetid", "nom", "nombre", "nome", "naam", "namn", "nazwa", "bezeichnung", "название", "имя", "名前", "名称", "이름", "id",
-];
-#[rustfmt::skip]
-const OTHER_PROMPT: Names = &[
-    "aiprompt", "3dprompt", "generationprompt", "prompttext", "descriptions", "beschreibung", "descripción", "descripcion",
-    "descrição", "descrizione", "beschrijving", "omschrijving", "beskrivning", "opis", "описание", "промпт", "プロンプト", "説明",
-    "提示词", "描述", "프롬프트", "설명",
-];
-const OTHER_IMAGE: Names =
-    &["bild", "imagen", "imagem", "immagine", "foto", "изображение", "画像", "图片", "이미지"];
-
-const SIZE: Names = &["size", "longestside", "maxsize"];
-const HEIGHT: Names = &["height"];
-const ORIGIN: Names = &["pivot", "origin", "pivotpoint"];
-#[rustfmt::skip]
-const TRIANGLES: Names = &[
-    "triangles", "tris", "trianglebudget", "tribudget", "trianglecount", "tricount", "maxtriangles", "maxtris", "polycount",
-    "polybudget", "polygons", "polys",
-];
-
-/// A column whose name has "prompt" and one of these words is about the prompt, but is not the prompt.
-#[rustfmt::skip]
-const NOT_THE_PROMPT: [&str; 20] = [
-    "negative", "neg", "image", "texture", "style", "old", "id", "status", "note", "notes", "length", "author", "by", "ok",
-    "done", "approved", "date", "version", "strength", "language",
-];
-
-/// The positions of a table's columns.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Columns {
-    pub(crate) name: Option<usize>,
-    pub(crate) prompt: Option<usize>,
-    /// A column such as `AI prompt`. If it has any text, it takes precedence over a `prompt` that is called `Description`.
-    pub(crate) better_prompt: Option<usize>,
-    /// The name that goes with `better_prompt`.
-    pub(crate) better_name: Option<usize>,
-    pub(crate) image: Option<usize>,
-    pub(crate) tags: Option<usize>,
-    pub(crate) seed: Option<usize>,
-    pub(crate) generators: Option<usize>,
-    pub(crate) size: Option<(usize, Option<Unit>)>,
-    pub(crate) height: Option<(usize, Option<Unit>)>,
-    pub(crate) origin: Option<usize>,
-    pub(crate) triangles: Option<usize>,
-}
-
-/// A header line and its meaning.
 #[derive(Debug)]
-pub(crate) struct TableHeader {
-    pub(crate) line: Header<0>,
-    pub(crate) columns: Columns,
+pub(crate) struct Header {
+    pub(crate) record: Record,
+    pub(crate) delimiter: char,
 }
 
-impl Columns {
-    pub(crate) fn of(names: &[String]) -> Self {
-        let plain: Vec<String> = names.iter().map(|name| plain_name(name)).collect();
-        let place = |known: Names| known.iter().find_map(|known| plain.iter().position(|name| name == known));
-        let mut columns = Self {
-            name: place(NAME),
-            prompt: place(PROMPT),
-            better_prompt: None,
-            better_name: place(NAME).or_else(|| place(OTHER_NAME)),
-            image: place(IMAGE),
-            tags: place(TAGS),
-            seed: place(SEED),
-            generators: place(GENERATORS),
-            size: length_column(names, SIZE),
-            height: length_column(names, HEIGHT),
-            origin: place(ORIGIN),
-            triangles: place(TRIANGLES),
-        };
-        if columns.prompt.is_none_or(|place| !plain[place].contains("prompt")) {
-            columns.better_prompt = names.iter().position(|name| mentions_prompt(name));
-        }
-        if !columns.has_content() {
-            columns.prompt = place(OTHER_PROMPT);
-            columns.image = place(OTHER_IMAGE);
-            columns.name = columns.better_name;
-        }
-        columns
+/// The first line that names columns. A title such as `Prompts` names a column too, so a clearer header below it wins.
+pub(crate) fn find(text: &str, format: Format, kind: Kind) -> Option<Header> {
+    let candidates = first_lines(text).enumerate().filter_map(|(index, (line, content))| {
+        let splits = DELIMITERS
+            .into_iter()
+            .rev()
+            .map(|delimiter| Header { record: Record::of_line(line, content, delimiter), delimiter });
+        let header = splits
+            .max_by_key(|header| (kind.known_columns(&header.record.cells), header.record.cells.len()))?;
+        is_header(&header.record, content, index == 0, format, kind).then_some(header)
+    });
+    let mut header = candidates.min_by_key(|Header { record, .. }| {
+        let is_clear = kind.known_columns(&record.cells) > 1
+            || record.filled().any(|name| plain_name(name) == kind.column());
+        (!is_clear, kind.main_column(&record.cells).is_none(), record.filled().count() < 2)
+    })?;
+    if header.record.cells.len() == 1 {
+        header.delimiter = NO_DELIMITER;
     }
-
-    /// Whether a column says what to generate.
-    pub(crate) fn has_content(&self) -> bool {
-        self.prompt.or(self.better_prompt).or(self.image).is_some()
-    }
-
-    /// Whether the table can only change the settings of existing assets.
-    pub(crate) fn has_only_settings(&self) -> bool {
-        let lengths = self.size.or(self.height).map(|(place, _)| place);
-        let settings = [self.tags, self.seed, self.generators, lengths, self.origin, self.triangles];
-        !self.has_content() && self.name.is_some() && settings.iter().any(Option::is_some)
-    }
+    Some(header)
 }
 
-impl TableHeader {
-    pub(crate) fn of<const N: usize>(header: &Header<N>) -> Self {
-        Self { line: header.with_places([]), columns: Columns::of(&header.names) }
-    }
-
-    /// Whether a column is called `prompt` or the like. Many other tables also have a `Description`.
-    pub(crate) fn names_prompt(&self) -> bool {
-        self.line.names.iter().any(|name| mentions_prompt(name))
-    }
+/// The lines that are searched for the header, with their numbers.
+pub(crate) fn first_lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
+    let is_comment = |line: &str| line.starts_with("# ") && !line.contains(DELIMITERS);
+    let has_text = move |line: &str| line.contains(char::is_alphanumeric) && !is_comment(line);
+    (1..).zip(text.lines()).filter(move |(_, line)| has_text(line)).take(SEARCHED_LINES_MAX)
 }
 
-/// The header, if the text has one. The header may lack a prompt column.
-pub(crate) fn find(text: &str, format: Format) -> Option<TableHeader> {
-    let usual = find_among(text, format, &[NAME, PROMPT, IMAGE, TAGS, SEED, GENERATORS]);
-    if usual.as_ref().is_some_and(|header| header.columns.has_content()) {
-        return usual;
-    }
-    let other = find_among(text, format, &[NAME, OTHER_NAME, OTHER_PROMPT, OTHER_IMAGE, TAGS]);
-    other.filter(|header| header.columns.has_content()).or(usual)
-}
-
-fn find_among<const N: usize>(text: &str, format: Format, wanted: &[Names; N]) -> Option<TableHeader> {
-    let header = Header::find(text, wanted)?;
-    is_meant(&header, text, format).then(|| TableHeader::of(&header))
-}
-
-/// Whether a line names columns. In a plain list, "picture" and "sign, text" are objects to generate.
-fn is_meant<const N: usize>(header: &Header<N>, text: &str, format: Format) -> bool {
-    let says_prompt = header.names.iter().any(|name| name.to_lowercase().starts_with("prompt"));
-    if header.found() > 1 || says_prompt {
-        return true;
-    }
-    if header.names.iter().any(|name| has_article(name)) {
+/// In a plain list, `picture` and `sign, text` are objects to generate, and `term` and `text, word` are words to block.
+fn is_header(record: &Record, content: &str, is_first: bool, format: Format, kind: Kind) -> bool {
+    let known = kind.known_columns(&record.cells);
+    let has_columns = record.cells.len() > 1;
+    let is_prose = content.contains(", ") || content.contains("; ");
+    let names_column = record.filled().any(|name| name.to_lowercase().starts_with(kind.column()));
+    let may_be_words = kind == Kind::Words && !(is_first && names_column) && (is_prose || !has_columns);
+    if known == 0 || may_be_words {
         return false;
     }
-    let has_columns = header.names.len() > 1;
-    let mut lines = text.lines();
-    let is_first = !lines.by_ref().take(header.line - 1).any(|line| line.contains(char::is_alphanumeric));
-    let line = lines.next().unwrap_or_default();
-    match format {
-        Format::Table => header.line == 1 || has_columns,
-        Format::Sheet => is_first || has_columns,
-        Format::Pasted | Format::Text => {
-            let is_prose = line.contains(", ") || line.contains("; ");
-            has_columns && (line.contains('\t') || is_first && !is_prose)
-        }
+    if known > 1 || names_column {
+        return true;
     }
-}
-
-pub(crate) fn is_name_heading(cell: &str) -> bool {
-    is_among(cell, NAME) || is_among(cell, OTHER_NAME)
-}
-
-pub(crate) fn is_prompt_heading(cell: &str) -> bool {
-    is_among(cell, PROMPT) || is_among(cell, OTHER_PROMPT)
-}
-
-/// Whether a cell is the word `prompt` or a variant, unlike `Description` or `needs prompt`.
-pub(crate) fn is_prompt(cell: &str) -> bool {
-    is_prompt_heading(cell) && plain_name(cell).contains("prompt")
-}
-
-pub(crate) fn is_among(cell: &str, names: Names) -> bool {
-    names.contains(&plain_name(cell).as_str())
-}
-
-fn words_of(name: &str) -> Vec<String> {
-    let words = name.split(|letter: char| !letter.is_alphanumeric());
-    words.filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
-}
-
-pub(crate) fn mentions_prompt(name: &str) -> bool {
-    let words = words_of(name);
-    words.iter().any(|word| ["prompt", "prompts", "aiprompt", "textprompt"].contains(&word.as_str()))
-        && !words.iter().any(|word| NOT_THE_PROMPT.contains(&word.as_str()))
-}
-
-/// Finds a column such as `Height`, `height_cm` or `Size in m`, but not `Size (MB)`.
-fn length_column(names: &[String], known: Names) -> Option<(usize, Option<Unit>)> {
-    names.iter().enumerate().find_map(|(place, name)| {
-        let mut words = words_of(name);
-        words.retain(|word| word != "optional");
-        let unit = words.last().and_then(|word| measures::unit(word));
-        if unit.is_some() {
-            words.pop();
-            words.pop_if(|word| word == "in");
+    !record.filled().any(has_article)
+        && match format {
+            Format::Table | Format::Sheet => is_first || has_columns,
+            Format::Markdown | Format::Pasted | Format::Text => {
+                has_columns && (content.contains('\t') || is_first && !is_prose)
+            }
         }
-        known.contains(&words.concat().as_str()).then_some((place, unit))
-    })
+}
+
+/// Whether a row has a word that marks a header. `main` is the place of the entries in the table above.
+pub(crate) fn names_columns(row: &Record, header: &Record, main: usize, kind: Kind) -> bool {
+    let entry = row.cell(main);
+    let mut pairs = row.cells.iter().zip(&header.cells);
+    let repeats_name = pairs.any(|(cell, name)| {
+        cell.eq_ignore_ascii_case(name) && kind.known_columns(std::slice::from_ref(name)) > 0
+    });
+    let has_prompt_column = is_one_word(entry) && is_capitalised(entry) && row.filled().any(is_prompt);
+    let is_heading =
+        entry.split(DELIMITERS).any(is_prompt) || row.filled().count() > 1 && is_among(entry, HEADINGS);
+    may_be_name(entry) && (repeats_name || has_prompt_column || is_heading)
+}
+
+/// Whether a row after an empty line, such as `Material,Colour`, reads like a header.
+pub(crate) fn may_begin_table(row: &Record, main: usize, are_short_entries_usual: bool) -> bool {
+    let entry = row.cell(main);
+    let signs = [is_one_word(entry), is_capitalised(entry), !are_short_entries_usual];
+    row.filled().count() > 1
+        && may_be_name(entry)
+        && !row.cells.iter().skip(1).any(|cell| cell.starts_with(char::is_numeric))
+        && signs.iter().filter(|is_present| **is_present).count() > 1
+}
+
+/// A name may have a remark, as in `Prompt (be specific)`.
+pub(crate) fn may_be_name(cell: &str) -> bool {
+    let name = cell.split('(').next().unwrap_or(cell);
+    name.starts_with(char::is_alphabetic)
+        && name.len() > 1
+        && name.split_whitespace().count() <= NAME_WORDS_MAX
+        && !describes_object(cell)
+}
+
+/// Whether a cell is certainly an entry, and neither a title nor a column's name.
+pub(crate) fn describes_object(cell: &str) -> bool {
+    has_article(cell) || image::named_by(cell).is_some()
+}
+
+fn is_one_word(cell: &str) -> bool {
+    !cell.contains(' ')
+}
+
+fn is_capitalised(cell: &str) -> bool {
+    cell.starts_with(char::is_uppercase)
 }

@@ -1,37 +1,43 @@
-//! Reads a list of objects from a workbook, a table or plain text. The command line and `POST /v1/lists` share this reader.
+//! Reads lists from workbooks, tables and plain text: objects to generate, and an operator's prompts, blocked words and URLs.
 //!
-//! Every row may cost money, so text that may not be a prompt is left out and reported. Batches and output folders recognise
-//! a row by its name, prompt, seed and generators, so those values must not change from one release to the next.
+//! Every row may cost money, so the reader stops at an ambiguous line and names it. Batches and output folders recognise a row by
+//! its name, prompt, seed and generators, so those values must not change from one release to the next.
 
 mod appearance;
 mod cell;
-pub mod columns;
-pub mod delimited;
+mod columns;
+mod delimited;
+mod document;
+mod encoding;
+mod entries;
 mod header;
-mod headerless;
 pub mod image;
+mod kind;
 mod lines;
+mod markdown;
 pub mod measures;
 mod notes;
 mod number_format;
 pub mod numbers;
+mod objects;
 pub mod prompt_set;
 mod review;
 mod row;
-mod several_tables;
 mod table;
 #[cfg(test)]
 mod tests;
-mod text;
 mod workbook;
 
 use std::path::Path;
 
 use anyhow::Context as _;
+use sn17_environment::file::WRITTEN_BYTES_MAX;
 use sn17_teams::model::batch::list_file::ParsedList;
 
 use crate::appearance::Appearance;
-use crate::header::Format;
+use crate::document::Format;
+pub use crate::entries::{Entry, ListFile};
+pub use crate::kind::Kind;
 pub use crate::lines::marked_lines;
 
 /// Maximum size of a list file. A workbook may contain images, which are not read.
@@ -41,8 +47,10 @@ pub const EXTENSIONS: [&str; 10] = ["csv", "tsv", "tab", "txt", "text", "md", "l
 
 /// The memory for one byte of text. The worst case is a line of delimiters, each of which becomes a cell.
 const MEMORY_PER_TEXT_BYTE: usize = 32;
+/// The memory that the Markdown parser takes for one byte of text, if every byte is a mark.
+const MEMORY_PER_MARKDOWN_BYTE: usize = 100;
 
-/// Reads a list. `file_name` is empty for pasted text. `sheet` selects a sheet of a workbook.
+/// Reads a list of objects. `file_name` is empty for pasted text. `sheet` selects a sheet of a workbook.
 ///
 /// # Errors
 /// If the list as a whole is unreadable, ambiguous, empty or too large. A single unusable row is one of the list's `problems`.
@@ -75,27 +83,43 @@ fn why_empty(notes: &[String], bytes: &[u8], file: &Path) -> String {
 
 /// The memory in bytes that a server reserves before it calls [`read`].
 pub fn memory_bytes(bytes: &[u8]) -> usize {
-    let unpacked = if workbook::is_zip(bytes) { workbook::MEMORY_BYTES } else { 0 };
-    bytes.len().saturating_mul(MEMORY_PER_TEXT_BYTE).saturating_add(unpacked)
+    let for_parser = if workbook::is_zip(bytes) {
+        workbook::MEMORY_BYTES
+    } else if bytes.contains(&b'|') {
+        bytes.len().min(markdown::TEXT_BYTES_MAX) * MEMORY_PER_MARKDOWN_BYTE
+    } else {
+        0
+    };
+    bytes.len().saturating_mul(MEMORY_PER_TEXT_BYTE).saturating_add(for_parser)
+}
+
+/// In lower case.
+fn extension_of(file: &Path) -> Option<String> {
+    file.extension().map(|extension| extension.to_string_lossy().to_lowercase())
 }
 
 fn read_content(bytes: &[u8], file: &Path, sheet: Option<&str>) -> anyhow::Result<ParsedList> {
-    let extension = file.extension().map(|extension| extension.to_string_lossy().to_lowercase());
+    let extension = extension_of(file);
     let extension = extension.as_deref();
     // Each line of any other file would be paid for as a prompt.
     anyhow::ensure!(
         extension.is_none_or(|extension| EXTENSIONS.contains(&extension)),
         "its format is not supported: save it as .xlsx, .csv or .txt"
     );
-    anyhow::ensure!(bytes.len() as u64 <= FILE_BYTES_MAX, "it has more than {FILE_BYTES_MAX} bytes");
-    if workbook::is_zip(bytes) || matches!(extension, Some("xlsx" | "xlsm")) {
-        return workbook::read(bytes, sheet);
-    }
-    anyhow::ensure!(sheet.is_none(), "only a workbook (.xlsx) has sheets: do not select a sheet");
-    let format = match extension {
-        Some("csv" | "tsv" | "tab") => Format::Table,
-        _ if file.as_os_str().is_empty() => Format::Pasted,
-        _ => Format::Text,
+    let is_workbook = workbook::is_workbook(bytes, extension);
+    let bytes_max = if is_workbook { FILE_BYTES_MAX } else { WRITTEN_BYTES_MAX };
+    anyhow::ensure!(bytes.len() as u64 <= bytes_max, "it has more than {bytes_max} bytes");
+    let mut notes = Vec::new();
+    let mut list = if is_workbook {
+        let sheet = workbook::read(bytes, sheet, Kind::Objects, &mut notes)?;
+        let list = objects::read(sheet.document, &sheet.appearance)?;
+        ParsedList { sheets: sheet.all_names, sheet: Some(sheet.name), ..list }
+    } else {
+        anyhow::ensure!(sheet.is_none(), "only a workbook (.xlsx) has sheets: do not select a sheet");
+        let format = if file.as_os_str().is_empty() { Format::Pasted } else { Format::of(extension) };
+        let text = encoding::decode(bytes, Kind::Objects, &mut notes)?;
+        objects::read(document::read(&text, format, Kind::Objects, &mut notes)?, &Appearance::default())?
     };
-    text::read(&text::decode(bytes)?, format, &Appearance::default())
+    list.notes.splice(..0, notes);
+    Ok(list)
 }

@@ -1,116 +1,202 @@
-//! Reads a list that has one prompt on each line, with or without bullets, check boxes and section titles.
+//! Reads a list that has one entry on each line, with or without bullets, check boxes, comments and section titles.
 
-use sn17_teams::model::batch::api::LIST_ROWS_MAX;
-use sn17_teams::model::batch::list_file::ParsedList;
+use sn17_wire::text::{BULLETS, without_bullet, without_comment};
 
-use crate::appearance::Appearance;
 use crate::cell::{has_article, is_separator, is_spreadsheet_error, is_title};
-use crate::delimited;
-use crate::header::{Columns, is_name_heading, is_prompt_heading};
+use crate::delimited::{DELIMITERS, Record, has_tight_delimiter};
+use crate::document::Format;
+use crate::kind::Kind;
 use crate::notes::NotedRows;
-use crate::review::Review;
-use crate::row::Cells;
+use crate::{header, markdown};
 
-const BULLETS: [&str; 11] = ["-", "*", "•", "+", "–", "—", "◦", "▪", "‣", "●", "·"];
 const EMPTY_BOXES: [&str; 3] = ["[ ]", "[]", "☐"];
 const TICKED_BOXES: [&str; 4] = ["[x]", "[X]", "☑", "☒"];
 
+/// A line that is neither empty nor a comment.
 #[derive(Debug)]
-struct Entry {
-    line: usize,
-    /// Without its bullet and check box.
-    text: String,
+pub(crate) struct Line {
+    pub(crate) number: usize,
+    /// Without its quotes, bullet and check box.
+    pub(crate) text: String,
+    /// The place of the line's cell, if the text is from a sheet.
+    pub(crate) place: usize,
     has_bullet: bool,
     is_ticked: bool,
     indent: usize,
-    /// The place of the entry's cell, if the text is from a sheet.
-    place: usize,
     is_underlined: bool,
 }
 
-pub(crate) fn read(text: &str, appearance: &Appearance) -> anyhow::Result<ParsedList> {
-    let filled: Vec<(usize, &str)> =
-        (1..).zip(text.lines()).filter(|(_, line)| !line.trim().is_empty()).take(LIST_ROWS_MAX + 1).collect();
-    anyhow::ensure!(filled.len() <= LIST_ROWS_MAX, "it has more than {LIST_ROWS_MAX} rows: split it");
-    // A word processor puts a tab after a bullet, which must not look like a column.
-    let entries = delimited::entries(&text.replace('\t', " "), &["prompt"])?;
-    let entries = entries.iter().map(|(line, entry)| Entry::new(*line, entry, &filled));
-    let entries: Vec<Entry> = entries.filter(|entry| !is_separator(&entry.text)).collect();
-    let bullets = entries.iter().filter(|entry| entry.has_bullet).count();
-    let is_bulleted = 2 * bullets >= entries.len() && entries.last().is_some_and(|entry| entry.has_bullet);
-
-    let mut list = ParsedList { keeps_images: true, ..ParsedList::default() };
-    let mut review = Review::new(appearance, 0);
-    let [mut titles, mut struck, mut ticked, mut errors] = <[NotedRows; 4]>::default();
-    for (index, entry) in entries.iter().enumerate() {
-        let next = entries.get(index + 1);
-        let is_heading = index == 0 && next.is_some() && entry.names_a_column();
-        let mut row = entry.cells();
-        if is_heading || entry.is_title(next, is_bulleted) {
-            titles.add(entry.line, &entry.text);
-        } else if entry.text.starts_with("~~") && entry.text.ends_with("~~") {
-            struck.add(entry.line, entry.text.trim_matches('~'));
-        } else if review.is_withdrawn(&row) {
-            review.leave_out(&row, &mut list);
-        } else {
-            if entry.is_ticked {
-                ticked.add(entry.line, &entry.text);
-            }
-            review.add(&mut row, &mut list);
+pub(crate) fn read(
+    text: &str,
+    format: Format,
+    kind: Kind,
+    notes: &mut Vec<String>,
+) -> anyhow::Result<Vec<Line>> {
+    check_for_columns(text, format, kind)?;
+    let mut lines = Vec::new();
+    let lines_below = text.lines().skip(1).chain([""]);
+    for ((number, content), below) in (1..).zip(text.lines()).zip(lines_below) {
+        if content.trim().is_empty() || is_comment(content) {
+            continue;
+        }
+        check_marks(number, content.trim(), kind)?;
+        let line = Line::new(number, content, below, kind);
+        // Any other punctuation in an operator's list is reported as an invalid entry.
+        let is_rule = line.text.chars().all(|mark| "-=_—─═".contains(mark));
+        if !(is_rule || kind == Kind::Objects && is_separator(&line.text)) {
+            anyhow::ensure!(
+                lines.len() < kind.rows_max(),
+                "it has more than {} rows: split it",
+                kind.rows_max()
+            );
+            lines.push(line);
         }
     }
-    for (line, content) in filled {
-        if content.trim().starts_with('#')
-            && is_spreadsheet_error(content.trim())
-            && !content.trim().starts_with("# ")
-        {
-            errors.add(line, content.trim());
-        }
-    }
-    list.notes.extend(review.notes());
-    list.notes.extend(titles.note("left out as section titles"));
-    list.notes.extend(struck.note("left out for being struck through"));
-    list.notes.extend(errors.note("left out as comments or spreadsheet errors"));
-    list.notes.extend(ticked.note("included although they are ticked"));
-    Ok(list)
+    without_titles(lines, format, kind, notes)
 }
 
-impl Entry {
-    fn new(line: usize, entry: &str, filled: &[(usize, &str)]) -> Self {
-        let content =
-            |line| filled.binary_search_by_key(&line, |(line, _)| *line).map_or("", |at| filled[at].1);
-        let item = without_bullet(entry);
+/// `# props`, a Markdown heading, or a line of `#`.
+fn is_comment(line: &str) -> bool {
+    line.trim_start()
+        .strip_prefix('#')
+        .is_some_and(|rest| rest.is_empty() || rest.starts_with(['#', ' ', '\t']))
+}
+
+/// Fails if the text is a table without a known header. Which column holds the entries is never guessed.
+fn check_for_columns(text: &str, format: Format, kind: Kind) -> anyhow::Result<()> {
+    let filled =
+        || (1..).zip(text.lines().map(str::trim)).filter(|(_, line)| !line.is_empty() && !is_comment(line));
+    let is_table_line = |line: &str| {
+        let has_tab = kind != Kind::Words
+            && without_comment(without_bullet(line)).contains('\t')
+            && !is_separator(line);
+        has_tab
+            || markdown::is_rule(line)
+            || line.starts_with('|') && line.ends_with('|') && !is_separator(line)
+    };
+    // A comma may be a part of a prompt, so commas count only if most lines have them.
+    let has_cells = |line: &str| match format {
+        _ if kind == Kind::Words => is_numbered(line),
+        Format::Table => {
+            DELIMITERS.iter().any(|delimiter| Record::of_line(0, line, *delimiter).filled().count() > 1)
+        }
+        Format::Pasted => has_tight_delimiter(line, &[',', ';']),
+        Format::Sheet | Format::Markdown | Format::Text => is_numbered(line),
+    };
+    let sample = Vec::from_iter(header::first_lines(text));
+    let with_cells = Vec::from_iter(sample.iter().filter(|(_, line)| has_cells(line)));
+    let is_delimited =
+        2 * with_cells.len() > sample.len() && (with_cells.len() > 1 || format == Format::Table);
+    let first =
+        filled().find(|(_, line)| is_table_line(line)).or_else(|| is_delimited.then(|| *with_cells[0]));
+    let Some((number, _)) = first else { return Ok(()) };
+    anyhow::bail!(
+        "line {number} has several columns, but no column is called {}: add a first row with the columns' names, or just \
+         `{}` if each line is one entry",
+        kind.required_columns(),
+        kind.column()
+    )
+}
+
+/// Such as `7,a pot`, but not `1,000 coins`.
+fn is_numbered(line: &str) -> bool {
+    line.split_once(DELIMITERS)
+        .is_some_and(|(id, rest)| id.parse::<u64>().is_ok() && !rest.starts_with(char::is_numeric))
+}
+
+/// Fails if a `#` or a quote has two possible meanings.
+fn check_marks(number: usize, line: &str, kind: Kind) -> anyhow::Result<()> {
+    anyhow::ensure!(
+        !line.starts_with('#') || kind == Kind::Objects && is_spreadsheet_error(line),
+        "line {number} begins with `#`: add a space after the `#` if the line is a comment, or put the line in quotes (\")"
+    );
+    // A prompt may well mention a `#`, but rarely after a wide gap.
+    let may_have_comment =
+        matches!(kind, Kind::Objects | Kind::Prompts) && (line.contains("  #") || line.contains("\t#"));
+    anyhow::ensure!(
+        !may_have_comment,
+        "line {number} may end with a comment: move the comment to a line of its own, or leave one space before the `#`"
+    );
+    anyhow::ensure!(
+        !(line.starts_with('"') && line.matches('"').count() == 1),
+        "line {number} has a quote (\") that is not closed: close or remove the quote"
+    );
+    Ok(())
+}
+
+fn without_titles(
+    lines: Vec<Line>,
+    format: Format,
+    kind: Kind,
+    notes: &mut Vec<String>,
+) -> anyhow::Result<Vec<Line>> {
+    let is_bulleted = 2 * lines.iter().filter(|line| line.has_bullet).count() >= lines.len();
+    let [mut titles, mut struck, mut ticked] = <[NotedRows; 3]>::default();
+    let mut entries = Vec::new();
+    let mut lines = lines.into_iter().enumerate().peekable();
+    while let Some((index, line)) = lines.next() {
+        let next = lines.peek().map(|(_, next)| next);
+        let is_heading = index == 0 && next.is_some() && !line.has_bullet && kind.is_heading(&line.text);
+        let stands_out = is_bulleted && !line.has_bullet && !header::describes_object(&line.text);
+        // A blocked word that is taken for a title would block nothing, whereas a title that is taken for a word is harmless.
+        let may_be_title = kind != Kind::Words;
+        if may_be_title && (is_heading || line.is_title(next) || stands_out && format == Format::Markdown) {
+            titles.add(line.number, &line.text);
+        } else if line.text.starts_with("~~") && line.text.ends_with("~~") {
+            struck.add(line.number, line.text.trim_matches('~'));
+        } else {
+            anyhow::ensure!(
+                !(may_be_title && stands_out),
+                "line {} has no bullet or number, unlike most lines: add a bullet if the line is an entry, or begin it with \
+                 `# ` if it is a title",
+                line.number
+            );
+            if line.is_ticked {
+                ticked.add(line.number, &line.text);
+            }
+            entries.push(line);
+        }
+    }
+    notes.extend(titles.note("left out as section titles"));
+    notes.extend(struck.note("left out for being struck through"));
+    notes.extend(ticked.note("included although they are ticked"));
+    Ok(entries)
+}
+
+impl Line {
+    fn new(number: usize, content: &str, below: &str, kind: Kind) -> Self {
+        // A word processor puts a tab after a bullet. In a list of words, a tab separates two words.
+        let spaced = if kind == Kind::Words { content.to_owned() } else { content.replace('\t', " ") };
+        let entry = without_quotes(spaced.trim()).unwrap_or_else(|| spaced.trim().to_owned());
+        let item = without_bullet(&entry);
         let ticked = TICKED_BOXES.iter().find_map(|mark| item.strip_prefix(mark));
         let unboxed = ticked.or_else(|| EMPTY_BOXES.iter().find_map(|mark| item.strip_prefix(mark)));
         let text = unboxed.unwrap_or(item).trim_start();
         Self {
-            line,
+            number,
             text: text.trim_end_matches([',', ';']).to_owned(),
+            place: content.chars().take_while(|letter| *letter == '\t').count(),
             has_bullet: text.len() < entry.len(),
             is_ticked: ticked.is_some(),
-            indent: content(line).chars().take_while(|letter| letter.is_whitespace()).count(),
-            place: content(line).chars().take_while(|letter| *letter == '\t').count(),
-            is_underlined: underlines(content(line + 1).trim(), entry),
+            indent: content.chars().take_while(|letter| letter.is_whitespace()).count(),
+            is_underlined: underlines(below.trim(), &entry),
         }
     }
 
-    fn cells(&self) -> Cells {
-        let columns = Columns { prompt: Some(self.place), ..Columns::default() };
-        Cells { line: self.line, columns, prompt: self.text.clone(), ..Cells::default() }
-    }
-
-    fn names_a_column(&self) -> bool {
-        !self.has_bullet && (is_name_heading(&self.text) || is_prompt_heading(&self.text))
-    }
-
-    fn is_title(&self, next: Option<&Self>, is_bulleted: bool) -> bool {
+    fn is_title(&self, next: Option<&Self>) -> bool {
         let has_children =
             self.has_bullet && next.is_some_and(|next| next.has_bullet && next.indent > self.indent + 1);
-        let stands_out = has_children || !self.has_bullet && (is_bulleted || self.is_underlined);
+        let stands_out = has_children || !self.has_bullet && self.is_underlined;
         // A bullet's text may be bold, or in brackets.
         let is_marked = is_title(&self.text) && (!self.has_bullet || self.text.ends_with(':'));
         is_marked || stands_out && !has_article(&self.text)
     }
+}
+
+/// Spreadsheets put quotes around a text with commas, and programs put a comma behind the quotes.
+fn without_quotes(line: &str) -> Option<String> {
+    let inner = line.strip_prefix('"')?.trim_end_matches(',').strip_suffix('"')?.replace("\"\"", "\0");
+    (!inner.contains('"')).then(|| inner.replace('\0', "\""))
 }
 
 /// A short line of hyphens separates two prompts, and does not underline the first.
@@ -127,11 +213,4 @@ pub fn marked_lines(prompt: &str) -> Vec<String> {
         lines.extend(BULLETS.iter().map(|bullet| format!("{bullet} {check_box} {prompt}")));
     }
     lines
-}
-
-/// `- a chair` and `12. a chair` as `a chair`.
-pub(crate) fn without_bullet(line: &str) -> &str {
-    let Some((mark, rest)) = line.split_once(char::is_whitespace) else { return line };
-    let is_number = mark.strip_suffix(['.', ')']).is_some_and(|digits| digits.parse::<u16>().is_ok());
-    if is_number || BULLETS.contains(&mark) { rest.trim_start() } else { line }
 }

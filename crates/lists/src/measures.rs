@@ -1,12 +1,12 @@
 //! Reads the size, height, pivot and triangle budget of rows.
 //!
-//! An unusable value gets a note, and the row is still generated: a list may have a `Size` or `Origin` column with another
-//! meaning, and these settings can be corrected later at no cost.
+//! A word that is no value gets a note, and the row is still generated, because a list may have a `Size` or `Origin` column with
+//! another meaning. A number that may be another length than the reader would take it for stops the reader.
 
 use sn17_teams::model::asset::MeshSettings;
 use sn17_teams::model::mesh_export::{Origin, SIZES_MM, TRIANGLES};
 
-use crate::notes::NotedRows;
+use crate::notes::{NotedRows, shortened};
 
 /// A length without a unit that is below this many millimetres was probably meant in metres.
 const PLAUSIBLE_MM_MIN: f32 = 10.0;
@@ -62,7 +62,6 @@ pub(crate) struct MeshReader {
     size_unit: Option<Unit>,
     height_unit: Option<Unit>,
     bad_lengths: NotedRows,
-    tiny_lengths: NotedRows,
     sizes_beside_heights: NotedRows,
     bad_origins: NotedRows,
     bad_budgets: NotedRows,
@@ -74,25 +73,41 @@ impl MeshReader {
         Self { size_unit, height_unit, ..Self::default() }
     }
 
-    pub(crate) fn read(&mut self, line: usize, [size, height, origin, triangles]: [&str; 4]) -> MeshSettings {
+    pub(crate) fn read(
+        &mut self,
+        line: usize,
+        [size, height, origin, triangles]: [&str; 4],
+    ) -> anyhow::Result<MeshSettings> {
         let mut mesh = MeshSettings {
-            size: self.length(line, size, self.size_unit),
-            height: self.length(line, height, self.height_unit),
+            size: None,
+            height: self.length(line, height, self.height_unit)?,
             origin: noting(read_origin(origin), line, origin, &mut self.bad_origins),
             triangles: noting(read_triangles(triangles), line, triangles, &mut self.bad_budgets),
         };
-        if mesh.height.is_some() && mesh.size.take().is_some() {
+        if mesh.height.is_none() {
+            mesh.size = self.length(line, size, self.size_unit)?;
+        } else if !size.is_empty() {
             self.sizes_beside_heights.add(line, size);
         }
-        mesh
+        Ok(mesh)
     }
 
-    fn length(&mut self, line: usize, cell: &str, header_unit: Option<Unit>) -> Option<f32> {
-        let length = noting(read_length(cell, header_unit), line, cell, &mut self.bad_lengths)?;
-        if header_unit.is_none() && lacks_unit(cell, length) {
-            self.tiny_lengths.add(line, cell);
-        }
-        Some(length)
+    fn length(&mut self, line: usize, cell: &str, header_unit: Option<Unit>) -> anyhow::Result<Option<f32>> {
+        let length = read_length(cell, header_unit);
+        let is_clear = match length {
+            Some(length) => header_unit.is_some() || !lacks_unit(cell, length),
+            // People write 0 for "no value".
+            None => !split_number(cell).0.contains(|digit| matches!(digit, '1'..='9')),
+        };
+        anyhow::ensure!(
+            is_clear,
+            "line {line} has the unclear length `{}`: write one length from {} to {} mm with its unit, such as `400 mm` \
+             or `2.1 m`, or put the unit into the header, as in `Height (m)`",
+            shortened(cell),
+            SIZES_MM.start(),
+            SIZES_MM.end()
+        );
+        Ok(noting(length, line, cell, &mut self.bad_lengths))
     }
 
     pub(crate) fn notes(&self) -> impl Iterator<Item = String> {
@@ -102,7 +117,6 @@ impl MeshReader {
                 SIZES_MM.start(),
                 SIZES_MM.end()
             )),
-            self.tiny_lengths.note("read as millimetres (add a unit such as `m` to the cell or the header)"),
             self.sizes_beside_heights.note("sizes that are ignored because the row has a height"),
             self.bad_origins.note("pivots that are ignored (write `base`, `center` or `source`)"),
             self.bad_budgets.note(&format!(

@@ -40,13 +40,8 @@ impl NotedRows {
 
 /// The first few of these names.
 pub(crate) fn listed(names: &[impl AsRef<str>]) -> String {
-    listed_in_full(names.iter().map(|name| shortened(name.as_ref())))
-}
-
-/// The first few of these texts, which are already safe to print.
-pub(crate) fn listed_in_full(mut texts: impl Iterator<Item = String>) -> String {
-    let named: Vec<String> = texts.by_ref().take(4 * NAMED_MAX).collect();
-    with_remainder(&named, named.len() + texts.count())
+    let named: Vec<String> = names.iter().take(4 * NAMED_MAX).map(|name| shortened(name.as_ref())).collect();
+    with_remainder(&named, names.len())
 }
 
 fn with_remainder(named: &[String], count: usize) -> String {

@@ -9,7 +9,7 @@ use sn17_wire::labels::{read_name, read_tags};
 use crate::cell::{
     LINE_BREAK, UNCALCULATED, is_certain_error, is_separator, is_spreadsheet_error, is_unfinished, one_line,
 };
-use crate::header::Columns;
+use crate::columns::Columns;
 use crate::notes::shortened;
 use crate::{image, numbers};
 

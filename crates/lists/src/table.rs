@@ -1,185 +1,142 @@
-//! Reads the rows of a table.
+//! Reads one table. A row that may belong to another table stops the reader, because either guess could cost money.
 
-use sn17_teams::model::asset::MeshSettings;
-use sn17_teams::model::asset::field::Field;
-use sn17_teams::model::batch::api::LIST_ROWS_MAX;
-use sn17_teams::model::batch::list_file::ParsedList;
+use anyhow::Context as _;
 
-use crate::appearance::Appearance;
-use crate::cell::{has_article, is_separator, is_title, without_placeholder};
-use crate::columns::{Header, Row};
-use crate::header::{Columns, TableHeader, is_name_heading, is_prompt_heading};
-use crate::measures::{MeshReader, is_budget_unit, is_length_unit};
-use crate::notes::{NotedRows, listed};
-use crate::review::Review;
-use crate::row::Cells;
+use crate::delimited::{self, Record};
+use crate::header::{self, Header};
+use crate::kind::{Fit, Kind};
+use crate::notes::NotedRows;
 
-/// Maximum number of words in a section title that has no other sign of being a title.
-const TITLE_WORDS_MAX: usize = 2;
-const ONLY_SETTINGS: &str =
-    "no column is called `prompt` or `image`, so the list changes only the settings of existing assets";
+#[derive(Debug)]
+pub(crate) struct Table {
+    pub(crate) header: Record,
+    /// The place of the column that holds the entries.
+    pub(crate) main: usize,
+    /// Without empty rows, comments and repeated headers.
+    pub(crate) rows: Vec<Record>,
+}
 
-pub(crate) fn read(text: &str, header: &TableHeader, appearance: &Appearance) -> anyhow::Result<ParsedList> {
-    anyhow::ensure!(
-        header.columns.has_content() || header.columns.has_only_settings(),
-        "no column in line {} is called `prompt` or `image`: rename the column that says what to generate",
-        header.line.line
-    );
-    let columns = with_best_prompt(text, header)?;
-    let selected = header.line.with_places([
-        columns.name,
-        columns.prompt,
-        columns.image,
-        columns.tags,
-        columns.seed,
-        columns.generators,
-        columns.size.map(|(place, _)| place),
-        columns.height.map(|(place, _)| place),
-        columns.origin,
-        columns.triangles,
-    ]);
-    let mut list = ParsedList::default();
-    let ignored = selected.ignored();
-    if !ignored.is_empty() {
-        list.notes.push(format!(
-            "columns that are ignored: {}; the supported columns are name, prompt, image, tags, seed, generator, \
-             size, height, pivot and triangles",
-            listed(&ignored)
-        ));
+pub(crate) fn read(text: &str, header: Header, kind: Kind, notes: &mut Vec<String>) -> anyhow::Result<Table> {
+    let Header { record: header, delimiter } = header;
+    let mut table = Table::new(header, kind)?;
+    notes.extend(table.titles_note(text, delimiter, kind)?);
+    table.add_rows(delimited::records_below(text, table.header.line, delimiter), delimiter, kind, notes)?;
+    if matches!(kind, Kind::Objects | Kind::Prompts) {
+        table.check_for_headers(kind)?;
     }
-    list.notes.extend(columns.has_only_settings().then(|| ONLY_SETTINGS.to_owned()));
-    list.notes.extend(hidden_columns_note(&selected, appearance));
-    let mut review = Review::new(appearance, header.line.line);
-    let mut meshes = mesh_reader(&columns);
-    let mut rows = Vec::new();
-    for Row { line, cells } in selected.rows(text, LIST_ROWS_MAX)? {
-        let [name, prompt, image, tags, seed, generators, size, height, origin, triangles] =
-            cells.map(without_placeholder);
-        let mut row =
-            Cells { line, columns, name, prompt, image, tags, seed, generators, ..Cells::default() };
-        anyhow::ensure!(
-            !(is_prompt_heading(&row.name) && is_name_heading(&row.prompt)),
-            "line {line} begins a table with other columns: put that table into a list of its own"
-        );
-        let heading = columns.prompt.map_or("", |place| &header.line.names[place]);
-        if !repeats_header(&row, heading) {
-            row.mesh = read_mesh(&row, [&size, &height, &origin, &triangles], &mut meshes, &mut review);
-            row.clear = cleared_fields(&row, [&size, &height, &origin, &triangles]);
-            rows.push(row);
-        }
+    Ok(table)
+}
+
+impl Table {
+    pub(crate) fn new(header: Record, kind: Kind) -> anyhow::Result<Self> {
+        let main = kind.main_column(&header.cells).with_context(|| {
+            format!(
+                "no column in line {} is called {}: rename the column that has the entries",
+                header.line,
+                kind.required_columns()
+            )
+        })?;
+        Ok(Self { header, main, rows: Vec::new() })
     }
-    add_rows(&mut list, rows, columns.prompt == Some(0), review);
-    list.notes.extend(meshes.notes());
-    Ok(list)
-}
 
-/// People hide a column to save space, and ignoring the column would change objects that are already paid for.
-fn hidden_columns_note<const N: usize>(header: &Header<N>, appearance: &Appearance) -> Option<String> {
-    let hidden = header.places.iter().flatten().filter(|place| appearance.hidden_places.contains(place));
-    let names: Vec<&String> = hidden.map(|place| &header.names[*place]).collect();
-    let what = "columns that are read although they are hidden (rename a column to ignore it)";
-    (!names.is_empty()).then(|| format!("{what}: {}", listed(&names)))
-}
-
-fn cleared_fields(row: &Cells, [size, height, origin, triangles]: [&str; 4]) -> Vec<Field> {
-    let columns = &row.columns;
-    let cells = [
-        (Field::Seed, columns.seed.is_some() && row.seed.is_empty()),
-        (Field::Generators, columns.generators.is_some() && row.generators.is_empty()),
-        (Field::Tags, columns.tags.is_some() && row.tags.is_empty()),
-        (Field::Triangles, columns.triangles.is_some() && triangles.is_empty()),
-        (Field::Size, columns.size.or(columns.height).is_some() && size.is_empty() && height.is_empty()),
-        (Field::Origin, columns.origin.is_some() && origin.is_empty()),
-    ];
-    cells.into_iter().filter(|(_, is_empty)| *is_empty).map(|(field, _)| field).collect()
-}
-
-fn mesh_reader(columns: &Columns) -> MeshReader {
-    MeshReader::new(columns.size.and_then(|(_, unit)| unit), columns.height.and_then(|(_, unit)| unit))
-}
-
-fn read_mesh(
-    row: &Cells,
-    stored: [&str; 4],
-    meshes: &mut MeshReader,
-    review: &mut Review<'_>,
-) -> MeshSettings {
-    let Cells { line, ref columns, .. } = *row;
-    if review.is_withdrawn(row) {
-        // The settings still tell the row from a section title, but need no notes.
-        return mesh_reader(columns).read(line, stored);
-    }
-    let [size, height, origin, triangles] = stored;
-    let size = review.setting(line, columns.size.map(|(place, _)| place), size, is_length_unit);
-    let height = review.setting(line, columns.height.map(|(place, _)| place), height, is_length_unit);
-    let origin = review.setting(line, columns.origin, origin, |_| false);
-    let triangles = review.setting(line, columns.triangles, triangles, is_budget_unit);
-    meshes.read(line, [&size, &height, &origin, &triangles])
-}
-
-fn with_best_prompt(text: &str, header: &TableHeader) -> anyhow::Result<Columns> {
-    let columns = header.columns;
-    if columns.better_prompt.is_none() {
-        return Ok(columns);
-    }
-    let rows = header.line.with_places([columns.better_prompt, columns.image]).rows(text, LIST_ROWS_MAX)?;
-    let is_used = rows.iter().any(|row| !row.cells[0].is_empty() && row.cells[1].is_empty());
-    Ok(if is_used {
-        Columns { prompt: columns.better_prompt, name: columns.better_name, ..columns }
-    } else {
-        columns
-    })
-}
-
-/// A section may repeat the header in other words, and a merged header takes two lines.
-fn repeats_header(row: &Cells, prompt_heading: &str) -> bool {
-    let is_same = !row.prompt.is_empty() && row.prompt == prompt_heading;
-    is_same && row.name.is_empty()
-        || is_name_heading(&row.name) && (is_same || is_prompt_heading(&row.prompt))
-}
-
-/// Adds the rows that ask for an object, and notes the other rows.
-///
-/// Hidden rows are left out only here, so that a filter does not change how the remaining rows are read.
-pub(crate) fn add_rows(
-    list: &mut ParsedList,
-    mut rows: Vec<Cells>,
-    is_prompt_first: bool,
-    mut review: Review<'_>,
-) {
-    list.keeps_images = rows.iter().all(|row| row.columns.image.is_none());
-    rows.dedup_by(|row, above| review.continues(row, above));
-    // A section title is in the first column, so only there can it be mistaken for a prompt.
-    let are_others_named = rows.iter().any(|row| !row.name.is_empty())
-        && rows.iter().all(|row| !row.name.is_empty() || !row.has_content() || may_be_title(row));
-    let [mut empty, mut titles, mut with_both] = <[NotedRows; 3]>::default();
-    for mut row in rows {
-        if !row.has_content() {
-            if !(is_separator(&row.name) && row.prompt.chars().count() > 1) {
-                empty.add(row.line, &row.name);
+    pub(crate) fn add_rows(
+        &mut self,
+        records: impl Iterator<Item = anyhow::Result<Record>>,
+        delimiter: char,
+        kind: Kind,
+        notes: &mut Vec<String>,
+    ) -> anyhow::Result<()> {
+        let (width, rows_max) = (self.header.cells.len(), kind.rows_max());
+        let mut comments = NotedRows::default();
+        for row in records {
+            let row = row?;
+            // Markdown draws a line below the header, and MS-DOS ends a file with U+001A.
+            if row.filled().all(|cell| cell.trim_matches(['-', ':', '\x1a']).is_empty())
+                || self.is_header(&row)
+            {
+                continue;
             }
-        } else if review.is_withdrawn(&row) {
-            review.leave_out(&row, list);
-        } else if row.has_only_prompt() && is_title(&row.prompt) {
-            titles.add(row.line, &row.prompt);
-        } else if is_prompt_first && are_others_named && may_be_title(&row) {
-            row.skip(list, "the row looks like a section title: give it a name, or remove it");
-        } else {
-            let has_both = !row.image.is_empty() && !row.prompt.is_empty();
-            if review.add(&mut row, list) && has_both {
-                with_both.add(row.line, &row.name);
+            if row.cell(0).starts_with("# ") {
+                comments.add(row.line, "");
+                continue;
+            }
+            anyhow::ensure!(
+                row.cells.iter().skip(width).all(String::is_empty),
+                "line {} has {} columns, and line {} names {width}: put quotes (\") around texts with `{delimiter}`",
+                row.line,
+                row.cells.len(),
+                self.header.line,
+            );
+            anyhow::ensure!(self.rows.len() < rows_max, "it has more than {rows_max} rows: split it");
+            self.rows.push(row);
+        }
+        notes.extend(comments.note("left out as comments"));
+        Ok(())
+    }
+
+    /// Whether a record repeats the header. A merged header takes two lines, which may differ in their other columns.
+    fn is_header(&self, record: &Record) -> bool {
+        let is_second_line = record.line == self.header.last_line + 1;
+        has_same_names(record, &self.header)
+            || is_second_line && record.cell(self.main) == self.header.cell(self.main)
+    }
+
+    /// Names the lines above the header. Fails if a line may be a row.
+    fn titles_note(&self, text: &str, delimiter: char, kind: Kind) -> anyhow::Result<Option<String>> {
+        let mut titles = NotedRows::default();
+        let mut follows_header = false;
+        for (line, content) in header::first_lines(text).take_while(|(line, _)| *line < self.header.line) {
+            let record = Record::of_line(line, content, delimiter);
+            let has_columns = record.filled().count() > 1;
+            let is_in_table = has_columns || self.header.cells.len() == 1;
+            let is_row = is_in_table && header::describes_object(record.cell(self.main))
+                || follows_header && record.filled().any(header::describes_object);
+            follows_header = kind.fit(&record.cells) != Fit::None;
+            let is_header = follows_header && kind.known_columns(&record.cells) > 1;
+            anyhow::ensure!(
+                !is_row && !is_header,
+                "line {line} is above the header in line {}: move the line below the header, or remove it",
+                self.header.line
+            );
+            // Some programs name the delimiter for Excel.
+            if !record.cell(0).starts_with("sep=") {
+                titles.add(line, &Vec::from_iter(record.filled()).join(" "));
             }
         }
+        Ok(titles.note("left out as titles above the header"))
     }
-    list.notes.extend(review.notes());
-    list.notes.extend(empty.note("left out for having neither prompt nor image"));
-    list.notes.extend(titles.note("left out as section titles"));
-    list.notes.extend(with_both.note("generated from the image alone, without the prompt"));
+
+    /// Fails at a row that may be the header of another table.
+    fn check_for_headers(&self, kind: Kind) -> anyhow::Result<()> {
+        let lines_above = [&self.header].into_iter().chain(&self.rows).map(|above| above.last_line);
+        let gaps = self.rows.iter().zip(lines_above).map(|(row, above)| row.line > above + 1);
+        // Python's CSV writer on Windows puts an empty line after every row.
+        let is_double_spaced = gaps.clone().all(|follows_gap| follows_gap);
+        let (mut begins_block, mut has_entries, mut has_short_entries) = (false, false, false);
+        for (row, follows_gap) in self.rows.iter().zip(gaps) {
+            anyhow::ensure!(
+                !header::names_columns(row, &self.header, self.main, kind),
+                "line {} begins a table with other columns: put that table into a list of its own",
+                row.line
+            );
+            begins_block |= follows_gap && has_entries && !is_double_spaced;
+            anyhow::ensure!(
+                !(begins_block && header::may_begin_table(row, self.main, has_short_entries)),
+                "line {} may be the header of another table: put that table into a list of its own, or remove the empty \
+                 line above if the line is a row",
+                row.line
+            );
+            // A title may stand between the empty line and the header.
+            if row.filled().count() > 1 || header::describes_object(row.cell(self.main)) {
+                (begins_block, has_entries) = (false, true);
+                has_short_entries |= header::may_be_name(row.cell(self.main));
+            }
+        }
+        Ok(())
+    }
 }
 
-fn may_be_title(row: &Cells) -> bool {
-    row.has_only_prompt()
-        && row.prompt.split_whitespace().count() <= TITLE_WORDS_MAX
-        && row.prompt.starts_with(char::is_uppercase)
-        && !has_article(&row.prompt)
+pub(crate) fn has_same_names(first: &Record, second: &Record) -> bool {
+    let width = first.cells.len().max(second.cells.len());
+    (0..width).all(|place| first.cell(place).eq_ignore_ascii_case(second.cell(place)))
 }

@@ -1,7 +1,7 @@
 //! Tests of the reader as a whole.
 
 mod appearance;
-mod later_headers;
+mod entries;
 mod measures;
 mod several_tables;
 mod tables;

@@ -6,13 +6,10 @@ use std::sync::Arc;
 use anyhow::Context as _;
 use clap::Args;
 use sn17_app::PromptCheck;
-use sn17_environment::file::{TextFile, WRITTEN_BYTES_MAX};
-use sn17_lists::delimited;
+use sn17_environment::file::WRITTEN_BYTES_MAX;
+use sn17_lists::{Kind, ListFile};
 use sn17_llm::ModerationArgs;
 use sn17_wire::prompt::RefusedWords;
-
-/// Names of a table's column with refused words.
-const WORD_COLUMNS: [&str; 4] = ["word", "words", "phrase", "term"];
 
 /// By default there are no such rules.
 #[derive(Args, Clone, Debug, Default)]
@@ -28,9 +25,8 @@ impl PromptCheckArgs {
     /// The words of the file; none without one.
     pub(super) fn words(&self) -> anyhow::Result<RefusedWords> {
         let Some(file) = &self.refused_words else { return Ok(RefusedWords::default()) };
-        let text = TextFile::read_list(file, WRITTEN_BYTES_MAX, "a list of blocked words")?;
-        let words = delimited::column_alone(text.as_str(), &WORD_COLUMNS);
-        let words = words.and_then(|words| Ok(RefusedWords::read(&words)?));
+        let entries = ListFile::read(file, WRITTEN_BYTES_MAX)?.entries(Kind::Words)?;
+        let words = RefusedWords::of_lines(entries.iter().map(|(line, text)| (*line, text.as_str())));
         words.with_context(|| format!("{} is not a valid list of blocked words", file.display()))
     }
 

@@ -3,15 +3,11 @@
 use std::io::{Cursor, Write as _};
 
 use serde_json::Value;
-use sn17_environment::file::{TextFile, WRITTEN_BYTES_MAX};
-use sn17_lists::columns::{self, Header};
-use sn17_lists::delimited;
+use sn17_environment::file::TextFile;
+use sn17_lists::{Kind, ListFile};
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
-use crate::in_folder;
-
-const COLUMNS: [&str; 2] = ["prompt", "text"];
 /// The parts of a workbook that an input does not replace.
 const WORKBOOK: [(&str, &str); 5] = [
     (
@@ -35,7 +31,7 @@ const REPLACEABLE: [(&str, &str, &str); 3] = [
         "<worksheet",
         "xl/worksheets/s.xml",
         "<worksheet><sheetData><row><c t='s'><v>0</v></c><c t='str'><v>name</v></c><c t='str'><v>height</v></c>\
-         <c t='str'><v>image</v></c></row><row><c t='s' s='1'><v>1</v></c><c s='1'><v>7</v></c><c s='1'><v>1.5</v></c>\
+         <c t='str'><v>image</v></c></row><row><c t='s' s='1'><v>1</v></c><c s='1'><v>7</v></c><c s='1'><v>1500.5</v></c>\
          </row></sheetData><drawing r:id='d'/></worksheet>",
     ),
     (
@@ -93,30 +89,17 @@ fn workbook_around(part: &[u8]) -> Vec<u8> {
     zip.finish().expect("memory can be written").into_inner()
 }
 
-/// Each entry has the number of a line of its own, by which an error can point to it.
+/// Each entry has the number of a line of its own, by which an error can point to it. Returns whether the input has prompts.
 fn prompts(input: &[u8]) -> bool {
-    let read = in_folder(&["list"], input, |folder| TextFile::read(&folder.join("list"), WRITTEN_BYTES_MAX));
-    let Ok(file) = read else { return false };
-    let text = file.as_str();
-    assert!(!text.contains(['\r', '\0']), "{text:?}");
-    let _ = (file.json::<Value>(), delimited::column_alone(text, &COLUMNS));
-    several_columns(text);
-    let Ok(entries) = delimited::entries(text, &COLUMNS) else { return false };
-    let lines: Vec<&str> = text.lines().collect();
-    assert!(entries.is_sorted_by(|(first, _), (second, _)| first < second), "{entries:?}");
-    for (line, entry) in &entries {
-        assert!(!lines[line - 1].is_empty(), "{entry:?} is not in line {line} of {text:?}");
+    let file = ListFile { path: "list".into(), bytes: input.to_vec() };
+    if let Ok(text) = TextFile::of(&file.path, input) {
+        assert!(!text.as_str().contains(['\r', '\0']), "{text:?}");
+        let _ = text.json::<Value>();
     }
-    true
-}
-
-fn several_columns(text: &str) {
-    let _ = columns::has_several(text);
-    let Some(header) = Header::find(text, &[&["name", "id"], &COLUMNS]) else { return };
-    let Ok(rows) = header.rows(text, 100) else { return };
-    let lines = header.line + 1..=text.lines().count();
-    assert!(rows.is_sorted_by(|first, second| first.line < second.line), "{rows:?}");
-    for row in &rows {
-        assert!(lines.contains(&row.line) && !row.cells.concat().contains('\0'), "{row:?} of {text:?}");
+    let lists = [Kind::Prompts, Kind::Words, Kind::Urls, Kind::Categories].map(|kind| file.entries(kind));
+    for entries in lists.iter().flatten() {
+        assert!(entries.is_sorted_by(|(first, _), (second, _)| first < second), "{entries:?}");
+        assert!(entries.iter().all(|(_, entry)| !entry.is_empty()), "{entries:?}");
     }
+    lists[0].is_ok()
 }

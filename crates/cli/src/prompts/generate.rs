@@ -19,15 +19,13 @@ use sn17_program::stop_signal;
 
 use sink::Sink;
 use sn17_environment::file::{TextFile, WRITTEN_BYTES_MAX};
-use sn17_lists::delimited;
+use sn17_lists::{Kind, ListFile};
 
 /// The models that the original generator's documentation names.
 const DEFAULT_MODELS: [&str; 3] =
     ["Qwen/Qwen2.5-7B-Instruct-1M", "microsoft/phi-4", "zai-org/glm-4-9b-chat-1m"];
 /// Maximum number of earlier prompts that are remembered, to recognise repeated ones.
 const SEEN_MAX: usize = 1_000_000;
-/// Names of a table's column with categories.
-const CATEGORY_COLUMNS: [&str; 3] = ["category", "categories", "name"];
 /// Size limit in bytes for the file that prompts are appended to.
 const EARLIER_BYTES_MAX: u64 = 1 << 30;
 
@@ -204,9 +202,7 @@ fn generator(args: &GenerateArgs, seen: Seen) -> anyhow::Result<Generator> {
     let chats = chats.collect::<anyhow::Result<Vec<_>>>()?;
     let mut settings = Settings::default();
     if let Some(file) = &args.categories {
-        let text = TextFile::read_list(file, WRITTEN_BYTES_MAX, "a list of categories")?;
-        let categories = delimited::entries(text.as_str(), &CATEGORY_COLUMNS)
-            .with_context(|| format!("{} is not a valid list of categories", file.display()))?;
+        let categories = ListFile::read(file, WRITTEN_BYTES_MAX)?.entries(Kind::Categories)?;
         settings.categories = categories.into_iter().map(|(_, category)| category).collect();
     }
     let method = match args.method {

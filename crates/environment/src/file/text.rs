@@ -75,10 +75,6 @@ impl TextFile {
         Ok(Self { expected: None, ..text })
     }
 
-    pub fn file(&self) -> &Path {
-        &self.file
-    }
-
     pub fn as_str(&self) -> &str {
         &self.text
     }

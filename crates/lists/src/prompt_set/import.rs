@@ -12,10 +12,11 @@ use serde::{Deserialize, Serialize};
 use sn17_app::ports::PortResult;
 use sn17_app::{Pages, PromptImage, PromptSet, sha256};
 use sn17_core::policy::TaskRules;
-use sn17_environment::file::{TextFile, WRITTEN_BYTES_MAX};
+use sn17_environment::file::WRITTEN_BYTES_MAX;
 use sn17_outbound::Outbound;
 use sn17_wire::prompt::RefusedWords;
 
+use crate::ListFile;
 use crate::prompt_set::PromptList;
 use crate::prompt_set::pictures::{
     FETCHED_AT_ONCE, URLS_MAX, checked, has_picture_name, is_shown, keep, urls_in,
@@ -141,7 +142,7 @@ impl<R: AsyncFn(&OwnFile) -> PortResult<Vec<u8>>, L: Fn() -> bool> Import<'_, R,
     }
 
     /// Reads lists, of which all are in memory together. The inner error is a fault of the files.
-    async fn read_lists(&self, lists: &[&OwnFile]) -> PortResult<anyhow::Result<Vec<TextFile>>> {
+    async fn read_lists(&self, lists: &[&OwnFile]) -> PortResult<anyhow::Result<Vec<ListFile>>> {
         let mut bytes = 0;
         if let Some(OwnFile { name, .. }) = lists.iter().find(|list| {
             bytes += list.bytes;
@@ -152,13 +153,11 @@ impl<R: AsyncFn(&OwnFile) -> PortResult<Vec<u8>>, L: Fn() -> bool> Import<'_, R,
             )));
         }
         let read = async |list: &&OwnFile| {
-            let bytes = (self.read)(list).await?;
-            let checked = sn17_environment::file::key_file::refuse(&bytes, "a list").map_err(Into::into);
-            Ok(checked.and_then(|()| TextFile::of(Path::new(&list.name), &bytes)))
+            Ok(ListFile { path: list.name.clone().into(), bytes: (self.read)(list).await? })
         };
         let texts: Vec<PortResult<_>> =
             stream::iter(lists).map(read).buffered(FETCHED_AT_ONCE).collect().await;
-        texts.into_iter().collect()
+        texts.into_iter().collect::<PortResult<_>>().map(Ok)
     }
 
     /// Every picture that these files are or name. The inner error is a fault of a list.

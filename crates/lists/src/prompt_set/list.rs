@@ -4,18 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-use anyhow::Context as _;
-use serde_json::Value;
 use sn17_core::policy::TaskRules;
-use sn17_environment::file::{LIST_BYTES_MAX, TextFile};
+use sn17_environment::file::LIST_BYTES_MAX;
 use sn17_wire::client::{ClientError, read_prompt};
 use sn17_wire::prompt::RefusedWords;
 
-use crate::delimited;
-
-/// Names of columns, and of members of JSON objects, that hold prompts. `prompts` is a collector's, the others are those of
-/// data sets.
-const NAMES: [&str; 4] = ["prompts", "prompt", "text", "caption"];
+use crate::{Kind, ListFile};
 
 /// The usable prompts of a file, and why the others are not.
 #[derive(Debug)]
@@ -36,16 +30,14 @@ impl PromptList {
     /// Reads a file. A person has written it, so its prompts obey the rules for clients' prompts and no others. Fails if it
     /// has prompts, and none can be used.
     pub fn load(file: &Path, rules: &TaskRules, words: &RefusedWords) -> anyhow::Result<Self> {
-        Self::read(&TextFile::read_list(file, LIST_BYTES_MAX, "a list of prompts")?, rules, words)
+        Self::read(&ListFile::read(file, LIST_BYTES_MAX)?, rules, words)
     }
 
-    pub(crate) fn read(text: &TextFile, rules: &TaskRules, words: &RefusedWords) -> anyhow::Result<Self> {
-        let file = text.file();
-        let entries =
-            entries(text).with_context(|| format!("{} is not a valid list of prompts", file.display()))?;
-        let mut list = Self { file: file.to_owned(), prompts: Vec::new(), refused: BTreeMap::new() };
+    pub(crate) fn read(source: &ListFile, rules: &TaskRules, words: &RefusedWords) -> anyhow::Result<Self> {
+        let (file, entries) = (&source.path, source.entries(Kind::Prompts)?);
+        let mut list = Self { file: file.clone(), prompts: Vec::new(), refused: BTreeMap::new() };
         let mut seen = BTreeSet::new();
-        for entry in &entries {
+        for (_, entry) in &entries {
             let reason = match read_prompt(entry, rules.prompt_chars_min, rules.prompt_chars_max) {
                 Err(error) => reason(&error),
                 Ok(prompt) if words.find(&prompt).is_some() => "with a blocked word",
@@ -92,58 +84,6 @@ impl fmt::Display for PromptList {
     }
 }
 
-/// The prompts of a file, unfiltered.
-fn entries(text: &TextFile) -> anyhow::Result<Vec<String>> {
-    if !is_json(text.as_str()) {
-        let entries = delimited::entries(text.as_str(), &NAMES)?;
-        return Ok(entries.into_iter().map(|(_, prompt)| prompt).collect());
-    }
-    let mut entries = Vec::new();
-    // One value, or one a line.
-    for value in serde_json::Deserializer::from_str(text.as_str()).into_iter() {
-        collect(value.map_err(|error| text.malformed(&error))?, &mut entries)?;
-    }
-    Ok(entries)
-}
-
-/// Whether a text begins as JSON with prompts does. No prompt may have such a bracket, but a line such as `[draft] a fox`
-/// is one of a plain list.
-fn is_json(text: &str) -> bool {
-    // JSON has no comments; where somebody writes one, the error says so.
-    let lines = text.lines().filter(|line| !line.trim_start().starts_with("//"));
-    let mut characters = lines.flat_map(str::chars).filter(|character| !character.is_whitespace());
-    matches!(characters.next(), Some('[' | '{'))
-        && matches!(characters.next(), None | Some('"' | '\'' | '“' | '[' | ']' | '{' | '}'))
-}
-
-/// Adds the prompts of a JSON value: a text, a list, or an object with one of [`NAMES`].
-fn collect(value: Value, entries: &mut Vec<String>) -> anyhow::Result<()> {
-    match value {
-        Value::Null => {}
-        Value::String(text) if text.trim().is_empty() => {}
-        Value::String(text) => entries.push(text),
-        Value::Array(values) => {
-            for value in values {
-                collect(value, entries)?;
-            }
-        }
-        Value::Object(mut members) => {
-            let name =
-                NAMES.iter().find_map(|name| members.keys().find(|key| key.eq_ignore_ascii_case(name)));
-            let prompts = name.cloned().and_then(|name| members.remove(&name));
-            let prompts = prompts.with_context(|| {
-                let names: Vec<&str> = members.keys().map(String::as_str).take(5).collect();
-                format!("an object has `{}` instead of `prompts`", names.join("`, `"))
-            })?;
-            collect(prompts, entries)?;
-        }
-        Value::Bool(_) | Value::Number(_) => {
-            anyhow::bail!("prompt {} is {value}, which is not text", entries.len() + 1)
-        }
-    }
-    Ok(())
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -169,6 +109,7 @@ mod tests {
             "\u{feff}a red wooden robot\n\u{feff}a blue ceramic teapot",
             "\"a red wooden robot\",\n\"a blue ceramic teapot\",\n",
             "id,prompt\n1,a red wooden robot\n2,a blue ceramic teapot\n",
+            "1. a red wooden robot\n2. a blue ceramic teapot\n",
         ] {
             let list = load(text).unwrap();
             assert_eq!(list.prompts, [ROBOT, TEAPOT], "{text}");
@@ -177,7 +118,6 @@ mod tests {
                 "{list}"
             );
         }
-        assert_eq!(load("1. a red wooden robot").unwrap().prompts, ["1. a red wooden robot"]);
     }
 
     #[test]
@@ -209,14 +149,11 @@ mod tests {
     #[test]
     fn broken_json_is_named() {
         for (text, words) in [
-            (
-                "[\"a red wooden robot\"\n \"a fox\"]",
-                "line 2, column 2, in `\"a fox\"]`: expected `,` or `]`",
-            ),
-            (r#"{"prompts": 7}"#, "prompt 1 is 7, which is not text"),
+            ("[\"a red wooden robot\"\n \"a fox\"]", "line 2, column 2: expected `,` or `]`"),
+            (r#"{"prompts": 7}"#, "prompt 1 is not a string"),
             (r#"{"words": ["a red wooden robot"]}"#, "an object has `words` instead of `prompts`"),
-            ("// mine\n[\"a red wooden robot\"]", "line 1, column 1, in `// mine`: expected value"),
-            ("['a red wooden robot']", "line 1, column 2, in `['a red wooden robot']`: expected value"),
+            ("// mine\n[\"a red wooden robot\"]", "line 1, column 1: expected value"),
+            ("['a red wooden robot']", "line 1, column 2: expected value"),
         ] {
             let error = format!("{:#}", load(text).unwrap_err());
             assert!(error.contains("is not a valid list of prompts: ") && error.contains(words), "{error}");

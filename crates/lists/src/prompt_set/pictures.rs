@@ -12,17 +12,15 @@ use sn17_app::ports::{BlobKey, Blobs, PortResult};
 use sn17_core::policy::TaskRules;
 use sn17_picture::{Frame, Picture};
 
-use sn17_environment::file::{PICTURE_BYTES_MAX, TextFile, WRITTEN_BYTES_MAX, read_within};
+use sn17_environment::file::{PICTURE_BYTES_MAX, WRITTEN_BYTES_MAX, read_within};
 use sn17_outbound::Outbound;
 
-use crate::delimited;
+use crate::{Entry, Kind, ListFile};
 
 /// Maximum memory for the pixels of a picture in bytes.
 const DECODED_BYTES_MAX: u64 = 512 << 20;
 /// Maximum number of URLs in a list, the same as the original's validators take in a batch of pictures.
 pub(crate) const URLS_MAX: usize = 10_000;
-/// Names of a table's column with URLs of pictures.
-const URL_COLUMNS: [&str; 5] = ["url", "image_url", "image", "picture", "link"];
 /// Maximum number of pictures fetched at the same time.
 pub(crate) const FETCHED_AT_ONCE: usize = 16;
 
@@ -122,7 +120,7 @@ pub async fn fetch(
     outbound: &Outbound,
     mut take: impl AsyncFnMut(Vec<u8>) -> anyhow::Result<()>,
 ) -> anyhow::Result<usize> {
-    let urls = urls_in(&TextFile::read_list(list, WRITTEN_BYTES_MAX, "a list of image URLs")?)?;
+    let urls = urls_in(&ListFile::read(list, WRITTEN_BYTES_MAX)?)?;
     let get = |(line, url): (usize, String)| async move { (line, get(&url, rules, outbound).await) };
     let mut answers = stream::iter(urls.into_iter().map(get)).buffer_unordered(FETCHED_AT_ONCE);
     let (mut taken, mut failures) = (0, Vec::new());
@@ -148,10 +146,8 @@ pub async fn fetch(
 }
 
 /// The URLs of a list, each with its line.
-pub(crate) fn urls_in(text: &TextFile) -> anyhow::Result<Vec<delimited::Entry>> {
-    let list = text.file().display();
-    let urls = delimited::entries(text.as_str(), &URL_COLUMNS)
-        .with_context(|| format!("{list} is not a valid list of URLs"))?;
+pub(crate) fn urls_in(file: &ListFile) -> anyhow::Result<Vec<Entry>> {
+    let (list, urls) = (file.path.display(), file.entries(Kind::Urls)?);
     anyhow::ensure!(!urls.is_empty(), "{list} contains no URLs; write one URL per line");
     anyhow::ensure!(urls.len() <= URLS_MAX, "{list} contains more than {URLS_MAX} URLs");
     Ok(urls)

@@ -119,8 +119,6 @@ fn hidden_rows_are_left_out_and_named() {
 fn a_list_without_a_header_also_leaves_out_withdrawn_rows() {
     let lines = format!("Docks:\n|an oar\n|a net\n|{}", struck("a sail"));
     assert_eq!(rows(&Book::new(&lines).hiding(3).list()), ["an oar"]);
-    let lines = format!("Oar|an oar\nNet|a net\nSail|{}", struck("a sail"));
-    assert_eq!(rows(&Book::new(&lines).hiding(2).list()), ["Oar=an oar"]);
 }
 
 #[test]

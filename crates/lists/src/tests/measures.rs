@@ -2,7 +2,7 @@ use sn17_teams::model::asset::MeshSettings;
 use sn17_teams::model::asset::field::Field;
 use sn17_teams::model::mesh_export::Origin;
 
-use super::{assert_note, list_of};
+use super::{assert_note, error_of, list_of};
 
 fn mesh_of(heading: &str, cell: &str) -> MeshSettings {
     list_of("a.tsv", &format!("prompt\t{heading}\nan oar\t{cell}")).rows[0].mesh
@@ -24,15 +24,18 @@ fn a_length_has_its_unit_in_the_cell_or_the_header() {
         assert_eq!(mesh_of(heading, cell).height, Some(1250.0), "{heading}: {cell}");
     }
     assert_eq!(mesh_of("Size [in]", "10").size, Some(254.0));
-    for (heading, cell) in [
-        ("size", "1.250"),
-        ("size", "2x3 m"),
-        ("size", "-5"),
-        ("size", "1001 m"),
-        ("size", "5'6\""),
-        ("Size (MB)", "20"),
-    ] {
+    assert_eq!(mesh_of("size", "10").size, Some(10.0));
+    assert_eq!(mesh_of("size (mm)", "2.1").size, Some(2.1));
+    for (heading, cell) in [("size", "0"), ("size", "-5"), ("Size (MB)", "20")] {
         assert_eq!(mesh_of(heading, cell), MeshSettings::default(), "{heading}: {cell}");
+    }
+}
+
+#[test]
+fn an_unclear_length_stops_the_reader() {
+    for cell in ["2.1", "0,75", "9.9", "1.250", "2x3 m", "1001 m", "5'6\""] {
+        let error = error_of("a.tsv", format!("prompt\theight\nan oar\t90\na door\t{cell}"));
+        assert!(error.contains(&format!("line 3 has the unclear length `{cell}`")), "{error}");
     }
 }
 
@@ -50,11 +53,9 @@ fn a_budget_and_a_pivot_are_read_as_people_write_them() {
 
 #[test]
 fn an_unusable_setting_is_named_and_its_row_is_kept() {
-    let list = list_of("a.csv", "prompt,size,height,origin\nan oar,large,,Norway\na net,2 m,3,");
-    assert_eq!(list.rows[1].mesh, MeshSettings { height: Some(3.0), ..MeshSettings::default() });
-    for words in
-        ["`large` (line 2)", "`Norway` (line 2)", "has a height: `2 m` (line 3)", "header): `3` (line 3)"]
-    {
+    let list = list_of("a.csv", "prompt,size,height,origin\nan oar,large,,Norway\na net,2 m,30,");
+    assert_eq!(list.rows[1].mesh, MeshSettings { height: Some(30.0), ..MeshSettings::default() });
+    for words in ["`large` (line 2)", "`Norway` (line 2)", "has a height: `2 m` (line 3)"] {
         assert_note(&list, words);
     }
 }

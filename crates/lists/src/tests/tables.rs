@@ -17,6 +17,7 @@ fn a_table_gives_its_rows_and_names_what_is_left_out() {
         ..ListRow::default()
     };
     assert_eq!((list.name.as_str(), &list.rows[0], list.rows[1].seed), ("props", &pot, None));
+    assert_note(&list, "above the header: `Props` (line 1)");
     assert_note(&list, "ignored: Due;");
     assert_note(&list, "neither prompt nor image: `Hall` (line 4)");
 }
@@ -26,7 +27,7 @@ fn a_header_is_never_a_prompt() {
     for text in [
         "name,prompt,tags\nOar,a long oar,boat",
         "id,name,description\n1,Oar,a long oar",
-        "Name\tPrompt\nOar\ta long oar\n\nTitle\tDescription\n--\t--\n\t=====",
+        "Name\tPrompt\nOar\ta long oar\n\nNAME\tPROMPT\n--\t--\n\t=====",
         "Bezeichnung;Beschreibung\nOar;a long oar",
         "名前\t説明\nOar\ta long oar",
         "| Name | Prompt |\n|--|--|\n| Oar | a long oar |",
@@ -131,36 +132,55 @@ fn comma_separated_columns_are_not_guessed() {
 }
 
 #[test]
-fn copied_cells_need_no_header() {
+fn cells_without_a_header_are_not_guessed() {
     for text in [
-        "SM_Harbour_Rowing_Oar_01\tlong oar\nSM_Harbour_Fishing_Net_01\ttorn net",
-        "long oar\tSM_Harbour_Rowing_Oar_01\t\rtorn net\tSM_Harbour_Fishing_Net_01\t\r",
-        "Boats\t\t\nSM_Harbour_Rowing_Oar_01\tlong oar\tboat\n---\t---\nSM_Harbour_Fishing_Net_01\ttorn net\t",
-        "1\tSM_Harbour_Rowing_Oar_01\tlong oar\n2\tSM_Harbour_Fishing_Net_01\ttorn net",
-        "| SM_Harbour_Rowing_Oar_01 | long oar |\n| SM_Harbour_Fishing_Net_01 | torn net |",
+        "Oar\ta long oar\nNet\ta net",
+        "| Oar | a long oar |\n| Net | a net |",
+        "Thing | Look\n--|--\nOar | an oar",
     ] {
-        for file in ["", "a.tsv"] {
-            let list = list_of(file, text);
-            assert_eq!(
-                rows(&list),
-                ["SM_Harbour_Rowing_Oar_01=long oar", "SM_Harbour_Fishing_Net_01=torn net"]
-            );
-            assert_note(&list, "has no header");
+        for file in ["", "a.tsv", "a.md"] {
+            assert!(error_of(file, text).contains("has several columns, but no column is called"), "{text}");
         }
     }
-    assert_eq!(list_of("", "Oar\tan oar\tboat, wood").rows[0].tags, ["boat", "wood"]);
-    assert_eq!(
-        rows(&list_of("", "Picture\ta framed map\nOar\tan oar")),
-        ["Picture=a framed map", "Oar=an oar"]
-    );
 }
 
 #[test]
-fn copied_cells_that_are_ambiguous_are_not_generated() {
-    let list = list_of("", "Esine\tKuvaus\nAiro\tpitkä puinen airo\nVerkko\trikkinäinen vanha verkko");
-    assert_eq!((list.rows.len(), problem_lines(&list)), (2, vec![1]));
-    assert!(error_of("", "oar\tboat\nnet\tdock").contains("not clear which column"));
-    assert!(error_of("", "Oar\tan oar\tboat\t7").contains("more than 3 columns"));
+fn ordinary_tables_give_the_clean_rows() {
+    for text in [
+        "name,prompt\n007,\"a boat, red\"\n,a pot",
+        "sep=;\nPrompt;;\n;;\nName;Prompt (English);Notes for the new artist\n=\"007\";a boat, red;x\n;;\n;a pot\n",
+        "description\tPROMPT\tname\nx\ta boat, red\t007\n\n# later\ny\ta pot\n",
+        "| name | prompt |\n| --- | :-- |\n| 007 | a boat, red |\n| | a pot |\n",
+        "name,prompt\n007,\"a boat, red\",,\n\u{feff}name,prompt\n, \"a pot\"\n",
+        "name,prompt\r\r\n007,\"a boat,\nred\"\r\r\n,a pot\r\r\n",
+        "name,prompt,notes\n007,\"a boat, red\",\"ask\nAnn, \"\"Bo\"\"\"\n,a pot",
+    ] {
+        for file in ["a.csv", "a.txt"] {
+            assert_eq!(rows(&list_of(file, text)), ["007=a boat, red", "a pot"], "{text}");
+        }
+    }
+    assert_eq!(rows(&list_of("a.csv", "prompt\nsign, description")), ["sign, description"]);
+}
+
+#[test]
+fn rows_are_neither_merged_nor_cut() {
+    for (text, words) in [
+        ("name,prompt\r\n\r\nboat,a boat, red\r\n", "line 3 has 3 columns, and line 1 names 2"),
+        ("name,prompt\nboat,\"a boat", "line 2 has a quote (\") that is not closed"),
+        ("name,prompt\nboat,\"a boat\npot,a pot\n", "line 2 has a quote (\") that is not closed"),
+        ("name,prompt\nboat,\"a boat\nsign, a \"Stop\" sign\n", "line 2 has a quote (\") that is not closed"),
+        ("name,prompt,tags\nboat, \"a boat, red\"\n", "line 2 has a quote"),
+        (
+            "name,prompt\nboat,\"a boat\npot,a pot\nrule,a ruler of 12\"\n",
+            "line 2 has a quote (\") that is closed only in line 4",
+        ),
+        ("name,prompt\nboat,\"a boat\nrule, a ruler of 12\"\n", "closed only in line 3"),
+        ("prompt\n\"a boat\na ruler of 12\"\n", "closed only in line 3"),
+        ("oar,an oar\nname,prompt\nnet,a net", "line 1 is above the header in line 2"),
+    ] {
+        let error = error_of("a.csv", text);
+        assert!(error.contains(words), "{text}: {error}");
+    }
 }
 
 #[test]

@@ -17,11 +17,11 @@ fn a_plain_list_loses_no_prompt() {
 fn marks_and_titles_are_not_prompts() {
     for text in [
         "# Docks\n\nNeeded by Monday:\n\n- [ ] an oar\n- [x] a net\n- [ ]\n- ~~a sail~~",
-        "Boats\n* an oar\n———\nFishing\n* a net",
+        "Boats:\n* an oar\n———\n## Fishing\n* a net",
         "- Boats\n    - an oar\n- Fishing\n    - a net",
         "1.\tan oar\n2.\ta net",
         "Boats\n=====\nan oar\n[Fishing]\n**Large**\na net",
-        "Description\nan oar\n#NV\na net",
+        "Description\nan oar\n#\na net",
     ] {
         for file in ["", "a.md"] {
             let list = list_of(file, text);
@@ -31,10 +31,29 @@ fn marks_and_titles_are_not_prompts() {
             );
         }
     }
-    let list = list_of("", "Boats\n- [x] an oar\n#REF!");
+    let list = list_of("a.md", "Boats\n- [x] an oar\n- #REF!");
     assert_note(&list, "section titles: `Boats` (line 1)");
     assert_note(&list, "ticked: `an oar` (line 2)");
-    assert_note(&list, "errors: `#REF!` (line 3)");
+    assert_eq!(problem_lines(&list), [3]);
+    assert_eq!(rows(&list_of("a.txt", "[ ] an oar\n\"#2 pencil\"\nkey # 7\n1,000 coins")).len(), 4);
+}
+
+#[test]
+fn an_ambiguous_line_stops_the_reader() {
+    for (text, words) in [
+        ("an oar\n#2 pencil", "line 2 begins with `#`"),
+        ("an oar\n#boats", "line 2 begins with `#`"),
+        ("an oar\na net  # torn", "line 2 may end with a comment"),
+        ("an oar\n\"a net\nwith holes\"", "line 2 has a quote"),
+        ("1. an oar\n2. a net\nsail", "line 3 has no bullet"),
+        ("an oar\nNet\ta net", "line 2 has several columns"),
+        ("1,an oar\n2,a net", "line 1 has several columns"),
+        ("an oar\nprompt\na net", "line 1 is above the header in line 2"),
+        ("[\"an oar\"]", "it is JSON"),
+    ] {
+        let error = error_of("a.txt", text);
+        assert!(error.contains(words), "{text}: {error}");
+    }
 }
 
 #[test]
@@ -49,6 +68,5 @@ fn a_list_has_a_row_limit() {
 #[test]
 fn other_files_are_refused_with_advice() {
     assert!(error_of("a.json", "an oar").ends_with("save it as .xlsx, .csv or .txt"));
-    assert!(error_of("a.csv", b"prompt\ncaf\xe9 table").contains("line 2 is not UTF-8"));
     assert!(crate::read(b"an oar", "a.txt", Some("Props")).is_err());
 }
