@@ -1,6 +1,7 @@
 //! Tests of the reader as a whole.
 
 mod appearance;
+mod encodings;
 mod entries;
 mod measures;
 mod several_tables;
