@@ -215,6 +215,8 @@ impl Restore<'_> {
                 Ok(access) => {
                     if file_notes.is_none() && access.is_as_recent_as(&backup) {
                         file_notes = Some(folder.take_access_files(&other)?);
+                    } else if file_notes.is_none() && !access.is_on_branch_of(&backup) {
+                        file_notes = Some(folder.keep_common_access(&other)?);
                     }
                     others.push(access);
                 }

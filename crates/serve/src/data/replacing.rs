@@ -38,7 +38,11 @@ impl DataFolder {
             Err(_) if !later.is_linked(ADMIN_KEY) => Some(self.renew_admin_key()?),
             key => self.take(later, ADMIN_KEY, key)?,
         };
-        Ok(key_note.into_iter().chain(self.take(later, METAGRAPH, later.neurons())?).collect())
+        let metagraph_note = match later.neurons() {
+            Err(_) if self.has(METAGRAPH) => Some(unchecked_metagraph()),
+            neurons => self.take(later, METAGRAPH, neurons)?,
+        };
+        Ok(key_note.into_iter().chain(metagraph_note).collect())
     }
 
     /// Like [`Self::take_access_files`], if `other` may be earlier or later. Grants only the access that both states grant. The
@@ -50,8 +54,10 @@ impl DataFolder {
             Ok(_) | Err(_) => Some(self.renew_admin_key()?),
         };
         let metagraph_note = match (self.neurons(), other.neurons()) {
-            (Ok(own), Ok(others)) if !other.is_linked(METAGRAPH) => self.keep_common_neurons(own, &others)?,
-            (_, neurons) => self.take(other, METAGRAPH, neurons)?,
+            (_, neurons) if other.is_linked(METAGRAPH) => self.take(other, METAGRAPH, neurons)?,
+            (Ok(own), Ok(others)) => self.keep_common_neurons(own, &others)?,
+            (Ok(_), Err(_)) | (Err(_), Ok(_)) => Some(unchecked_metagraph()),
+            (Err(_), Err(_)) => None,
         };
         Ok(key_note.into_iter().chain(metagraph_note).collect())
     }
@@ -99,7 +105,7 @@ impl DataFolder {
         let left_out = count + others.len() - 2 * own.len();
         Ok((left_out > 0).then(|| {
             format!(
-                "{METAGRAPH} has only the hotkeys that both the damaged network and the backup register ({left_out} left out): \
+                "{METAGRAPH} has only the hotkeys that both the replaced network and the backup register ({left_out} left out): \
                  replace the file with the current metagraph"
             )
         }))
@@ -109,4 +115,11 @@ impl DataFolder {
     pub fn has_saved_policy(&self) -> bool {
         self.has(SAVED_POLICY)
     }
+}
+
+fn unchecked_metagraph() -> String {
+    format!(
+        "warning: the backup's registered miners are restored, because only one of the two networks has a readable {METAGRAPH}: \
+         write the current metagraph to that file"
+    )
 }

@@ -240,6 +240,18 @@ fn a_damaged_folder_with_another_admin_key_gets_a_new_key() {
 }
 
 #[test]
+fn an_admin_key_that_was_replaced_between_two_restores_does_not_return() {
+    let (operator, _) = with_revoked_key();
+    let replaced = operator.admin_key();
+    add_key(&operator, "--owner late");
+    operator.stdout("backup newer");
+    restore(&operator, "saved");
+    operator.write("data/admin-key", "7".repeat(64));
+    assert!(restore(&operator, "newer").contains("admin-key has a new key"));
+    assert_ne!(operator.admin_key(), replaced);
+}
+
+#[test]
 fn a_deleted_admin_key_does_not_return() {
     let (operator, _) = with_revoked_key();
     let deleted = operator.admin_key();
