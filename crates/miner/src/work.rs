@@ -283,12 +283,17 @@ async fn round_on_demand(place: &Place, shift: &Shift<'_>, course: &mut Course) 
         () = place.left() => return None,
     };
     course.note_pull(pulled.as_ref().err(), &shift.report);
+    let given_up = async {
+        place.left().await;
+        tokio::time::sleep(shift.within + LAST_ANSWER_WITHIN).await;
+        sn17_program::exit_gate::between_paid_requests().await;
+    };
     let round = match pulled {
         // Its policy has changed. A task stays with the miner, and comes with the next pull.
         Ok(_) if !shift.link.is_on_demand() => return Some(Next::default()),
         Ok((turn, pulled)) => tokio::select! {
             round = shift.act_on(pulled, turn, &said, began, &mut course.on_demand, &course.rules) => round,
-            () = async { place.left().await; tokio::time::sleep(shift.within + LAST_ANSWER_WITHIN).await } => return None,
+            () = given_up => return None,
         },
         Err(error) => Err(error),
     };

@@ -45,6 +45,11 @@ pub async fn wait_for_paid_responses() {
     }
 }
 
+/// Waits until no paid request is in flight, so that an attempt can be dropped. Allows further requests.
+pub async fn between_paid_requests() {
+    GATE.emptied().await;
+}
+
 /// Like [`stop_signal`], for a command that races its generators against the signal.
 pub async fn stop_after_paid_responses() -> anyhow::Result<()> {
     let told = stop_signal().await;
