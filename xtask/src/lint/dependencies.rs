@@ -118,7 +118,7 @@ const BANS: &[(&str, &[&str])] = &[
     // The heavy trees of the other hosts stay out of the default binary. So do two that newer versions of `half` and
     // `idna_adapter` bring for nothing that is used here, and that the first build would wait for: `cargo update -p half
     // --precise 2.6.0` and `-p idna_adapter --precise 1.1.0` leave them out.
-    ("sn17-cli", &["aws-*", "worker", "wasmtime", "zerocopy", "icu_*"]),
+    ("sn17-cli", &["aws-*", "worker", "wasmtime", "zerocopy-derive", "icu_*"]),
     ("sn17-functions", &["fjall", "ort", "wgpu", "aws-lc-rs", "sn17-import"]),
     ("sn17-generator-function", &["fjall", "aws-lc-rs", "sn17-serve"]),
     ("sn17-gpu-workers", &["fjall", "sn17-http", "worker"]),

@@ -41,9 +41,9 @@ impl Manifest {
     /// If the vocabulary cannot be read, has another checksum than in the manifest, or is malformed.
     pub fn tokenizer(&self, folder: &Path) -> Result<Tokenizer, ManifestError> {
         Ok(match &self.tokenizer {
-            Vocabulary::Bytes => Tokenizer::Clip(Box::new(ClipTokenizer::bytes_only())),
+            Vocabulary::Bytes => Tokenizer::Clip(ClipTokenizer::bytes_only()),
             Vocabulary::Merges(file) => {
-                Tokenizer::Clip(Box::new(ClipTokenizer::from_gzip_file(&self.checked_path(folder, file)?)?))
+                Tokenizer::Clip(ClipTokenizer::from_gzip_file(&self.checked_path(folder, file)?)?)
             }
             Vocabulary::Unigram(file) => {
                 Tokenizer::Unigram(UnigramTokenizer::from_file(&self.checked_path(folder, file)?)?)

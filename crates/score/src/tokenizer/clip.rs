@@ -5,7 +5,6 @@
 //! differences: of ftfy's repairs, only the straightening of quotes is done (wrongly decoded text is not repaired), and
 //! only numeric HTML entities and the usual named ones are resolved.
 
-use std::collections::HashMap;
 use std::io::Read;
 use std::path::Path;
 use std::sync::LazyLock;
@@ -13,7 +12,10 @@ use std::{fs, io};
 
 use flate2::read::GzDecoder;
 use regex::Regex;
+use tokenizers::models::bpe::{BPE, BpeConfig};
+use tokenizers::pipeline::Model;
 
+use super::words::WordTokenizer;
 use super::{TokenizerError, VOCABULARY_BYTES_MAX};
 
 /// Number of tokens per prompt, including the start and end tokens.
@@ -26,6 +28,8 @@ pub const END_OF_TEXT: u32 = 49_407;
 /// Ids below this stand for single bytes: the first half for bytes inside a word, the second half for the last byte of
 /// a word. Merged tokens follow.
 const BYTE_TOKENS: u32 = 512;
+/// Marks the last token of a word.
+const WORD_END: &str = "</w>";
 /// Number of merges that CLIP uses from the longer list in the file: 49,152, less the 256 bytes and the start and end
 /// tokens.
 const MERGES_MAX: usize = 49_152 - 256 - 2;
@@ -37,21 +41,12 @@ static PIECES: LazyLock<Regex> = LazyLock::new(|| {
 
 /// Converts text to the 77 token ids that CLIP's text tower reads.
 #[derive(Clone, Debug)]
-pub struct ClipTokenizer {
-    /// Maps pairs of adjacent tokens to the token that replaces them; pairs with a lower new id are merged first.
-    merges: HashMap<(u32, u32), u32>,
-    /// The id of each byte inside a word; at the end of a word it is 256 higher.
-    byte_ids: [u32; 256],
-}
+pub struct ClipTokenizer(WordTokenizer);
 
 impl ClipTokenizer {
     /// A tokenizer without merges, for which every byte is a token.
     pub fn bytes_only() -> Self {
-        let mut byte_ids = [0; 256];
-        for (id, (byte, _)) in (0..).zip(byte_alphabet()) {
-            byte_ids[usize::from(byte)] = id;
-        }
-        Self { merges: HashMap::new(), byte_ids }
+        Self::from_merges("").expect("an empty list has no invalid merge")
     }
 
     /// The tokenizer with the merges of a gzipped list such as `bpe_simple_vocab_16e6.txt.gz`.
@@ -76,23 +71,26 @@ impl ClipTokenizer {
     /// # Errors
     /// When a line is not a pair of known tokens.
     pub fn from_merges(text: &str) -> Result<Self, TokenizerError> {
-        let mut tokenizer = Self::bytes_only();
-        let mut ids: HashMap<String, u32> = HashMap::new();
-        for (id, (_, letter)) in (0..).zip(byte_alphabet()) {
-            ids.insert(letter.to_string(), id);
-            ids.insert(format!("{letter}</w>"), id + 256);
+        let mut config = BpeConfig::default();
+        config.byte_level = true;
+        // Prompts are short, so a cache of words would only take memory.
+        config.cache_capacity = 0;
+        config.end_of_word_suffix = Some(WORD_END.to_owned());
+        for (id, letter) in (0..).zip(byte_alphabet()) {
+            config.vocab.insert(letter.to_string(), id);
+            config.vocab.insert(format!("{letter}{WORD_END}"), id + 256);
         }
         let lines = text.lines().enumerate().skip(1).take(MERGES_MAX);
         for (id, (index, line)) in (BYTE_TOKENS..).zip(lines) {
-            let unknown = || TokenizerError::Merge { line: index + 1, text: line.to_owned() };
-            let (left, right) = line.split_once(' ').ok_or_else(unknown)?;
-            let (Some(&left_id), Some(&right_id)) = (ids.get(left), ids.get(right)) else {
-                return Err(unknown());
-            };
-            tokenizer.merges.insert((left_id, right_id), id);
-            ids.insert(format!("{left}{right}"), id);
+            let is_known = |token| config.vocab.contains_key(token);
+            let pair = line.split_once(' ').filter(|&(left, right)| is_known(left) && is_known(right));
+            let (left, right) =
+                pair.ok_or_else(|| TokenizerError::Merge { line: index + 1, text: line.to_owned() })?;
+            config.vocab.insert(format!("{left}{right}"), id);
+            config.merges.push((left.to_owned(), right.to_owned()));
         }
-        Ok(tokenizer)
+        let model = BPE::from_config(config).map_err(TokenizerError::Invalid)?;
+        Ok(Self(WordTokenizer::new(Model::BPE(model))))
     }
 
     /// Returns the token ids of a text between the start and end tokens, truncated to [`CONTEXT`] (the end token is
@@ -103,7 +101,7 @@ impl ClipTokenizer {
             match piece.as_str() {
                 "<start_of_text>" => ids.push(START_OF_TEXT),
                 "<end_of_text>" => ids.push(END_OF_TEXT),
-                word => ids.extend(self.merge(word)),
+                word => ids.extend(self.0.encode(word)),
             }
             if ids.len() >= CONTEXT {
                 break;
@@ -117,44 +115,12 @@ impl ClipTokenizer {
         }
         tokens
     }
-
-    /// Tokenizes one word: starts with its bytes, and merges the pair with the lowest new id wherever it occurs, until
-    /// no pair can be merged.
-    fn merge(&self, word: &str) -> Vec<u32> {
-        // A prompt is at most a few hundred characters, and only 77 tokens are used, so the quadratic loop is fine;
-        // longer words are cut at a length that no merge can bring under the context.
-        let mut tokens: Vec<u32> = word.bytes().map(|byte| self.byte_ids[usize::from(byte)]).collect();
-        if let Some(last) = tokens.last_mut() {
-            *last += 256;
-        }
-        while let Some(merged) =
-            tokens.windows(2).filter_map(|pair| self.merges.get(&(pair[0], pair[1]))).min()
-        {
-            let mut position = 0;
-            let mut shorter = Vec::with_capacity(tokens.len());
-            while position < tokens.len() {
-                let pair = tokens.get(position + 1).map(|&right| (tokens[position], right));
-                if pair.is_some_and(|pair| self.merges.get(&pair) == Some(merged)) {
-                    shorter.push(*merged);
-                    position += 2;
-                } else {
-                    shorter.push(tokens[position]);
-                    position += 1;
-                }
-            }
-            tokens = shorter;
-        }
-        tokens
-    }
 }
 
-/// Each byte with the letter that represents it in merge lists, in the order of the byte tokens. Printable Latin-1
-/// characters represent themselves, other bytes are mapped to the code points from 256 on (GPT-2's table).
-fn byte_alphabet() -> impl Iterator<Item = (u8, char)> {
-    let is_printable = |byte: &u8| matches!(byte, b'!'..=b'~' | 0xa1..=0xac | 0xae..=0xff);
-    let printable = (0..=u8::MAX).filter(is_printable).map(|byte| (byte, char::from(byte)));
-    let others = (0..=u8::MAX).filter(move |byte| !is_printable(byte)).zip('\u{100}'..);
-    printable.chain(others)
+/// The letters that represent bytes in merge lists, in the order of the byte tokens. Printable Latin-1 characters represent
+/// themselves, and the other 68 bytes are mapped to the code points from 256 on (GPT-2's table).
+fn byte_alphabet() -> impl Iterator<Item = char> {
+    ['!'..='~', '\u{a1}'..='\u{ac}', '\u{ae}'..='\u{143}'].into_iter().flatten()
 }
 
 /// Cleans a text: straightens quotes, resolves entities twice, collapses whitespace, and converts to lower case.

@@ -2,6 +2,7 @@
 
 mod clip;
 mod unigram;
+mod words;
 
 use std::io;
 use std::path::PathBuf;
@@ -35,12 +36,15 @@ pub enum TokenizerError {
     /// The file is not a `tokenizer.json` with pieces and their probabilities.
     #[error("the vocabulary is not a `tokenizer.json` of the kind `Unigram`: {0}")]
     Pieces(String),
+    /// The library `tokenizers` refuses the tokens, for example because one of them occurs twice.
+    #[error("the vocabulary is invalid: {0}")]
+    Invalid(tokenizers::Error),
 }
 
 /// The tokenizer of a set of models.
 #[derive(Clone, Debug)]
 pub enum Tokenizer {
-    Clip(Box<ClipTokenizer>),
+    Clip(ClipTokenizer),
     Unigram(UnigramTokenizer),
 }
 

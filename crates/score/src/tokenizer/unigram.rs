@@ -3,35 +3,26 @@
 //! The pieces come from a `tokenizer.json` as Hugging Face's libraries write it. Texts are cleaned as it says: lower case,
 //! no ASCII punctuation, single spaces, Unicode's compatibility form (NFKC).
 
-use std::collections::HashMap;
 use std::fs;
 use std::io::{self, Read as _};
 use std::path::Path;
 
 use serde::Deserialize;
+use tokenizers::models::unigram::Unigram;
+use tokenizers::pipeline::Model;
 use unicode_normalization::UnicodeNormalization as _;
 
+use super::words::WordTokenizer;
 use super::{TokenizerError, VOCABULARY_BYTES_MAX};
 
 /// Stands for the space before each word.
 const WORD_START: char = '\u{2581}';
 /// The id that ends a text and fills the rest of the context.
 const END_OF_TEXT: i64 = 1;
-/// What a character without a piece of its own costs, as the logarithm of its probability below that of the rarest piece.
-const UNKNOWN_PENALTY: f64 = 10.0;
 
 /// Converts text to the ids of the most probable pieces.
 #[derive(Clone, Debug)]
-pub struct UnigramTokenizer {
-    /// The id of each piece and the logarithm of its probability.
-    pieces: HashMap<String, (i64, f64)>,
-    /// The ids of the pieces that stand for single bytes.
-    bytes: Vec<i64>,
-    /// The length of the longest piece in bytes.
-    longest: usize,
-    /// The logarithm of the probability of an unknown character.
-    unknown: f64,
-}
+pub struct UnigramTokenizer(WordTokenizer);
 
 /// The parts of a `tokenizer.json` that are used here.
 #[derive(Deserialize)]
@@ -41,7 +32,12 @@ struct TokenizerFile {
 
 #[derive(Deserialize)]
 struct Pieces {
+    /// The pieces and the logarithms of their probabilities. A piece's place in the list is its id.
     vocab: Vec<(String, f64)>,
+    unk_id: u32,
+    /// Whether a character without a piece becomes the pieces of its bytes, instead of `unk_id`.
+    #[serde(default)]
+    byte_fallback: bool,
 }
 
 impl UnigramTokenizer {
@@ -59,26 +55,12 @@ impl UnigramTokenizer {
         }
         let file: TokenizerFile =
             serde_json::from_slice(&text).map_err(|error| TokenizerError::Pieces(error.to_string()))?;
-        Self::new(file.model.vocab)
+        Self::new(file.model)
     }
 
-    /// The tokenizer with these pieces and the logarithms of their probabilities. A piece's place in the list is its id.
-    ///
-    /// # Errors
-    /// When a piece for one of the 256 bytes is missing.
-    pub fn new(vocabulary: Vec<(String, f64)>) -> Result<Self, TokenizerError> {
-        let rarest = vocabulary.iter().map(|(_, probability)| *probability).fold(0.0, f64::min);
-        let longest = vocabulary.iter().map(|(piece, _)| piece.len()).max().unwrap_or_default();
-        let ids = (0..).zip(vocabulary);
-        let pieces: HashMap<_, _> =
-            ids.map(|(id, (piece, probability))| (piece, (id, probability))).collect();
-        let byte = |byte: u8| {
-            let piece = format!("<0x{byte:02X}>");
-            let known = pieces.get(&piece).map(|(id, _)| *id);
-            known.ok_or_else(|| TokenizerError::Pieces(format!("it has no piece `{piece}`")))
-        };
-        let bytes = (0..=u8::MAX).map(byte).collect::<Result<_, _>>()?;
-        Ok(Self { pieces, bytes, longest, unknown: rarest - UNKNOWN_PENALTY })
+    fn new(Pieces { vocab, unk_id, byte_fallback }: Pieces) -> Result<Self, TokenizerError> {
+        let model = Unigram::from(vocab, Some(unk_id), byte_fallback).map_err(TokenizerError::Invalid)?;
+        Ok(Self(WordTokenizer::new(Model::Unigram(model))))
     }
 
     /// Returns `context` ids: the text, cut if it is too long, and ends of text.
@@ -88,7 +70,7 @@ impl UnigramTokenizer {
             if ids.len() >= context {
                 break;
             }
-            self.cut(&format!("{WORD_START}{word}"), &mut ids);
+            ids.extend(self.0.encode(&format!("{WORD_START}{word}")).map(i64::from));
         }
         ids.truncate(context.saturating_sub(1));
         ids.resize(context, END_OF_TEXT);
@@ -96,41 +78,7 @@ impl UnigramTokenizer {
     }
 
     pub(super) fn has_word(&self, word: &str) -> bool {
-        self.pieces.contains_key(&format!("{WORD_START}{word}"))
-    }
-
-    /// Adds the most probable pieces of a word.
-    fn cut(&self, word: &str, ids: &mut Vec<i64>) {
-        // For each end of a character: the probability of the best way there, and where its last piece begins.
-        let mut best: Vec<Option<(f64, usize)>> = vec![None; word.len() + 1];
-        best[0] = Some((0.0, 0));
-        for (start, letter) in word.char_indices() {
-            let Some((so_far, _)) = best[start] else { continue };
-            let letter_end = start + letter.len_utf8();
-            for end in
-                (letter_end..=word.len().min(start + self.longest)).filter(|end| word.is_char_boundary(*end))
-            {
-                let known = self.pieces.get(&word[start..end]).map(|(_, probability)| *probability);
-                let Some(probability) = known.or((end == letter_end).then_some(self.unknown)) else {
-                    continue;
-                };
-                let total = so_far + probability;
-                if best[end].is_none_or(|(other, _)| total > other) {
-                    best[end] = Some((total, start));
-                }
-            }
-        }
-        let mut cuts = vec![word.len()];
-        while let Some(end) = cuts.last().copied().filter(|end| *end > 0) {
-            cuts.push(best[end].map_or(0, |(_, start)| start));
-        }
-        cuts.reverse();
-        for piece in cuts.windows(2).map(|ends| &word[ends[0]..ends[1]]) {
-            match self.pieces.get(piece) {
-                Some((id, _)) => ids.push(*id),
-                None => ids.extend(piece.bytes().map(|byte| self.bytes[usize::from(byte)])),
-            }
-        }
+        self.0.has_token(&format!("{WORD_START}{word}"))
     }
 }
 
@@ -150,7 +98,8 @@ mod tests {
         let bytes = (0..=u8::MAX).map(|byte| (format!("<0x{byte:02X}>"), 0.0));
         let words = [("\u{2581}", -3.0), ("\u{2581}red", -9.0), ("\u{2581}re", -2.0), ("d", -4.0)];
         let words = words.map(|(piece, probability)| (piece.to_owned(), probability));
-        UnigramTokenizer::new(special.into_iter().chain(bytes).chain(words).collect()).unwrap()
+        let vocab = special.into_iter().chain(bytes).chain(words).collect();
+        UnigramTokenizer::new(Pieces { vocab, unk_id: 2, byte_fallback: true }).unwrap()
     }
 
     #[test]
@@ -175,8 +124,9 @@ mod tests {
     }
 
     #[test]
-    fn a_vocabulary_without_bytes_is_refused() {
-        let error = UnigramTokenizer::new(vec![("a".to_owned(), 0.0)]).unwrap_err().to_string();
-        assert!(error.ends_with("it has no piece `<0x00>`"), "{error}");
+    fn a_vocabulary_without_its_unknown_token_is_refused() {
+        let pieces = Pieces { vocab: vec![("a".to_owned(), 0.0)], unk_id: 1, byte_fallback: true };
+        let error = UnigramTokenizer::new(pieces).unwrap_err();
+        assert!(matches!(error, TokenizerError::Invalid(_)), "{error}");
     }
 }
