@@ -701,7 +701,7 @@ Resources:
         # worker gives back when it is taken away counts as well.
         maxReceiveCount: 3
 
-  # Clients' results, and on Lambda their comparisons too. Programs derive the name (docs/internals/adr/0060-clients-first.md).
+  # Clients' results, and on Lambda their comparisons too. Programs derive the name (docs/design/overload.md).
   ClientsScoringQueue:
     Type: AWS::SQS::Queue
     DeletionPolicy: Delete

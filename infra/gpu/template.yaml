@@ -438,7 +438,7 @@ Resources:
       MinCapacity: !Ref WorkerMin
       MaxCapacity: !Ref WorkerMax
 
-  # Sets the number of workers to the sweeper's number (docs/internals/adr/0056-worker-scaling.md). A policy has at most 20 steps,
+  # Sets the number of workers to the sweeper's number (docs/design/aws.md). A policy has at most 20 steps,
   # so larger numbers are rounded up. The scalable target keeps the result between WorkerMin and WorkerMax.
   WantedScaling:
     Type: AWS::ApplicationAutoScaling::ScalingPolicy

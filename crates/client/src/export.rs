@@ -45,7 +45,7 @@ impl Fallback {
 }
 
 impl MeshFile<'_> {
-    /// Fails only for a request that makes no sense for this mesh. Released versions saved a rebuilt mesh in every other case.
+    /// Fails only for a request that makes no sense for this mesh.
     pub(crate) fn export_source(self, glb: Vec<u8>) -> anyhow::Result<Result<Files, Fallback>> {
         let obj_name = self.obj_name();
         Ok(match sn17_export::from_source(&glb, self.request(obj_name.as_deref())) {

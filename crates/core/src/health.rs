@@ -1,4 +1,4 @@
-//! The history from which an operator sees whether the network works (ADR 71).
+//! The history from which an operator sees whether the network works (`docs/design/server.md`).
 
 use std::collections::BTreeMap;
 

@@ -2,7 +2,7 @@
 //!
 //! A forgery looks like a miner's body until its last byte, so only its speed can tell what a body deserves. A body has a right to
 //! the memory that it would fill in two minutes at its recent speed. Stalled and trickling bodies therefore have none, and bodies
-//! that keep arriving wait for each other. ADR 66 has the reasons.
+//! that keep arriving wait for each other. `docs/design/overload.md` has the reasons.
 
 mod bodies;
 mod entry;

@@ -13,7 +13,7 @@ use sn17_core::state::{Ranking, Verdict};
 use crate::ScoringProcess;
 
 /// Shows the scoring models the four views that a vision model would see. A network asks this judge only if the scorer has stored no
-/// measurements that can be compared (ADR 57).
+/// measurements that can be compared (`docs/design/models.md`).
 #[derive(Debug)]
 pub struct BuiltInJudge {
     process: Arc<ScoringProcess>,

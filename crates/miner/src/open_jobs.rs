@@ -1,4 +1,4 @@
-//! When a miner looks at each of its open paid jobs, and when it asks for a new task (ADR 63). The journal is the record of
+//! When a miner looks at each of its open paid jobs, and when it asks for a new task. The journal is the record of
 //! which jobs exist.
 
 #[cfg(test)]

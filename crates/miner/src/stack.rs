@@ -1,4 +1,4 @@
-//! Runs the on-demand loop in steps, for the generators of an AWS stack's function. See ADR 51.
+//! Runs the on-demand loop in steps, for the generators of an AWS stack's function. See `docs/design/generators.md`.
 //!
 //! ```text
 //! queue message ─▶ lease ─▶ pull ─▶ pay, poll or download ─▶ submit ─▶ release the lease ─▶ delayed message

@@ -1,4 +1,4 @@
-//! Measures how rough, ragged, grainy, blurred and transparent an object looks at full resolution (ADR 68).
+//! Measures how rough, ragged, grainy, blurred and transparent an object looks at full resolution (`docs/design/models.md`).
 //!
 //! The networks see 224 pixels, at which noise passes for a texture. These statistics come from the views and the depth maps, and never
 //! from the splats' parameters: hidden splats cannot change them, and they do not favour the splats of one kind of generator.

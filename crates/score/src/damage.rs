@@ -1,4 +1,4 @@
-//! Estimates how likely an object is visibly damaged, from its [statistics](sn17_render::surface_statistics) (ADR 68).
+//! Estimates how likely an object is visibly damaged, from its [statistics](sn17_render::surface_statistics).
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! Measures how well an object follows the details of a prompt: the colours, materials and parts (ADR 57).
+//! Measures how well an object follows the details of a prompt: the colours, materials and parts (`docs/design/models.md`).
 //!
 //! The alignment decides acceptance, so it goes by whichever reading of the prompt fits best. A ranking needs the opposite: every
 //! detail must count.

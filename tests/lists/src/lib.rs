@@ -1,4 +1,4 @@
-//! An executable specification of lists, batches and output folders (ADR 62). It shares no code with the product.
+//! An executable specification of lists, batches and output folders (`docs/design/lists.md`). It shares no code with the product.
 //!
 //! The model covers one team. Each method of [`Team`] takes full effect or none, and so does each row of a submission (rule 6).
 //!

@@ -1,4 +1,4 @@
-//! Measures and reads the history from which an operator sees whether the network works (ADR 71).
+//! Measures and reads the history from which an operator sees whether the network works (`docs/design/server.md`).
 
 use sn17_core::health::{
     DAY_SECS, Gauges, HOUR_SECS, Health, HealthRecord, Summary, is_alarming, period_start, span_start,

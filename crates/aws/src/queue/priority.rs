@@ -1,4 +1,4 @@
-//! The queue port of a competition, in which clients' work has SQS queues of its own (ADR 60).
+//! The queue port of a competition, in which clients' work has SQS queues of its own (`docs/design/overload.md`).
 
 use async_trait::async_trait;
 use aws_sdk_sqs::Client;

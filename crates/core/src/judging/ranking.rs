@@ -1,4 +1,4 @@
-//! Orders the results of a task by how well they follow the whole prompt (ADR 57).
+//! Orders the results of a task by how well they follow the whole prompt (`docs/design/models.md`).
 //!
 //! A score decides acceptance, so it is lenient, and it includes two similarity metrics that say nothing about which result is
 //! better. The open model set therefore also reports a [`Ranking`]. Results without a ranking are ordered by their scores.

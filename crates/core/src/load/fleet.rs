@@ -1,4 +1,4 @@
-//! How many scoring containers a stack wants (ADR 56). The sweeper applies this rule once a minute.
+//! How many scoring containers a stack wants (`docs/design/aws.md`). The sweeper applies this rule once a minute.
 
 use serde::{Deserialize, Serialize};
 

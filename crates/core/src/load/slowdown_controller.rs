@@ -1,5 +1,5 @@
-//! A proportional-integral controller that holds the scoring backlog near a target (ADR 61), and shares the capacity between
-//! clients and duels (ADR 65).
+//! A proportional-integral controller that holds the scoring backlog near a target, and shares the capacity between
+//! clients and duels (`docs/design/overload.md`).
 //!
 //! The backlog is measured in results per miner, and time in cooldowns, so the constants suit any policy and any size of network.
 

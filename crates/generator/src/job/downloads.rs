@@ -1,4 +1,4 @@
-//! The downloads that continue after their attempts, so that one job's file does not delay the other jobs (ADR 63).
+//! The downloads that continue after their attempts, so that one job's file does not delay the other jobs.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Watches the jobs that are running at their service, and says how many may run (ADR 63).
+//! Watches the jobs that are running at their service, and says how many may run (`docs/design/generators.md`).
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The nodes that replace the blank patches of each square of 2 × 2 patches with one token (ADR 68).
+//! The nodes that replace the blank patches of each square of 2 × 2 patches with one token (`docs/design/models.md`).
 //!
 //! About two thirds of a view are background. The token that remains counts in attention as often as the patches that it stands
 //! for, so the network's answer hardly changes. The nodes compute with floats that are 0 or 1, because CUDA has kernels for those.

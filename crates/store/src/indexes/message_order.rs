@@ -5,8 +5,7 @@ use std::ops::Bound::{Excluded, Unbounded};
 
 use sn17_core::UnixMs;
 
-/// Set in the number of a message that is background work. Numbers are stored, so the class survives a restart. Releases
-/// up to 0.7.0 treat such a number like any other.
+/// Set in the number of a message that is background work. Numbers are stored, so the class survives a restart.
 pub(crate) const BACKGROUND_BIT: u64 = 1 << 63;
 
 /// The time from which a message is visible, and its number.

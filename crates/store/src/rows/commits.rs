@@ -12,7 +12,7 @@ use std::path::Path;
 use fjall::{Keyspace, OwnedWriteBatch};
 
 pub(super) const NOTE: &str = "commits";
-/// The first byte of the rows. All scans end before it, those of earlier releases too, so no dump or upgrade sees them.
+/// The first byte of the rows. All scans end before it, so no dump or upgrade sees them.
 const TABLE: u8 = u8::MAX;
 
 /// The commits that a store lacks.

@@ -1,4 +1,4 @@
-//! Work that does not fit into the commit that causes it (rule 6 of ADR 62).
+//! Work that does not fit into the commit that causes it (rule 6 of `docs/design/lists.md`).
 //!
 //! The commit stores a [`PendingWork`] record. The request then does the work and deletes the record. If the request ends early,
 //! the sweep finishes the work. All work is safe to repeat.

@@ -1,4 +1,4 @@
-//! How many paid jobs a hosted generator runs at once (ADR 63).
+//! How many paid jobs a hosted generator runs at once (`docs/design/generators.md`).
 
 use std::time::Duration;
 

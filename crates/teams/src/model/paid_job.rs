@@ -1,4 +1,4 @@
-//! The states of a job at a hosted generator, and what its miner does in each. `docs/internals/adr/0036-generators.md` has the table.
+//! The states of a job at a hosted generator, and what its miner does in each.
 
 use serde::{Deserialize, Serialize};
 

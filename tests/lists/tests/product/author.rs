@@ -10,13 +10,13 @@ const RANDOM_STEPS: usize = 8;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Scope {
-    /// Only what release 0.7.0 gets right: one list with unique names, which nobody edits while its tasks are open.
+    /// One list with unique names, which nobody edits while its tasks are open.
     Simple,
     Full,
 }
 
 pub(crate) struct Author {
-    /// Whether the generators run several jobs at once (ADR 63). Release 0.7.0 cannot do that.
+    /// Whether the generators run several jobs at once.
     pub(crate) is_concurrent: bool,
     rng: Rng,
     scope: Scope,

@@ -1,6 +1,6 @@
 //! A paid generator's side of the miner protocol. It parks each job, so that it can have several jobs at once.
 //!
-//! A concurrent generator also reports its jobs as running (ADR 63). Otherwise, the network takes them for slow or failing jobs.
+//! A concurrent generator also reports its jobs as running. Otherwise, the network takes them for slow or failing jobs.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 

@@ -36,7 +36,7 @@ fn random_histories_give_the_model_s_files_and_bill() {
     play_seeds(if env::var_os("SN17_FULL").is_some() { FULL } else { SAMPLE }, Scope::Full);
 }
 
-/// Release 0.7.0 passes this test too. If it fails with that release, the test's own code is wrong.
+/// These histories need few of the rules, so a failure here often means that the test's own code is wrong.
 #[test]
 #[ignore = "starts the program dozens of times; `cargo xtask ci guards` runs it"]
 fn simple_histories_give_the_model_s_files_and_bill() {

@@ -1,4 +1,4 @@
-//! Decides whether anybody still wants a task, and stops a task that nobody wants (rule 4 of ADR 62).
+//! Decides whether anybody still wants a task, and stops a task that nobody wants (rule 4 of `docs/design/lists.md`).
 
 use sn17_core::state::{Task, TaskState};
 use sn17_core::task::ending;

@@ -1,4 +1,4 @@
-//! Changes an asset's fields, and remembers their earlier values (rule 2 of ADR 62).
+//! Changes an asset's fields, and remembers their earlier values (rule 2 of `docs/design/lists.md`).
 
 use serde_json::json;
 use sn17_core::TaskId;

@@ -1,4 +1,4 @@
-//! Which versions fulfil a request (rule 3 of ADR 62).
+//! Which versions fulfil a request (rule 3 of `docs/design/lists.md`).
 
 use crate::model::asset::request::{GeneratorSettings, Request};
 use crate::model::asset::{Asset, Status, Version};

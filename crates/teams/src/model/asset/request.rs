@@ -1,4 +1,4 @@
-//! What a row asks a generator for, and which tasks fulfil that request (rule 3 of ADR 62).
+//! What a row asks a generator for, and which tasks fulfil that request (rule 3 of `docs/design/lists.md`).
 
 use std::collections::BTreeMap;
 

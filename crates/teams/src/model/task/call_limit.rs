@@ -1,4 +1,4 @@
-//! The paid calls that a user has confirmed for a task (rule 5 of ADR 62).
+//! The paid calls that a user has confirmed for a task (rule 5 of `docs/design/lists.md`).
 
 use serde::{Deserialize, Serialize};
 use sn17_core::{Hotkey, UnixMs};
