@@ -15,6 +15,14 @@ const PROMPT_MEMBERS: [&str; 3] = ["\"prompt", "\"text\"", "\"caption\""];
 const AWS_MARKS: [&str; 2] = ["Access key ID,Secret access key", "aws_secret_access_key"];
 /// The ends of the names of environment variables that hold a secret.
 const SECRET_VARIABLES: [&str; 4] = ["_KEY", "_TOKEN", "_SECRET", "PASSWORD"];
+/// The ends of the names that a configuration file or a script gives to a key, in lower case.
+const KEY_NAMES: [&str; 3] = ["key", "token", "secret"];
+/// Prefixes of the tokens of Hugging Face, Meshy, Replicate, OpenAI and Tripo.
+const TOKEN_PREFIXES: [&str; 5] = ["hf_", "msy_", "r8_", "sk-", "tsk_"];
+/// Minimum length of such a token.
+const TOKEN_CHARS_MIN: usize = 20;
+/// Words that announce a mnemonic, which may then span several lines.
+const MNEMONIC_LABELS: [&str; 4] = ["mnemonic", "phrase", "hotkey", "coldkey"];
 /// Minimum number of digits of a key in hexadecimal. An API key is a UUID, which has this many.
 const HEX_DIGITS_MIN: usize = 32;
 /// The numbers of words that a BIP-39 mnemonic can have.
@@ -48,7 +56,11 @@ pub fn refuse(content: &[u8], expected: &'static str) -> Result<(), KeyFile> {
     let text = sn17_wire::text::decode(content).unwrap_or_else(|_| String::from_utf8_lossy(content));
     let text_start = text.trim_start();
     let is_encrypted = ENCRYPTED.iter().any(|start| text_start.starts_with(start));
-    if is_encrypted || is_json_with_key(text_start) || is_mnemonic(words(&text)) {
+    if is_encrypted
+        || is_json_with_key(text_start)
+        || is_mnemonic(words(&text))
+        || has_labelled_mnemonic(&text)
+    {
         return Err(KeyFile { expected, line: None });
     }
     match text.lines().position(has_key) {
@@ -70,12 +82,32 @@ fn has_key(line: &str) -> bool {
     let mut phrases = line.split(|character: char| !character.is_alphabetic() && !character.is_whitespace());
     is_pem_key
         || AWS_MARKS.iter().any(|mark| line.contains(mark))
-        || is_hex_key(line.trim_matches([' ', '"', '\'']))
+        || is_key(line)
+        || is_named_key(line)
         || line
             .split_once("seed:")
             .is_some_and(|(_, seed)| seed.trim().starts_with("0x") && is_hex_key(seed.trim()))
         || is_secret_variable(line)
         || phrases.any(has_mnemonic)
+}
+
+/// Whether a text is a single key, with or without quotes.
+fn is_key(text: &str) -> bool {
+    let word = text.trim_matches([' ', '"', '\'']);
+    let is_token = TOKEN_PREFIXES.iter().any(|prefix| word.starts_with(prefix))
+        && word.len() >= TOKEN_CHARS_MIN
+        && word.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
+    is_token || is_hex_key(word)
+}
+
+/// Such as `api_key: …` or `$env:FAL_KEY="…"`, but not a table's row or a URL that ends in the same way.
+fn is_named_key(line: &str) -> bool {
+    line.split_once('=').or_else(|| line.split_once(": ")).is_some_and(|(name, value)| {
+        let name = name.trim().to_ascii_lowercase();
+        KEY_NAMES.iter().any(|end| name.ends_with(end))
+            && !name.contains([',', ';', '\t', '|', '/'])
+            && is_key(value)
+    })
 }
 
 /// A seed, an admin key or an API key.
@@ -92,6 +124,14 @@ fn is_secret_variable(line: &str) -> bool {
     let name = name.trim_end();
     name.bytes().all(|byte| byte.is_ascii_uppercase() || byte.is_ascii_digit() || byte == b'_')
         && SECRET_VARIABLES.iter().any(|end| name.ends_with(end))
+}
+
+/// Finds a mnemonic in the lines below a label such as `Mnemonic:`.
+fn has_labelled_mnemonic(text: &str) -> bool {
+    let text = text.to_ascii_lowercase();
+    let mut below_labels =
+        MNEMONIC_LABELS.iter().filter_map(|label| text.split_once(label)?.1.split_once('\n'));
+    below_labels.any(|(_, below)| MNEMONIC_WORDS.iter().any(|count| is_mnemonic(words(below).take(*count))))
 }
 
 /// Finds a mnemonic between other words, as in a command.
@@ -145,6 +185,14 @@ mod tests {
             format!("{UUID}\r\n"),
             format!("[{{\"wallet\": {{\"secretSeed\": \"0x{SEED}\"}}}}]"),
             format!("{{\"url\": \"https://a.example\", \"key\": \"{UUID}\"}}"),
+            format!("sk-proj-{}", "Ab".repeat(10)),
+            format!("a fox\nhf_{}\n", "Ab".repeat(10)),
+            format!("msy_{}", "Ab".repeat(10)),
+            format!("api_key: {UUID}"),
+            format!("key = \"{UUID}\""),
+            format!("set SN17_KEY={UUID}"),
+            format!("$env:FAL_KEY=\"{UUID}\""),
+            format!("Mnemonic:\n{}\n", PHRASE.replace(" basket", "\nbasket")),
             "$NACL".to_owned(),
             "-----BEGIN EC PRIVATE KEY-----\nAAAA".to_owned(),
             "Access key ID,Secret access key\r\nAKIA,secret\r\n".to_owned(),
@@ -166,6 +214,8 @@ mod tests {
             PHRASE.replace("walk", "robot"),
             "key: an ornate brass key\nsecret=a hidden door\nseed: 17\nKEY=an old brass key".to_owned(),
             "a note that says -----BEGIN PRIVATE KEY-----".to_owned(),
+            "sk-8\nhf_radio with two long antennas\nhf_radio_with_antennas.png".to_owned(),
+            format!("https://images.example/a?token={SEED}"),
             "-".repeat(80),
             format!("tx\tprompt\n0x{SEED}\t\n0x{SEED}\ta fox"),
             format!("prompt,notes\na fox,asset_key={UUID}\nan owl,seed: {SEED}"),
