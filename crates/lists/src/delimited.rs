@@ -2,6 +2,8 @@
 
 use anyhow::Context as _;
 
+use crate::cell::has_article;
+
 pub(crate) const DELIMITERS: [char; 4] = [',', ';', '\t', '|'];
 /// The delimiter of a table with one column, whose cells may have any punctuation.
 pub(crate) const NO_DELIMITER: char = '\x1f';
@@ -84,7 +86,7 @@ fn check_quotes(
 ) -> anyhow::Result<()> {
     let lines = 1 + record.as_slice().matches('\n').count();
     let source = &source[..source.split_inclusive('\n').take(lines).map(str::len).sum()];
-    for cell in record {
+    for (place, cell) in record.iter().enumerate() {
         let is_cut = cell.trim_start().starts_with('"') && cell.matches('"').count() == 1;
         let is_unclosed =
             cell.contains('\n') && !source.contains(&format!("\"{}\"", cell.replace('"', "\"\"")));
@@ -93,7 +95,7 @@ fn check_quotes(
             "line {line} has a quote (\") that is not closed, or a space before a quote: correct the quote"
         );
         anyhow::ensure!(
-            !may_hold_rows(cell, delimiter),
+            !may_hold_rows(cell, place, delimiter),
             "line {line} has a quote (\") that is closed only in line {}: close the quote, or remove the line breaks if \
              these lines are one cell",
             line + lines - 1
@@ -103,11 +105,19 @@ fn check_quotes(
 }
 
 /// Whether the later lines of a validly quoted cell look like rows, as when the closing quote is the inch mark in `12"`.
-fn may_hold_rows(cell: &str, delimiter: char) -> bool {
+fn may_hold_rows(cell: &str, place: usize, delimiter: char) -> bool {
     let Some((_, later_lines)) = cell.split_once('\n') else { return false };
     let ends_with_inches = later_lines.ends_with(|last: char| last.is_ascii_digit());
-    has_tight_delimiter(later_lines, &[delimiter])
-        || ends_with_inches && (delimiter == NO_DELIMITER || later_lines.contains(delimiter))
+    later_lines.lines().any(|line| {
+        let mut cells = line.split(delimiter);
+        if !ends_with_inches {
+            return cells.skip(1).any(has_article);
+        }
+        let reaches_column = place > 0 && line.matches(delimiter).count() == place;
+        reaches_column
+            || has_tight_delimiter(line, &[delimiter])
+            || cells.any(|cell| has_article(cell.trim()))
+    })
 }
 
 /// Programs write no space after a delimiter, but people write a space after a comma.

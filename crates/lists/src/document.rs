@@ -52,7 +52,7 @@ pub(crate) fn read(
         return Ok(Document::Table(table));
     }
     match header::find(text, format, kind) {
-        Some(header) => table::read(&format!("{text}\n"), header, kind, notes).map(Document::Table),
+        Some(header) => table::read(&format!("{text}\n"), header, format, kind, notes).map(Document::Table),
         None => lines::read(text, format, kind, notes).map(Document::Lines),
     }
 }

@@ -55,9 +55,13 @@ fn is_header(record: &Record, content: &str, is_first: bool, format: Format, kin
     let has_columns = record.cells.len() > 1;
     let is_prose = content.contains(", ") || content.contains("; ");
     let names_column = record.filled().any(|name| name.to_lowercase().starts_with(kind.column()));
-    let may_be_words = kind == Kind::Words && !(is_first && names_column) && (is_prose || !has_columns);
-    if known == 0 || may_be_words {
+    if known == 0 {
         return false;
+    }
+    if kind == Kind::Words {
+        // A header hides the other columns, so the words must be in one column alone.
+        let word_columns = record.filled().filter(|name| name.to_lowercase().contains(kind.column()));
+        return is_first && names_column && word_columns.count() == 1;
     }
     if known > 1 || names_column {
         return true;
@@ -87,16 +91,23 @@ pub(crate) fn names_columns(row: &Record, header: &Record, main: usize, kind: Ki
 /// Whether a row after an empty line, such as `Material,Colour`, reads like a header.
 pub(crate) fn may_begin_table(row: &Record, main: usize, are_short_entries_usual: bool) -> bool {
     let entry = row.cell(main);
-    let signs = [is_one_word(entry), is_capitalised(entry), !are_short_entries_usual];
+    let name = without_remark(entry).trim_end();
+    // Several words are a prompt, unless they end as `File name` does.
+    let ends_with_heading = name.rsplit(' ').next().is_some_and(|last| is_among(last, HEADINGS));
     row.filled().count() > 1
         && may_be_name(entry)
         && !row.cells.iter().skip(1).any(|cell| cell.starts_with(char::is_numeric))
-        && signs.iter().filter(|is_present| **is_present).count() > 1
+        && !are_short_entries_usual
+        && (is_one_word(name) || ends_with_heading)
 }
 
 /// A name may have a remark, as in `Prompt (be specific)`.
+fn without_remark(cell: &str) -> &str {
+    cell.split('(').next().unwrap_or(cell)
+}
+
 pub(crate) fn may_be_name(cell: &str) -> bool {
-    let name = cell.split('(').next().unwrap_or(cell);
+    let name = without_remark(cell);
     name.starts_with(char::is_alphabetic)
         && name.len() > 1
         && name.split_whitespace().count() <= NAME_WORDS_MAX

@@ -9,7 +9,8 @@ use crate::kind::Kind;
 use crate::notes::NotedRows;
 use crate::{header, markdown};
 
-const EMPTY_BOXES: [&str; 3] = ["[ ]", "[]", "☐"];
+/// The last of these is the bullet of Word's Symbol font, which shows as an empty box in other fonts.
+const EMPTY_BOXES: [&str; 4] = ["[ ]", "[]", "☐", "\u{f0b7}"];
 const TICKED_BOXES: [&str; 4] = ["[x]", "[X]", "☑", "☒"];
 
 /// A line that is neither empty nor a comment.
@@ -68,7 +69,7 @@ fn check_for_columns(text: &str, format: Format, kind: Kind) -> anyhow::Result<(
         || (1..).zip(text.lines().map(str::trim)).filter(|(_, line)| !line.is_empty() && !is_comment(line));
     let is_table_line = |line: &str| {
         let has_tab = kind != Kind::Words
-            && without_comment(without_bullet(line)).contains('\t')
+            && without_comment(without_marks(line).0).contains('\t')
             && !is_separator(line);
         has_tab
             || markdown::is_rule(line)
@@ -81,21 +82,48 @@ fn check_for_columns(text: &str, format: Format, kind: Kind) -> anyhow::Result<(
             DELIMITERS.iter().any(|delimiter| Record::of_line(0, line, *delimiter).filled().count() > 1)
         }
         Format::Pasted => has_tight_delimiter(line, &[',', ';']),
-        Format::Sheet | Format::Markdown | Format::Text => is_numbered(line),
+        Format::Sheet | Format::Markdown | Format::Text => {
+            is_numbered(line) || kind == Kind::Prompts && is_scored(line)
+        }
     };
     let sample = Vec::from_iter(header::first_lines(text));
+    if let Some((number, _)) = sample.first().filter(|(_, line)| is_quoted_header(line, kind)) {
+        anyhow::bail!(
+            "line {number} has all its columns inside one pair of quotes (\"): remove the quotes around each line, or split \
+             the lines into columns in your spreadsheet"
+        );
+    }
     let with_cells = Vec::from_iter(sample.iter().filter(|(_, line)| has_cells(line)));
     let is_delimited =
         2 * with_cells.len() > sample.len() && (with_cells.len() > 1 || format == Format::Table);
     let first =
         filled().find(|(_, line)| is_table_line(line)).or_else(|| is_delimited.then(|| *with_cells[0]));
-    let Some((number, _)) = first else { return Ok(()) };
+    let Some((number, line)) = first else { return Ok(()) };
+    let column = kind.column();
+    let example = if line.contains('\t') {
+        format!("such as `name<TAB>{column}`")
+    } else {
+        format!("or just `{column}` if each line is one entry")
+    };
     anyhow::bail!(
-        "line {number} has several columns, but no column is called {}: add a first row with the columns' names, or just \
-         `{}` if each line is one entry",
-        kind.required_columns(),
-        kind.column()
+        "line {number} has several columns, but no column is called {}: add a first row with the columns' names, {example}",
+        kind.required_columns()
     )
+}
+
+/// A spreadsheet that expects another delimiter puts each line into one cell, and saves the cell in quotes.
+fn is_quoted_header(line: &str, kind: Kind) -> bool {
+    without_quotes(line.trim()).is_some_and(|inner| {
+        let cells = Vec::from_iter(inner.split(DELIMITERS).map(str::to_owned));
+        let names_column = cells.iter().any(|cell| cell.eq_ignore_ascii_case(kind.column()));
+        cells.len() > 1 && kind != Kind::Words && (names_column || kind.known_columns(&cells) > 1)
+    })
+}
+
+/// Such as `a pot,0.5`, but not `a coin of 1,000`.
+fn is_scored(line: &str) -> bool {
+    line.rsplit_once(DELIMITERS)
+        .is_some_and(|(rest, score)| score.parse::<f64>().is_ok() && !rest.ends_with(char::is_numeric))
 }
 
 /// Such as `7,a pot`, but not `1,000 coins`.
@@ -140,7 +168,14 @@ fn without_titles(
         let stands_out = is_bulleted && !line.has_bullet && !header::describes_object(&line.text);
         // A blocked word that is taken for a title would block nothing, whereas a title that is taken for a word is harmless.
         let may_be_title = kind != Kind::Words;
-        if may_be_title && (is_heading || line.is_title(next) || stands_out && format == Format::Markdown) {
+        let leads_to_bullets = next.is_some_and(|next| next.has_bullet || is_title(&next.text));
+        let is_markdown_title = stands_out && format == Format::Markdown && leads_to_bullets;
+        if may_be_title && (is_heading || line.is_title(next) || is_markdown_title) {
+            anyhow::ensure!(
+                !has_article(&line.text),
+                "line {} ends with a colon: remove the colon if the line is an entry, or begin it with `# ` if it is a title",
+                line.number
+            );
             titles.add(line.number, &line.text);
         } else if line.text.starts_with("~~") && line.text.ends_with("~~") {
             struck.add(line.number, line.text.trim_matches('~'));
@@ -168,16 +203,13 @@ impl Line {
         // A word processor puts a tab after a bullet. In a list of words, a tab separates two words.
         let spaced = if kind == Kind::Words { content.to_owned() } else { content.replace('\t', " ") };
         let entry = without_quotes(spaced.trim()).unwrap_or_else(|| spaced.trim().to_owned());
-        let item = without_bullet(&entry);
-        let ticked = TICKED_BOXES.iter().find_map(|mark| item.strip_prefix(mark));
-        let unboxed = ticked.or_else(|| EMPTY_BOXES.iter().find_map(|mark| item.strip_prefix(mark)));
-        let text = unboxed.unwrap_or(item).trim_start();
+        let (text, is_ticked) = without_marks(&entry);
         Self {
             number,
             text: text.trim_end_matches([',', ';']).to_owned(),
             place: content.chars().take_while(|letter| *letter == '\t').count(),
             has_bullet: text.len() < entry.len(),
-            is_ticked: ticked.is_some(),
+            is_ticked,
             indent: content.chars().take_while(|letter| letter.is_whitespace()).count(),
             is_underlined: underlines(below.trim(), &entry),
         }
@@ -191,6 +223,14 @@ impl Line {
         let is_marked = is_title(&self.text) && (!self.has_bullet || self.text.ends_with(':'));
         is_marked || stands_out && !has_article(&self.text)
     }
+}
+
+/// The text after a line's bullet and check box, and whether the box is ticked.
+fn without_marks(line: &str) -> (&str, bool) {
+    let item = without_bullet(line);
+    let ticked = TICKED_BOXES.iter().find_map(|mark| item.strip_prefix(mark));
+    let unboxed = ticked.or_else(|| EMPTY_BOXES.iter().find_map(|mark| item.strip_prefix(mark)));
+    (unboxed.unwrap_or(item).trim_start(), ticked.is_some())
 }
 
 /// Spreadsheets put quotes around a text with commas, and programs put a comma behind the quotes.

@@ -6,8 +6,11 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use pulldown_cmark::{Event, Options, Parser, Tag};
+use sn17_wire::text::without_bullet;
 
+use crate::cell::is_title;
 use crate::delimited::Record;
+use crate::header::may_be_name;
 use crate::kind::{Fit, Kind};
 use crate::notes::NotedRows;
 use crate::table::{Table, has_same_names};
@@ -59,7 +62,7 @@ pub(crate) fn read(text: &str, kind: Kind, notes: &mut Vec<String>) -> anyhow::R
             kind.required_columns()
         )),
     );
-    notes.extend(other_text_note(text, &tables)?);
+    notes.extend(other_text_note(text, &tables, kind)?);
     Ok(Some(table))
 }
 
@@ -88,27 +91,34 @@ fn record_of(text: &str, range: Range<usize>, line_ends: &[usize]) -> Record {
     let line = line_ends.partition_point(|end| *end < range.start) + 1;
     // A text has no zero byte.
     let row = text[range].trim().replace("\\|", "\0");
-    let mut record = Record::of_line(line, row.strip_prefix('|').unwrap_or(&row), '|');
-    record.cells.pop_if(|last| last.is_empty());
-    for cell in &mut record.cells {
-        *cell = cell.replace('\0', "|");
-    }
-    record
+    // Quotes mean nothing in Markdown, so every bar separates two cells.
+    let cells = row.strip_prefix('|').unwrap_or(&row).split('|');
+    let mut cells = Vec::from_iter(cells.map(|cell| cell.trim().replace('\0', "|")));
+    cells.pop_if(|last| last.is_empty());
+    Record { line, last_line: line, cells }
 }
 
-/// Names the text around the tables. Fails at a row that an empty line has cut off from its table.
-fn other_text_note(text: &str, tables: &[Vec<Record>]) -> anyhow::Result<Option<String>> {
+/// Names the text around the tables. Fails at a row that an empty line has cut off from its table, and at a blocked word.
+fn other_text_note(text: &str, tables: &[Vec<Record>], kind: Kind) -> anyhow::Result<Option<String>> {
     let table_lines: BTreeSet<usize> = tables.iter().flatten().map(|record| record.line).collect();
     let mut other = NotedRows::default();
+    let mut last_other_line = 0;
     for (line, content) in (1..).zip(text.lines().map(str::trim)) {
         if table_lines.contains(&line) || !content.contains(char::is_alphanumeric) || content.starts_with('#')
         {
             continue;
         }
+        let follows_table = table_lines.range(last_other_line..line).next().is_some();
+        last_other_line = line;
         anyhow::ensure!(
-            !content.starts_with('|'),
+            !(content.starts_with('|') || follows_table && content.contains('|')),
             "line {line} is a row outside a table: remove the empty line above it, or give its table a header and a line \
              of hyphens"
+        );
+        let may_be_entry = without_bullet(content) != content || may_be_name(content) && !is_title(content);
+        anyhow::ensure!(
+            !(kind == Kind::Words && may_be_entry),
+            "line {line} is outside the table: move its words into the table, or begin the line with `# ` if it is a comment"
         );
         other.add(line, content);
     }

@@ -3,6 +3,7 @@
 use anyhow::Context as _;
 
 use crate::delimited::{self, Record};
+use crate::document::Format;
 use crate::header::{self, Header};
 use crate::kind::{Fit, Kind};
 use crate::notes::NotedRows;
@@ -16,10 +17,16 @@ pub(crate) struct Table {
     pub(crate) rows: Vec<Record>,
 }
 
-pub(crate) fn read(text: &str, header: Header, kind: Kind, notes: &mut Vec<String>) -> anyhow::Result<Table> {
+pub(crate) fn read(
+    text: &str,
+    header: Header,
+    format: Format,
+    kind: Kind,
+    notes: &mut Vec<String>,
+) -> anyhow::Result<Table> {
     let Header { record: header, delimiter } = header;
     let mut table = Table::new(header, kind)?;
-    notes.extend(table.titles_note(text, delimiter, kind)?);
+    notes.extend(table.titles_note(text, delimiter, format, kind)?);
     table.add_rows(delimited::records_below(text, table.header.line, delimiter), delimiter, kind, notes)?;
     if matches!(kind, Kind::Objects | Kind::Prompts) {
         table.check_for_headers(kind)?;
@@ -47,7 +54,9 @@ impl Table {
         notes: &mut Vec<String>,
     ) -> anyhow::Result<()> {
         let (width, rows_max) = (self.header.cells.len(), kind.rows_max());
-        let mut comments = NotedRows::default();
+        let named_width =
+            self.header.cells.iter().rposition(|name| !name.is_empty()).map_or(0, |last| last + 1);
+        let [mut comments, mut unnamed] = <[NotedRows; 2]>::default();
         for row in records {
             let row = row?;
             // Markdown draws a line below the header, and MS-DOS ends a file with U+001A.
@@ -68,9 +77,13 @@ impl Table {
                 self.header.line,
             );
             anyhow::ensure!(self.rows.len() < rows_max, "it has more than {rows_max} rows: split it");
+            if let Some(cell) = row.cells.iter().skip(named_width).find(|cell| !cell.is_empty()) {
+                unnamed.add(row.line, cell);
+            }
             self.rows.push(row);
         }
         notes.extend(comments.note("left out as comments"));
+        notes.extend(unnamed.note("cells that are ignored, because their column has no name"));
         Ok(())
     }
 
@@ -82,15 +95,30 @@ impl Table {
     }
 
     /// Names the lines above the header. Fails if a line may be a row.
-    fn titles_note(&self, text: &str, delimiter: char, kind: Kind) -> anyhow::Result<Option<String>> {
+    fn titles_note(
+        &self,
+        text: &str,
+        delimiter: char,
+        format: Format,
+        kind: Kind,
+    ) -> anyhow::Result<Option<String>> {
+        // In plain text, the supposed header may be a section's title or a prompt. Tabs come from a spreadsheet.
+        let is_plain = !matches!(format, Format::Table | Format::Sheet) && delimiter != '\t';
+        let mut has_title = false;
         let mut titles = NotedRows::default();
         let mut follows_header = false;
         for (line, content) in header::first_lines(text).take_while(|(line, _)| *line < self.header.line) {
             let record = Record::of_line(line, content, delimiter);
-            let has_columns = record.filled().count() > 1;
+            // Some programs name the delimiter for Excel.
+            if record.cell(0).starts_with("sep=") {
+                continue;
+            }
+            let is_labelled = record.cell(0).ends_with(':') && self.main > 0;
+            let has_columns = record.filled().count() > 1 && !is_labelled;
             let is_in_table = has_columns || self.header.cells.len() == 1;
             let is_row = is_in_table && header::describes_object(record.cell(self.main))
-                || follows_header && record.filled().any(header::describes_object);
+                || follows_header && record.filled().any(header::describes_object)
+                || is_plain && (has_title || header::describes_object(record.cell(0)));
             follows_header = kind.fit(&record.cells) != Fit::None;
             let is_header = follows_header && kind.known_columns(&record.cells) > 1;
             anyhow::ensure!(
@@ -98,10 +126,8 @@ impl Table {
                 "line {line} is above the header in line {}: move the line below the header, or remove it",
                 self.header.line
             );
-            // Some programs name the delimiter for Excel.
-            if !record.cell(0).starts_with("sep=") {
-                titles.add(line, &Vec::from_iter(record.filled()).join(" "));
-            }
+            titles.add(line, &Vec::from_iter(record.filled()).join(" "));
+            has_title = true;
         }
         Ok(titles.note("left out as titles above the header"))
     }

@@ -169,8 +169,8 @@ fn conditional_strikethrough_and_hidden_columns_are_read_with_a_note() {
     let book = Book::new("prompt||seed|name\nan oar||7|Oar").with(&rule(1));
     let list = book.with("<cols><col min='2' max='3' hidden='1'/></cols>").list();
     assert_eq!(list.rows[0].seed, Some(7));
-    assert!(list.notes[0].ends_with("to ignore it): seed"), "{list:?}");
-    assert_note(&list, "conditional formatting");
+    assert!(list.notes[0].contains("conditional formatting"), "{list:?}");
+    assert!(list.notes[1].ends_with("to ignore it): seed"), "{list:?}");
 }
 
 #[test]

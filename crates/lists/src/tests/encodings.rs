@@ -25,9 +25,18 @@ fn excels_plain_csv_and_unicode_text_are_read() {
         "a rug of 2 m² for 5 €",
         "a piñata",
         "crème brûlée",
+        "un château, un gâteau, un bâton",
+        "uma maçã, uma lâmpada",
+        "a LEGO® brick",
+        "a naïve doll",
+        "a £1 coin",
+        "a 2×4 plank",
+        "ein Schild „Gruß“",
+        "une enseigne «\u{a0}café\u{a0}»",
+        "a mug—red",
     ] {
         let text = table_with(prompt);
-        let expected = ["Oar=an oar".to_owned(), format!("Thing={prompt}")];
+        let expected = ["Oar=an oar".to_owned(), format!("Thing={}", prompt.replace('\u{a0}', " "))];
         let list = crate::read(&WINDOWS_1252.encode(&text).0, "a.csv", None).expect(prompt);
         assert_eq!(rows(&list), expected);
         assert_note(&list, "read as Windows-1252");
@@ -54,6 +63,10 @@ fn another_legacy_encoding_is_refused() {
         (BIG5, "椅子"),
         (EUC_KR, "의자"),
         (MACINTOSH, "a café table"),
+        (MACINTOSH, "a king’s crown"),
+        (MACINTOSH, "un jarrón"),
+        // These are the bytes of `ein Löffel` in MS-DOS.
+        (WINDOWS_1252, "ein L”ffel"),
         (MACINTOSH, "ein grüner Stuhl"),
     ] {
         let error = crate::read(&encoding.encode(&table_with(prompt)).0, "a.csv", None).expect_err(prompt);

@@ -46,6 +46,9 @@ fn no_blocked_word_is_lost() {
     for text in [
         "1. gun\n2. term\nbomb  # explosives",
         "term\ngun, bomb",
+        "gun\nterm\nslur,word\nbomb",
+        "gun,knife,term\nbomb,x,y",
+        "Words,More words\ngun,term\nbomb,",
         "text, gun\tterm;bomb",
         "- gun\n  - bomb\nterm:",
         "gun\nword\nbomb\nterm",
@@ -56,5 +59,18 @@ fn no_blocked_word_is_lost() {
             RefusedWords::of_lines(entries.iter().map(|(line, text)| (*line, text.as_str()))).unwrap();
         assert!(["a gun", "a bomb", "a term"].iter().all(|prompt| words.find(prompt).is_some()), "{text}");
         assert_eq!(words.find("explosives and weapons"), None, "{text}");
+    }
+}
+
+#[test]
+fn an_ambiguous_line_stops_an_operators_list() {
+    for (file, text, kind, words) in [
+        ("a.md", "| word |\n|-|\n| gun |\n\nAlso:\n- bomb", Kind::Words, "line 6 is outside the table"),
+        ("a.md", "| word |\n|-|\n| gun |\nbomb", Kind::Words, "line 4 is outside the table"),
+        ("a.txt", "words,score\na red toy gun,0.5\na pot,1", Kind::Prompts, "line 2 has several columns"),
+        ("a.txt", "a pot\na gun saying:\na mug", Kind::Prompts, "line 2 ends with a colon"),
+    ] {
+        let error = format!("{:#}", entries(file, text, kind).unwrap_err());
+        assert!(error.contains(words), "{text}: {error}");
     }
 }

@@ -43,10 +43,15 @@ fn a_markdown_cell_keeps_its_source_text() {
     let text =
         "| Name | Prompt | Image |\n|-|-|-|\n| **SM_Oar_** | a <b> \\| oar | |\n| Net | | photos\\net.png |";
     assert_rows(&list_of("a.md", text), &["**SM_Oar_**=a <b> | oar", "Net=photos/net.png"]);
+    let list = list_of("a.md", "|name|prompt|tags|\n|-|-|-|\n|Pizza|\"12 inch pizza|food|");
+    assert_rows(&list, &["Pizza=\"12 inch pizza"]);
+    assert_eq!(list.rows[0].tags, ["food"]);
 }
 
 #[test]
 fn a_markdown_table_loses_no_row_or_cell() {
+    let error = error_of("a.md", "name | prompt\n---|---\nChair | a chair\n\nMug | a mug");
+    assert!(error.contains("line 5 is a row outside a table"), "{error}");
     for (below, words) in [
         (format!("\n{PROPS}"), "line 5 begins a table with other columns than line 1"),
         ("\n| Net | a net |".to_owned(), "line 5 is a row outside a table"),
@@ -127,7 +132,13 @@ fn a_row_that_only_resembles_a_header_stays_a_row() {
             assert_eq!(list_of(file, &text).rows.len(), 3, "{row}");
         }
     }
-    for text in ["name,prompt\n\nOar,Oar\n\nNet,Net\n", "name,prompt\nOar,Long oar\n\nNet,Torn net\n"] {
+    for text in [
+        "name,prompt\n\nOar,Oar\n\nNet,Net\n",
+        "name,prompt\nOar,Long oar\n\nNet,Torn net\n",
+        "name,prompt\nChair,Wooden chair with carved legs\n\nMug,Red ceramic mug",
+        "Name;Prompt\nStuhl;Holzstuhl\n;\nTisch;Holztisch",
+        "Name;Beschreibung\nStuhl;Ein Stuhl aus altem Holz\n;\nTisch;Ein runder Tisch",
+    ] {
         assert_eq!(list_of("a.csv", text).rows.len(), 2, "{text}");
     }
 }

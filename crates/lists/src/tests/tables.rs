@@ -176,6 +176,11 @@ fn rows_are_neither_merged_nor_cut() {
         ),
         ("name,prompt\nboat,\"a boat\nrule, a ruler of 12\"\n", "closed only in line 3"),
         ("prompt\n\"a boat\na ruler of 12\"\n", "closed only in line 3"),
+        ("name,prompt\nboat,\"boat\nrule, ruler of 12\"\n", "closed only in line 3"),
+        (
+            "\"name,prompt,tags\"\n\"Chair,a chair,kitchen\"",
+            "line 1 has all its columns inside one pair of quotes",
+        ),
         ("oar,an oar\nname,prompt\nnet,a net", "line 1 is above the header in line 2"),
     ] {
         let error = error_of("a.csv", text);
@@ -207,4 +212,26 @@ fn a_name_or_tag_that_only_resembles_an_error_is_kept() {
         let list = list_of("a.csv", &format!("prompt,name,tags\nan oar,{cell},{cell}"));
         assert_eq!((rows(&list), list.rows[0].tags.len()), (vec![format!("{cell}=an oar")], 1));
     }
+}
+
+#[test]
+fn a_cell_may_have_line_breaks() {
+    for (text, row) in [
+        ("name,prompt,notes\nChair,a chair,\"ask Bob\nready, due May 12\"", "Chair=a chair"),
+        (
+            "name,prompt\nChair,\"a chair\nstyle: low-poly,hand-painted\"",
+            "Chair=a chair style: low-poly,hand-painted",
+        ),
+        ("prompt\n\"a chair\nheight 40\"", "a chair height 40"),
+    ] {
+        assert_eq!(rows(&list_of("a.csv", text)), [row]);
+    }
+}
+
+#[test]
+fn a_labelled_title_and_a_cell_without_a_column_are_named() {
+    let list = list_of("a.csv", "Project:,A new game,\nname,prompt,\nA,a door, red");
+    assert_eq!(rows(&list), ["A=a door"]);
+    assert_note(&list, "above the header: `Project: A new game` (line 1)");
+    assert_note(&list, "their column has no name: `red` (line 3)");
 }

@@ -20,6 +20,8 @@ fn marks_and_titles_are_not_prompts() {
         "Boats:\n* an oar\n———\n## Fishing\n* a net",
         "- Boats\n    - an oar\n- Fishing\n    - a net",
         "1.\tan oar\n2.\ta net",
+        "☐\tan oar\n☐\ta net",
+        "\u{f0b7}\tan oar\n\u{f0b7}\ta net",
         "Boats\n=====\nan oar\n[Fishing]\n**Large**\na net",
         "Description\nan oar\n#\na net",
     ] {
@@ -49,11 +51,23 @@ fn an_ambiguous_line_stops_the_reader() {
         ("an oar\nNet\ta net", "line 2 has several columns"),
         ("1,an oar\n2,a net", "line 1 has several columns"),
         ("an oar\nprompt\na net", "line 1 is above the header in line 2"),
+        ("chair\nmug\nbarrel\n\nPrompts:\na pot", "line 2 is above the header in line 5"),
+        ("a chair\nprompt, neon sign\na mug", "line 1 is above the header in line 2"),
+        ("an oar\na gun saying:", "line 2 ends with a colon"),
+        ("Oar\tan oar\nNet\ta net", "such as `name<TAB>prompt`"),
         ("[\"an oar\"]", "it is JSON"),
     ] {
         let error = error_of("a.txt", text);
         assert!(error.contains(words), "{text}: {error}");
     }
+}
+
+#[test]
+fn a_last_line_without_a_bullet_is_no_markdown_title() {
+    assert!(
+        error_of("a.md", "- wooden chair\n- red mug\n- clay pot\nbrass lamp")
+            .contains("line 4 has no bullet")
+    );
 }
 
 #[test]
