@@ -106,6 +106,8 @@ fn the_daily_limit_and_the_price_apply(rig: &mut Rig) -> Result<()> {
 fn a_removed_generator_finishes_its_job(rig: &mut Rig) -> Result<()> {
     let slow = start_slow_job(rig)?;
     rig.function().redeploy(|deployment| deployment.generators.clear());
+    // As on Lambda, an invocation that has already begun keeps its deployment, and may take a task.
+    wait_for_polls(rig)?;
     let waiting = rig.add_task()?;
     wait_for_polls(rig)?;
     rig.quirks.lock().slow = None;
