@@ -213,10 +213,10 @@ impl Restore<'_> {
         for other in self.previous.folders() {
             match previous::access(&other, draft, now) {
                 Ok(access) => {
-                    if file_notes.is_none() && access.is_as_recent_as(&backup) {
-                        file_notes = Some(folder.take_access_files(&other)?);
-                    } else if file_notes.is_none() && !access.is_on_branch_of(&backup) {
+                    if file_notes.is_none() && !access.is_on_branch_of(&backup) {
                         file_notes = Some(folder.keep_common_access(&other)?);
+                    } else if file_notes.is_none() && access.is_as_recent_as(&backup) {
+                        file_notes = Some(folder.take_access_files(&other)?);
                     }
                     others.push(access);
                 }

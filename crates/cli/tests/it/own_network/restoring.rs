@@ -252,6 +252,18 @@ fn an_admin_key_that_was_replaced_between_two_restores_does_not_return() {
 }
 
 #[test]
+fn a_standby_that_has_run_later_does_not_bring_back_a_replaced_admin_key() {
+    let (operator, _) = with_revoked_key();
+    let replaced = operator.admin_key();
+    restore(&operator, "saved --data standby");
+    operator.write("data/admin-key", "7".repeat(64));
+    operator.stdout("backup newer");
+    add_key(&operator, "--owner visitor --data standby");
+    assert!(restore(&operator, "newer --data standby").contains("admin-key has a new key"));
+    assert_ne!(operator.read_text("standby/admin-key").trim(), replaced);
+}
+
+#[test]
 fn a_deleted_admin_key_does_not_return() {
     let (operator, _) = with_revoked_key();
     let deleted = operator.admin_key();
