@@ -208,27 +208,18 @@ impl Restore<'_> {
         let (now, folder) = (SystemClock::default().now(), DataFolder::at(draft).making_nothing());
         let dump = BufReader::new(self.stop.reading(File::open(self.backup.join(DUMP))?));
         let backup = sn17_store::transfer::access(dump, now)?;
-        let (mut notes, mut others, mut file_notes) = (Vec::new(), Vec::new(), None);
-        // The first folder that is not known to be older than the backup decides on the admin key and the metagraph.
+        let (mut notes, mut others) = (Vec::new(), Vec::new());
         for other in self.previous.folders() {
             match previous::access(&other, draft, now) {
-                Ok(access) => {
-                    if file_notes.is_none() && !access.is_on_branch_of(&backup) {
-                        file_notes = Some(folder.keep_common_access(&other)?);
-                    } else if file_notes.is_none() && access.is_as_recent_as(&backup) {
-                        file_notes = Some(folder.take_access_files(&other)?);
-                    }
-                    others.push(access);
-                }
+                Ok(access) => others.push(access),
                 Err(error) => {
                     let store = other.ledger().display().to_string();
                     notes.push(format!("warning: the revocations in {store} cannot be read: {error:#}"));
-                    if file_notes.is_none() {
-                        file_notes = Some(folder.keep_common_access(&other)?);
-                    }
                 }
             }
         }
+        let file_notes =
+            self.previous.folders().next().map(|latest| folder.keep_common_access(&latest)).transpose()?;
         let revocations = Revocations::since(&backup, &others);
         if !revocations.is_empty() {
             let app = sn17_serve::app_over(&folder)?;

@@ -30,23 +30,11 @@ impl DataFolder {
         })
     }
 
-    /// Takes the admin key and the metagraph from a later state of this network, because both grant access. Returns lines for
+    /// Grants only the access that both this folder and `other` grant through their admin keys and metagraphs. Returns lines for
     /// the operator.
-    pub fn take_access_files(&self, later: &Self) -> anyhow::Result<Vec<String>> {
-        let key_note = match later.admin_key() {
-            // Deleting the file is a way to revoke the key.
-            Err(_) if !later.is_linked(ADMIN_KEY) => Some(self.renew_admin_key()?),
-            key => self.take(later, ADMIN_KEY, key)?,
-        };
-        let metagraph_note = match later.neurons() {
-            Err(_) if self.has(METAGRAPH) => Some(unchecked_metagraph()),
-            neurons => self.take(later, METAGRAPH, neurons)?,
-        };
-        Ok(key_note.into_iter().chain(metagraph_note).collect())
-    }
-
-    /// Like [`Self::take_access_files`], if `other` may be earlier or later. Grants only the access that both states grant. The
-    /// files' times are no evidence, because `mv` and `rsync` keep them.
+    ///
+    /// Nothing shows which of two files is newer: `mv` and `rsync` keep a file's time, and a stale copy of a data folder may have
+    /// run later than the backup.
     pub fn keep_common_access(&self, other: &Self) -> anyhow::Result<Vec<String>> {
         let key_note = match other.admin_key() {
             key if other.is_linked(ADMIN_KEY) => self.take(other, ADMIN_KEY, key)?,
@@ -84,7 +72,7 @@ impl DataFolder {
         if name == ADMIN_KEY {
             self.note_start()?;
         }
-        Ok(Some(format!("{name} has changed since the backup, and the newer file is kept")))
+        Ok(Some(format!("{name} stays a symbolic link, although its target differs from the backup's file")))
     }
 
     fn renew_admin_key(&self) -> anyhow::Result<String> {

@@ -105,17 +105,9 @@ impl AccessState {
     /// Whether this state has come from `backup`, so that what it lacks was removed. A store that is older than the backup, or
     /// is on another branch, lacks things that it never had.
     pub(crate) fn continues(&self, backup: &Self) -> bool {
-        self.is_on_branch_of(backup) && self.is_as_recent_as(backup)
-    }
-
-    /// Whether no restore lies between this state and `backup`.
-    pub fn is_on_branch_of(&self, backup: &Self) -> bool {
-        self.last_restore == backup.last_restore
-    }
-
-    pub fn is_as_recent_as(&self, backup: &Self) -> bool {
         let is_known = |(hash, key): (&KeyHash, &ApiKey)| key.owner == SMOKE_OWNER || self.knows(*hash);
-        self.active_at >= backup.active_at
+        self.last_restore == backup.last_restore
+            && self.active_at >= backup.active_at
             && self.roster_revision >= backup.roster_revision
             && backup.keys.iter().all(is_known)
     }

@@ -1,6 +1,7 @@
 //! A restore gives nobody access back, and keeps the policy.
 
 use std::fs;
+use std::process::Command;
 
 use serde_json::{Value, json};
 use sn17_test_support::harness::{Client, Network, User};
@@ -53,6 +54,7 @@ fn keys_that_were_revoked_replaced_or_moved_stay_so() {
     operator.stdout("keys remove removed --yes");
     operator.stdout("keys move moved --no-team");
     let second = operator.stdout(&format!("keys replace {first}"));
+    let saved_admin_key = operator.admin_key();
     let admin_key = "a-new-admin-key-that-is-long-enough";
     operator.write("data/admin-key", admin_key);
 
@@ -67,7 +69,8 @@ fn keys_that_were_revoked_replaced_or_moved_stay_so() {
     let team_of =
         |owner| keys.as_array().unwrap().iter().find(|key| key["owner"] == owner).unwrap()["team"].clone();
     assert_eq!([team_of("kept"), team_of("moved")], [json!("props"), Value::Null]);
-    assert_eq!(operator.admin_key(), admin_key);
+    assert!(said.contains("admin-key has a new key"), "{said}");
+    assert!(![saved_admin_key, admin_key.to_owned()].contains(&operator.admin_key()));
 }
 
 #[test]
@@ -261,6 +264,19 @@ fn a_standby_that_has_run_later_does_not_bring_back_a_replaced_admin_key() {
     add_key(&operator, "--owner visitor --data standby");
     assert!(restore(&operator, "newer --data standby").contains("admin-key has a new key"));
     assert_ne!(operator.read_text("standby/admin-key").trim(), replaced);
+}
+
+#[test]
+fn a_copy_that_has_run_later_does_not_bring_back_a_replaced_admin_key() {
+    let (operator, _) = with_revoked_key();
+    let replaced = operator.admin_key();
+    let copied = Command::new("cp").arg("-a").args(["data", "copy"].map(|name| operator.path(name))).status();
+    assert!(copied.unwrap().success());
+    operator.write("data/admin-key", "7".repeat(64));
+    operator.stdout("backup newer");
+    add_key(&operator, "--owner visitor --data copy");
+    assert!(restore(&operator, "newer --data copy").contains("admin-key has a new key"));
+    assert_ne!(operator.read_text("copy/admin-key").trim(), replaced);
 }
 
 #[test]
