@@ -108,7 +108,7 @@ pub trait Ledger: Records {
     }
 
     /// The tasks of an API key (see `sn17_core::index::owned_entry`), latest first: at most `limit` that are older than
-    /// `before`. MUST leave out tasks that have expired at `now`. May leave out tasks that an earlier release accepted.
+    /// `before`. MUST leave out tasks that have expired at `now`. May leave out tasks that were stored without that entry.
     async fn tasks_of(
         &self,
         now: UnixMs,

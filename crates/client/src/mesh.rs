@@ -142,7 +142,7 @@ impl MeshArgs {
         }
     }
 
-    /// Identifies the options in a list's journal. Options that 0.6.0 has are written as that release writes them.
+    /// Identifies the options in a list's journal. The text must stay stable, or saved files would count as outdated.
     pub(crate) fn description(self) -> String {
         let Self { triangles, size, height, origin, texture_size, texture_format, rebuild } = self;
         let other_origin = self.options().origin.filter(|origin| *origin != mesh_export::Origin::Base);

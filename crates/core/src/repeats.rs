@@ -24,7 +24,7 @@ pub const RECENT_MAX: usize = 1024;
 
 /// The first byte of [`Recent::to_bytes`]. It changes with the layout, and with what a profile measures.
 const FORMAT: u8 = 2;
-/// That of release 0.4, whose entries end before the meaning.
+/// The first byte of stored data whose entries end before the meaning.
 const FORMAT_WITHOUT_MEANING: u8 = 1;
 const ENTRY_BYTES: usize = 16 + 8 + Subject::BYTES + Profile::BYTES + Meaning::BYTES;
 

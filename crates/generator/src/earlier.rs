@@ -25,7 +25,7 @@ pub(crate) struct Earlier {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
-    /// The same generator, with the built-in preset of an earlier release.
+    /// The same generator, with a built-in preset from `presets/superseded`.
     Superseded,
     Changed,
     /// The journal does not say what its generator was, so its tasks can only wait.

@@ -454,7 +454,7 @@ impl Job {
         let Some(journal) = &self.journal else { return };
         for Entry { mut job, is_abandoned } in journal.entries() {
             let is_first_try = job.state != JobState::Cancelling;
-            // Release 0.5 did not count a job's calls.
+            // A stored job may lack the count of its calls.
             let is_paid_for = is_first_try && (job.sent > 0 || self.is_paid() && job.is_open());
             if current == Some(&job.task) || !is_abandoned && !is_gone(&job.task, is_paid_for) {
                 continue;

@@ -310,7 +310,7 @@ impl DataFolder {
         write_whole(&self.root.join(JUDGED_BY), format!("{}\n", name.get_name()).as_bytes())
     }
 
-    /// The policy of the last start. Earlier releases saved only its kind, and only for some networks.
+    /// The policy of the last start. A folder may have only the policy's kind, or no note of it at all.
     pub fn policy(&self) -> anyhow::Result<Option<Request>> {
         let file = self.root.join(SAVED_POLICY);
         if self.has(SAVED_POLICY) {

@@ -87,7 +87,7 @@ fn with_whole_path(models: Choice) -> Choice {
 async fn noted(folder: &DataFolder, app: &App, data: &Path) -> anyhow::Result<Option<Choice>> {
     let (noted, file) = (folder.models()?, folder.models_file());
     if let Some(Choice::Folder(models)) = noted {
-        // Earlier releases have noted it as it was typed, most likely beside the data folder.
+        // The note may have a relative path, most likely of a folder beside the data folder.
         let places = [models.clone(), data.join("..").join(&models)];
         let place = places.into_iter().find(|place| place.is_dir());
         let place = place.with_context(|| {

@@ -45,7 +45,7 @@ pub struct SideRecord {
     pub score: Option<f64>,
     /// Whether the score was computed with synthetic model weights.
     pub synthetic: bool,
-    /// The models that made the score, see `ModelSet::name` in `sn17_core`; `None` if there is no score, and in records of release 0.1.
+    /// The models that made the score, see `ModelSet::name` in `sn17_core`; `None` if there is no score, or the record names none.
     pub models: Option<String>,
     /// Its rating before the duel.
     pub glicko_before: f64,

@@ -68,7 +68,7 @@ pub struct MinerEntry {
     /// The instant from which the time to the next removal from `passes` is measured, in Unix milliseconds.
     pub passes_at_ms: u64,
     /// When the last accepted result that synthetic models have scored was received, in Unix seconds; 0 if there was none.
-    /// Left out if nobody knows, as in exports of release 0.1.
+    /// Left out if unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_synthetic: Option<u64>,
     /// Its last duels, oldest first, at most [`HISTORY_MAX`].

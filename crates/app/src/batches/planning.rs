@@ -108,7 +108,7 @@ pub(super) async fn refresh_awaited_versions(app: &App, assets: &mut [Asset]) ->
     Ok(())
 }
 
-/// A list without a seed or generator column must not erase those settings of an asset of release 0.7.0.
+/// A list without a seed or generator column must not erase the settings of an asset that has them only in its task.
 async fn upgrade_assets(app: &App, assets: &mut [Asset]) -> PortResult<()> {
     let mut lookups = Vec::new();
     for (place, asset) in assets.iter().enumerate() {

@@ -31,7 +31,7 @@ const PLACE_SECS: u64 = 24 * 3600;
 const GRACE_SECS: u64 = 600;
 /// Number of latest duels among which winners are looked for.
 const CANDIDATES: usize = 48;
-/// The blob in which releases up to 0.4 kept the places.
+/// The blob in which a store may hold the places instead of in a record.
 const FORMER_PLACES: &str = "submissions/gallery.json";
 
 /// The winner of a duel whose prompt is a text. Pictures are not published, so nobody could ask for the same again.

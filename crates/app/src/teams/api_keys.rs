@@ -204,7 +204,7 @@ impl App {
     ///
     /// # Errors
     ///
-    /// See [`AddKeyError`]. A key from an earlier release stays valid even if its owner's name would now be rejected.
+    /// See [`AddKeyError`]. The owner's name is checked only here, so a stored key is valid with any name.
     pub async fn add_key(&self, owner: &str, limits: KeyLimits) -> Result<NewKey, AddKeyError> {
         check_owner(owner)?;
         Ok(store_key(self, random_key(self), owner, limits, None).await?)

@@ -26,7 +26,7 @@ impl Progress {
     /// hold up the others.
     pub(super) fn of(folder: &Folder, all: usize) -> Self {
         let mut rows: Vec<Row> = (1..=all).filter_map(|number| folder.read_row(number)).collect();
-        // Earlier versions have kept the failures of a generator that never ran.
+        // If no row has an object, the generator may never have run, so its stored failures do not count.
         if !rows.iter().any(Row::has_object) {
             rows.clear();
         }

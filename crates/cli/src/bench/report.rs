@@ -17,7 +17,7 @@ use super::prompt::{Prompt, short_hash};
 use super::row::Row;
 use super::summary::{Mean, Summary};
 
-/// Raised only for a change that earlier versions would misread; they ignore members that they do not know.
+/// Raised only for a change that a reader of this format would misread. Readers ignore unknown fields.
 const FORMAT: u64 = 1;
 /// Number of reasons that the table shows.
 const REASONS_SHOWN: usize = 8;
@@ -89,7 +89,7 @@ impl Settings {
         self
     }
 
-    /// Earlier versions have left secrets in the names.
+    /// The generator names in a stored report may contain secrets.
     pub(super) fn hide_secrets(&mut self) {
         self.generator = self.generator.iter().map(|typed| name::of(typed)).collect();
     }

@@ -73,7 +73,7 @@ impl Row {
         matches!(self.verdict, Verdict::Accepted | Verdict::Refused)
     }
 
-    /// A generator's error may repeat its address, and so did those of earlier versions.
+    /// A generator's error may repeat its URL, also in a stored row.
     pub(super) fn hide_secrets(&mut self) {
         self.reason = self.reason.as_deref().map(address::shown_in);
     }

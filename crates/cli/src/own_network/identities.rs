@@ -72,7 +72,7 @@ impl Record for Notes {
 enum Sign {
     NameAndGenerator,
     GivenName,
-    /// Release 0.5.0 noted nothing, and derived a hotkey from the name if there was one.
+    /// The miner has no note, and its hotkey is derived from its name.
     HotkeyOfName,
     /// A stack's function ran a generator of this name.
     NameInStack,
@@ -258,8 +258,8 @@ fn spellings(generator: &str) -> Vec<String> {
     all
 }
 
-/// Whether a miner without a note is one that release 0.5.0 has run. It called those by `--name` or by their generator's kind, with
-/// a number if that was taken.
+/// Whether a miner without a note has a hotkey that is derived from its name. Such a miner is named by `--name` or by its
+/// generator's kind, with a number if that name was taken.
 fn is_of_release_0_5(folder: &DataFolder, hotkey: Hotkey, name: &str) -> anyhow::Result<bool> {
     let numbered = name.rsplit_once('-').filter(|(_, number)| number.parse::<u16>().is_ok());
     for label in [name].into_iter().chain(numbered.map(|(label, _)| label)) {

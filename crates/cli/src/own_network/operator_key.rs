@@ -1,7 +1,7 @@
 //! The API key that `serve` logs its user in with. Objects belong to a key, so it has to move with the data folder.
 //!
-//! A new key follows from the store and the folder's secret. Release 0.5.0 made a random one, and saved it only in the home
-//! folder; that one is copied into the data folder.
+//! A new key follows from the store and the folder's secret. A network may also have a random key that is saved only in the
+//! home folder. That key is copied into the data folder.
 
 use std::cmp::Reverse;
 

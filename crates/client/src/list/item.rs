@@ -234,7 +234,7 @@ impl Item {
         of_task.rfind(|file| file.overruling == object.choice.overruling && folder.has(&file.name))
     }
 
-    /// The existing file whose name the row keeps. Earlier releases may have saved several numbered files for one row.
+    /// The existing file whose name the row keeps. A journal may list several numbered files for one row.
     pub(super) fn own_file(&self, folder: &Folder) -> Option<&SavedFile> {
         let extension = self.format.ending();
         let plain_name = format!("{}.{extension}", self.stem);
@@ -249,8 +249,8 @@ impl Item {
         with_name.min_by_key(|file| file.name != plain_name)
     }
 
-    /// The file that release 0.6.0 saved for the row, even if it is deleted or has another format. `None` once a later release,
-    /// which records hashes, has saved a file for the row, or if keeping the name would displace a file of the user's.
+    /// The row's file that the journal lists without hashes, even if it is deleted or has another format. `None` once a file
+    /// with hashes is saved for the row, or if keeping the name would displace a file of the user's.
     pub(super) fn legacy_file(&self, folder: &Folder) -> Option<&SavedFile> {
         if self.job.files.iter().any(|file| !file.hashes.is_empty()) {
             return None;
@@ -268,8 +268,8 @@ impl Item {
         self.file_of(&self.job.object.as_ref()?.task, folder)
     }
 
-    /// Earlier releases ignored a list's mesh columns. Their files, which the user may have edited, count as having the row's
-    /// settings until those change. Returns whether the row has such a file.
+    /// A journal may list files that were saved without the row's mesh settings. The user may have edited them, so they count
+    /// as having those settings until the settings change. Returns whether the row has such a file.
     pub(super) fn keep_unscaled_files(&mut self, common: Saved) -> bool {
         let common = common.description();
         let own = self.format.description();
@@ -339,7 +339,7 @@ pub(super) fn pair(items: &mut [Item], jobs: Vec<Job>, list_tag: &str, receipts:
     let rowless: Vec<Job> = unpaired.into_values().flatten().collect();
     inherit_files(items, &rowless, list_tag);
     for item in items.iter_mut().filter(|item| item.job.asset.is_none()) {
-        // Earlier releases converted names to lower case, and an engine may refer to those files.
+        // A saved file may have the row's name in lower case, and an engine may refer to that file.
         let slug = stem_of_prompt(&item.title);
         if item.job.files.iter().any(|file| file.stem == slug) {
             item.stem = slug;
@@ -348,7 +348,7 @@ pub(super) fn pair(items: &mut [Item], jobs: Vec<Job>, list_tag: &str, receipts:
     rowless
 }
 
-/// Earlier releases took check boxes and most bullets for a part of the prompt. The row keeps the object that was paid for.
+/// A stored job's prompt may include the line's check box or bullet. The row keeps the object that was paid for.
 fn pair_as_marked_line(item: &mut Item, unpaired: &mut BTreeMap<String, Vec<Job>>) {
     let Some(prompt) = item.wish.prompt.as_ref().filter(|_| item.wish.labels.name.is_none()) else { return };
     for line in sn17_lists::marked_lines(prompt) {
@@ -380,7 +380,7 @@ pub(super) fn inherit_files(items: &mut [Item], rowless: &[Job], list_tag: &str)
         if let Some(latest) = jobs.last().filter(|_| item.job.files.is_empty()) {
             item.job.files.clone_from(&latest.files);
         }
-        // Earlier releases saved a correction as `chair-2`. The row takes `chair` back from its earlier job.
+        // A journal may list a correction as `chair-2`. The row takes `chair` back from its earlier job.
         for file in jobs.iter().flat_map(|job| &job.files) {
             if !file.is_numbered() && !item.has_written(&file.name) {
                 item.job.files.insert(0, file.clone());

@@ -140,16 +140,16 @@ pub(super) struct SavedFile {
     pub(super) warnings: Vec<Warning>,
     #[serde(default)]
     pub(super) task: String,
-    /// The command's format, without the row's own settings. Earlier releases had no such settings, and leave this empty.
+    /// The command's format, without the row's own settings. Empty if the journal lacks this field.
     #[serde(default)]
     pub(super) requested_format: String,
-    /// The hotkey of the result's miner. Earlier releases did not record it.
+    /// The hotkey of the result's miner. A journal may lack this field.
     #[serde(default)]
     pub(super) hotkey: Option<String>,
     /// The number of the asset's version. `None` outside a batch.
     #[serde(default)]
     pub(super) version: Option<u32>,
-    /// The hashes of the file and its companions as they were written, by name. Earlier releases recorded none.
+    /// The hashes of the file and its companions as they were written, by name. A journal may lack them.
     #[serde(default)]
     pub(super) hashes: BTreeMap<String, String>,
 }
@@ -198,7 +198,7 @@ impl Job {
         self.labels.tags.first().is_some_and(|own| is_same_list_name(own, tag))
     }
 
-    /// Earlier releases kept only the files of the job's own task, and did not name that task again.
+    /// A stored file or object that names no task belongs to the job's own task.
     fn name_tasks(&mut self) {
         let of_files = self.files.iter_mut().map(|file| &mut file.task);
         for task in of_files.chain(self.object.as_mut().map(|object| &mut object.task)) {

@@ -78,7 +78,7 @@ fn companions_of(folder: &Folder, file: &SavedFile) -> anyhow::Result<Vec<String
             .cloned()
             .collect());
     }
-    // Earlier releases did not record the companions.
+    // Without hashes, the journal does not list the companions, so they are found by name.
     let prefix = format!("{}.", companion_stem(&file.name));
     let mut companions = Vec::new();
     for entry in

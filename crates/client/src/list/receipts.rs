@@ -25,7 +25,7 @@ pub(super) struct LastRun {
 #[derive(Debug, Default)]
 pub(super) struct Receipts {
     file: String,
-    /// `None` if the list has not used a batch here, or only with release 0.7.0.
+    /// `None` if the list has not used a batch here, or if the stored receipts lack this field.
     pub(super) last_run: Option<LastRun>,
     /// The assets that only other lists or sheets have submitted from this folder.
     foreign: BTreeSet<AssetId>,

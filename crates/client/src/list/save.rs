@@ -94,7 +94,7 @@ fn has_same_content(saved: &SavedFile, wanted: &SavedFile) -> bool {
 
 /// Whether a row's new file takes the place of one of the row's files. Files in other formats stay.
 fn replaces(new: &SavedFile, old: &SavedFile, extension: &str) -> bool {
-    // Earlier releases kept a numbered file for each result, and an engine may use any of those files.
+    // Files without hashes may be numbered, one for each result, and an engine may use any of them.
     let is_same_result =
         (&old.task, &old.overruling, &old.format) == (&new.task, &new.overruling, &new.format);
     let has_former_name = old.has_extension(extension) && (is_same_result || !old.hashes.is_empty());

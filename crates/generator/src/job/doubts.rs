@@ -77,7 +77,7 @@ impl Attempt<'_, '_> {
         let count = earlier.map_or(0, |missing| missing.count).saturating_add(1);
         self.progress.missing = Some(Missing { absence, since, count });
         let responses = Repeated { count, lasted: since.elapsed().unwrap_or_default() };
-        // Release 0.5 did not record when a job was paid for.
+        // A stored job may lack the time of its payment.
         let is_gone = is_job_gone(absence, responses, self.progress.age().unwrap_or(responses.lasted));
         if is_gone {
             // If the job reappears, a retry wants its result.

@@ -123,7 +123,7 @@ impl Journal {
         if self.load(job)?.is_some_and(is_overtaken) {
             return Err(earlier_lost_response());
         }
-        // What was reserved yesterday is sent today, and counts today. A job of release 0.5 has reserved nothing.
+        // What was reserved yesterday is sent today, and counts today. A stored job may have reserved nothing.
         let today = self.calls().map_err(unusable)?;
         if job.reserved.day != today.day || job.reserved.count == 0 {
             let count = job.reserved.count.max(1);

@@ -51,7 +51,7 @@ impl Job {
         self.steps_of(job)?.get(job.step)
     }
 
-    /// `None` for a ComfyUI workflow, and for a job of a release that did not record its pipeline.
+    /// `None` for a ComfyUI workflow, and for a stored job that does not name its pipeline.
     fn steps_of(&self, job: &Progress) -> Option<&[Step]> {
         match job.pipeline.as_str() {
             "text" => Some(&self.steps.text),

@@ -70,7 +70,7 @@ pub(super) struct Progress {
     pub(super) bad_files: BTreeSet<PathBuf>,
     #[serde(default)]
     pub(super) warnings: Vec<Warning>,
-    /// Release 0.5 wrote these two in place of a state.
+    /// A stored job may have these two fields in place of a state.
     #[serde(default, skip_serializing)]
     pub(super) is_sent: bool,
     #[serde(default, skip_serializing)]
@@ -101,7 +101,7 @@ impl Progress {
         Self { task: task.id.clone(), seed: task.seed, ..Self::default() }
     }
 
-    /// With the state that a file of release 0.5 stands for.
+    /// Derives the state of a job that was stored without one.
     pub(super) fn upgraded(self, has_result: bool) -> Self {
         let state = if self.is_released {
             JobState::Cancelling

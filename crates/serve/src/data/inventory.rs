@@ -159,7 +159,7 @@ impl Inventory {
         }
         for Pictures { of: of @ (task, hotkey), published, are_certain } in &self.pictures {
             let preview = |ending| format!("previews/{task}/{}.{ending}", ss58::encode(hotkey));
-            // The last is how earlier releases have stored them.
+            // A store may also have a preview as `grid.png`.
             let names = published.iter().cloned().chain(["pictures", "grid.png"].map(preview));
             let places: Vec<PathBuf> = names.map(|name| file(&name)).collect();
             let were_made = *are_certain || self.accepted.get(of).is_some_and(|(_, were_made)| *were_made);

@@ -36,8 +36,8 @@ pub(super) fn check(store: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A file or folder of another user below this folder that this process may not write. An earlier version may have left some
-/// when root started it.
+/// A file or folder of another user below this folder that this process may not write. A start as root may have left
+/// some.
 fn closed_to_us(folder: &Path, own: u32) -> io::Result<Option<PathBuf>> {
     for entry in fs::read_dir(folder)
         .map_err(|error| io::Error::new(error.kind(), format!("{}: {error}", folder.display())))?

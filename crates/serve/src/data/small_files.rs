@@ -24,7 +24,7 @@ impl DataFolder {
     /// Fails unless the API keys' secret is there and is the one that its hash was made of.
     pub fn check_key_secret(&self) -> anyhow::Result<()> {
         let hash = hex::encode(sn17_app::sha256(&self.read_key_secret()?));
-        // Early releases have written none.
+        // A valid folder may lack this file.
         let is_changed = self.has(SECRET_HASH) && self.read(SECRET_HASH)? != hash;
         anyhow::ensure!(!is_changed, self.changed_secret());
         Ok(())
@@ -94,7 +94,7 @@ impl DataFolder {
             Ok(None) if has_real_scores && !self.has(STARTED_WITH) => {
                 faults.push(self.finding(SCORED_BY, "is missing: a start that scores needs --models", false));
             }
-            // Earlier releases have noted a folder as it was typed.
+            // The note may have a relative path.
             Ok(Some(Choice::Folder(models))) if models.is_relative() => {
                 let what = format!(
                     "names `{}`, which is neither a set of models nor an absolute path",

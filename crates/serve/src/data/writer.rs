@@ -55,7 +55,7 @@ impl DataFolder {
         ))
     }
 
-    /// Releases up to 0.8.0 write no note.
+    /// `None` if the folder has no readable note.
     fn writer(&self) -> Option<Version> {
         self.read(WRITTEN_BY).ok()?.parse().ok()
     }

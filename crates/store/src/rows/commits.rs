@@ -75,7 +75,7 @@ pub(super) fn begin_note(store: &Path) -> io::Result<()> {
     File::open(store)?.sync_all()
 }
 
-/// The number in the note; 0 for any other text. None in a store that only releases without the note have opened.
+/// The number in the note; 0 for any other text. None if the store has no note.
 pub(super) fn noted(store: &Path) -> Option<u64> {
     let text = fs::read(store.join(NOTE)).ok()?;
     let number = String::from_utf8_lossy(&text).split(' ').next().and_then(|number| number.parse().ok());

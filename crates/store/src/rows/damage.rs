@@ -70,7 +70,7 @@ impl Damage {
 pub enum Found {
     /// No store, or one whose creation was interrupted.
     Nothing,
-    /// A store without a commit. If it does not count its commits, as those of earlier releases, it may have lost them all.
+    /// A store without a commit. If it does not count its commits, it may have lost them all.
     Unused {
         is_counted: bool,
     },

@@ -48,10 +48,10 @@ pub struct Asset {
     pub is_addition: bool,
     /// The prompt or image that the asset asks for, and the hash of `settings`.
     pub listed: Fingerprint,
-    /// The row's own generator settings. `None` until an asset of release 0.7.0 is [upgraded](Self::upgrade).
+    /// The row's own generator settings. A stored asset may lack them until it is [upgraded](Self::upgrade).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub settings: Option<GeneratorSettings>,
-    /// The flags with which a list last ordered the asset. Release 0.7.0 did not record the flags.
+    /// The flags with which a list last ordered the asset. A stored asset may lack this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flags: Option<GeneratorSettings>,
     /// The row's own tags, which the list may remove again.
@@ -62,7 +62,7 @@ pub struct Asset {
     pub common_tags: Vec<String>,
     #[serde(default)]
     pub mesh: MeshSettings,
-    /// Release 0.7.0's copy of the mesh settings in the list's row.
+    /// A copy of the mesh settings in the list's row, which a stored asset may have until it is upgraded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) listed_mesh: Option<MeshSettings>,
     /// Ordered by when each version was added or selected.
@@ -84,7 +84,7 @@ pub struct Version {
     pub created: UnixMs,
     pub created_by: String,
     pub order: Order,
-    /// What the task was asked for, by the row and by flags. Release 0.7.0 recorded only the `fingerprint` and the `order`.
+    /// What the task was asked for, by the row and by flags. A stored version may have only the `fingerprint` and the `order`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub settings: Option<GeneratorSettings>,
     /// The batch's `run` when the asset last chose this version. A later cancellation withdraws the wish.
@@ -115,7 +115,7 @@ pub struct Version {
     /// The SS58 address of that result's miner.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hotkey: Option<String>,
-    /// The names of the generators with a result, the best result's generator first. Releases up to 0.8.0 recorded none.
+    /// The names of the generators with a result, the best result's generator first. A stored version may lack them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub makers: Vec<String>,
     pub failure: Option<String>,

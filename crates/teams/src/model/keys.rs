@@ -82,7 +82,7 @@ impl Record for BatchListing {
 }
 
 /// Rows with different names ask for different objects, even if they have the same prompt. The name is reduced to lower-case
-/// words, because folders of release 0.6.0 have such names.
+/// words, because a list's folder may have the name only in that form.
 pub fn ordered_row(owner: KeyHash, name: &str, row: &Fingerprint) -> RecordKey<OrderedRow> {
     RecordKey::new(hex_hash(&[
         &owner.0,

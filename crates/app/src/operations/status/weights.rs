@@ -31,7 +31,7 @@ pub struct ChainWeights {
 pub(super) struct WeightsNote {
     #[serde(flatten)]
     pub(super) shown: ChainWeights,
-    /// None in the records of release 0.5.0.
+    /// A stored note may lack this field.
     watch: Option<Watch>,
 }
 

@@ -1,4 +1,4 @@
-//! Takes over the files and tasks that belong to no batch, because they are from an earlier release or their batch was deleted.
+//! Takes over the files and tasks that belong to no batch, because they were made without one or their batch was deleted.
 
 use std::collections::BTreeSet;
 

@@ -317,7 +317,7 @@ impl ListRun<'_> {
         }
         for (index, (item, found)) in linked.into_iter().zip(found).enumerate() {
             let Some(link) = &item.link else { continue };
-            // The job may be from an earlier release, or from a batch that this list has left. Another list keeps its files.
+            // The job may belong to no batch, or to a batch that this list has left. Another list keeps its files.
             let mut candidates = Vec::from_iter(link.action.map(|_| index));
             let versions = link.body.iter().flat_map(|asset| asset.versions.iter().rev());
             candidates.extend(versions.filter_map(|version| by_task.get(&version.task)));
@@ -339,7 +339,7 @@ fn list_row(item: &Item, settings: &Settings, folder: &Folder) -> ListRow {
     let saved = item.job.task.as_ref().and_then(|task| item.file_of(task, folder));
     // The network finds the tasks of its batches itself. A user who moves the list to another batch takes all of them along.
     let names_task = item.job.asset.is_none() || settings.new_batch || settings.batch.is_some();
-    // An engine may refer to the file that an earlier release has named.
+    // An engine may refer to a file that was saved without a batch, so the asset takes that file's name.
     let adopted =
         item.own_file(folder).or_else(|| item.legacy_file(folder)).filter(|_| item.job.asset.is_none());
     ListRow {

@@ -100,7 +100,7 @@ impl ListRun<'_> {
         self.receipts.write(&self.folder, LastRun { batch: id, receipts })
     }
 
-    /// A killed run of an earlier release may have created the row's task. Its idempotency key finds that task.
+    /// A killed run may have created the row's task outside a batch. Its idempotency key finds that task.
     async fn recover_unanswered(&mut self, place: usize) -> anyhow::Result<()> {
         let item = &self.items[place];
         if item.job.unanswered.is_none() || item.state != State::ToMake || self.pace.hold.is_some() {

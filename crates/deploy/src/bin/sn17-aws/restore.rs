@@ -132,7 +132,7 @@ pub(crate) fn run(release: &Release, RestoreArgs { backup, mut deploy }: Restore
 
 /// Carries the backup's version into the table, so that the warning about newer data outlasts the restore.
 fn note_writer(cloud: &Cloud, table: &Table<'_>, backup: &Path) -> anyhow::Result<()> {
-    // Backups of releases up to 0.8.0 name no version.
+    // A backup may name no version.
     let Ok(version) = fs::read_to_string(backup.join(WRITTEN_BY)) else { return Ok(()) };
     table_format::note_writer(&cloud.account, &table.name, version.trim())
 }
@@ -230,7 +230,7 @@ fn policy_of(
         Some(name) => return Ok(Some(name)),
         None => {}
     }
-    // Earlier releases saved only the kind. The check of the backup has named a damaged note already.
+    // A backup may have only the policy's kind. The check of the backup has named a damaged note already.
     let noted = small_file(backup, POLICY_KIND)?.as_deref().and_then(PolicyKind::named);
     let kind = noted.map_or_else(|| recognise(backup), Ok)?;
     Ok((kind == PolicyKind::OnDemand).then(|| policy::ON_DEMAND.to_owned()))

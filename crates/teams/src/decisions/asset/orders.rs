@@ -66,7 +66,7 @@ impl Search {
         request: &Request,
         includes_other_settings: bool,
     ) -> Self {
-        // Release 0.7.0 recorded an order under the file name.
+        // A stored order may be keyed by the file name instead of the title.
         let exact = [title, &asset.file].map(|name| keys::ordered_row(owner, name, &request.fingerprint()));
         let general = includes_other_settings.then(|| key(owner, title, &request.content));
         Self { asset: asset.id, keys: distinct_keys(exact.into_iter().chain(general)) }

@@ -291,7 +291,7 @@ fn asks_for_the_same(row: &ValidRow, last: &Receipt) -> bool {
     row.fields().filter(|field| field.is_part_of_request()).all(is_same)
 }
 
-/// A batch of release 0.7.0 has no sheet, and belongs to any sheet until one has continued the batch.
+/// A stored batch that names no sheet belongs to any sheet until one has continued the batch.
 pub(super) fn is_other_sheet(batch: &Batch, request: &PlanRequest) -> bool {
     let is_own = request.sheet.as_ref().is_some_and(|sheet| batch.sheets.contains(sheet));
     !is_own && batch.sheets.iter().any(|sheet| request.other_sheets.contains(sheet))

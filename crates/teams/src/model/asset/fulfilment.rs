@@ -22,7 +22,7 @@ impl Version {
         let has_settings = if let Some(used) = &self.settings {
             asked.are_fulfilled_by(used)
         } else {
-            // The seed and the options of release 0.7.0's flags are unknown. They count as equal, so that nothing is paid again.
+            // Without `settings`, the flags' seed and options are unknown. They count as equal, so that nothing is paid again.
             let own = request.own.hash();
             let used = GeneratorSettings { generators: self.order.generators.clone(), ..asked.clone() };
             let fulfils_row = own.is_empty() || own == self.fingerprint.settings;

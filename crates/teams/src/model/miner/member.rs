@@ -15,7 +15,7 @@ pub enum Member {
         until: UnixMs,
     },
     Joined(JoinedMember),
-    /// Left by an interrupted removal in a release up to 0.6.0. Removing the miner again completes that removal.
+    /// A stored member whose removal was interrupted. Removing the miner again completes that removal.
     Leaving {
         hotkey: Hotkey,
     },

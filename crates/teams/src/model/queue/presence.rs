@@ -57,7 +57,7 @@ pub struct Presence {
     pub until: UnixMs,
     pub(crate) abilities: Abilities,
     pub(crate) rating: f64,
-    /// The standard deviation of its rating. Release 0.6.0 did not store it.
+    /// The standard deviation of its rating. A stored record may lack this field.
     #[serde(default)]
     pub(crate) deviation: f64,
     /// Whether a comparison stands behind its rating.
