@@ -1,7 +1,7 @@
 //! `sn17 restore`.
 
 use std::fs::{self, File, TryLockError};
-use std::io::BufReader;
+use std::io::{self, BufReader, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
@@ -212,6 +212,11 @@ impl Restore<'_> {
         for other in self.previous.folders() {
             match previous::access(&other, draft, now) {
                 Ok(access) => others.push(access),
+                Err(error) if is_disk_full(&error) => {
+                    return Err(error.context(
+                        "the disk has no room to read the replaced network's revocations: free some space",
+                    ));
+                }
                 Err(error) => {
                     let store = other.ledger().display().to_string();
                     notes.push(format!("warning: the revocations in {store} cannot be read: {error:#}"));
@@ -258,5 +263,26 @@ impl Restore<'_> {
             }
         };
         Ok(Some(note.to_owned()))
+    }
+}
+
+/// A full disk says nothing about the store, whose revocations must then not be skipped.
+fn is_disk_full(error: &anyhow::Error) -> bool {
+    let mut causes = error.chain().filter_map(|cause| cause.downcast_ref::<io::Error>());
+    causes.any(|cause| matches!(cause.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded))
+}
+
+#[cfg(test)]
+mod tests {
+    use sn17_store::OpenError;
+
+    use super::*;
+
+    #[test]
+    fn a_full_disk_during_an_upgrade_is_not_taken_for_damage() {
+        let failure =
+            |kind| OpenError::Format { path: "ledger".into(), source: io::Error::from(kind).into() };
+        assert!(is_disk_full(&failure(ErrorKind::StorageFull).into()));
+        assert!(!is_disk_full(&failure(ErrorKind::InvalidData).into()));
     }
 }

@@ -85,18 +85,19 @@ impl DataFolder {
     }
 
     fn keep_common_neurons(&self, mut own: Vec<Neuron>, others: &[Neuron]) -> anyhow::Result<Option<String>> {
+        if own == others {
+            return Ok(None);
+        }
         let count = own.len();
         own.retain(|neuron| others.iter().any(|other| other.hotkey == neuron.hotkey));
         if own.len() < count {
             write_whole(&self.metagraph(), &serde_json::to_vec_pretty(&Metagraph::of(&own))?)?;
         }
         let left_out = count + others.len() - 2 * own.len();
-        Ok((left_out > 0).then(|| {
-            format!(
-                "{METAGRAPH} has only the hotkeys that both the replaced network and the backup register ({left_out} left out): \
-                 replace the file with the current metagraph"
-            )
-        }))
+        Ok(Some(format!(
+            "{METAGRAPH} has the backup's uids and stakes, and only the hotkeys that the replaced network registers too \
+             ({left_out} left out): replace the file with the current metagraph"
+        )))
     }
 
     /// Whether the folder has all of its policy. Earlier releases saved only the kind.

@@ -51,9 +51,8 @@ pub(crate) fn upgrade(folder: &Path, format: u8, steps: &[Step]) -> Result<(), F
     // `folder` may be a link to another disk than the draft's.
     let free = draft.parent().and_then(free_bytes).map(|free| free / 1_000_000);
     if let Some(free) = free.filter(|free| *free < needed) {
-        return Err(
-            format!("the upgrade to format {to} needs {needed} MB of disk, and {free} are free").into()
-        );
+        let message = format!("the upgrade to format {to} needs {needed} MB of disk, and {free} are free");
+        return Err(io::Error::new(io::ErrorKind::StorageFull, message).into());
     }
     tracing::info!(megabytes, "upgrading the store from format {format} to {to}");
     if let Err(error) = write_draft(folder, draft, format, steps) {
