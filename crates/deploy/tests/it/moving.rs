@@ -111,11 +111,14 @@ fn a_key_that_one_stack_has_revoked_stays_revoked_in_the_next() {
     let first = operator.deployed();
     let revocation = format!("DELETE /admin/keys/{prefix}");
     assert_eq!(first.send(&revocation, ("accept", "application/json"), &Value::Null).0, 200);
+    let admin_secret = operator.stack().physical_id(&operator.account, "AdminKeySecret").unwrap();
+    operator.account.set_secret(&admin_secret, &"7".repeat(64)).unwrap();
 
     let next = Operator::of("revoked", "ap-southeast-2");
     let saved = operator.path("saved");
     next.succeeds(&format!("sn17-aws restore {} Worker=none", saved.display()), "is revoked");
     assert_eq!(next.deployed().send("GET /v1/usage", ("x-api-key", OF_FOLDER.key), &Value::Null).0, 401);
+    assert_ne!(&*next.deployed().admin_key, operator.read("data/admin-key").trim());
 }
 
 #[test]

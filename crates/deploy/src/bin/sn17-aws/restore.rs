@@ -31,6 +31,7 @@ use crate::folder::{
     self, ADMIN_KEY, BLOBS, HOTKEY, POLICY, POLICY_KIND, SAVED_PAID_JOBS, SAVED_POLICY, SCORED_BY, SECRET,
     SUMS, WRITTEN_BY, entries,
 };
+use crate::revocations::Withdrawn;
 use crate::table::Table;
 use crate::{generators, pause, revocations};
 
@@ -90,12 +91,14 @@ pub(crate) fn run(release: &Release, RestoreArgs { backup, mut deploy }: Restore
         println!("{name} is restored from {shown} already, at {}", stack.output("Url")?);
         return Ok(());
     }
-    let revocations = revocations::find(cloud, &backup, &secret_of(&backup)?)?;
+    let admin_key = small_file(&backup, ADMIN_KEY)?;
+    let Withdrawn { revocations, is_admin_key_replaced } =
+        revocations::find(cloud, &backup, &secret_of(&backup)?, admin_key.as_deref())?;
     if mode != Mode::Restoring {
         claim(cloud, &stack, table)?;
     }
     let finish = || {
-        set_secrets(cloud, &stack, &backup)?;
+        set_secrets(cloud, &stack, &backup, admin_key.as_deref(), is_admin_key_replaced)?;
         // Functions read secrets only when a new version starts.
         let deployed = deploy.apply(release, account, preset, progress)?;
         let start =
@@ -253,18 +256,22 @@ fn secret_of(backup: &Path) -> anyhow::Result<KeySecret> {
     Ok(KeySecret::new(secret.with_context(|| format!("{SECRET} is not 64 hex digits"))?))
 }
 
-fn set_secrets(cloud: &Cloud, stack: &Stack, backup: &Path) -> anyhow::Result<()> {
+fn set_secrets(
+    cloud: &Cloud,
+    stack: &Stack,
+    backup: &Path,
+    admin_key: Option<&str>,
+    is_replaced: bool,
+) -> anyhow::Result<()> {
     let set = |id, text: &str| cloud.account.set_secret(&stack.physical_id(&cloud.account, id)?, text);
     set("ApiKeySecret", &key_secret_text(&secret_of(backup)?))?;
-    let Some(admin_key) =
-        small_file(backup, ADMIN_KEY)?.filter(|key| key.chars().count() >= ADMIN_KEY_CHARS_MIN)
-    else {
-        cloud
-            .progress
-            .say("secrets", "the stack keeps its admin key: the backup has none that is long enough");
-        return Ok(());
+    let reason = match admin_key.filter(|key| key.chars().count() >= ADMIN_KEY_CHARS_MIN) {
+        Some(admin_key) if !is_replaced => return set("AdminKeySecret", admin_key),
+        Some(_) => "another stack of this network has replaced the backup's key",
+        None => "the backup has none that is long enough",
     };
-    set("AdminKeySecret", &admin_key)
+    cloud.progress.say("secrets", &format!("the stack keeps its own admin key, because {reason}"));
+    Ok(())
 }
 
 fn fill(table: &Table<'_>, backup: &Path, mut done: Checkpoint, progress: Progress) -> anyhow::Result<()> {

@@ -23,8 +23,20 @@ use crate::cloud::Cloud;
 use crate::folder::DUMP;
 use crate::table::Table;
 
+/// What the network's other stacks have withdrawn.
+pub(crate) struct Withdrawn {
+    pub(crate) revocations: Revocations,
+    /// Whether a stack has another admin key than the backup, whose key may therefore have leaked.
+    pub(crate) is_admin_key_replaced: bool,
+}
+
 /// Compares the backup with every stack of the same network in the region. A stack that cannot be read does not stop the restore.
-pub(crate) fn find(cloud: &Cloud, backup: &Path, secret: &KeySecret) -> anyhow::Result<Revocations> {
+pub(crate) fn find(
+    cloud: &Cloud,
+    backup: &Path,
+    secret: &KeySecret,
+    admin_key: Option<&str>,
+) -> anyhow::Result<Withdrawn> {
     let now = (native::host().now)();
     let saved = transfer::access(BufReader::new(fs::File::open(backup.join(DUMP))?), now).context(DUMP)?;
     let warn = |what: &str, error: anyhow::Error| {
@@ -32,30 +44,31 @@ pub(crate) fn find(cloud: &Cloud, backup: &Path, secret: &KeySecret) -> anyhow::
     };
     let names =
         Stack::names_with(&cloud.account, plan::HOTKEY).map_err(|error| warn("this region's stacks", error));
-    let read =
-        |name: String| access_of(cloud, &name, secret, now).map_err(|error| warn(&name, error)).ok()?;
-    let others: Vec<AccessState> = names.unwrap_or_default().into_iter().filter_map(read).collect();
-    Ok(Revocations::since(&saved, &others))
+    let (mut others, mut is_admin_key_replaced) = (Vec::new(), false);
+    for name in names.unwrap_or_default() {
+        let mut read = || {
+            let stack = Stack::get(&cloud.account, &name)?;
+            let table = Table::new(cloud, stack.output("TableName")?);
+            let own = key_secret(&stack.secret(&cloud.account, "ApiKeySecret")?);
+            // An unfinished restore is no state of the network.
+            if key_secret_text(&own) == key_secret_text(secret) && table.mode()? != Mode::Restoring {
+                is_admin_key_replaced |=
+                    Some(stack.secret(&cloud.account, "AdminKeySecret")?.trim()) != admin_key;
+                others.push(access_of(cloud, &name, &table, now)?);
+            }
+            anyhow::Ok(())
+        };
+        read().unwrap_or_else(|error| warn(&name, error));
+    }
+    Ok(Withdrawn { revocations: Revocations::since(&saved, &others), is_admin_key_replaced })
 }
 
-/// `None` for the stack of another network, or for one whose restore is unfinished.
-fn access_of(
-    cloud: &Cloud,
-    name: &str,
-    secret: &KeySecret,
-    now: UnixMs,
-) -> anyhow::Result<Option<AccessState>> {
-    let stack = Stack::get(&cloud.account, name)?;
-    let table = Table::new(cloud, stack.output("TableName")?);
-    let own = key_secret(&stack.secret(&cloud.account, "ApiKeySecret")?);
-    if key_secret_text(&own) != key_secret_text(secret) || table.mode()? == Mode::Restoring {
-        return Ok(None);
-    }
+fn access_of(cloud: &Cloud, name: &str, table: &Table<'_>, now: UnixMs) -> anyhow::Result<AccessState> {
     let mut access = AccessState::new(now);
     cloud.progress.during("keys", &format!("reading the revocations of {name}"), |_| {
         table.read(|entries| Ok(entries.iter().try_for_each(|entry| entry.add_to(&mut access))?))
     })?;
-    Ok(Some(access))
+    Ok(access)
 }
 
 /// Applies the revocations to the restored table, while the stack still refuses all requests.
