@@ -69,9 +69,6 @@ pub enum RestoreRefusal {
     /// The miner is not in the metagraph.
     #[error("it is not registered here")]
     NotRegistered,
-    /// The miner has another uid in the metagraph. No longer a reason to refuse a standing.
-    #[error("it is registered at uid {0} here")]
-    OtherUid(u16),
     /// The rating cannot result from duels under this policy.
     #[error("its rating lies outside the policy's bounds")]
     Rating,
@@ -81,9 +78,6 @@ pub enum RestoreRefusal {
     /// More duels are won and drawn than were fought.
     #[error("it has won and drawn more duels than it fought")]
     Duels,
-    /// An accepted result, a duel or the time of an empty result lies in the future. No longer a reason to refuse a standing.
-    #[error("it has a timestamp in the future")]
-    Ahead,
     /// The cooldown is longer than any rule allows.
     #[error("its cooldown ends more than a year from now")]
     Cooldown,
