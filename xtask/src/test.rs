@@ -156,7 +156,11 @@ pub(crate) fn test_only(workspace: &Workspace, names: &[String]) -> anyhow::Resu
         let variables = if needs_wasm { wasm_variables(workspace, &report) } else { Variables::new() };
         let programs = Programs::build(workspace, Packages::Named(&packages), &report);
         let needs_server = part(LANGUAGE_MODEL, &[LANGUAGE_MODEL_FILTER]);
-        run_except(workspace, &programs, &report, Run::new("the packages"), &needs_server, &variables);
+        let others = format!("{needs_server} | {}", binary(MODELS));
+        run_except(workspace, &programs, &report, Run::new("the packages"), &others, &variables);
+        if packages.contains(&"sn17-models") {
+            programs.run_in_one_process(workspace, &report, Run::new("scoring models"), MODELS, |_| {});
+        }
     }
     if !stages.is_empty() && report.check("build of sn17", || build::build_sn17(workspace)).is_some() {
         for stage in stages {
