@@ -63,7 +63,6 @@ impl From<ClientError> for Refusal {
             | ClientError::Model(_)
             | ClientError::Seed(_) => ("malformed_body", ""),
             ClientError::PromptTooShort { .. }
-            | ClientError::PromptCharacters
             | ClientError::PromptCharacter(_) => ("prompt", ""),
             ClientError::PromptRefused(_) => ("prompt_refused", ""),
             ClientError::PromptUnchecked => ("prompt_unchecked", ""),
@@ -109,7 +108,6 @@ pub(super) const fn own_kind(error: &ClientError) -> Option<(ProblemKind, Option
         | Error::UnknownApiKey => (ProblemKind::Unauthorized, None),
         Error::PromptTooShort { .. }
         | Error::PromptTooLong { .. }
-        | Error::PromptCharacters
         | Error::PromptCharacter(_) => (ProblemKind::InvalidField, Some("prompt")),
         Error::PromptRefused(_) => (ProblemKind::PromptRefused, Some("prompt")),
         Error::ImageTooLarge { .. }

@@ -51,8 +51,6 @@ pub enum ClientError {
         /// Characters given.
         chars: usize,
     },
-    /// The prompt has a character that is no part of a text. No longer sent: [`Self::PromptCharacter`] names it.
-    PromptCharacters,
     /// The prompt has a character that is no part of a text.
     PromptCharacter(WrongCharacter),
     /// The prompt breaks a rule of this network's operator.
@@ -184,7 +182,6 @@ impl ClientError {
             Self::PromptTooLong { chars_max, chars } => {
                 format!("Prompt is too long: maximum length is {chars_max} characters (got {chars})")
             }
-            Self::PromptCharacters => "Prompt contains invalid characters".to_owned(),
             Self::PromptCharacter(what) => format!("Prompt contains invalid characters: {what}"),
             Self::PromptRefused(what) => format!("Prompt is not accepted here: {what}"),
             Self::PromptUnchecked => "Prompts cannot be checked at the moment".to_owned(),
@@ -247,7 +244,6 @@ impl ClientError {
             | Self::NoPrompt
             | Self::PromptTooShort { .. }
             | Self::PromptTooLong { .. }
-            | Self::PromptCharacters
             | Self::PromptCharacter(_)
             | Self::PromptRefused(_)
             | Self::ImageTooLarge { .. }
