@@ -50,7 +50,7 @@ impl LastAddress {
     }
 }
 
-/// Three messages also have the field `task.id`, because operators' filters may be older than `trace_id`.
+/// The messages with an outcome also have the field `task.id`, so that one filter finds them together with a task's warnings.
 fn log_stage(app: &App, id: TaskId, kind: TaskKind, stage: &Stage, address: &mut LastAddress) {
     let now = app.now();
     let (name, _) = name_and_order(stage);

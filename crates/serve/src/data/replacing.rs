@@ -100,7 +100,7 @@ impl DataFolder {
         )))
     }
 
-    /// Whether the folder has all of its policy. Earlier releases saved only the kind.
+    /// Whether the folder has all of its policy. A folder may have only the policy's kind.
     pub fn has_saved_policy(&self) -> bool {
         self.has(SAVED_POLICY)
     }
