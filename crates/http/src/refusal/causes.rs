@@ -62,8 +62,7 @@ impl From<ClientError> for Refusal {
             | ClientError::NoPrompt
             | ClientError::Model(_)
             | ClientError::Seed(_) => ("malformed_body", ""),
-            ClientError::PromptTooShort { .. }
-            | ClientError::PromptCharacter(_) => ("prompt", ""),
+            ClientError::PromptTooShort { .. } | ClientError::PromptCharacter(_) => ("prompt", ""),
             ClientError::PromptRefused(_) => ("prompt_refused", ""),
             ClientError::PromptUnchecked => ("prompt_unchecked", ""),
             ClientError::PromptTooLong { .. } => ("prompt", "IN-1"),
@@ -106,9 +105,9 @@ pub(super) const fn own_kind(error: &ClientError) -> Option<(ProblemKind, Option
         | Error::MalformedApiKey
         | Error::EmptyApiKey
         | Error::UnknownApiKey => (ProblemKind::Unauthorized, None),
-        Error::PromptTooShort { .. }
-        | Error::PromptTooLong { .. }
-        | Error::PromptCharacter(_) => (ProblemKind::InvalidField, Some("prompt")),
+        Error::PromptTooShort { .. } | Error::PromptTooLong { .. } | Error::PromptCharacter(_) => {
+            (ProblemKind::InvalidField, Some("prompt"))
+        }
         Error::PromptRefused(_) => (ProblemKind::PromptRefused, Some("prompt")),
         Error::ImageTooLarge { .. }
         | Error::ImagePixels { .. }
