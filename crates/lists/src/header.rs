@@ -32,9 +32,11 @@ pub(crate) fn find(text: &str, format: Format, kind: Kind) -> Option<Header> {
         is_header(&header.record, content, index == 0, format, kind).then_some(header)
     });
     let mut header = candidates.min_by_key(|Header { record, .. }| {
-        let is_clear = kind.known_columns(&record.cells) > 1
-            || record.filled().any(|name| plain_name(name) == kind.column());
-        (!is_clear, kind.main_column(&record.cells).is_none(), record.filled().count() < 2)
+        let has_exact_name = record.filled().any(|name| plain_name(name) == kind.column());
+        let is_clear = kind.known_columns(&record.cells) > 1 || has_exact_name;
+        let lacks_main_column = kind.main_column(&record.cells).is_none();
+        let may_be_title = record.filled().count() < 2;
+        (!is_clear, lacks_main_column, may_be_title)
     })?;
     if header.record.cells.len() == 1 {
         header.delimiter = NO_DELIMITER;
@@ -66,13 +68,16 @@ fn is_header(record: &Record, content: &str, is_first: bool, format: Format, kin
     if known > 1 || names_column {
         return true;
     }
-    !record.filled().any(has_article)
-        && match format {
-            Format::Table | Format::Sheet => is_first || has_columns,
-            Format::Markdown | Format::Pasted | Format::Text => {
-                has_columns && (content.contains('\t') || is_first && !is_prose)
-            }
+    let has_prompt = record.filled().any(has_article);
+    let is_from_spreadsheet = content.contains('\t');
+    let may_begin_csv = is_first && !is_prose;
+    let is_placed_as_header = match format {
+        Format::Table | Format::Sheet => is_first || has_columns,
+        Format::Markdown | Format::Pasted | Format::Text => {
+            has_columns && (is_from_spreadsheet || may_begin_csv)
         }
+    };
+    is_placed_as_header && !has_prompt
 }
 
 /// Whether a row has a word that marks a header. `main` is the place of the entries in the table above.
@@ -82,10 +87,12 @@ pub(crate) fn names_columns(row: &Record, header: &Record, main: usize, kind: Ki
     let repeats_name = pairs.any(|(cell, name)| {
         cell.eq_ignore_ascii_case(name) && kind.known_columns(std::slice::from_ref(name)) > 0
     });
-    let has_prompt_column = is_one_word(entry) && is_capitalised(entry) && row.filled().any(is_prompt);
-    let is_heading =
-        entry.split(DELIMITERS).any(is_prompt) || row.filled().count() > 1 && is_among(entry, HEADINGS);
-    may_be_name(entry) && (repeats_name || has_prompt_column || is_heading)
+    let entry_is_label = is_one_word(entry) && is_capitalised(entry);
+    let has_prompt_column = entry_is_label && row.filled().any(is_prompt);
+    // In a table with one column, a whole line such as `name,prompt` is the entry.
+    let entry_names_prompt = entry.split(DELIMITERS).any(is_prompt);
+    let entry_is_heading = row.filled().count() > 1 && is_among(entry, HEADINGS);
+    may_be_name(entry) && (repeats_name || has_prompt_column || entry_names_prompt || entry_is_heading)
 }
 
 /// Whether a row after an empty line, such as `Material,Colour`, reads like a header.
@@ -94,11 +101,10 @@ pub(crate) fn may_begin_table(row: &Record, main: usize, are_short_entries_usual
     let name = without_remark(entry).trim_end();
     // Several words are a prompt, unless they end as `File name` does.
     let ends_with_heading = name.rsplit(' ').next().is_some_and(|last| is_among(last, HEADINGS));
-    row.filled().count() > 1
-        && may_be_name(entry)
-        && !row.cells.iter().skip(1).any(|cell| cell.starts_with(char::is_numeric))
-        && !are_short_entries_usual
-        && (is_one_word(name) || ends_with_heading)
+    let reads_like_name = may_be_name(entry) && (is_one_word(name) || ends_with_heading);
+    let has_columns = row.filled().count() > 1;
+    let has_number = row.cells.iter().skip(1).any(|cell| cell.starts_with(char::is_numeric));
+    has_columns && reads_like_name && !has_number && !are_short_entries_usual
 }
 
 /// A name may have a remark, as in `Prompt (be specific)`.
@@ -108,10 +114,9 @@ fn without_remark(cell: &str) -> &str {
 
 pub(crate) fn may_be_name(cell: &str) -> bool {
     let name = without_remark(cell);
-    name.starts_with(char::is_alphabetic)
-        && name.len() > 1
-        && name.split_whitespace().count() <= NAME_WORDS_MAX
-        && !describes_object(cell)
+    let begins_with_word = name.starts_with(char::is_alphabetic) && name.len() > 1;
+    let is_short = name.split_whitespace().count() <= NAME_WORDS_MAX;
+    begins_with_word && is_short && !describes_object(cell)
 }
 
 /// Whether a cell is certainly an entry, and neither a title nor a column's name.
