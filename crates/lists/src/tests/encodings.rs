@@ -47,11 +47,16 @@ fn excels_plain_csv_and_unicode_text_are_read() {
 }
 
 #[test]
-fn another_legacy_encoding_is_refused() {
+fn an_uncertain_encoding_is_refused() {
     for (encoding, prompt) in [
         (WINDOWS_1251, "стул"),
         (WINDOWS_1250, "krzesło"),
         (WINDOWS_1250, "dřevěná židle"),
+        (WINDOWS_1250, "stół"),
+        (WINDOWS_1250, "Ławka"),
+        (WINDOWS_1250, "hűtőszekrény"),
+        (WINDOWS_1250, "o lampă"),
+        (WINDOWS_1257, "statinė"),
         (WINDOWS_1253, "καρέκλα"),
         (WINDOWS_1254, "kırmızı ahşap sandalye"),
         (WINDOWS_1255, "כיסא"),
@@ -74,6 +79,19 @@ fn another_legacy_encoding_is_refused() {
             format!("{error:#}")
                 .ends_with("line 3 is not UTF-8: save the file as UTF-8, which Excel calls \"CSV UTF-8\"")
         );
+    }
+}
+
+#[test]
+fn another_encoding_is_read_if_the_text_has_enough_letters() {
+    for (encoding, prompt) in [
+        (WINDOWS_1251, "деревянный стул и сундук с золотом"),
+        (WINDOWS_1250, "Łóżko, świeca, książka, ręcznik, pień, gwóźdź i pięć półek"),
+        (SHIFT_JIS, "木の椅子と黄色いランプ"),
+    ] {
+        let list = crate::read(&encoding.encode(&table_with(prompt)).0, "a.csv", None).expect(prompt);
+        assert_eq!(rows(&list)[1], format!("Thing={prompt}"));
+        assert_note(&list, "read as ");
     }
 }
 
