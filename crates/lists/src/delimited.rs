@@ -107,13 +107,14 @@ fn check_quotes(
 /// Whether the later lines of a validly quoted cell look like rows, as when the closing quote is the inch mark in `12"`.
 fn may_hold_rows(cell: &str, place: usize, delimiter: char) -> bool {
     let Some((_, later_lines)) = cell.split_once('\n') else { return false };
-    let ends_with_inches = later_lines.ends_with(|last: char| last.is_ascii_digit());
+    let ends_with_inches = later_lines.ends_with(|last: char| last.is_numeric());
     later_lines.lines().any(|line| {
         let mut cells = line.split(delimiter);
         if !ends_with_inches {
-            return cells.skip(1).any(has_article);
+            // With several columns, only a prompt after a delimiter is evidence of a row.
+            return cells.skip(usize::from(delimiter != NO_DELIMITER)).any(has_article);
         }
-        let reaches_column = place > 0 && line.matches(delimiter).count() == place;
+        let reaches_column = line.matches(delimiter).count() == place;
         reaches_column
             || has_tight_delimiter(line, &[delimiter])
             || cells.any(|cell| has_article(cell.trim()))

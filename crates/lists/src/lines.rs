@@ -226,7 +226,7 @@ impl Line {
 }
 
 /// The text after a line's bullet and check box, and whether the box is ticked.
-fn without_marks(line: &str) -> (&str, bool) {
+pub(crate) fn without_marks(line: &str) -> (&str, bool) {
     let item = without_bullet(line);
     let ticked = TICKED_BOXES.iter().find_map(|mark| item.strip_prefix(mark));
     let unboxed = ticked.or_else(|| EMPTY_BOXES.iter().find_map(|mark| item.strip_prefix(mark)));

@@ -6,12 +6,12 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use pulldown_cmark::{Event, Options, Parser, Tag};
-use sn17_wire::text::without_bullet;
 
 use crate::cell::is_title;
 use crate::delimited::Record;
-use crate::header::may_be_name;
+use crate::header::{describes_object, may_be_name};
 use crate::kind::{Fit, Kind};
+use crate::lines::without_marks;
 use crate::notes::NotedRows;
 use crate::table::{Table, has_same_names};
 
@@ -98,7 +98,7 @@ fn record_of(text: &str, range: Range<usize>, line_ends: &[usize]) -> Record {
     Record { line, last_line: line, cells }
 }
 
-/// Names the text around the tables. Fails at a row that an empty line has cut off from its table, and at a blocked word.
+/// Names the text around the tables. Fails at a row that an empty line has cut off from its table, and at a line that may be an entry.
 fn other_text_note(text: &str, tables: &[Vec<Record>], kind: Kind) -> anyhow::Result<Option<String>> {
     let table_lines: BTreeSet<usize> = tables.iter().flatten().map(|record| record.line).collect();
     let mut other = NotedRows::default();
@@ -115,10 +115,13 @@ fn other_text_note(text: &str, tables: &[Vec<Record>], kind: Kind) -> anyhow::Re
             "line {line} is a row outside a table: remove the empty line above it, or give its table a header and a line \
              of hyphens"
         );
-        let may_be_entry = without_bullet(content) != content || may_be_name(content) && !is_title(content);
+        let is_item = without_marks(content).0 != content;
+        let may_be_prompt = describes_object(content) && !content.ends_with(['.', ':']);
+        let may_be_word = kind == Kind::Words && may_be_name(content) && !is_title(content);
         anyhow::ensure!(
-            !(kind == Kind::Words && may_be_entry),
-            "line {line} is outside the table: move its words into the table, or begin the line with `# ` if it is a comment"
+            !(is_item || may_be_prompt || may_be_word),
+            "line {line} is outside the table, but may be an entry: move each entry into the table, and begin each note \
+             with `# ` instead of a bullet or number"
         );
         other.add(line, content);
     }

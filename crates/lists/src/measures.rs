@@ -96,8 +96,8 @@ impl MeshReader {
         let length = read_length(cell, header_unit);
         let is_clear = match length {
             Some(length) => header_unit.is_some() || !lacks_unit(cell, length),
-            // People write 0 for "no value".
-            None => !split_number(cell).0.contains(|digit| matches!(digit, '1'..='9')),
+            // People write 0 or a negative number for "no value".
+            None => cell.starts_with('-') || !cell.contains(|digit: char| digit.is_numeric() && digit != '0'),
         };
         anyhow::ensure!(
             is_clear,

@@ -71,10 +71,11 @@ impl Table {
             }
             anyhow::ensure!(
                 row.cells.iter().skip(width).all(String::is_empty),
-                "line {} has {} columns, and line {} names {width}: put quotes (\") around texts with `{delimiter}`",
+                "line {} has {} columns, and line {} names {width}: put quotes (\") around texts with `{delimiter}`{}",
                 row.line,
                 row.cells.len(),
                 self.header.line,
+                if delimiter == '|' { ", or write `\\|` in Markdown" } else { "" },
             );
             anyhow::ensure!(self.rows.len() < rows_max, "it has more than {rows_max} rows: split it");
             if let Some(cell) = row.cells.iter().skip(named_width).find(|cell| !cell.is_empty()) {

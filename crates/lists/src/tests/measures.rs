@@ -33,7 +33,8 @@ fn a_length_has_its_unit_in_the_cell_or_the_header() {
 
 #[test]
 fn an_unclear_length_stops_the_reader() {
-    for cell in ["2.1", "0,75", "9.9", "1.250", "2x3 m", "1001 m", "5'6\""] {
+    for cell in ["2.1", "0,75", "9.9", "1.250", "2x3 m", "1001 m", "5'6\"", "about 900", "~40 cm", "９００"]
+    {
         let error = error_of("a.tsv", format!("prompt\theight\nan oar\t90\na door\t{cell}"));
         assert!(error.contains(&format!("line 3 has the unclear length `{cell}`")), "{error}");
     }

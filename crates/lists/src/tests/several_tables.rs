@@ -56,10 +56,26 @@ fn a_markdown_table_loses_no_row_or_cell() {
         (format!("\n{PROPS}"), "line 5 begins a table with other columns than line 1"),
         ("\n| Net | a net |".to_owned(), "line 5 is a row outside a table"),
         ("| Net | a red | blue net |".to_owned(), "line 4 has 3 columns"),
+        ("| Net | a red | blue net |".to_owned(), "write `\\|` in Markdown"),
     ] {
         let error = error_of("a.md", format!("{OAR}{below}"));
         assert!(error.contains(words), "{error}");
     }
+}
+
+#[test]
+fn an_entry_beside_a_markdown_table_stops_the_reader() {
+    for item in
+        ["- torn net", "* Keep it simple.", "1. torn net", "  2) torn net", "[ ] torn net", "a torn net"]
+    {
+        for (text, line) in [(format!("{item}\n\n{OAR}"), 1), (format!("{OAR}{item}"), 4)] {
+            let error = error_of("a.md", text);
+            assert!(error.contains(&format!("line {line} is outside the table")), "{error}");
+            assert!(error.contains("begin each note with `# `"), "{error}");
+        }
+    }
+    let list = list_of("a.md", &format!("A brief for the docks.\n# Keep it simple.\n\n{OAR}"));
+    assert_rows(&list, &["Oar=an oar"]);
 }
 
 #[test]

@@ -176,6 +176,12 @@ fn rows_are_neither_merged_nor_cut() {
         ),
         ("name,prompt\nboat,\"a boat\nrule, a ruler of 12\"\n", "closed only in line 3"),
         ("prompt\n\"a boat\na ruler of 12\"\n", "closed only in line 3"),
+        ("prompt\n\"boat\npot\nruler of 12\"\n", "line 2 has a quote (\") that is closed only in line 4"),
+        ("prompt\n\"boat\nbolt of ½\"\n", "closed only in line 3"),
+        ("prompt,name\n\"boat\nruler of 12\",Ruler\n", "closed only in line 3"),
+        ("prompt\n\"a boat, red\na pot, blue\"\n", "closed only in line 3"),
+        ("prompt\n\"boat\n\"pot, blue\"\n", "line 2 has a quote (\") that is not closed"),
+        ("prompt\n\"boat\n12\" ruler\n", "line 2 has a quote (\") that is not closed"),
         ("name,prompt\nboat,\"boat\nrule, ruler of 12\"\n", "closed only in line 3"),
         (
             "\"name,prompt,tags\"\n\"Chair,a chair,kitchen\"",
@@ -222,7 +228,9 @@ fn a_cell_may_have_line_breaks() {
             "name,prompt\nChair,\"a chair\nstyle: low-poly,hand-painted\"",
             "Chair=a chair style: low-poly,hand-painted",
         ),
-        ("prompt\n\"a chair\nheight 40\"", "a chair height 40"),
+        ("prompt\n\"a chair\nheight 40 cm\"", "a chair height 40 cm"),
+        ("prompt\n\"a ruler\nof 12\"\"\"", "a ruler of 12\""),
+        ("prompt,name\n\"a chair\na cushion on it\",Chair", "Chair=a chair a cushion on it"),
     ] {
         assert_eq!(rows(&list_of("a.csv", text)), [row]);
     }
