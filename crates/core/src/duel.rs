@@ -197,7 +197,7 @@ pub fn look_after(tx: &mut Transaction<'_>, nonce: DuelNonce) -> Decision<()> {
     Ok(())
 }
 
-/// Applies a ruling once (DU-1). Both ratings change, or neither if the duel could not be judged or a miner has left the subnet.
+/// Applies a ruling once (DU-1). Both ratings change, or neither if the duel could not be judged or a miner was removed.
 /// The same commit renews the deductions for the miners' poor results for clients (RW-2).
 pub fn rule(
     tx: &mut Transaction<'_>,

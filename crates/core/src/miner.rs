@@ -142,14 +142,14 @@ impl Roster {
     }
 }
 
-/// The hotkeys of `old` that are missing from `new`. Their state must be deleted. A hotkey with a new uid has not departed: the
+/// The hotkeys of `old` that are missing from `new`, and must be deregistered. A hotkey with a new uid has not departed: the
 /// chain renumbers the remaining hotkeys when an owner trims the subnet.
 pub fn departed(old: &Roster, new: &Roster) -> Vec<Hotkey> {
     let has_left = |neuron: &&Neuron| new.neurons.iter().all(|other| other.hotkey != neuron.hotkey);
     old.neurons.iter().filter(has_left).map(|neuron| neuron.hotkey).collect()
 }
 
-/// Updates the session of a registered neuron, or creates a session with a new record.
+/// Updates or creates the session of a registered neuron. A miner that returns before its record has expired keeps that record.
 pub fn register(tx: &mut Transaction<'_>, neuron: &Neuron, strong: bool) -> Decision<()> {
     register_with(tx, neuron, strong, |_| {})
 }
@@ -176,26 +176,55 @@ pub fn register_with(
     if stored != Some(&session) {
         tx.put_session(hotkey, session);
     }
-    if view.record(&hotkey).is_none() {
-        tx.create_item(Key::Record(hotkey), Item::Record(Record::fresh(tx.policy)));
+    match view.record(&hotkey) {
+        None => _ = tx.create_item(Key::Record(hotkey), Item::Record(Record::fresh(tx.policy))),
+        Some((stored, _)) if stored.expires.is_some() => set_record_expiry(tx, hotkey, None)?,
+        Some(_) => {}
     }
     Ok(())
 }
 
-/// Deletes the session, record and history of a miner that has left the subnet, and finishes its part of a client's
-/// task. A duel that it was working on ends without a verdict.
+/// Ends the session of a miner that has left the metagraph. Its record and history expire together with its verdicts (RW-3), so
+/// that a slip in the metagraph erases no earnings, and registering again resets no rating.
 pub fn deregister(tx: &mut Transaction<'_>, hotkey: Hotkey) -> Decision<()> {
-    let keys = [Key::Session(hotkey), Key::Record(hotkey), Key::History(hotkey)];
-    let session = tx.load_keys(keys)?.session(&hotkey);
-    if let Some(held) = session.and_then(|(_, session)| session.assignment.as_ref()) {
+    let view = tx.load_keys([Key::Session(hotkey), Key::Record(hotkey), Key::History(hotkey)])?;
+    end_session(tx, hotkey)?;
+    if view.record(&hotkey).is_some_and(|(stored, _)| stored.expires.is_none()) {
+        set_record_expiry(tx, hotkey, Some(tx.now.plus_secs(tx.policy.history.lifetime_secs)))?;
+    }
+    Ok(())
+}
+
+/// Ends a miner's session, and deletes its record and history.
+pub fn remove(tx: &mut Transaction<'_>, hotkey: Hotkey) -> Decision<()> {
+    tx.load_keys([Key::Session(hotkey), Key::Record(hotkey), Key::History(hotkey)])?;
+    end_session(tx, hotkey)?;
+    tx.delete_item(Key::Record(hotkey));
+    tx.delete_item(Key::History(hotkey));
+    Ok(())
+}
+
+/// Finishes the miner's part of a client's task. A duel that the miner is working on ends without a verdict.
+fn end_session(tx: &mut Transaction<'_>, hotkey: Hotkey) -> Decision<()> {
+    if let Some(held) = tx.session(hotkey)?.and_then(|session| session.assignment.as_ref()) {
         match held.kind {
             TaskKind::Organic => drop(parts::finish(tx, held.task, Part::abandoned(hotkey))?),
             TaskKind::Duel(nonce) => duel::void(tx, nonce, "a miner has left the subnet".to_owned())?,
             TaskKind::Synthetic => {}
         }
     }
+    tx.delete_item(Key::Session(hotkey));
+    Ok(())
+}
+
+/// Sets the expiry of a miner's record and history.
+fn set_record_expiry(tx: &mut Transaction<'_>, hotkey: Hotkey, expiry: Option<UnixMs>) -> Decision<()> {
+    let keys = [Key::Record(hotkey), Key::History(hotkey)];
+    let view = tx.load_keys(keys)?;
     for key in keys {
-        tx.delete_item(key);
+        if let Some(stored) = view.get(&key) {
+            tx.put_item(key, stored.item.clone()).with_expiry(expiry);
+        }
     }
     Ok(())
 }

@@ -155,7 +155,7 @@ pub fn settle(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<Opt
     let loan = task.and_then(|task| task.loan(&hotkey));
     let maker = loan.and_then(|loan| loan.miner).unwrap_or(hotkey);
     tx.load_keys([Key::Session(maker), Key::Record(maker)])?;
-    // A miner that has left the subnet since has neither session nor record: only its result still counts.
+    // A miner that has left the subnet has no session. One that was removed has no record either, but its result still counts.
     let record = view.record(&maker).map(|(_, record)| record);
     let session = view.session(&maker).map(|(_, session)| session);
 

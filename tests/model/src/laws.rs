@@ -54,8 +54,10 @@ pub struct Laws {
     accepted: BTreeMap<Hotkey, Vec<u64>>,
     /// DU-1: duels that ended with a verdict.
     pub judged: u64,
-    /// DU-1: duels in the records of miners that have left.
+    /// DU-1: duels in the records that were deleted or have expired.
     departed_duels: u64,
+    /// RW-3: when the records of absent miners expire, and their duels.
+    absent: BTreeMap<Hotkey, (UnixMs, u32)>,
     /// AS-1: tasks that their miner may exchange for another, since their prompts are gone.
     pub lost: BTreeSet<(TaskId, Hotkey)>,
     /// AS-1 and OD-1: paid jobs that their miners have set aside, and may resume even after the task's end.
@@ -103,6 +105,7 @@ impl Laws {
         writes: &[Write],
     ) -> Checked {
         let commit = Commit { ledger, now, policy, before, writes };
+        self.record_lifetimes(&commit)?;
         if self.forfeits.check(&commit, &self.failed)? {
             self.forfeited += 1;
             return Ok(());
@@ -136,11 +139,6 @@ impl Laws {
                         commit.record(*hotkey, old, new)?;
                     }
                 }
-                (Key::Record(hotkey), Some(Item::Record(old)), None) => {
-                    self.departed_duels += u64::from(old.duels);
-                    self.accepted.remove(hotkey);
-                    self.incentives.departure(*hotkey)?;
-                }
                 (Key::Duel(_), Some(Item::Duel(old)), Some(Item::Duel(new))) => {
                     self.duel(&commit, old, new)?;
                 }
@@ -157,6 +155,39 @@ impl Laws {
                 }
                 _ => {}
             }
+        }
+        Ok(())
+    }
+
+    /// RW-3: a record expires if its miner has no session, and only then. The laws forget the records that are gone.
+    fn record_lifetimes(&mut self, commit: &Commit<'_>) -> Checked {
+        let expired = self.absent.extract_if(.., |_, (expires, _)| *expires <= commit.now);
+        let mut gone = Vec::from_iter(expired.map(|(hotkey, (_, duels))| (hotkey, duels)));
+        for write in commit.writes {
+            let Key::Record(hotkey) = write.key else { continue };
+            let was_absent = self.absent.remove(&hotkey).is_some();
+            let has_session = commit.session_of(hotkey).is_some();
+            match (&write.change, commit.before(&write.key)) {
+                (Change::Put(_, expires), _) if expires.is_some() == has_session => {
+                    return broken("RW-3", format!("the record of {hotkey:?} has the expiry {expires:?}"));
+                }
+                (Change::Put(Item::Record(new), Some(expires)), _) => {
+                    if !was_absent {
+                        self.incentives.departure(hotkey)?;
+                    }
+                    self.absent.insert(hotkey, (*expires, new.duels));
+                }
+                (Change::Delete, Some(Item::Record(old))) => {
+                    self.incentives.departure(hotkey)?;
+                    gone.push((hotkey, old.duels));
+                }
+                _ => {}
+            }
+        }
+        for (hotkey, duels) in gone {
+            self.departed_duels += u64::from(duels);
+            self.accepted.remove(&hotkey);
+            self.incentives.forget(hotkey);
         }
         Ok(())
     }
@@ -385,7 +416,8 @@ impl Laws {
 
     /// What must be true of everybody at any time.
     pub fn check_everybody(&self, ledger: &MapLedger, now: UnixMs, policy: &Policy) -> Checked {
-        let mut duels = self.departed_duels;
+        let expired = self.absent.values().filter(|(expires, _)| *expires <= now);
+        let mut duels = self.departed_duels + expired.map(|(_, duels)| u64::from(*duels)).sum::<u64>();
         let mut holds: BTreeMap<Hotkey, TaskId> = BTreeMap::new();
         let mut sides: Vec<(TaskId, Hotkey)> = Vec::new();
         for (key, stored) in ledger.items().filter(|(_, stored)| !stored.is_expired(now)) {

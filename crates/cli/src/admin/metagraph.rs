@@ -23,8 +23,8 @@ enum Action {
         #[command(flatten)]
         network: Target,
     },
-    /// Replace the list of registered miners. Miners missing from the new list lose their rating and their current
-    /// task.
+    /// Replace the list of registered miners. Miners missing from the new list lose their current task, and get no tasks
+    /// or weight.
     Put {
         /// A JSON file that lists the miners, such as
         /// `{"neurons": [{"uid": 1, "hotkey": "5…", "stake": 0, "incentive": 0.1}]}`.

@@ -49,7 +49,7 @@ pub struct Played {
 impl Played {
     /// Writes the miner's new record, and its history with this duel added. Returns the record.
     pub fn stage(&self, tx: &mut Transaction<'_>, hotkey: Hotkey, record: &Record) -> Decision<Record> {
-        let (view, policy) = (tx.load_keys([Key::History(hotkey)])?, tx.policy);
+        let (view, policy) = (tx.load_keys([Key::Record(hotkey), Key::History(hotkey)])?, tx.policy);
         let mut points = view.history(&hotkey).map_or_else(Vec::new, |(_, history)| history.points.clone());
         points.push(RatingPoint {
             nonce: self.nonce,
@@ -72,7 +72,9 @@ impl Played {
             ..record.clone()
         };
         tx.put_item(Key::Record(hotkey), Item::Record(record.clone()));
-        tx.put_item(Key::History(hotkey), Item::History(History { points }));
+        // The first history of an absent miner must expire with the record.
+        let expiry = view.get(&Key::Record(hotkey)).and_then(|stored| stored.expires);
+        tx.put_item(Key::History(hotkey), Item::History(History { points })).with_expiry(expiry);
         Ok(record)
     }
 }

@@ -175,19 +175,33 @@ fn du_1_a_judge_that_fails_changes_nothing() {
 }
 
 #[test]
-fn du_1_neither_rating_changes_when_a_side_has_left() {
+fn du_1_neither_rating_changes_when_a_side_was_removed() {
     let mut world = arena();
     world.fighters(2);
     let nonce = world.fought();
     let [left, right] = world.sides(nonce);
-    world.deregister(right);
+    world.transact(|tx| sn17_core::miner::remove(tx, right));
     assert_eq!(world.decide(nonce, Outcome::Left), Ruled::Now);
     assert_eq!(world.void_reason(nonce), "a miner has left the subnet");
     assert_eq!(world.record(&left).duels, 0);
 }
 
 #[test]
-fn a_miner_that_leaves_takes_its_history_along_and_ends_its_duel() {
+fn a_miner_that_leaves_after_its_submission_still_loses_the_duel() {
+    let mut world = arena();
+    world.fighters(2);
+    let nonce = world.fought();
+    let [left, right] = world.sides(nonce);
+    world.deregister(right);
+    world.decide(nonce, Outcome::Left);
+    assert!(world.record(&right).rating.rating < world.record(&left).rating.rating);
+    world.advance(world.policy.history.lifetime_secs);
+    assert!(!world.has(&Key::Record(right)) && !world.has(&Key::History(right)));
+    assert_eq!(world.history(&left).points.len(), 1);
+}
+
+#[test]
+fn a_miner_that_leaves_ends_its_duel_and_its_history_expires() {
     let mut world = arena();
     let miners = world.fighters(2);
     let nonce = world.fought();
@@ -197,6 +211,8 @@ fn a_miner_that_leaves_takes_its_history_along_and_ends_its_duel() {
     world.join(&miners[0]);
     world.deregister(miners[0]);
     assert_eq!(world.void_reason(open), "a miner has left the subnet");
+    assert_eq!(world.history(&miners[0]).points.len(), 1);
+    world.advance(world.policy.history.lifetime_secs);
     for key in [Key::Session(miners[0]), Key::Record(miners[0]), Key::History(miners[0])] {
         assert!(!world.has(&key), "{key:?}");
     }

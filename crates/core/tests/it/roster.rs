@@ -3,7 +3,7 @@
 use sn17_core::UnixMs;
 use sn17_core::miner::{self, departed, strong_uids};
 use sn17_core::pull::PullReply;
-use sn17_core::state::{Block, Item, Key, Neuron, Roster, TaskState};
+use sn17_core::state::{Block, Item, Key, Neuron, Record, Roster, TaskState};
 use sn17_core::submit::SubmitReply;
 
 use crate::world::{World, hotkey, scored};
@@ -73,12 +73,12 @@ fn a_hotkey_replaced_at_a_uid_leaves_nothing_to_its_successor() {
     assert_eq!((session.assignment, session.cooldown_until), (None, 0));
     assert_eq!((session.violations, session.uid), (0, uid));
     assert_eq!(world.figures(&successor.hotkey).accepted, 0);
-    assert!(!world.has(&Key::Session(alice)) && !world.has(&Key::Record(alice)));
+    assert!(!world.has(&Key::Session(alice)));
     assert_eq!(world.take(&successor.hotkey), task, "another hotkey may have the task");
 }
 
 #[test]
-fn a_hotkey_that_moves_to_another_uid_starts_afresh() {
+fn a_hotkey_that_registers_again_gets_a_new_session() {
     let mut world = World::new();
     let alice = world.weak_miner();
     let task = world.take(&alice);
@@ -89,6 +89,31 @@ fn a_hotkey_that_moves_to_another_uid_starts_afresh() {
     world.register(&moved, true);
     let session = world.session(&alice);
     assert_eq!((session.uid, session.strong, session.cooldown_until), (50, true, 0));
+}
+
+#[test]
+fn rw_3_an_absent_miner_keeps_its_record_until_its_verdicts_expire() {
+    let mut world = World::new();
+    let lifetime_secs = world.policy.history.lifetime_secs;
+    let alice = world.weak_miner();
+    let returning = Neuron { hotkey: alice, ..neuron(50, 0, 0.0) };
+    let task = world.take(&alice);
+    world.deliver(&alice, task, 0.9);
+    let earned = world.record(&alice);
+    assert_ne!(earned, Record::fresh(&world.policy));
+
+    world.deregister(alice);
+    world.advance(lifetime_secs - 1);
+    world.register(&returning, false);
+    world.advance(lifetime_secs);
+    assert_eq!(world.record(&alice), earned);
+
+    world.deregister(alice);
+    world.advance(lifetime_secs - 1);
+    world.deregister(alice);
+    world.advance(1);
+    world.register(&returning, false);
+    assert_eq!(world.record(&alice), Record::fresh(&world.policy));
 }
 
 #[test]
@@ -106,13 +131,13 @@ fn a_miner_that_leaves_gives_up_its_part_and_may_not_submit() {
 }
 
 #[test]
-fn a_result_pending_when_its_miner_leaves_still_serves_the_client() {
+fn a_result_pending_when_its_miner_is_removed_still_serves_the_client() {
     let mut world = World::new();
     let alice = world.strong_miner();
     let task = world.add_task("a red barn");
     assert_eq!(world.take(&alice), task);
     world.submit(&alice, task);
-    world.deregister(alice);
+    world.transact(|tx| miner::remove(tx, alice));
     assert!(world.settle(&alice, task, &scored(0.8)));
     world.advance(30);
     assert!(matches!(world.task(task).state, TaskState::Success { best, .. } if best == alice));

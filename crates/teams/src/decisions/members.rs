@@ -186,7 +186,7 @@ pub fn remove(tx: &mut Transaction<'_>, name: &str) -> Decision<()> {
     Ok(())
 }
 
-/// Removes a miner that has left the metagraph.
+/// Deregisters a miner that has left the metagraph.
 pub fn deregister(tx: &mut Transaction<'_>, hotkey: Hotkey) -> Decision<()> {
     delete_records(tx, hotkey)?;
     miner::deregister(tx, hotkey)

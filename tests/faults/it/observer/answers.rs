@@ -103,8 +103,9 @@ impl Observer {
     pub(crate) fn applied(&mut self, neurons: &[Neuron]) {
         for hotkey in KEYS.iter().map(sn17_wire::sr25519::Keypair::hotkey) {
             let uid = neurons.iter().find(|neuron| neuron.hotkey == hotkey).map(|neuron| neuron.uid);
-            let holds = self.session(hotkey).map(|session| session.uid) == uid
-                && self.item(&Key::Record(hotkey)).is_some() == uid.is_some();
+            let has_lasting_record = self.ledger.live(UnixMs(u64::MAX), &Key::Record(hotkey)).is_some();
+            let holds =
+                self.session(hotkey).map(|session| session.uid) == uid && has_lasting_record == uid.is_some();
             self.expect("AU-1", holds, || format!("{hotkey:?} is not registered at {uid:?}"));
         }
     }

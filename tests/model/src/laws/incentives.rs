@@ -34,12 +34,15 @@ impl IncentiveLaws {
     }
 
     /// RW-3: a hotkey keeps its record for as long as it is registered, whatever its uid.
-    pub(super) fn departure(&mut self, hotkey: Hotkey) -> Checked {
-        self.deductions.remove(&hotkey);
+    pub(super) fn departure(&self, hotkey: Hotkey) -> Checked {
         if self.metagraph.contains(&hotkey) {
             return broken("RW-3", format!("{hotkey:?} is still registered, and has lost its record"));
         }
         Ok(())
+    }
+
+    pub(super) fn forget(&mut self, hotkey: Hotkey) {
+        self.deductions.remove(&hotkey);
     }
 
     /// DU-1: Glicko-2 continues from the rating without the deduction. RW-2: the new deduction is at most the reward of the

@@ -157,7 +157,7 @@ fn claim(cloud: &Cloud, stack: &Stack, table: &Table<'_>) -> anyhow::Result<()> 
     table.set_mode(Mode::Restoring)
 }
 
-/// What a deployment leaves does not count: an unused first key, the smoke test's task, and the chain's miners without results.
+/// What a deployment leaves does not count: an unused first key, the smoke test's task and departed miner, and the chain's miners without results.
 fn ensure_empty(table: &Table<'_>) -> anyhow::Result<()> {
     let (mut first_keys, mut used_keys) = (BTreeSet::new(), BTreeSet::new());
     table.read(|entries| {
@@ -177,7 +177,8 @@ fn ensure_empty(table: &Table<'_>) -> anyhow::Result<()> {
                         Some("miners")
                     }
                     (_, Item::Record(record))
-                        if record.duels > 0 || !record.accepted.accepted_secs().is_empty() =>
+                        if stored.expires.is_none()
+                            && (record.duels > 0 || !record.accepted.accepted_secs().is_empty()) =>
                     {
                         Some("standings")
                     }

@@ -21,11 +21,11 @@ pub fn admit(tx: &mut Transaction<'_>, hotkey: Hotkey, is_key_replaced: bool) ->
     Ok(())
 }
 
-/// Deregisters a member, and takes the member from the roster.
+/// Deletes a member's session and rating, and takes the member from the roster.
 pub fn expel(tx: &mut Transaction<'_>, hotkey: Hotkey) -> Decision<()> {
     let mut roster = roster_of(tx)?;
     roster.neurons.retain(|neuron| neuron.hotkey != hotkey);
-    miner::deregister(tx, hotkey)?;
+    miner::remove(tx, hotkey)?;
     tx.put_item(Key::Roster, Item::Roster(roster));
     Ok(())
 }
