@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use sn17_app::ports::PortError;
 
 use crate::rows::damage::Damage;
-use crate::rows::in_words;
+use crate::rows::{in_words, system_error};
 
 /// The embedded store cannot be opened.
 #[derive(Debug, thiserror::Error)]
@@ -28,4 +28,18 @@ pub enum OpenError {
     /// The operating system cannot start a thread.
     #[error("cannot start the writer")]
     Thread(#[source] std::io::Error),
+}
+
+impl OpenError {
+    /// The operating system's error, if that is what has failed.
+    pub fn system_error(&self) -> Option<&std::io::Error> {
+        match self {
+            Self::Folder { cause, .. } => system_error(cause),
+            Self::Format { source, .. } => {
+                source.downcast_ref().or_else(|| system_error(source.downcast_ref()?))
+            }
+            Self::Thread(error) => Some(error),
+            Self::Damaged(_) | Self::Content(_) => None,
+        }
+    }
 }

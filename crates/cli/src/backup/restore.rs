@@ -13,7 +13,7 @@ use sn17_program::runtime;
 use sn17_program::terminal::printable;
 use sn17_program::whole_file::write_whole;
 use sn17_serve::data::{BLOBS, DUMP, DataFolder, Finding, LEDGER, Leftovers, RESTORING, SAVED_POLICY};
-use sn17_store::{Clock, Embedded, Options};
+use sn17_store::{Clock, Embedded, OpenError, Options};
 use tokio::runtime::Runtime;
 
 use super::check::Contents;
@@ -268,14 +268,13 @@ impl Restore<'_> {
 
 /// A full disk says nothing about the store, whose revocations must then not be skipped.
 fn is_disk_full(error: &anyhow::Error) -> bool {
-    let mut causes = error.chain().filter_map(|cause| cause.downcast_ref::<io::Error>());
-    causes.any(|cause| matches!(cause.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded))
+    let cause =
+        error.downcast_ref::<io::Error>().or_else(|| error.downcast_ref::<OpenError>()?.system_error());
+    cause.is_some_and(|cause| matches!(cause.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded))
 }
 
 #[cfg(test)]
 mod tests {
-    use sn17_store::OpenError;
-
     use super::*;
 
     #[test]

@@ -266,13 +266,21 @@ fn set_secrets(
 ) -> anyhow::Result<()> {
     let set = |id, text: &str| cloud.account.set_secret(&stack.physical_id(&cloud.account, id)?, text);
     set("ApiKeySecret", &key_secret_text(&secret_of(backup)?))?;
-    let reason = match admin_key.filter(|key| key.chars().count() >= ADMIN_KEY_CHARS_MIN) {
-        Some(admin_key) if !is_replaced => return set("AdminKeySecret", admin_key),
-        Some(_) => "another stack of this network has replaced the backup's key",
-        None => "the backup has none that is long enough",
-    };
-    cloud.progress.say("secrets", &format!("the stack keeps its own admin key, because {reason}"));
-    Ok(())
+    let say = |note| cloud.progress.say("secrets", note);
+    match admin_key.filter(|key| key.chars().count() >= ADMIN_KEY_CHARS_MIN) {
+        // The stack's own key may be the backup's, if an earlier attempt was interrupted.
+        Some(_) if is_replaced => {
+            say(
+                "the stack gets a new admin key, because another stack of this network has replaced the backup's key",
+            );
+            set("AdminKeySecret", &format!("{:032x}", (native::host().random)()))
+        }
+        Some(admin_key) => set("AdminKeySecret", admin_key),
+        None => {
+            say("the stack keeps its admin key: the backup has none that is long enough");
+            Ok(())
+        }
+    }
 }
 
 fn fill(table: &Table<'_>, backup: &Path, mut done: Checkpoint, progress: Progress) -> anyhow::Result<()> {

@@ -52,8 +52,8 @@ pub(crate) fn find(
             let own = key_secret(&stack.secret(&cloud.account, "ApiKeySecret")?);
             // An unfinished restore is no state of the network.
             if key_secret_text(&own) == key_secret_text(secret) && table.mode()? != Mode::Restoring {
-                is_admin_key_replaced |=
-                    Some(stack.secret(&cloud.account, "AdminKeySecret")?.trim()) != admin_key;
+                let own_admin_key = stack.secret(&cloud.account, "AdminKeySecret");
+                is_admin_key_replaced |= !own_admin_key.is_ok_and(|key| Some(key.trim()) == admin_key);
                 others.push(access_of(cloud, &name, &table, now)?);
             }
             anyhow::Ok(())
