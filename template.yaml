@@ -2142,7 +2142,7 @@ Resources:
             Statement:
               - Sid: Items
                 Effect: Allow
-                # Who leaves the subnet loses session, record and history.
+                # A miner that leaves the subnet loses its session.
                 Action: [dynamodb:BatchGetItem, dynamodb:DeleteItem, dynamodb:GetItem, dynamodb:PutItem]
                 Resource: !GetAtt Table.Arn
               - Sid: Logs

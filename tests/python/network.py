@@ -1,5 +1,6 @@
 """A server with a supply of registered miners, fresh ones for every scenario."""
 
+import secrets
 from pathlib import Path
 
 from bittensor_wallet import Keypair
@@ -11,7 +12,9 @@ from server import Server
 
 # Each scenario takes the miners it needs and leaves them with whatever cooldown they earned.
 REGISTERED_MINERS = 40
-MINERS = [f"miner-{number}" for number in range(REGISTERED_MINERS)]
+# A stack remembers the hotkeys of an earlier run, with their results.
+RUN = secrets.token_hex(4)
+MINERS = [f"miner-{RUN}-{number}" for number in range(REGISTERED_MINERS)]
 # One miner per task, so that what a scenario adds is not handed to the miners of the next one.
 # The scenarios start their miners in quick succession, and check exact cooldowns.
 POLICY = {"tasks": {"copies": 1}, "incentives": {"staggered_returns": False}}

@@ -138,7 +138,7 @@ fn take_next_loss(view: &View, miner: &mut MinerStatus, now: UnixMs) -> Option<(
     next
 }
 
-/// Changes the ratings of two miners, or neither if a miner has left. Call this in the decision that records the outcome, so that
+/// Changes the ratings of two miners, or neither if a miner was removed. Call this in the decision that records the outcome, so that
 /// the ratings change once (OD-4).
 ///
 /// There is no duel that could be published. In a history, the comparison's nonce is its number among the miner's comparisons.
