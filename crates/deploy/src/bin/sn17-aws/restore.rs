@@ -271,7 +271,7 @@ fn set_secrets(
         // The stack's own key may be the backup's, if an earlier attempt was interrupted.
         Some(_) if is_replaced => {
             say(
-                "the stack gets a new admin key, because another stack of this network has replaced the backup's key",
+                "the stack gets a new admin key, because another stack of this network may have replaced the backup's key",
             );
             set("AdminKeySecret", &format!("{:032x}", (native::host().random)()))
         }

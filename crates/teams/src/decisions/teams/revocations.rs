@@ -73,6 +73,7 @@ impl Revocations {
                     .to_owned(),
             );
             lines.extend(self.unchecked.iter().map(|line| format!("  {line}")));
+            lines.push("make sure that the admin key is not one that you have replaced".to_owned());
         }
         lines
     }
