@@ -56,7 +56,8 @@ fn legacy_text(bytes: &[u8]) -> Option<(&'static Encoding, Cow<'_, str>)> {
     let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
     detector.feed(bytes, true);
     let encoding = detector.guess(None, Utf8Detection::Deny);
-    let (detected, western) = (encoding.decode(bytes).0, WINDOWS_1252.decode(bytes).0);
+    let (detected, ..) = encoding.decode(bytes);
+    let (western, ..) = WINDOWS_1252.decode(bytes);
     // The Romanian `ă` becomes `ã`, but only Portuguese has `çã`.
     let is_unambiguous =
         western.replace("çã", "").chars().all(|letter| letter.is_ascii() || UNAMBIGUOUS.contains(letter));
@@ -80,6 +81,7 @@ fn is_mostly_utf8(bytes: &[u8]) -> bool {
 /// Hungarian and Lithuanian, for Windows-1252.
 fn is_misread(&[before, letter, after, next]: &[char; 4]) -> bool {
     let is_inside_word = before.is_alphabetic() && after.is_lowercase();
+    let is_between_non_ascii = !before.is_ascii() && !after.is_ascii();
     match letter {
         _ if letter.is_ascii() || JOINING_MARKS.contains(letter) => false,
         _ if letter.is_control() || MISREAD_LETTERS.contains(letter) => true,
@@ -90,7 +92,7 @@ fn is_misread(&[before, letter, after, next]: &[char; 4]) -> bool {
         // A dash may join two words, unlike in `jarr—n`.
         '–' | '—' => is_inside_word && !next.is_alphabetic(),
         // Such as `kingÕs`, or the Chinese `ÒÎ×Ó`.
-        _ if letter.is_uppercase() => before.is_lowercase() || !before.is_ascii() && !after.is_ascii(),
+        _ if letter.is_uppercase() => before.is_lowercase() || is_between_non_ascii,
         // Another script, such as `ëéñà`.
         _ if letter.is_alphabetic() => {
             [before, after].iter().all(|other| other.is_alphabetic() && !other.is_ascii())

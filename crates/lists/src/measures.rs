@@ -94,10 +94,11 @@ impl MeshReader {
 
     fn length(&mut self, line: usize, cell: &str, header_unit: Option<Unit>) -> anyhow::Result<Option<f32>> {
         let length = read_length(cell, header_unit);
+        let has_nonzero_digit = cell.contains(|digit: char| digit.is_numeric() && digit != '0');
         let is_clear = match length {
             Some(length) => header_unit.is_some() || !lacks_unit(cell, length),
             // People write 0 or a negative number for "no value".
-            None => cell.starts_with('-') || !cell.contains(|digit: char| digit.is_numeric() && digit != '0'),
+            None => cell.starts_with('-') || !has_nonzero_digit,
         };
         anyhow::ensure!(
             is_clear,

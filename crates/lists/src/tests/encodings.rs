@@ -96,6 +96,13 @@ fn another_encoding_is_read_if_the_text_has_enough_letters() {
 }
 
 #[test]
+fn another_encoding_needs_nine_different_letters() {
+    let [eight, nine] = ["стол и кресло", "стул и кресло"].map(|prompt| WINDOWS_1251.encode(prompt).0);
+    assert!(error_of("a.txt", eight).contains("line 1 is not UTF-8"));
+    assert_note(&crate::read(&nine, "a.txt", None).unwrap(), "read as Windows-1251");
+}
+
+#[test]
 fn a_stray_byte_does_not_change_the_encoding() {
     assert!(
         error_of("a.txt", ["a café\n".as_bytes(), b"a pi\xf1ata"].concat()).contains("line 2 is not UTF-8")

@@ -176,11 +176,10 @@ fn ensure_empty(table: &Table<'_>) -> anyhow::Result<()> {
                     (_, Item::Roster(roster)) if roster.block.is_none() && !roster.neurons.is_empty() => {
                         Some("miners")
                     }
-                    (_, Item::Record(record))
-                        if stored.expires.is_none()
-                            && (record.duels > 0 || !record.accepted.accepted_secs().is_empty()) =>
-                    {
-                        Some("standings")
+                    (_, Item::Record(record)) => {
+                        let is_registered = stored.expires.is_none();
+                        let has_results = record.duels > 0 || !record.accepted.accepted_secs().is_empty();
+                        (is_registered && has_results).then_some("standings")
                     }
                     (Key::Duel(_), _) => Some("duels"),
                     (Key::Share(_), _) => Some("shared pages"),

@@ -44,7 +44,8 @@ pub(crate) fn find(
     };
     let names =
         Stack::names_with(&cloud.account, plan::HOTKEY).map_err(|error| warn("this region's stacks", error));
-    let (mut others, mut is_admin_key_replaced) = (Vec::new(), false);
+    let mut others = Vec::new();
+    let mut is_admin_key_replaced = false;
     for name in names.unwrap_or_default() {
         let mut read = || {
             let stack = Stack::get(&cloud.account, &name)?;
