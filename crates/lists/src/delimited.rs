@@ -77,23 +77,23 @@ fn reader(text: &str, delimiter: char) -> csv::Reader<&[u8]> {
         .from_reader(text.as_bytes())
 }
 
-/// After an unclosed quote, the crate reads on to the next quote or to the end of the text, and so merges rows.
+/// After an unclosed quote, the crate reads on to the next quote or to the end of the text, and so merges rows. The crate also
+/// drops the quotes of `"Welcome" mat`.
 fn check_quotes(
     record: &csv::StringRecord,
     line: usize,
-    source: &str,
+    mut source: &str,
     delimiter: char,
 ) -> anyhow::Result<()> {
     let lines = 1 + record.as_slice().matches('\n').count();
-    let source = &source[..source.split_inclusive('\n').take(lines).map(str::len).sum()];
     for (place, cell) in record.iter().enumerate() {
         let is_cut = cell.trim_start().starts_with('"') && cell.matches('"').count() == 1;
-        let is_unclosed =
-            cell.contains('\n') && !source.contains(&format!("\"{}\"", cell.replace('"', "\"\"")));
-        anyhow::ensure!(
-            !is_cut && !is_unclosed,
-            "line {line} has a quote (\") that is not closed, or a space before a quote: correct the quote"
-        );
+        source = after_cell(source, cell).filter(|_| !is_cut).with_context(|| {
+            format!(
+                "line {line} has a quote (\") that is not closed, or text beside a cell's quotes: put quotes around the whole \
+                 cell, and double each quote inside it"
+            )
+        })?;
         anyhow::ensure!(
             !may_hold_rows(cell, place, delimiter),
             "line {line} has a quote (\") that is closed only in line {}: close the quote, or remove the line breaks if \
@@ -102,6 +102,17 @@ fn check_quotes(
         );
     }
     Ok(())
+}
+
+/// The source after a cell and its delimiter. None if the cell begins with a quote, but does not end with that quote's partner.
+fn after_cell<'a>(source: &'a str, cell: &str) -> Option<&'a str> {
+    let mut bytes = cell.len();
+    if let Some(inside) = source.strip_prefix('"') {
+        // Spaces after the closing quote become a part of the cell.
+        inside.strip_prefix(&cell.trim_end().replace('"', "\"\""))?.trim_start().strip_prefix('"')?;
+        bytes += cell.matches('"').count() + 2;
+    }
+    Some(source.get(bytes + 1..).unwrap_or_default())
 }
 
 /// Whether the later lines of a validly quoted cell look like rows, as when the closing quote is the inch mark in `12"`.

@@ -169,6 +169,12 @@ fn without_titles(
         // A blocked word that is taken for a title would block nothing, whereas a title that is taken for a word is harmless.
         let may_be_title = kind != Kind::Words;
         let leads_to_bullets = next.is_some_and(|next| next.has_bullet || is_title(&next.text));
+        anyhow::ensure!(
+            !(may_be_title && next.is_some_and(|next| line.may_have_detail(next))),
+            "line {} has an indented bullet below it: end the line with a colon if it is a title, or join the two lines if \
+             they describe one object",
+            line.number
+        );
         let is_markdown_title = stands_out && format == Format::Markdown && leads_to_bullets;
         if may_be_title && (is_heading || line.is_title(next) || is_markdown_title) {
             anyhow::ensure!(
@@ -215,9 +221,17 @@ impl Line {
         }
     }
 
+    fn is_parent_of(&self, next: &Self) -> bool {
+        self.has_bullet && next.has_bullet && next.indent > self.indent + 1
+    }
+
+    /// Whether `next` may be a detail of this line's object, such as `with gold coins`, instead of an entry.
+    fn may_have_detail(&self, next: &Self) -> bool {
+        self.is_parent_of(next) && !self.text.ends_with(':') && !header::describes_object(&next.text)
+    }
+
     fn is_title(&self, next: Option<&Self>) -> bool {
-        let has_children =
-            self.has_bullet && next.is_some_and(|next| next.has_bullet && next.indent > self.indent + 1);
+        let has_children = next.is_some_and(|next| self.is_parent_of(next));
         let stands_out = has_children || !self.has_bullet && self.is_underlined;
         // A bullet's text may be bold, or in brackets.
         let is_marked = is_title(&self.text) && (!self.has_bullet || self.text.ends_with(':'));

@@ -137,6 +137,12 @@ fn noting<T>(value: Option<T>, line: usize, cell: &str, ignored: &mut NotedRows)
     value
 }
 
+/// Gives a bare number the unit that its row has in a column of its own.
+pub(crate) fn with_row_unit(length: String, unit: &str) -> String {
+    let is_bare_number = !length.is_empty() && split_number(&length).1.is_empty();
+    if is_bare_number && is_length_unit(&unit.to_lowercase()) { format!("{length} {unit}") } else { length }
+}
+
 /// Reads a pivot, such as `base` or `Bottom centre`.
 pub fn read_origin(cell: &str) -> Option<Origin> {
     match cell.to_lowercase().replace(['-', '_'], " ").as_str() {

@@ -9,7 +9,7 @@ use crate::cell::{has_article, is_separator, is_title, without_placeholder};
 use crate::columns::Columns;
 use crate::document::Document;
 use crate::lines::Line;
-use crate::measures::{MeshReader, is_budget_unit, is_length_unit};
+use crate::measures::{MeshReader, is_budget_unit, is_length_unit, with_row_unit};
 use crate::notes::{NotedRows, listed};
 use crate::review::Review;
 use crate::row::Cells;
@@ -58,7 +58,10 @@ fn read_table(table: &Table, appearance: &Appearance) -> anyhow::Result<ParsedLi
         columns.triangles,
     ];
     let mut list = ParsedList::default();
-    list.notes.extend(ignored_columns_note(&table.header.cells, &places));
+    let has_units =
+        |place: &usize| table.rows.iter().any(|row| is_length_unit(&row.value(*place).to_lowercase()));
+    let unit_place = columns.unit.filter(has_units);
+    list.notes.extend(ignored_columns_note(&table.header.cells, &[&places[..], &[unit_place]].concat()));
     list.notes.extend(columns.has_only_settings().then(|| ONLY_SETTINGS.to_owned()));
     list.notes.extend(hidden_columns_note(&table.header.cells, &places, appearance));
     let mut review = Review::new(appearance, table.header.line);
@@ -67,6 +70,8 @@ fn read_table(table: &Table, appearance: &Appearance) -> anyhow::Result<ParsedLi
     for record in &table.rows {
         let [name, prompt, image, tags, seed, generators, size, height, origin, triangles] =
             places.map(|place| without_placeholder(place.map_or("", |place| record.value(place)).to_owned()));
+        let unit = unit_place.map_or("", |place| record.value(place));
+        let [size, height] = [size, height].map(|length| with_row_unit(length, unit));
         let mut row = Cells {
             line: record.line,
             columns,

@@ -32,6 +32,16 @@ fn a_length_has_its_unit_in_the_cell_or_the_header() {
 }
 
 #[test]
+fn a_bare_length_takes_the_unit_of_its_row() {
+    let table = "prompt,Height,Unit\na chair,90,cm\na door,2,M\na mug,80 mm,in\nan orc,50,Warrior\na net,,cm";
+    let list = list_of("a.csv", table);
+    let heights = Vec::from_iter(list.rows.iter().map(|row| row.mesh.height));
+    assert_eq!(heights, [Some(900.0), Some(2000.0), Some(80.0), Some(50.0), None]);
+    assert_eq!(list.notes, [""; 0]);
+    assert_note(&list_of("a.csv", "prompt,Unit\nan orc,Warrior"), "columns that are ignored: Unit");
+}
+
+#[test]
 fn an_unclear_length_stops_the_reader() {
     for cell in ["2.1", "0,75", "9.9", "1.250", "2x3 m", "1001 m", "5'6\"", "about 900", "~40 cm", "９００"]
     {

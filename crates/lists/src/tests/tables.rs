@@ -166,6 +166,14 @@ fn ordinary_tables_give_the_clean_rows() {
 fn rows_are_neither_merged_nor_cut() {
     for (text, words) in [
         ("name,prompt\r\n\r\nboat,a boat, red\r\n", "line 3 has 3 columns, and line 1 names 2"),
+        (
+            "name,prompt\nmat,\"Welcome\" door mat",
+            "line 2 has a quote (\") that is not closed, or text beside",
+        ),
+        (
+            "name,prompt\n\"a \"\"b\"\"\" ,\"12\" record",
+            "line 2 has a quote (\") that is not closed, or text beside",
+        ),
         ("name,prompt\nboat,\"a boat", "line 2 has a quote (\") that is not closed"),
         ("name,prompt\nboat,\"a boat\npot,a pot\n", "line 2 has a quote (\") that is not closed"),
         ("name,prompt\nboat,\"a boat\nsign, a \"Stop\" sign\n", "line 2 has a quote (\") that is not closed"),

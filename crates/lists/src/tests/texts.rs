@@ -33,6 +33,7 @@ fn marks_and_titles_are_not_prompts() {
             );
         }
     }
+    assert_eq!(rows(&list_of("a.txt", "- Boats:\n  - oar\n  - net")).len(), 2);
     let list = list_of("a.md", "Boats\n- [x] an oar\n- #REF!");
     assert_note(&list, "section titles: `Boats` (line 1)");
     assert_note(&list, "ticked: `an oar` (line 2)");
@@ -48,6 +49,8 @@ fn an_ambiguous_line_stops_the_reader() {
         ("an oar\na net  # torn", "line 2 may end with a comment"),
         ("an oar\n\"a net\nwith holes\"", "line 2 has a quote"),
         ("1. an oar\n2. a net\nsail", "line 3 has no bullet"),
+        ("- chest\n  - with coins\n- barrel", "line 1 has an indented bullet below it"),
+        ("- an oar\n- a chest\n  - oak", "line 2 has an indented bullet below it"),
         ("an oar\nNet\ta net", "line 2 has several columns"),
         ("1,an oar\n2,a net", "line 1 has several columns"),
         ("an oar\nprompt\na net", "line 1 is above the header in line 2"),
