@@ -34,7 +34,7 @@ const OTHER_IMAGE: Names =
 
 const SIZE: Names = &["size", "longestside", "maxsize"];
 const HEIGHT: Names = &["height"];
-const UNIT: Names = &["unit", "units", "uom", "sizeunit", "heightunit"];
+const UNIT: Names = &["unit", "units", "uom"];
 const ORIGIN: Names = &["pivot", "origin", "pivotpoint"];
 #[rustfmt::skip]
 const TRIANGLES: Names = &[
@@ -64,8 +64,8 @@ pub(crate) struct Columns {
     pub(crate) generators: Option<usize>,
     pub(crate) size: Option<(usize, Option<Unit>)>,
     pub(crate) height: Option<(usize, Option<Unit>)>,
-    /// A column that may have the unit of a row's size and height.
-    pub(crate) unit: Option<usize>,
+    /// The columns that may have the units of a row's size and of its height.
+    pub(crate) units: [Option<usize>; 2],
     pub(crate) origin: Option<usize>,
     pub(crate) triangles: Option<usize>,
 }
@@ -85,7 +85,7 @@ impl Columns {
             generators: place(GENERATORS),
             size: length_column(names, SIZE),
             height: length_column(names, HEIGHT),
-            unit: place(UNIT),
+            units: [place(&["sizeunit"]), place(&["heightunit"])].map(|own| own.or_else(|| place(UNIT))),
             origin: place(ORIGIN),
             triangles: place(TRIANGLES),
         };

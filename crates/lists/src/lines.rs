@@ -160,6 +160,7 @@ fn without_titles(
 ) -> anyhow::Result<Vec<Line>> {
     let is_bulleted = 2 * lines.iter().filter(|line| line.has_bullet).count() >= lines.len();
     let [mut titles, mut struck, mut ticked] = <[NotedRows; 3]>::default();
+    let has_prompts = matches!(kind, Kind::Objects | Kind::Prompts);
     let mut entries = Vec::new();
     let mut lines = lines.into_iter().enumerate().peekable();
     while let Some((index, line)) = lines.next() {
@@ -170,7 +171,7 @@ fn without_titles(
         let may_be_title = kind != Kind::Words;
         let leads_to_bullets = next.is_some_and(|next| next.has_bullet || is_title(&next.text));
         anyhow::ensure!(
-            !(may_be_title && next.is_some_and(|next| line.may_have_detail(next))),
+            !(has_prompts && next.is_some_and(|next| line.may_have_detail(next))),
             "line {} has an indented bullet below it: end the line with a colon if it is a title, or join the two lines if \
              they describe one object",
             line.number
@@ -227,7 +228,8 @@ impl Line {
 
     /// Whether `next` may be a detail of this line's object, such as `with gold coins`, instead of an entry.
     fn may_have_detail(&self, next: &Self) -> bool {
-        self.is_parent_of(next) && !self.text.ends_with(':') && !header::describes_object(&next.text)
+        let has_colon = self.text.trim_end_matches(['*', '_']).ends_with([':', '：']);
+        self.is_parent_of(next) && !has_colon && !header::describes_object(&next.text)
     }
 
     fn is_title(&self, next: Option<&Self>) -> bool {

@@ -73,19 +73,21 @@ impl MeshReader {
         Self { size_unit, height_unit, ..Self::default() }
     }
 
+    /// The row's own units apply where neither the cell nor the header has a unit.
     pub(crate) fn read(
         &mut self,
         line: usize,
         [size, height, origin, triangles]: [&str; 4],
+        [size_unit, height_unit]: [Option<Unit>; 2],
     ) -> anyhow::Result<MeshSettings> {
         let mut mesh = MeshSettings {
             size: None,
-            height: self.length(line, height, self.height_unit)?,
+            height: self.length(line, height, self.height_unit.or(height_unit))?,
             origin: noting(read_origin(origin), line, origin, &mut self.bad_origins),
             triangles: noting(read_triangles(triangles), line, triangles, &mut self.bad_budgets),
         };
         if mesh.height.is_none() {
-            mesh.size = self.length(line, size, self.size_unit)?;
+            mesh.size = self.length(line, size, self.size_unit.or(size_unit))?;
         } else if !size.is_empty() {
             self.sizes_beside_heights.add(line, size);
         }
@@ -135,12 +137,6 @@ fn noting<T>(value: Option<T>, line: usize, cell: &str, ignored: &mut NotedRows)
         ignored.add(line, cell);
     }
     value
-}
-
-/// Gives a bare number the unit that its row has in a column of its own.
-pub(crate) fn with_row_unit(length: String, unit: &str) -> String {
-    let is_bare_number = !length.is_empty() && split_number(&length).1.is_empty();
-    if is_bare_number && is_length_unit(&unit.to_lowercase()) { format!("{length} {unit}") } else { length }
 }
 
 /// Reads a pivot, such as `base` or `Bottom centre`.

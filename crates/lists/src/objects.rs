@@ -7,9 +7,10 @@ use sn17_teams::model::batch::list_file::ParsedList;
 use crate::appearance::Appearance;
 use crate::cell::{has_article, is_separator, is_title, without_placeholder};
 use crate::columns::Columns;
+use crate::delimited::Record;
 use crate::document::Document;
 use crate::lines::Line;
-use crate::measures::{MeshReader, is_budget_unit, is_length_unit, with_row_unit};
+use crate::measures::{self, MeshReader, Unit, is_budget_unit, is_length_unit};
 use crate::notes::{NotedRows, listed};
 use crate::review::Review;
 use crate::row::Cells;
@@ -58,20 +59,19 @@ fn read_table(table: &Table, appearance: &Appearance) -> anyhow::Result<ParsedLi
         columns.triangles,
     ];
     let mut list = ParsedList::default();
-    let has_units =
-        |place: &usize| table.rows.iter().any(|row| is_length_unit(&row.value(*place).to_lowercase()));
-    let unit_place = columns.unit.filter(has_units);
-    list.notes.extend(ignored_columns_note(&table.header.cells, &[&places[..], &[unit_place]].concat()));
+    let has_units = |place: &usize| table.rows.iter().any(|record| unit_at(record, *place).is_some());
+    let unit_places = columns.units.map(|place| place.filter(has_units));
+    let read_places = [&places[..], &unit_places].concat();
+    list.notes.extend(ignored_columns_note(&table.header.cells, &read_places));
     list.notes.extend(columns.has_only_settings().then(|| ONLY_SETTINGS.to_owned()));
-    list.notes.extend(hidden_columns_note(&table.header.cells, &places, appearance));
+    list.notes.extend(hidden_columns_note(&table.header.cells, &read_places, appearance));
     let mut review = Review::new(appearance, table.header.line);
     let mut meshes = mesh_reader(&columns);
     let mut rows = Vec::new();
     for record in &table.rows {
         let [name, prompt, image, tags, seed, generators, size, height, origin, triangles] =
             places.map(|place| without_placeholder(place.map_or("", |place| record.value(place)).to_owned()));
-        let unit = unit_place.map_or("", |place| record.value(place));
-        let [size, height] = [size, height].map(|length| with_row_unit(length, unit));
+        let units = unit_places.map(|place| unit_at(record, place?));
         let mut row = Cells {
             line: record.line,
             columns,
@@ -83,13 +83,17 @@ fn read_table(table: &Table, appearance: &Appearance) -> anyhow::Result<ParsedLi
             generators,
             ..Cells::default()
         };
-        row.mesh = read_mesh(&row, [&size, &height, &origin, &triangles], &mut meshes, &mut review)?;
+        row.mesh = read_mesh(&row, [&size, &height, &origin, &triangles], units, &mut meshes, &mut review)?;
         row.clear = cleared_fields(&row, [&size, &height, &origin, &triangles]);
         rows.push(row);
     }
     add_rows(&mut list, rows, columns.prompt == Some(0), review);
     list.notes.extend(meshes.notes());
     Ok(list)
+}
+
+fn unit_at(record: &Record, place: usize) -> Option<Unit> {
+    measures::unit(&record.value(place).to_lowercase())
 }
 
 fn ignored_columns_note(names: &[String], places: &[Option<usize>]) -> Option<String> {
@@ -137,20 +141,21 @@ fn mesh_reader(columns: &Columns) -> MeshReader {
 fn read_mesh(
     row: &Cells,
     stored: [&str; 4],
+    units: [Option<Unit>; 2],
     meshes: &mut MeshReader,
     review: &mut Review<'_>,
 ) -> anyhow::Result<MeshSettings> {
     let Cells { line, ref columns, .. } = *row;
     if review.is_withdrawn(row) {
         // The settings still tell the row from a section title, but need no notes or errors.
-        return Ok(mesh_reader(columns).read(line, stored).unwrap_or_default());
+        return Ok(mesh_reader(columns).read(line, stored, units).unwrap_or_default());
     }
     let [size, height, origin, triangles] = stored;
     let size = review.setting(line, columns.size.map(|(place, _)| place), size, is_length_unit);
     let height = review.setting(line, columns.height.map(|(place, _)| place), height, is_length_unit);
     let origin = review.setting(line, columns.origin, origin, |_| false);
     let triangles = review.setting(line, columns.triangles, triangles, is_budget_unit);
-    meshes.read(line, [&size, &height, &origin, &triangles])
+    meshes.read(line, [&size, &height, &origin, &triangles], units)
 }
 
 fn with_best_prompt(table: &Table) -> Columns {

@@ -38,6 +38,8 @@ fn a_bare_length_takes_the_unit_of_its_row() {
     let heights = Vec::from_iter(list.rows.iter().map(|row| row.mesh.height));
     assert_eq!(heights, [Some(900.0), Some(2000.0), Some(80.0), Some(50.0), None]);
     assert_eq!(list.notes, [""; 0]);
+    assert_eq!(mesh_of("Height (cm)\tUnit", "90\tm").height, Some(900.0));
+    assert_eq!(mesh_of("Size\tSize unit\tHeight\tHeight unit", "2\tm\t90\tcm").height, Some(900.0));
     assert_note(&list_of("a.csv", "prompt,Unit\nan orc,Warrior"), "columns that are ignored: Unit");
 }
 

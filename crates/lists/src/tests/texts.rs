@@ -33,7 +33,9 @@ fn marks_and_titles_are_not_prompts() {
             );
         }
     }
-    assert_eq!(rows(&list_of("a.txt", "- Boats:\n  - oar\n  - net")).len(), 2);
+    for title in ["Boats:", "**Boats:**", "船："] {
+        assert_eq!(rows(&list_of("a.txt", &format!("- {title}\n  - oar\n  - net"))).len(), 2, "{title}");
+    }
     let list = list_of("a.md", "Boats\n- [x] an oar\n- #REF!");
     assert_note(&list, "section titles: `Boats` (line 1)");
     assert_note(&list, "ticked: `an oar` (line 2)");
