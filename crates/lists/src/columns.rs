@@ -34,7 +34,8 @@ const OTHER_IMAGE: Names =
 
 const SIZE: Names = &["size", "longestside", "maxsize"];
 const HEIGHT: Names = &["height"];
-const UNIT: Names = &["unit", "units", "uom"];
+const SIZE_UNIT: Names = &["sizeunit", "unit", "units", "uom", "heightunit"];
+const HEIGHT_UNIT: Names = &["heightunit", "unit", "units", "uom", "sizeunit"];
 const ORIGIN: Names = &["pivot", "origin", "pivotpoint"];
 #[rustfmt::skip]
 const TRIANGLES: Names = &[
@@ -85,7 +86,7 @@ impl Columns {
             generators: place(GENERATORS),
             size: length_column(names, SIZE),
             height: length_column(names, HEIGHT),
-            units: [place(&["sizeunit"]), place(&["heightunit"])].map(|own| own.or_else(|| place(UNIT))),
+            units: [place(SIZE_UNIT), place(HEIGHT_UNIT)],
             origin: place(ORIGIN),
             triangles: place(TRIANGLES),
         };

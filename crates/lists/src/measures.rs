@@ -61,6 +61,8 @@ pub(crate) fn is_budget_unit(word: &str) -> bool {
 pub(crate) struct MeshReader {
     size_unit: Option<Unit>,
     height_unit: Option<Unit>,
+    /// Whether other rows name their units in a column, so that a bare number need not be in millimetres.
+    has_unit_column: bool,
     bad_lengths: NotedRows,
     sizes_beside_heights: NotedRows,
     bad_origins: NotedRows,
@@ -69,8 +71,8 @@ pub(crate) struct MeshReader {
 
 impl MeshReader {
     /// The units are those in the header.
-    pub(crate) fn new(size_unit: Option<Unit>, height_unit: Option<Unit>) -> Self {
-        Self { size_unit, height_unit, ..Self::default() }
+    pub(crate) fn new(size_unit: Option<Unit>, height_unit: Option<Unit>, has_unit_column: bool) -> Self {
+        Self { size_unit, height_unit, has_unit_column, ..Self::default() }
     }
 
     /// The row's own units apply where neither the cell nor the header has a unit.
@@ -98,7 +100,9 @@ impl MeshReader {
         let length = read_length(cell, header_unit);
         let has_nonzero_digit = cell.contains(|digit: char| digit.is_numeric() && digit != '0');
         let is_clear = match length {
-            Some(length) => header_unit.is_some() || !lacks_unit(cell, length),
+            Some(_) if header_unit.is_some() => true,
+            Some(_) if self.has_unit_column => !split_number(cell).1.is_empty(),
+            Some(length) => !lacks_unit(cell, length),
             // People write 0 or a negative number for "no value".
             None => cell.starts_with('-') || !has_nonzero_digit,
         };

@@ -66,7 +66,7 @@ fn read_table(table: &Table, appearance: &Appearance) -> anyhow::Result<ParsedLi
     list.notes.extend(columns.has_only_settings().then(|| ONLY_SETTINGS.to_owned()));
     list.notes.extend(hidden_columns_note(&table.header.cells, &read_places, appearance));
     let mut review = Review::new(appearance, table.header.line);
-    let mut meshes = mesh_reader(&columns);
+    let mut meshes = mesh_reader(&columns, unit_places.iter().any(Option::is_some));
     let mut rows = Vec::new();
     for record in &table.rows {
         let [name, prompt, image, tags, seed, generators, size, height, origin, triangles] =
@@ -134,8 +134,9 @@ fn cleared_fields(row: &Cells, [size, height, origin, triangles]: [&str; 4]) -> 
     cells.into_iter().filter(|(_, is_empty)| *is_empty).map(|(field, _)| field).collect()
 }
 
-fn mesh_reader(columns: &Columns) -> MeshReader {
-    MeshReader::new(columns.size.and_then(|(_, unit)| unit), columns.height.and_then(|(_, unit)| unit))
+fn mesh_reader(columns: &Columns, has_unit_column: bool) -> MeshReader {
+    let [size_unit, height_unit] = [columns.size, columns.height].map(|column| column?.1);
+    MeshReader::new(size_unit, height_unit, has_unit_column)
 }
 
 fn read_mesh(
@@ -148,7 +149,7 @@ fn read_mesh(
     let Cells { line, ref columns, .. } = *row;
     if review.is_withdrawn(row) {
         // The settings still tell the row from a section title, but need no notes or errors.
-        return Ok(mesh_reader(columns).read(line, stored, units).unwrap_or_default());
+        return Ok(mesh_reader(columns, false).read(line, stored, units).unwrap_or_default());
     }
     let [size, height, origin, triangles] = stored;
     let size = review.setting(line, columns.size.map(|(place, _)| place), size, is_length_unit);

@@ -33,13 +33,15 @@ fn a_length_has_its_unit_in_the_cell_or_the_header() {
 
 #[test]
 fn a_bare_length_takes_the_unit_of_its_row() {
-    let table = "prompt,Height,Unit\na chair,90,cm\na door,2,M\na mug,80 mm,in\nan orc,50,Warrior\na net,,cm";
+    let table = "prompt,Height,Unit\na chair,90,cm\na door,2,M\na mug,80 mm,in\na net,,cm";
     let list = list_of("a.csv", table);
     let heights = Vec::from_iter(list.rows.iter().map(|row| row.mesh.height));
-    assert_eq!(heights, [Some(900.0), Some(2000.0), Some(80.0), Some(50.0), None]);
+    assert_eq!(heights, [Some(900.0), Some(2000.0), Some(80.0), None]);
     assert_eq!(list.notes, [""; 0]);
     assert_eq!(mesh_of("Height (cm)\tUnit", "90\tm").height, Some(900.0));
     assert_eq!(mesh_of("Size\tSize unit\tHeight\tHeight unit", "2\tm\t90\tcm").height, Some(900.0));
+    assert_eq!(mesh_of("Height\tSize unit", "90\tcm").height, Some(900.0));
+    assert!(error_of("a.csv", format!("{table}\na pot,75,")).contains("line 6 has the unclear length `75`"));
     assert_note(&list_of("a.csv", "prompt,Unit\nan orc,Warrior"), "columns that are ignored: Unit");
 }
 
