@@ -53,8 +53,8 @@ Resources:
               - !Sub "arn:${AWS::Partition}:dynamodb:${AWS::Region}:${AWS::AccountId}:table/${Table}"
               - !Sub "arn:${AWS::Partition}:dynamodb:${AWS::Region}:${AWS::AccountId}:table/${Table}/index/open"
               - !Sub "arn:${AWS::Partition}:dynamodb:${AWS::Region}:${AWS::AccountId}:table/${Table}/index/owned"
-          # API keys, teams, the list of miners, generators, switches and settings are not here. An edge forwards the requests
-          # that change them to the stack. A transaction needs the permissions of what is in it.
+          # API keys, teams, the list of miners, bans, generators, switches and settings are not here. An edge forwards the
+          # requests that change them to the stack. A transaction needs the permissions of what is in it.
           - Sid: Writes
             Effect: Allow
             Action: [dynamodb:DeleteItem, dynamodb:PutItem, dynamodb:UpdateItem]

@@ -5,6 +5,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use sn17_app::{App, run_decision};
 use sn17_core::TaskId;
+use sn17_core::bans::Bans;
 use sn17_core::matchmaking::{self, Draw, MatchmakingRule, Pace};
 use sn17_core::state::{Key, Prompt};
 use sn17_core::transaction::Transaction;
@@ -87,6 +88,7 @@ async fn make_duel(app: &App, miners: &[Miner; 2]) {
                     &draw,
                     &Pace::among(&sessions, now, &policy),
                     MatchmakingRule::default(),
+                    &Bans::default(),
                 )
             };
             let ledger = &*app.ports().ledger;

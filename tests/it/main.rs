@@ -9,6 +9,7 @@
 )]
 
 mod backup;
+mod bans;
 #[cfg(feature = "hosts")]
 mod bedrock;
 mod binary;

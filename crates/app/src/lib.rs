@@ -62,6 +62,7 @@ pub use gateways::borrowing::{BorrowError, BorrowedEnd, BorrowedResult};
 pub use gateways::cluster::GatewayName;
 pub use gateways::lending::{ReceivedSplat, ReturnError};
 pub use library::adoption::{Adopted, AdoptionCursor};
+pub use miners::bans::{BANS_CACHE_SECS, BanError, ListedBan};
 pub use miners::members::{Invitation, KeylessMember, PaidJobs};
 pub use miners::pull::{AssignedTask, PullAnswer, Sender};
 pub use miners::registration::{RefreshError, Refreshed};
@@ -155,6 +156,7 @@ pub struct App {
     host: Host,
     policy: Arc<Policy>,
     owners: roster::OwnersCache,
+    bans: miners::bans::Cache,
     arrivals: Option<queue::arrivals::Arrivals>,
     rules_version: u64,
     validator: Hotkey,
@@ -209,6 +211,7 @@ impl App {
             host,
             policy: Arc::new(policy),
             owners: roster::OwnersCache::default(),
+            bans: miners::bans::Cache::default(),
             arrivals: None,
             rules_version: sn17_wire::rules::version(&policy),
             validator,

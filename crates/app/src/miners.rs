@@ -1,5 +1,6 @@
 //! Who the miners are, and what they pull and hand in.
 
+pub(crate) mod bans;
 mod feedback;
 mod images;
 pub(crate) mod members;

@@ -40,7 +40,7 @@ pub enum MemberError {
 }
 
 /// Whether a verified request may change anything.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Admission {
     /// A registered miner's request, seen for the first time.
     Fresh,
@@ -48,6 +48,8 @@ pub enum Admission {
     Replayed,
     /// The sender is not registered. Its nonce is not stored, because there is nothing that a replay could gain.
     Stranger,
+    /// The sender is banned, for this reason (AU-8).
+    Banned(String),
 }
 
 impl App {
@@ -104,7 +106,7 @@ pub(crate) fn note_owners(app: &App, neurons: &[Neuron]) {
 pub(crate) async fn find_sessions(
     app: &App,
     enough: usize,
-    is_wanted: &(dyn Fn(&Hotkey, &Session) -> bool + Sync),
+    is_wanted: &(dyn Fn(&Neuron, &Session) -> bool + Sync),
 ) -> PortResult<Vec<Session>> {
     let neurons = app.roster().await?;
     let (first, rest) = neurons.split_at(SESSIONS_FIRST.min(neurons.len()));
@@ -115,9 +117,9 @@ pub(crate) async fn find_sessions(
         }
         let load = LoadSpec::keys(some.iter().map(|neuron| Key::Session(neuron.hotkey)));
         let view = app.ports.ledger.read(app.now(), load).await?;
-        found.extend(some.iter().filter_map(|Neuron { hotkey, .. }| {
-            let (_, session) = view.session(hotkey)?;
-            is_wanted(hotkey, session).then(|| session.clone())
+        found.extend(some.iter().filter_map(|neuron| {
+            let (_, session) = view.session(&neuron.hotkey)?;
+            is_wanted(neuron, session).then(|| session.clone())
         }));
     }
     Ok(found)

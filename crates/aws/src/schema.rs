@@ -88,7 +88,7 @@
 //! | list `n` tasks of an API key | `Query`, `BatchGetItem` | 0 | 0.5 + `n` |
 //! | list `n` duels | `Query`, `BatchGetItem` | 0 | 0.5 + `n` |
 //! | list duels where only expired ones are left | at most 3 `Query` | 0 | at most 20 |
-//! | note the standings of 256 miners, every 5 minutes | 2 `GetItem`, 3 `BatchGetItem`, `PutItem` | 80 | 290 |
+//! | note the standings of 256 miners, every 5 minutes | 3 `GetItem`, 3 `BatchGetItem`, `PutItem` | 80 | 290 |
 //! | wait for a verdict | `GetItem` at 0.8 of the median wait, then at growing intervals | 0 | 0.5 each |
 //! | status, result | `GetItem` | 0 | 1 |
 //! | refresh the hints, `s` shards | `GetItem`, 2 `PutItem`, 2 `s` `Query` | 2 | 0.5 + `s` |
@@ -96,6 +96,7 @@
 //! | what is due | `s` `Query` | 0 | 0.5 `s` |
 //! | store the backlog, once a minute | `PutItem` | 1 | 0 |
 //! | backlog, at most once in 5 s in each process at the edge | `GetItem` | 0 | 0.5 |
+//! | the bans, at most once in 5 s in each process | `GetItem` | 0 | 1 for every 4 KB |
 //! | list the API keys | `Query`, `BatchGetItem` | 0 | 0.5 + 1 a key |
 //!
 //! A condition that fails costs as much as the write would have.

@@ -1,5 +1,7 @@
 //! `sn17 miners`: a network's miners by name, on this machine or deployed.
 
+mod bans;
+
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -106,11 +108,46 @@ enum Action {
     /// Remove a miner and its rating, or revoke an invitation.
     Remove {
         /// The miner's name, as shown by `sn17 miners list`.
-        #[arg(value_parser = read_name)]
+        #[arg(value_parser = read_name_to_remove)]
         name: String,
         #[command(flatten)]
         network: NetworkArgs,
     },
+    /// Ban a hotkey, or all hotkeys of a coldkey. A banned miner gets no tasks, duels or weight.
+    Ban {
+        /// The SS58 address of a hotkey or a coldkey, or a miner's name.
+        address: String,
+        /// The reason, in at most 200 ASCII characters. The miner sees the reason, and so does anyone who opens the
+        /// miner's page.
+        #[arg(long, value_name = "TEXT")]
+        reason: String,
+        #[command(flatten)]
+        network: NetworkArgs,
+    },
+    /// Lift a ban.
+    Unban {
+        /// The banned address, as shown by `sn17 miners bans`, or a miner's name.
+        address: String,
+        #[command(flatten)]
+        network: NetworkArgs,
+    },
+    /// List the bans, with the number of registered hotkeys that each ban covers.
+    Bans {
+        /// Print JSON, in the response format of `GET /admin/bans`.
+        #[arg(long)]
+        json: bool,
+        #[command(flatten)]
+        network: NetworkArgs,
+    },
+}
+
+fn read_name_to_remove(text: &str) -> Result<String, String> {
+    if ss58::decode(text).is_ok() {
+        return Err(format!(
+            "only a named miner can be removed; to exclude this hotkey, run `sn17 miners ban {text} --reason TEXT`"
+        ));
+    }
+    read_name(text)
 }
 
 fn read_new_name(text: &str) -> Result<String, String> {
@@ -195,6 +232,13 @@ async fn remove(name: &str, network: NetworkArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
+async fn miner_list(admin: &Admin) -> anyhow::Result<MinerList> {
+    match admin {
+        Admin::Server(server) => server.miners().await,
+        Admin::Store(app) => Ok(app.miner_list().await?),
+    }
+}
+
 fn listed(tasks: &[TaskId]) -> String {
     tasks.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
 }
@@ -238,10 +282,7 @@ pub(crate) fn run(args: MinersArgs) -> anyhow::Result<()> {
         match args.action {
             Action::Invite(invitation) => invite(invitation).await?,
             Action::List { json, network } => {
-                let list = match network.open()? {
-                    Admin::Server(server) => server.miners().await?,
-                    Admin::Store(app) => app.miner_list().await?,
-                };
+                let list = miner_list(&network.open()?).await?;
                 if json {
                     return print_json(&list);
                 }
@@ -267,6 +308,11 @@ pub(crate) fn run(args: MinersArgs) -> anyhow::Result<()> {
                 }
             }
             Action::Remove { name, network } => remove(&name, network).await?,
+            Action::Ban { address, reason, network } => {
+                bans::ban(&network.open()?, &address, &reason).await?;
+            }
+            Action::Unban { address, network } => bans::unban(&network.open()?, &address).await?,
+            Action::Bans { json, network } => bans::list(&network.open()?, json).await?,
         }
         Ok(())
     })

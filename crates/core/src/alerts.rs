@@ -17,6 +17,11 @@ const GROWTH_SECS_MIN: u64 = 30;
 pub enum Alert {
     /// The hotkey is not registered any more.
     Unregistered,
+    /// The operator has banned the hotkey or its coldkey.
+    Banned {
+        /// In the operator's words.
+        reason: String,
+    },
     /// [`IN_A_ROW`] results were refused.
     Refusals {
         /// Why the last one was.
@@ -46,6 +51,7 @@ impl Alert {
     pub const fn kind(&self) -> &'static str {
         match self {
             Self::Unregistered => "unregistered",
+            Self::Banned { .. } => "banned",
             Self::Refusals { .. } => "refusals",
             Self::Cooldowns { .. } => "cooldowns",
             Self::GeneratorAway { .. } => "generator_away",
@@ -59,6 +65,10 @@ impl Alert {
             Self::Unregistered => {
                 "The hotkey is not registered, and gets no tasks. `sn17 miner doctor` says how to register it.".into()
             }
+            Self::Banned { reason } => format!(
+                "The miner is banned, and gets no tasks or weight until the validator's operator lifts the ban. \
+                 The reason: {reason}"
+            ),
             Self::Refusals { reason } => format!(
                 "{IN_A_ROW} results in a row were rejected; the last reason: {reason}. `sn17 bench` shows what \
                  the generator makes."

@@ -1,5 +1,6 @@
 //! The leaderboard: each miner's rating, accepted results, reward and weight.
 
+use crate::bans::Bans;
 use crate::clock_jumps::rollback_ms;
 use crate::ledger::View;
 use crate::policy::Policy;
@@ -26,13 +27,14 @@ impl Leaderboard {
         suspects.map(|neuron| Key::History(neuron.hotkey)).collect()
     }
 
-    /// The standings of `neurons`, computed from their records in `view`. A neuron without a record is left out.
+    /// The standings of `neurons`, computed from their records in `view`. A neuron without a record is left out. A banned
+    /// neuron keeps its row, but has no reward, and so no weight (AU-8).
     ///
     /// Equal rewards are ordered by rating, and equal ratings by a random order that changes every day. On the
     /// original's weight curve one rank can earn up to 2.6 times as much as another, and uids must not decide that
     /// while all miners are new. `synthetic` says whether a reward may come from synthetic scores, also through a rating: from a
     /// duel in the miner's history that is no later than its last synthetic result.
-    pub fn of(view: &View, neurons: &[Neuron], now: UnixMs, policy: &Policy) -> Self {
+    pub fn of(view: &View, neurons: &[Neuron], bans: &Bans, now: UnixMs, policy: &Policy) -> Self {
         let synthetic = neurons
             .iter()
             .filter_map(|neuron| view.record(&neuron.hotkey))
@@ -40,13 +42,14 @@ impl Leaderboard {
         let row = |neuron: &Neuron| {
             let (_, record) = view.record(&neuron.hotkey)?;
             let accepted = record.accepted.count(now, &policy.rewards);
+            let reward = record.accepted.reward(record.rating.rating, now, &policy.rewards);
             Some(Standings {
                 hotkey: neuron.hotkey,
                 uid: neuron.uid,
                 rating: record.rating.rating,
                 deviation: record.rating.deviation,
                 accepted: u32::try_from(accepted).unwrap_or(u32::MAX),
-                reward: record.accepted.reward(record.rating.rating, now, &policy.rewards),
+                reward: if bans.covers(neuron) { 0.0 } else { reward },
                 weight: 0.0,
                 duels: record.duels,
                 wins: record.wins,
@@ -127,7 +130,7 @@ mod tests {
             view.insert(Key::Record(hotkey), Some(stored));
             neurons.push(Neuron { uid, hotkey, coldkey: None, stake: 0.0, incentive: 0.0 });
         }
-        let rows = Leaderboard::of(&view, &neurons, now, &policy).rows;
+        let rows = Leaderboard::of(&view, &neurons, &Bans::default(), now, &policy).rows;
         assert!(rows.is_sorted_by(|above, below| above.weight > below.weight), "{rows:?}");
         rows.iter().map(|row| row.hotkey.0[0]).collect()
     }
@@ -156,7 +159,7 @@ mod tests {
             for key in Leaderboard::histories(&view, &neurons, now, &policy) {
                 view.insert(key, stored(Item::History(History { points: [point].into() })));
             }
-            Leaderboard::of(&view, &neurons, now, &policy).synthetic
+            Leaderboard::of(&view, &neurons, &Bans::default(), now, &policy).synthetic
         };
         assert!(is_synthetic(START, now));
         assert!(!is_synthetic(START.plus_secs(1), now) && !is_synthetic(START, START));

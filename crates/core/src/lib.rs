@@ -21,6 +21,7 @@
 
 pub mod acceptance;
 pub mod alerts;
+pub mod bans;
 pub mod borrowing;
 mod clock_jumps;
 pub mod cluster;

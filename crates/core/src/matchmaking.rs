@@ -3,6 +3,7 @@
 mod balanced;
 mod pace;
 
+use crate::bans::Bans;
 use crate::ledger::{LoadSpec, Stored, View};
 use crate::policy::Policy;
 use crate::state::{
@@ -91,7 +92,7 @@ impl MatchmakingRule {
 }
 
 /// Creates a duel if one is due and two active miners may meet. Returns its nonce, from which and the prompt the pair
-/// follows (DU-2).
+/// follows (DU-2). A banned miner is neither a side nor a decoy (AU-8).
 ///
 /// Call this again as long as it returns a nonce: a host that does so once a minute creates all duels that are
 /// allowed per minute.
@@ -100,6 +101,7 @@ pub fn make_duel(
     draw: &Draw,
     pace: &Pace,
     rule: MatchmakingRule,
+    bans: &Bans,
 ) -> Decision<Option<DuelNonce>> {
     let (view, now, policy) = (tx.load(load())?, tx.now, tx.policy);
     if !policy.judge.enabled {
@@ -120,7 +122,7 @@ pub fn make_duel(
         return Ok(None);
     };
     let secs = now.secs().max(matchmaker.last_nonce.secs().saturating_add(1));
-    let search = Search { rule, view, roster, pace, now, policy };
+    let search = Search { rule, view, roster, bans, pace, now, policy };
     let Some(prompt) = &draw.prompt else { return Ok(None) };
     let Some(Match { nonce, slots, left, right, decoys }) = search.run(prompt, draw.random, secs)? else {
         return Ok(None);

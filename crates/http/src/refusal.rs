@@ -9,6 +9,7 @@ use axum::http::header::{CONTENT_RANGE, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTIC
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
+use sn17_core::bans::REFUSAL_PREFIX;
 use sn17_wire::client::ClientError;
 use sn17_wire::synapse;
 use sn17_wire::v1::{Problem, ProblemKind, WrongField};
@@ -99,6 +100,11 @@ impl Refusal {
             "there is no such task: it has expired or been deleted, or belongs to another key or team; `sn17 \
              objects list` or `GET /v1/tasks` lists your tasks",
         )
+    }
+
+    /// The operator has banned the sender, for this reason.
+    pub(crate) fn banned(reason: &str) -> Self {
+        Self::new(StatusCode::FORBIDDEN, "banned", format!("{REFUSAL_PREFIX}{reason}")).upholding("AU-8")
     }
 
     /// A field of a request to `/v1` is wrong.

@@ -67,7 +67,7 @@ pub struct MinerAlert {
     pub id: String,
     /// The time of the last verdict up to it, in Unix seconds.
     pub time: u64,
-    /// `unregistered`, `refusals`, `cooldowns`, `generator_away`, `new_rules` or `poor_client_results`.
+    /// `unregistered`, `banned`, `refusals`, `cooldowns`, `generator_away`, `new_rules` or `poor_client_results`.
     pub kind: String,
     /// What has happened.
     pub message: String,

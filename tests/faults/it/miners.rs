@@ -104,7 +104,7 @@ impl Miner<'_> {
         pause(held_ms).await;
         match process.run(process.app.admit(&caller)).await?.ok()? {
             Sender::Miner(_) => self.world.observer.lock().admitted(&caller),
-            Sender::Stranger => return None,
+            Sender::Stranger | Sender::Banned(_) => return None,
             Sender::Replay => {
                 self.world.count("refused replays");
                 return None;

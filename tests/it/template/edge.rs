@@ -50,6 +50,7 @@ fn edges_cannot_change_keys_teams_miners_generators_settings_or_the_library() {
         "K#0",
         "X#roster",
         "X#settings",
+        "Z#bans",
         "Z#generator",
         "Z#login-link",
         "Z#member",

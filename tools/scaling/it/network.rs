@@ -246,6 +246,8 @@ impl Network {
         let mut network =
             Self { app, elsewhere, time, calls, blobs, queue, observer, table, miners, axon, nonce, before };
         network.app.ports().ledger.open_tasks().await.expect("the hints are taken");
+        // The model adds the reads of the cached bans to the operations.
+        network.app.ban_of(validator).await.expect("the bans are read");
         network.measure("").await;
         network
     }

@@ -14,7 +14,8 @@ use crate::workspace::Workspace;
 const DEPLOYED_THREADS: &str = "64";
 /// The modules that use an edge's routes and IAM permissions with small requests, and `uploads`. The job `edges` also runs
 /// the modules that send larger requests, or wait for timers.
-const DEV_EDGE_MODULES: [&str; 10] = [
+const DEV_EDGE_MODULES: [&str; 11] = [
+    "bans",
     "collector",
     "formats",
     "gallery",

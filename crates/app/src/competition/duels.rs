@@ -1,6 +1,9 @@
 //! Makes and publishes duels, and computes the standings.
 
+use std::sync::Arc;
+
 use bytes::Bytes;
+use sn17_core::bans::Bans;
 use sn17_core::leaderboard::{self, Leaderboard};
 use sn17_core::ledger::{LoadSpec, QueueName, Stored, View};
 use sn17_core::matchmaking::{self, Draw, MatchmakingRule, Pace};
@@ -11,6 +14,7 @@ use sn17_wire::duels::DuelRecord;
 use crate::App;
 use crate::files::blobs::{blob_if_any, put};
 use crate::files::pictures::{Picture, submission_picture, whole_picture};
+use crate::miners::bans::{current_bans, stored_bans};
 use crate::ports::{BlobKey, BlobRead, PortResult};
 use crate::prompts::collector::turn_page;
 use crate::roster::find_sessions;
@@ -60,14 +64,15 @@ impl App {
             cooldown_factor: slowdown.as_ref().map(|slowdown| slowdown.cooldown_factor),
             interval_ms_min: slowdown.map_or(0, |slowdown| slowdown.duel_interval_ms()),
         };
+        let bans = current_bans(self).await?;
         let (now, policy) = (self.now(), &self.policy);
-        let active = find_sessions(self, policy.duels.few_miners.below, &|_, session| {
-            rule.is_active(session, now, policy)
+        let active = find_sessions(self, policy.duels.few_miners.below, &|neuron, session| {
+            rule.is_active(session, now, policy) && !bans.covers(neuron)
         })
         .await?;
         let pace = rule.pace(&active, now, policy);
         for made in 0..DUELS_AT_ONCE {
-            if make_duel(self, backlog, pace.clone(), rule).await?.is_none() {
+            if make_duel(self, backlog, pace.clone(), rule, Arc::clone(&bans)).await?.is_none() {
                 return Ok(made);
             }
         }
@@ -153,6 +158,7 @@ async fn make_duel(
     backlog: u64,
     pace: Pace,
     rule: MatchmakingRule,
+    bans: Arc<Bans>,
 ) -> PortResult<Option<DuelNonce>> {
     let now = app.now();
     let text_share = app.policy.miners.text_share;
@@ -161,7 +167,7 @@ async fn make_duel(
         .can_pair()
         .then(|| app.prompts.draw_any(app.avoided_prompts(), app.random(), text_share, &app.prompt_check));
     let draw = Draw { task, prompt, random, backlog };
-    transact_at(app, now, move |tx| matchmaking::make_duel(tx, &draw, &pace, rule)).await
+    transact_at(app, now, move |tx| matchmaking::make_duel(tx, &draw, &pace, rule, &bans)).await
 }
 
 pub(crate) async fn look_after_duel(app: &App, nonce: DuelNonce) -> PortResult<()> {
@@ -218,13 +224,15 @@ async fn has_synthetic_duels(app: &App) -> PortResult<bool> {
 }
 
 async fn compute_standings(app: &App, neurons: &[Neuron]) -> PortResult<Leaderboard> {
+    // The time is taken first, so that standings which miss a ban are older than the standings that the ban stores.
     let now = app.now();
+    let bans = stored_bans(app).await?;
     let mut whole = View::default();
     let records: Vec<Key> = neurons.iter().map(|neuron| Key::Record(neuron.hotkey)).collect();
     read_into(app, &mut whole, &records, now).await?;
     let histories = Leaderboard::histories(&whole, neurons, now, &app.policy);
     read_into(app, &mut whole, &histories, now).await?;
-    Ok(Leaderboard::of(&whole, neurons, now, &app.policy))
+    Ok(Leaderboard::of(&whole, neurons, &bans, now, &app.policy))
 }
 
 async fn read_into(app: &App, whole: &mut View, keys: &[Key], now: sn17_core::UnixMs) -> PortResult<()> {

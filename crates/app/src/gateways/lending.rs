@@ -68,11 +68,14 @@ impl std::fmt::Debug for ReceivedSplat {
 }
 
 impl App {
-    /// Whether a hotkey is registered with more stake than the policy asks of validators, or is this network's own
-    /// validator.
+    /// Whether a hotkey is registered with more stake than the policy asks of validators and is not banned, or is this
+    /// network's own validator.
     pub async fn is_validator(&self, hotkey: Hotkey) -> PortResult<bool> {
         if hotkey == self.validator {
             return Ok(true);
+        }
+        if self.ban_of(hotkey).await?.is_some() {
+            return Ok(false);
         }
         let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Session(hotkey)])).await?;
         let stake_above = self.policy.lending.stake_above;

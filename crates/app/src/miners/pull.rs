@@ -50,10 +50,12 @@ pub enum PullAnswer {
 }
 
 /// Who has sent a verified request.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Sender {
     /// The registered miner with this identity, whose request is seen for the first time.
     Miner(Hotkey),
+    /// A registered miner that is banned for this reason (AU-8), and whose request is seen for the first time.
+    Banned(String),
     /// The request's nonce was used before (AU-2).
     Replay,
     /// The key signs for no registered miner. Its nonce is not stored, because a replay could gain nothing.
@@ -64,7 +66,11 @@ impl App {
     /// Finds the miner that has sent a verified request, and records the request's nonce as used.
     pub async fn admit(&self, caller: &VerifiedDendrite) -> PortResult<Sender> {
         let Some(identity) = identity_of(self, caller.hotkey()).await? else { return Ok(Sender::Stranger) };
-        Ok(if claim_nonce(self, caller).await? { Sender::Miner(identity) } else { Sender::Replay })
+        let ban = self.ban_of(identity).await?;
+        if !claim_nonce(self, caller).await? {
+            return Ok(Sender::Replay);
+        }
+        Ok(ban.map_or(Sender::Miner(identity), |ban| Sender::Banned(ban.reason)))
     }
 
     /// Whether this key signs for a registered miner. Changes nothing, so the key need not be verified.

@@ -38,6 +38,9 @@ pub enum SubmitError {
     /// The sender is not registered on the subnet.
     #[error("unrecognized hotkey")]
     Unregistered,
+    /// The sender is banned, for this reason (AU-8).
+    #[error("the miner is banned: {0}")]
+    Banned(String),
     /// The sender has no task assigned, and never submitted anything for this one.
     #[error("submitted results while having no task assigned")]
     NoTask { uid: u16 },
@@ -140,6 +143,9 @@ impl App {
     ) -> Result<TakenSubmission<'_>, SubmitError> {
         let arrived = self.now();
         let hotkey = identity_of(self, caller.hotkey()).await?.ok_or(SubmitError::Unregistered)?;
+        if let Some(ban) = self.ban_of(hotkey).await? {
+            return Err(SubmitError::Banned(ban.reason));
+        }
         let _slot_and_room = self.enter_upload(hotkey, room).await?;
         if !claim_nonce(self, &caller).await? {
             return Err(SubmitError::Replayed);

@@ -3,6 +3,8 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use sn17_core::Hotkey;
+use sn17_core::alerts::Alert;
+use sn17_core::bans::Ban;
 use sn17_core::ledger::{LoadSpec, View};
 use sn17_core::miner::track_record::TrackRecord;
 use sn17_core::record::keys;
@@ -44,7 +46,16 @@ impl App {
     /// What a miner's owner should know, the latest first.
     pub async fn miner_alerts(&self, hotkey: Hotkey) -> PortResult<Vec<Warning>> {
         let listing = self.miner_verdicts(hotkey, u64::MAX, WATCHED).await?;
-        Ok(verdicts::warnings(&listing, is_registered(self, hotkey).await?, self.rules_version))
+        let mut warnings =
+            verdicts::warnings(&listing, is_registered(self, hotkey).await?, self.rules_version);
+        if let Some(Ban { reason, at }) = self.ban_of(hotkey).await? {
+            let place = warnings.partition_point(|warning| warning.at > at);
+            warnings.insert(
+                place,
+                Warning { id: format!("banned-{}", at.0), at, alert: Alert::Banned { reason } },
+            );
+        }
+        Ok(warnings)
     }
 
     /// Tells a miner why its rating is below the rating in its history of duels (RW-2). The alert names no task, because clients'

@@ -95,11 +95,14 @@ impl App {
         publish_batch(self, shelf, &[]).await
     }
 
-    /// Checks that the sender of a request for prompts is registered with the policy's minimum stake, or is this
-    /// network's own validator, and records the request's nonce as used (AU-1, AU-2).
+    /// Checks that the sender of a request for prompts is registered with the policy's minimum stake and is not banned, or is
+    /// this network's own validator, and records the request's nonce as used (AU-1, AU-2).
     pub async fn admit_validator(&self, reader: &PromptReader) -> PortResult<Admission> {
         let hotkey = reader.hotkey;
         if hotkey != self.validator {
+            if let Some(ban) = self.ban_of(hotkey).await? {
+                return Ok(Admission::Banned(ban.reason));
+            }
             let load = LoadSpec::keys([Key::Session(hotkey)]);
             let view = self.ports.ledger.read(self.now(), load).await?;
             let stake_min = self.policy.collector.stake_min;

@@ -65,7 +65,7 @@ pub(super) async fn rate_forfeits(app: &App, hotkey: Hotkey) -> PortResult<()> {
 async fn end_unless_improvable(app: &App, id: TaskId, idle: &Task) -> PortResult<()> {
     let now = app.now();
     let policy = *app.policy;
-    if find_sessions(app, 1, &|hotkey, session| idle.could_go_to(hotkey, session, now, &policy))
+    if find_sessions(app, 1, &|neuron, session| idle.could_go_to(&neuron.hotkey, session, now, &policy))
         .await?
         .is_empty()
     {

@@ -10,6 +10,7 @@ use sn17_aws::schema::index::Entry;
 use sn17_aws::schema::names::Place;
 use sn17_aws::schema::row::Row;
 use sn17_aws::schema::units::{Commit, write};
+use sn17_core::bans::Bans;
 use sn17_core::duel::{self, Ruled, Ruling};
 use sn17_core::glicko::Outcome;
 use sn17_core::ledger::{DecisionId, LoadSpec, Write};
@@ -79,7 +80,10 @@ impl World {
         let prompt = Some(Prompt::Text("a small wooden chair with 4 legs".to_owned()));
         let draw = Draw { task: task_id(self.now(), 98), prompt, random: 0, backlog: 0 };
         let pace = Pace::fixed(&self.policy.duels);
-        self.decide(move |tx| matchmaking::make_duel(tx, &draw, &pace, MatchmakingRule::default())).await
+        self.decide(move |tx| {
+            matchmaking::make_duel(tx, &draw, &pace, MatchmakingRule::default(), &Bans::default())
+        })
+        .await
     }
 
     async fn rule(&self, nonce: DuelNonce) -> Ruled {

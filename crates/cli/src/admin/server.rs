@@ -10,9 +10,9 @@ use secrecy::{ExposeSecret as _, SecretString};
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde::{Deserialize, Serialize};
 use sn17_app::{
-    Adopted, AdoptionCursor, Invitation, KeyLimits, KeyMove, LibraryChange, LinkRequest, ListedKey,
-    MinerList, MovedKey, MovedTasks, NewLink, PaidJobs, PersonRemoval, RemovedPerson, RemovedTasks,
-    Replacement, RestoreMode, Revoked, TakenDown, TaskMove, TaskOrPage, TaskRemoval, TeamList,
+    Adopted, AdoptionCursor, Invitation, KeyLimits, KeyMove, LibraryChange, LinkRequest, ListedBan,
+    ListedKey, MinerList, MovedKey, MovedTasks, NewLink, PaidJobs, PersonRemoval, RemovedPerson,
+    RemovedTasks, Replacement, RestoreMode, Revoked, TakenDown, TaskMove, TaskOrPage, TaskRemoval, TeamList,
 };
 use sn17_core::standings::Snapshot;
 use sn17_http::AdminKey;
@@ -191,6 +191,19 @@ impl AdminClient {
     pub(crate) async fn remove_miner(&self, name: &str) -> anyhow::Result<Option<PaidJobs>> {
         let request = self.client.delete(self.url(&format!("miners/{name}")));
         Ok(self.send::<MinerChanged>(request).await?.paid_jobs)
+    }
+
+    pub(crate) async fn bans(&self) -> anyhow::Result<Vec<ListedBan>> {
+        self.send(self.client.get(self.url("bans"))).await
+    }
+
+    pub(crate) async fn ban(&self, address: &str, reason: &str) -> anyhow::Result<Vec<ListedBan>> {
+        let body = serde_json::json!({ "reason": reason });
+        self.send(self.client.put(self.url(&format!("bans/{address}"))).json(&body)).await
+    }
+
+    pub(crate) async fn lift_ban(&self, address: &str) -> anyhow::Result<Vec<ListedBan>> {
+        self.send(self.client.delete(self.url(&format!("bans/{address}")))).await
     }
 
     pub(crate) async fn library(&self) -> anyhow::Result<LibraryState> {

@@ -8,6 +8,7 @@
 //! possible pairs (DU-2). The prompt therefore says nothing about the pair to somebody who lacks the nonce (DU-3).
 
 use super::{MatchmakingRule, Pace};
+use crate::bans::Bans;
 use crate::duel::{pair_of_hash, published_prompt};
 use crate::ledger::{LoadSpec, View};
 use crate::policy::Policy;
@@ -28,6 +29,7 @@ pub(super) struct Search<'a> {
     pub(super) rule: MatchmakingRule,
     pub(super) view: &'a View,
     pub(super) roster: &'a Roster,
+    pub(super) bans: &'a Bans,
     pub(super) pace: &'a Pace,
     pub(super) now: UnixMs,
     pub(super) policy: &'a Policy,
@@ -80,7 +82,8 @@ impl<'a> Search<'a> {
     fn shuffled(&self, random: &mut SplitMix) -> Vec<&'a Neuron> {
         let is_listed =
             |neuron: &&Neuron| self.pace.ready.as_ref().is_none_or(|uids| uids.contains(&neuron.uid));
-        let mut neurons: Vec<&Neuron> = self.roster.neurons.iter().filter(is_listed).collect();
+        let mut neurons: Vec<&Neuron> =
+            self.roster.neurons.iter().filter(is_listed).filter(|neuron| !self.bans.covers(neuron)).collect();
         let count = neurons.len().min(CANDIDATES[1]);
         for place in 0..count {
             let offset = random.bits() % (neurons.len() - place) as u64;

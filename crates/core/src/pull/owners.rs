@@ -32,6 +32,10 @@ impl Owners {
         self.miners
     }
 
+    pub fn coldkey(&self, hotkey: Hotkey) -> Option<Hotkey> {
+        self.coldkeys.get(&hotkey).copied()
+    }
+
     /// Whether the miner's owner already has a copy, and other owners could use all the copies that are left.
     pub(super) fn would_crowd_out(&self, hotkey: &Hotkey, task: &Task) -> bool {
         let holding: BTreeSet<Hotkey> =

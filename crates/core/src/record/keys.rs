@@ -1,11 +1,20 @@
 //! The kinds, ids and lifetimes of the competition's records. The kinds and ids are part of the storage format.
 
+use crate::bans::Bans;
 use crate::miner::track_record::TrackRecord;
 use crate::prompts::collector::Refresh;
-use crate::record::{Record, RecordKey};
+use crate::record::{ONLY, Record, RecordKey};
 use crate::state::KeyHash;
 use crate::task::mesh_mode::MeshMode;
 use crate::{Hotkey, TaskId, UnixMs, ss58};
+
+pub fn bans() -> RecordKey<Bans> {
+    RecordKey::new(ONLY)
+}
+
+impl Record for Bans {
+    const KIND: &'static str = "bans";
+}
 
 pub fn mesh_mode(task: TaskId) -> RecordKey<MeshMode> {
     RecordKey::new(task.to_string())

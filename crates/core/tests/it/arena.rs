@@ -1,5 +1,6 @@
 //! Duels in virtual time: each step of a test is one method.
 
+use sn17_core::bans::Bans;
 use sn17_core::duel::{self, Ruled, Ruling};
 use sn17_core::glicko::Outcome;
 use sn17_core::ledger::{Contest, DecisionId, Stored};
@@ -57,7 +58,7 @@ impl World {
 
     pub(crate) fn make_duel_at(&mut self, draw: &Draw, pace: &Pace) -> Option<DuelNonce> {
         let rule = MatchmakingRule::default();
-        self.transact(|tx| matchmaking::make_duel(tx, draw, pace, rule))
+        self.transact(|tx| matchmaking::make_duel(tx, draw, pace, rule, &Bans::default()))
     }
 
     /// Makes a duel and expects one.

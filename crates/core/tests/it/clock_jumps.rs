@@ -1,5 +1,6 @@
 //! The network's clock was ahead for a moment, and is then set back (CD-5).
 
+use sn17_core::bans::Bans;
 use sn17_core::leaderboard::{self, Leaderboard};
 use sn17_core::ledger::View;
 use sn17_core::pull::Pull;
@@ -159,7 +160,7 @@ fn cd_5_standings_from_the_future_are_replaced() {
     for (ahead_secs, is_replaced) in [(900, false), (901, true)] {
         let mut world = World::new();
         let policy = world.policy;
-        let board_at = |time| Leaderboard::of(&View::default(), &[], time, &policy);
+        let board_at = |time| Leaderboard::of(&View::default(), &[], &Bans::default(), time, &policy);
         for time in [START.plus_secs(ahead_secs), START] {
             world.transact(|tx| leaderboard::note(tx, &board_at(time)));
         }

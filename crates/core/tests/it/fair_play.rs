@@ -1,7 +1,9 @@
 //! Agreements between miners that must gain them nothing.
 
 use sn17_core::Hotkey;
+use sn17_core::bans::Bans;
 use sn17_core::glicko::Outcome;
+use sn17_core::matchmaking::{self, MatchmakingRule, Pace};
 use sn17_core::policy::FairPlayRules;
 use sn17_core::state::DuelNonce;
 
@@ -59,6 +61,26 @@ fn miners_of_one_owner_do_not_meet_unless_the_policy_says_so() {
     assert_eq!(world.make_duel(), None);
     world.policy.fair_play.same_owner_duels = true;
     assert!(world.make_duel().is_some());
+}
+
+#[test]
+fn au_8_a_banned_hotkey_or_coldkey_is_neither_a_side_nor_a_decoy() {
+    let mut world = arena();
+    let miners = world.fighters(12);
+    world.roster.neurons[1].coldkey = Some(hotkey(200));
+    world.publish_roster();
+    let mut bans = Bans::default();
+    for address in [miners[0], hotkey(200)] {
+        bans.ban(address, "copies", world.now).unwrap();
+    }
+    let (pace, rule) = (Pace::fixed(&world.policy.duels), MatchmakingRule::default());
+    for _ in 0..30 {
+        world.advance(10);
+        let draw = world.draw(0);
+        world.transact(|tx| matchmaking::make_duel(tx, &draw, &pace, rule, &bans));
+    }
+    let is_invited = |miner: &Hotkey| !world.session(miner).duels.is_empty();
+    assert!(!miners[..2].iter().any(is_invited) && miners[2..].iter().any(is_invited));
 }
 
 #[test]

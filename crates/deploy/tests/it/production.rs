@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 use sn17_app::Switches;
 use sn17_aws::schema::row::Row;
+use sn17_core::bans::Bans;
 use sn17_core::ledger::{DecisionId, Stored, View};
 use sn17_core::policy::Policy;
 use sn17_core::state::{Item, Key, Leaderboard, Neuron, Record};
@@ -145,5 +146,8 @@ fn let_a_miner_earn(operator: &Operator, is_synthetic: bool) {
     let mut view = View::default();
     view.insert(Key::Record(hotkey), Some(put(Key::Record(hotkey), Item::Record(record))));
     let miner = Neuron { uid: 1, hotkey, coldkey: None, stake: 0.0, incentive: 0.0 };
-    put(Key::Leaderboard, Item::Leaderboard(Leaderboard::of(&view, &[miner], now, &policy)));
+    put(
+        Key::Leaderboard,
+        Item::Leaderboard(Leaderboard::of(&view, &[miner], &Bans::default(), now, &policy)),
+    );
 }

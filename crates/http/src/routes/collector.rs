@@ -71,6 +71,7 @@ async fn batch(State(server): State<Arc<Server>>, request: Request) -> Result<Re
         Admission::Replayed => {
             return Err(forbidden("replay", "the nonce was used before").upholding("AU-2"));
         }
+        Admission::Banned(reason) => return Err(Refusal::banned(&reason)),
         Admission::Stranger => {
             let message = "the hotkey is not registered with a stake of at least 1";
             return Err(forbidden("stranger", message).upholding("AU-1"));

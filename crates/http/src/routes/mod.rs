@@ -165,6 +165,7 @@ pub(crate) fn router(server: &Arc<Server>) -> Router<Arc<Server>> {
         (Surface::Public, has.has_clients(), originals::routes()),
         (Surface::Operator, has_admin && has.has_clients(), members::operator_routes()),
         (Surface::Miner, has.has_miners(), miner::routes(policy)),
+        (Surface::Operator, has_admin && has.has_clients(), admin::bans::routes()),
         (Surface::Operator, has_admin && has.has_clients(), admin::standings::routes()),
         (Surface::Operator, has_admin && has.has_clients(), admin::status::routes()),
         (Surface::Operator, has_admin && has.has_clients(), admin::tasks::routes()),

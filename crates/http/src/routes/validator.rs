@@ -202,6 +202,9 @@ impl Server {
         if self.app.is_validator(hotkey).await? {
             return Ok(hotkey);
         }
+        if let Some(ban) = self.app.ban_of(hotkey).await? {
+            return Err(Refusal::banned(&ban.reason));
+        }
         let stake = self.app.policy().lending.stake_above;
         let message = format!("the hotkey is not registered with a stake of more than {stake}");
         Err(Refusal::new(StatusCode::UNAUTHORIZED, "stranger", message).upholding("AU-1"))

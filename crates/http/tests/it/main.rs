@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails there")]
 
 mod addresses;
+mod bans;
 mod batch_queue;
 mod batches;
 mod blame;

@@ -1,5 +1,6 @@
 //! Duels as hosts make them, and the standings.
 
+use sn17_core::bans::Bans;
 use sn17_core::leaderboard::{self, Leaderboard};
 use sn17_core::ledger::{Change, DecisionId, Expect, LoadSpec, View, Write};
 use sn17_core::matchmaking::{Draw, MatchmakingRule, Pace, make_duel};
@@ -30,7 +31,7 @@ impl Season {
                 self.meanwhile = Some(Event::SecondMatchmaker);
             }
             let draw = Draw { task, prompt, random, backlog };
-            let decide = |tx: &mut Transaction<'_>| make_duel(tx, &draw, &pace, rule);
+            let decide = |tx: &mut Transaction<'_>| make_duel(tx, &draw, &pace, rule, &Bans::default());
             let made = if self.setup.is_eventful {
                 // No two hosts draw the same id. It does no harm unless the same miner is drawn twice with it.
                 let id = DecisionId(self.random.wide());
@@ -64,7 +65,7 @@ impl Season {
         let records = neurons.iter().map(|neuron| Key::Record(neuron.hotkey));
         let load = LoadSpec::keys(records.chain([Key::Leaderboard]));
         self.transact("note standings", &|tx| {
-            let standings = Leaderboard::of(tx.load(load.clone())?, &neurons, now, &policy);
+            let standings = Leaderboard::of(tx.load(load.clone())?, &neurons, &Bans::default(), now, &policy);
             leaderboard::note(tx, &standings)
         })
     }
@@ -96,6 +97,6 @@ impl Season {
         let mut view = View::default();
         let records = LoadSpec::keys(neurons.iter().map(|neuron| Key::Record(neuron.hotkey)));
         self.ledger.load(self.now, &records, &mut view);
-        Leaderboard::of(&view, &neurons, self.now, &self.setup.policy)
+        Leaderboard::of(&view, &neurons, &Bans::default(), self.now, &self.setup.policy)
     }
 }

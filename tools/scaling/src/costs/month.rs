@@ -173,8 +173,8 @@ fn schedules(operations: &[Operation], stack: &Stack, traffic: Traffic) -> f64 {
     let weights = stack.functions.get("Weights").map_or(0.0, |weights| {
         weights.scheduled * weights.invoked(2.0 * CHAIN_SECS) + prices::SECRET.of(1.0)
     });
-    // Each sweep reads the switches, and so does each request of a miner at most.
-    let switches = READ_UNIT.of(sweeper.scheduled + 2.0 * traffic.results);
+    // Each sweep reads the switches and the bans, and so does each request of a miner at most.
+    let switches_and_bans = READ_UNIT.of(2.0 * (sweeper.scheduled + 2.0 * traffic.results));
     // Each sweep reads the slowdown twice. At most, so do a result's pull, submission and verdict, once each.
     let slowdown = READ_UNIT.of(2.0 * sweeper.scheduled + 3.0 * traffic.results);
     // Each sweep reads the generators' records and looks for an open task. No template makes the secret with their keys.
@@ -196,7 +196,7 @@ fn schedules(operations: &[Operation], stack: &Stack, traffic: Traffic) -> f64 {
         + prompts
         + fleet
         + weights
-        + switches
+        + switches_and_bans
         + slowdown
         + gauges(operations, sweeper.scheduled, traffic)
         + chain
@@ -341,8 +341,8 @@ pub fn idle_miner(operations: &[Operation], stack: &Stack) -> f64 {
     let (pulls, log_gb) =
         (SECS / seconds(OnDemandRules::default().idle_secs * 1000), LINE_GB + INVOCATION_LINES_GB);
     let a_pull = (per_million(operations, "pull on demand, nothing waits") + million::miner(stack)[0]) / 1e6
-        // The switches.
-        + READ_UNIT.of(1.0)
+        // The switches and the bans.
+        + READ_UNIT.of(2.0)
         + prices::FRONT_REQUEST.of(1.0)
         + prices::DOWNLOADED.of(ANSWER_GB)
         + prices::LOG_WRITTEN.of(log_gb)

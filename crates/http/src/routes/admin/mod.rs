@@ -1,5 +1,6 @@
 //! Admin routes for API keys and dead letters.
 
+pub(super) mod bans;
 pub(super) mod dump;
 pub(super) mod library;
 pub(super) mod metagraph;

@@ -178,7 +178,7 @@ fn report_of(headers: &HeaderMap) -> Result<Report, Refusal> {
     Report::parse(header.as_bytes()).map_err(unreadable)
 }
 
-/// `POST /GetVersion`: for every hotkey with a valid signature, as the version is no secret.
+/// `POST /GetVersion`: for every hotkey with a valid signature and no ban, as the version is no secret.
 async fn get_version(
     State(server): State<Arc<Server>>,
     Known(caller): Known<VerifiedDendrite>,
@@ -214,12 +214,14 @@ impl Server {
 
     /// The part of [`Self::admit`] that needs no body.
     async fn identify(&self, caller: &VerifiedDendrite) -> Result<Option<Hotkey>, Refusal> {
-        let sender = self.app.admit(caller).await?;
-        if sender == Sender::Replay {
-            return Err(HeaderError::Replayed.into());
-        }
+        let identity = match self.app.admit(caller).await? {
+            Sender::Replay => return Err(HeaderError::Replayed.into()),
+            Sender::Miner(identity) => Ok(Some(identity)),
+            Sender::Banned(reason) => Err(Refusal::banned(&reason)),
+            Sender::Stranger => Ok(None),
+        };
         self.count_synapse(caller.hotkey());
-        Ok(if let Sender::Miner(identity) = sender { Some(identity) } else { None })
+        identity
     }
 }
 

@@ -65,7 +65,7 @@ pub(super) async fn submit_results(
         let message = "too many submissions are being received";
         return Err(Refusal::short_of(shortage, "submission_memory", message, UPLOAD_RETRY_SECS));
     }
-    if let Err(SubmitError::Unregistered | SubmitError::TooMany) = &taken {
+    if let Err(SubmitError::Unregistered | SubmitError::Banned(_) | SubmitError::TooMany) = &taken {
         // Refused before its turn came.
         server.count_synapse(hotkey);
     }
@@ -183,6 +183,7 @@ fn refusal_of(error: SubmitError, hotkey: &Hotkey, ip: Option<IpAddr>) -> Refusa
             let ip = ip.map_or_else(|| "unknown".to_owned(), |ip| ip.to_canonical().to_string());
             forbidden("unregistered", format!("Unrecognized hotkey {address} ({ip})."))
         }
+        SubmitError::Banned(reason) => Refusal::banned(&reason),
         SubmitError::NoTask { uid } => {
             let message = format!(
                 "[{uid}] submitted results while having no task assigned. It could happen if validator restarts or \
