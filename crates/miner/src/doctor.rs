@@ -9,6 +9,7 @@ use secrecy::ExposeSecret as _;
 use sn17_app::{LoadedPrompt, ScoringJob};
 use sn17_chain::wallet::address;
 use sn17_core::acceptance::Assessment;
+use sn17_core::bans::REFUSAL_PREFIX;
 use sn17_core::policy::Policy;
 use sn17_core::settle::Finding;
 use sn17_core::{Hotkey, ss58};
@@ -27,7 +28,7 @@ use super::link::{Link, LinkError};
 use super::network::{Found, Subnet, Validator};
 use super::rules::Rules;
 use super::sample::{paid_calls, sample};
-use super::troubles::Unregistered;
+use super::troubles::{Banned, Unregistered};
 use super::{Opened, RunArgs, precheck, scorer};
 
 /// Maximum difference between the clocks of miner and validator, in seconds. Validators refuse requests beyond it.
@@ -284,6 +285,13 @@ async fn registration(link: &Link) -> (anyhow::Result<String>, anyhow::Result<St
     let unknown = |why: &str| Err(anyhow::anyhow!("unknown, as {why}"));
     match link.submit(NO_TASK, "", &[]).await {
         Ok(_) => (accepted(), Ok("registered, a task is assigned".to_owned())),
+        // This comes first, because a ban's reason may contain any words.
+        Err(LinkError::Answer(AnswerError::Refused { status: 403, message }))
+            if message.contains(REFUSAL_PREFIX) =>
+        {
+            let (_, reason) = message.split_once(REFUSAL_PREFIX).unwrap_or_default();
+            (accepted(), Err(Banned(reason.to_owned()).into()))
+        }
         Err(LinkError::Answer(AnswerError::Refused { status: 403, message }))
             if message.contains("no task") =>
         {

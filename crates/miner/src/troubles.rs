@@ -70,6 +70,11 @@ impl From<Alert> for Trouble {
 #[error("{0}")]
 pub(super) struct Unregistered(pub(super) String);
 
+/// The validator's operator has banned the miner, for this reason.
+#[derive(Debug, thiserror::Error)]
+#[error("only the validator's operator can lift this miner's ban, whose reason is: {0}")]
+pub(super) struct Banned(pub(super) String);
+
 /// Notes what became of a task. A generator that passes on what it does not make is in no trouble.
 pub(super) fn note(watch: &mut Watch, ending: &Ending, answer: &MinerFeedback) -> Option<Alert> {
     let alert = watch.note_outcome(match ending {

@@ -19,7 +19,7 @@ use super::on_demand::{Memory, Shift, task_ids};
 use super::outbox::{self, Original, Outbox};
 use super::requests::{RETRY_MAX, pull_in_turn, submit, tell};
 use super::rules::Rules;
-use super::troubles::{self, Outage, Trouble, Unregistered};
+use super::troubles::{self, Banned, Outage, Trouble, Unregistered};
 use super::wanted::{Gone, until_gone};
 use super::{doctor, original};
 use crate::ending::Ending;
@@ -251,10 +251,11 @@ async fn take_tasks(place: &Place, shift: &Shift<'_>, submissions_max: Option<us
     }
 }
 
-/// A miner that was turned away because it is not registered waits only until it is.
+/// A miner that was turned away because it is banned or not registered waits only until that has changed.
 async fn wait_for_next_pull(shift: &Shift<'_>, course: &mut Course, next: &Next) {
     let (link, report) = (shift.link, &shift.report);
-    if next.is_turned_away && doctor::check(link).await.is_err_and(|error| error.is::<Unregistered>()) {
+    let is_excluded = |error: anyhow::Error| error.is::<Unregistered>() || error.is::<Banned>();
+    if next.is_turned_away && doctor::check(link).await.is_err_and(is_excluded) {
         until_checked(link, report).await;
     } else if !link.is_on_demand() {
         if !next.pause.is_zero() {
@@ -472,6 +473,10 @@ async fn until_checked(link: &Link, report: &impl Fn(Event<'_>)) {
         if error.is::<Unregistered>() {
             outage = Outage::default();
             return Some(Alert::Unregistered.into());
+        }
+        if let Some(Banned(reason)) = error.downcast_ref::<Banned>() {
+            outage = Outage::default();
+            return Some(Alert::Banned { reason: reason.clone() }.into());
         }
         outage.note(format!("{error:#}"))
     };

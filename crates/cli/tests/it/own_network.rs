@@ -78,6 +78,21 @@ fn distinct_closed_urls<const N: usize>() -> [String; N] {
 }
 
 #[test]
+fn au_8_a_banned_guest_logs_the_reason_and_waits_until_the_ban_is_lifted() {
+    let (operator, guest) = (new_user(), new_user());
+    let _server = serve(&operator);
+    let line = operator.stdout("miners invite guest");
+    let join = format!("{} --procedural --submissions 0", line.strip_prefix("sn17 ").unwrap());
+    guest.stdout(&join);
+    operator.stdout("miners ban guest --reason 'no task was honest'");
+
+    let mut miner = guest.start(&join);
+    miner.wait_for("no task was honest");
+    operator.stdout("miners unban guest");
+    miner.succeed();
+}
+
+#[test]
 fn one_command_is_a_network_that_guests_join_and_that_outlasts_a_kill() {
     let (operator, guest) = (new_user(), new_user());
     let server = serve(&operator);

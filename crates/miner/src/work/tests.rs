@@ -1,3 +1,5 @@
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use sn17_splat::procedural;
 use sn17_test_support::mock_server::{Mock, answer, nowhere};
 use sn17_test_support::steady_clock;
@@ -190,6 +192,48 @@ async fn an_idle_hour_on_demand_calls_no_generator() {
     }
     assert!(generating.asked().is_empty());
     assert!(validator.asked().len() as u64 <= 3600 / (IDLE_SECS - 1));
+}
+
+#[tokio::test(start_paused = true)]
+async fn au_8_a_banned_miner_reports_the_reason_and_resumes_once_the_ban_is_lifted() {
+    let is_banned = Arc::new(AtomicBool::new(true));
+    let ban = Arc::clone(&is_banned);
+    let validator = Mock::start(move |asked| {
+        let (status, body) = match asked.line.as_str() {
+            "POST /PullTask" | "POST /SubmitResults" if ban.load(Ordering::SeqCst) => {
+                (403, r#"{"message": "Forbidden. Key is blacklisted: banned: no task was honest"}"#)
+            }
+            "POST /PullTask" => (200, r#"{"task": {"type": "text", "id": "1", "prompt": "a lamp"}}"#),
+            "POST /SubmitResults" => (403, r#"{"message": "no task is assigned"}"#),
+            _ => (404, r#"{"message": "no such route"}"#),
+        };
+        let headers = format!("content-type: application/json\r\nbt_header_axon_status_code: {status}\r\n");
+        answer(status, &headers, body.as_bytes())
+    })
+    .await;
+    let (sender, mut events) = mpsc::unbounded_channel();
+    let report: Observer = Arc::new(move |_: &Link, event: Event<'_>| {
+        if let Event::Alert(alert) = &event {
+            let _ = sender.send(format!("{}: {}", alert.kind(), alert.words()));
+        } else if matches!(event, Event::Pulled(_)) {
+            let _ = sender.send("pulled".to_owned());
+        }
+    });
+    let link = link(&validator);
+    let generator = Generator::procedural(procedural::Quality::Intact, link.keypair.hotkey(), None);
+    let started = Instant::now();
+    tokio::spawn(mine(link, Arc::new(generator), Options { submissions_max: None, report }));
+    // A paused clock jumps to the next timer, which would otherwise be the timeout of a request that is under way.
+    tokio::spawn(async {
+        loop {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    });
+    let alert = events.recv().await.unwrap();
+    assert!(alert.starts_with("banned: ") && alert.ends_with("no task was honest"), "{alert}");
+    is_banned.store(false, Ordering::SeqCst);
+    assert_eq!(events.recv().await.unwrap(), "pulled");
+    assert!(started.elapsed() < BACK_OFF, "it does not wait as after other refusals");
 }
 
 /// The second at which the first alert comes while `work` goes on in virtual time, and the alert's kind.
