@@ -1,13 +1,15 @@
 //! Repeats, in a network that is restored from a backup, the revocations that were made since that backup.
 
+use sn17_core::bans::Bans;
 use sn17_core::sharing;
-use sn17_teams::decisions::members::{self, Applicant};
+use sn17_teams::decisions::members::{self, Applicant, roster};
 use sn17_teams::decisions::teams::revocations::{Change, Revocations};
 use sn17_teams::decisions::teams::{self, restoring};
 use sn17_teams::model::miner::member::{JoinedMember, Member};
 
 use crate::App;
 use crate::ports::PortResult;
+use crate::records::ONLY;
 use crate::transaction::{commit, transact};
 
 impl App {
@@ -36,6 +38,14 @@ impl App {
                 Change::Unshare(task) => {
                     let task = *task;
                     transact(self, move |tx| sharing::unshare(tx, task)).await?;
+                }
+                Change::Deregister(hotkey) => {
+                    let hotkey = *hotkey;
+                    drop(commit(self, self.now(), move |tx| roster::withdraw(tx, hotkey)).await?);
+                }
+                Change::Bans(latest) => {
+                    let latest = latest.clone();
+                    self.update_record::<Bans>(ONLY, move |_| Some(latest.clone())).await?;
                 }
             }
         }

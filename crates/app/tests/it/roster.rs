@@ -1,6 +1,6 @@
 //! Who is registered, as sources of all kinds say.
 
-use sn17_app::{App, RefreshError, Refreshed};
+use sn17_app::{App, RefreshError, Refreshed, Revocations};
 use sn17_core::UnixMs;
 use sn17_core::policy::Policy;
 use sn17_core::state::{Block, Neuron, Roster};
@@ -82,4 +82,23 @@ async fn whoever_is_late_changes_nothing() {
     early.apply_roster(vec![neuron(5)]).await.unwrap();
     assert_eq!(early.noted_roster().await.unwrap(), roster(&[5], None), "an operator's word stands");
     assert_eq!(refresh(&late, Ok(roster(&[6], Some(7)))).await.0, None, "and the chain is asked anew");
+}
+
+#[tokio::test]
+async fn au_6_a_hotkey_that_the_operator_has_removed_stays_removed_after_a_restore() {
+    for (number, expected) in [(None, vec![neuron(2)]), (Some(100), vec![neuron(1), neuron(2)])] {
+        let clock = ManualClock::default();
+        let [saved, later] = [(); 2].map(|()| Embedded::memory(clock.clock(), Options::default()).unwrap());
+        let (restored, old) = (process(&saved, &clock), process(&later, &clock));
+        for app in [&restored, &old] {
+            refresh(app, Ok(roster(&[1, 2], number))).await.1.unwrap();
+        }
+        old.apply_roster(vec![neuron(2)]).await.unwrap();
+
+        let now = old.now();
+        let revocations = Revocations::since(&saved.access(now).unwrap(), &[later.access(now).unwrap()]);
+        restored.carry_over(&revocations).await.unwrap();
+        assert_eq!(restored.roster().await.unwrap(), expected);
+        assert_eq!(restored.signs_for_miner(samples::hotkey(1)).await.unwrap(), number.is_some());
+    }
 }

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use sn17_core::bans::Bans;
 use sn17_core::ledger::Stored;
 use sn17_core::record::{CorruptRecord, Record, parse};
-use sn17_core::state::{ApiKey, Item, Key, KeyHash, ShareName};
+use sn17_core::state::{ApiKey, Item, Key, KeyHash, Roster, ShareName};
 use sn17_core::{TaskId, UnixMs};
 
 use crate::model::access::{LoginLink, SMOKE_OWNER, key_of_membership};
@@ -13,7 +14,7 @@ use crate::model::miner::member::Member;
 use crate::model::team::Membership;
 use crate::model::uptime::Uptime;
 
-/// The API keys, login links, named miners and shared pages that have not expired.
+/// The API keys, login links, miners, bans and shared pages that have not expired.
 #[derive(Debug, Default)]
 pub struct AccessState {
     now: UnixMs,
@@ -23,6 +24,8 @@ pub struct AccessState {
     pub(crate) links: BTreeMap<String, LoginLink>,
     pub(crate) members: BTreeMap<String, Member>,
     pub(crate) pages: BTreeMap<ShareName, TaskId>,
+    pub(crate) bans: Bans,
+    pub(crate) roster: Roster,
     roster_revision: u64,
     /// When the network last ran or changed a key. No deletion lowers this time.
     active_at: UnixMs,
@@ -63,7 +66,10 @@ impl AccessState {
             (Key::Share(name), Item::Share(task)) if !stored.is_expired(self.now) => {
                 self.pages.insert(name, *task);
             }
-            (_, Item::Roster(_)) => self.roster_revision = stored.rev,
+            (_, Item::Roster(roster)) => {
+                self.roster.clone_from(roster);
+                self.roster_revision = stored.rev;
+            }
             (_, Item::Leaderboard(leaderboard)) => self.note_activity(leaderboard.taken),
             _ => {}
         }
@@ -90,6 +96,8 @@ impl AccessState {
             self.links.insert(id.to_owned(), parse(id, json)?);
         } else if kind == LastRestore::KIND {
             self.last_restore = parse(id, json)?;
+        } else if kind == Bans::KIND {
+            self.bans = parse(id, json)?;
         } else if kind == Member::KIND {
             self.members.insert(id.to_owned(), parse(id, json)?);
         } else if kind == Membership::KIND

@@ -353,3 +353,37 @@ fn the_policy_outlasts_a_restart_a_refused_start_and_a_restore() {
     fs::remove_file(operator.path("data/saved-policy")).unwrap();
     operator.is_told("serve --listen 127.0.0.1:0 --no-worker", 1, &["saved-policy is missing", "--policy"]);
 }
+
+#[test]
+fn au_8_bans_outlast_a_restart_and_the_restore_of_an_older_backup() {
+    let operator = new_user();
+    let network = operator.serve("--no-worker");
+    ["early", "late"].into_iter().for_each(|name| add_miner(&operator, name));
+    let hotkeys = miners(&operator);
+    let (early, late) = (hotkeys["early"].as_str(), hotkeys["late"].as_str());
+    let banned = || {
+        let bans = operator.json("miners bans --json");
+        Vec::from_iter(bans.as_array().unwrap().iter().map(|ban| ban["address"].clone()))
+    };
+    operator.is_told(&format!("miners remove {early}"), 2, &["sn17 miners ban"]);
+    operator.is_told("miners ban nobody --reason copies", 1, &["nor a miner's name"]);
+    operator.is_told("miners ban early --reason copies", 0, &["covers these registered hotkeys", early]);
+    operator.stdout("backup saved");
+    drop(network);
+
+    assert_eq!(banned(), [early]);
+    operator.is_told("miners unban late", 1, &["is not banned"]);
+    operator.is_told("miners unban early", 0, &["lifted", early]);
+    operator.stdout(&format!("miners ban {late} --reason floods"));
+    let network = operator.serve("--no-worker");
+    operator.is_told("miners bans", 0, &[late, "floods"]);
+    drop(network);
+
+    let said = restore(&operator, "saved");
+    assert!(said.contains(&format!("{late} is banned")), "{said}");
+    assert!(said.contains(&format!("the ban of {early} is lifted")), "{said}");
+    assert!(!said.contains("may be lost"), "{said}");
+    assert_eq!(banned(), [late]);
+    assert!(restore(&operator, "saved --data elsewhere").contains("may be lost"));
+    operator.is_told("miners bans --data elsewhere", 0, &[early, "copies"]);
+}

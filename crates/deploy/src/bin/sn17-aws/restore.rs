@@ -13,6 +13,7 @@ use sn17_aws::ledger::LedgerOptions;
 use sn17_aws::native;
 use sn17_aws::queue::{QueueUrls, SqsQueue};
 use sn17_aws::settings::key_secret_text;
+use sn17_core::bans::Bans;
 use sn17_core::state::{Item, Key, Retention};
 use sn17_deploy::deploy::DeployArgs;
 use sn17_deploy::parameters::Values;
@@ -186,6 +187,7 @@ fn ensure_empty(table: &Table<'_>) -> anyhow::Result<()> {
                     _ => None,
                 },
                 Entry::Record { kind, .. } if kind == Team::KIND => Some("teams"),
+                Entry::Record { kind, .. } if kind == Bans::KIND => Some("bans"),
                 // The tasks of a replaced key are under the hash of the one before it.
                 Entry::Record { kind, json, .. } if kind == Membership::KIND => {
                     let membership: Membership = serde_json::from_str(&json.value)?;

@@ -30,6 +30,16 @@ pub fn expel(tx: &mut Transaction<'_>, hotkey: Hotkey) -> Decision<()> {
     Ok(())
 }
 
+/// Takes a hotkey from the roster, as a metagraph without the hotkey would. Its rating stays until it expires.
+pub fn withdraw(tx: &mut Transaction<'_>, hotkey: Hotkey) -> Decision<()> {
+    tx.load_keys([Key::Roster, Key::Session(hotkey), Key::Record(hotkey), Key::History(hotkey)])?;
+    let mut roster = roster_of(tx)?;
+    roster.neurons.retain(|neuron| neuron.hotkey != hotkey);
+    miner::deregister(tx, hotkey)?;
+    tx.put_item(Key::Roster, Item::Roster(roster));
+    Ok(())
+}
+
 /// An operator's metagraph with the members of the old roster. One whose uid is taken gets a free one.
 pub fn merged(mut neurons: Vec<Neuron>, old: &Roster, members: &[Hotkey]) -> Roster {
     for member in old.neurons.iter().filter(|neuron| members.contains(&neuron.hotkey)) {

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use sn17_core::TaskId;
+use sn17_core::bans::Bans;
+use sn17_core::{Hotkey, TaskId, miner, ss58};
 
 use super::FoundKey;
 use crate::model::access::SMOKE_OWNER;
@@ -18,6 +19,8 @@ pub struct Revocations {
     carried_over: BTreeSet<String>,
     /// What works after the restore, although it may have been revoked.
     unchecked: Vec<String>,
+    /// Whether the network's latest state is unknown.
+    may_lack_bans: bool,
 }
 
 /// One write to the restored network.
@@ -30,6 +33,10 @@ pub enum Change {
     ReplaceMinerKey(String, JoinedMember),
     CloseInvitation(String, JoinedMember),
     Unshare(TaskId),
+    /// Takes a hotkey from the operator's metagraph.
+    Deregister(Hotkey),
+    /// The latest entry of each address.
+    Bans(Bans),
 }
 
 impl Revocations {
@@ -41,12 +48,18 @@ impl Revocations {
             found.compare_keys(backup, other, is_later);
             found.compare_links(backup, other, is_later);
             found.compare_members(backup, other, is_later);
+            // The next read of the chain corrects a roster that has come from there.
+            if is_later && backup.roster.block.is_none() {
+                found.compare_rosters(backup, other);
+            }
         }
+        found.compare_bans(backup, others);
         // Only the store that was restored last has seen the latest revocations.
         let last_restore = others.iter().map(|other| other.last_restore).max();
         let mut restored_last = others.iter().filter(|other| Some(other.last_restore) == last_restore);
         if !restored_last.any(|other| other.continues(backup)) {
             found.list_unchecked(backup);
+            found.may_lack_bans = true;
         }
         found
     }
@@ -74,6 +87,9 @@ impl Revocations {
             );
             lines.extend(self.unchecked.iter().map(|line| format!("  {line}")));
             lines.push("make sure that the admin key is not one that you have replaced".to_owned());
+        }
+        if self.may_lack_bans {
+            lines.push("bans from after the backup may be lost: check `sn17 miners bans`".to_owned());
         }
         lines
     }
@@ -168,6 +184,31 @@ impl Revocations {
         }
     }
 
+    fn compare_rosters(&mut self, backup: &AccessState, later: &AccessState) {
+        let is_named = |hotkey| backup.members.values().any(|member| member.hotkey() == Some(hotkey));
+        for hotkey in miner::departed(&backup.roster, &later.roster) {
+            if !is_named(hotkey) {
+                let meaning = format!("the hotkey {} has left the metagraph", ss58::encode(&hotkey));
+                self.add(Change::Deregister(hotkey), meaning);
+            }
+        }
+    }
+
+    /// Each entry has its own time, so stores of any age and branch count.
+    fn compare_bans(&mut self, backup: &AccessState, others: &[AccessState]) {
+        let mut latest = backup.bans.clone();
+        for other in others {
+            latest.merge(&other.bans);
+        }
+        self.carried_over
+            .extend(only_in(&latest, &backup.bans).map(|address| format!("{address} is banned")));
+        self.carried_over
+            .extend(only_in(&backup.bans, &latest).map(|address| format!("the ban of {address} is lifted")));
+        if latest != backup.bans {
+            self.changes.push(Change::Bans(latest));
+        }
+    }
+
     fn list_unchecked(&mut self, backup: &AccessState) {
         let keys = backup.keys.values().filter(|key| key.owner != SMOKE_OWNER);
         self.unchecked.extend(keys.map(|key| key_name(&key.prefix, &key.owner)));
@@ -185,6 +226,14 @@ impl Revocations {
             self.unchecked.push(format!("shared pages: {}", backup.pages.len()));
         }
     }
+}
+
+/// The addresses that `bans` has banned, and `others` has not.
+fn only_in(bans: &Bans, others: &Bans) -> impl Iterator<Item = String> {
+    let addresses = bans.in_force().map(|(address, _)| address);
+    addresses
+        .filter(move |address| others.find(*address, None).is_none())
+        .map(|address| ss58::encode(&address))
 }
 
 fn key_name(prefix: &str, owner: &str) -> String {
