@@ -5,6 +5,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use sn17_core::bans::{self, Ban, BanRejection, Bans};
+use sn17_core::pull::Owners;
 use sn17_core::state::Neuron;
 use sn17_core::{Hotkey, UnixMs, ss58};
 
@@ -84,8 +85,12 @@ impl App {
         if bans.in_force().next().is_none() {
             return Ok(None);
         }
-        let coldkey = current_owners(self).await.coldkey(hotkey);
-        Ok(bans.find(hotkey, coldkey).cloned())
+        let mut owners = current_owners(self).await;
+        // The cache is empty during a process's first read of the roster, and after that read has failed or was abandoned.
+        if owners.miners() == 0 {
+            owners = Arc::new(Owners::of(&self.roster().await?));
+        }
+        Ok(bans.find(hotkey, owners.coldkey(hotkey)).cloned())
     }
 }
 

@@ -102,3 +102,16 @@ async fn au_6_a_hotkey_that_the_operator_has_removed_stays_removed_after_a_resto
         assert_eq!(restored.signs_for_miner(samples::hotkey(1)).await.unwrap(), number.is_some());
     }
 }
+
+#[tokio::test]
+async fn au_8_a_process_that_has_cached_no_owners_still_finds_a_coldkeys_ban() {
+    let clock = ManualClock::default();
+    let store = Embedded::memory(clock.clock(), Options::default()).unwrap();
+    let (gateway, edge) = (process(&store, &clock), process(&store, &clock));
+    let (hotkey, coldkey) = (samples::hotkey(1), samples::hotkey(9));
+    gateway.ban(coldkey, "copies").await.unwrap();
+    assert_eq!(edge.ban_of(hotkey).await.unwrap(), None);
+
+    gateway.apply_roster(vec![Neuron { coldkey: Some(coldkey), ..neuron(1) }]).await.unwrap();
+    assert_eq!(edge.ban_of(hotkey).await.unwrap().unwrap().reason, "copies");
+}
