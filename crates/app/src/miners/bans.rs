@@ -13,7 +13,7 @@ use crate::App;
 use crate::ports::{PortError, PortResult};
 use crate::process::freshness::is_fresh;
 use crate::records::{ONLY, VALUE_BYTES_MAX};
-use crate::roster::current_owners;
+use crate::roster::{current_owners, identity_of};
 use crate::transaction::transact;
 
 /// Seconds within which every process sees a ban.
@@ -46,6 +46,9 @@ pub enum BanError {
          --remove-generator NAME`"
     )]
     Keyless(String),
+    /// Bans are looked up by a miner's identity, which is not its key once that key has been replaced.
+    #[error("this key only signs for the miner {0}: ban that address, or the miner's name")]
+    SigningKey(String),
     #[error(transparent)]
     Port(#[from] PortError),
 }
@@ -56,6 +59,9 @@ impl App {
         let keyless = self.keyless_members().await?;
         if let Some(member) = keyless.into_iter().find(|member| member.identity == address) {
             return Err(BanError::Keyless(member.name));
+        }
+        if let Some(identity) = identity_of(self, address).await?.filter(|identity| *identity != address) {
+            return Err(BanError::SigningKey(ss58::encode(&identity)));
         }
         let reason = reason.to_owned();
         transact(self, move |tx| bans::change(tx, |all, now| all.ban(address, &reason, now))).await??;

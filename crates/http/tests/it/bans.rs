@@ -209,6 +209,16 @@ async fn the_miners_page_and_feed_show_the_reason_during_the_ban() {
 }
 
 #[tokio::test]
+async fn au_8_a_miner_with_a_replaced_key_is_banned_by_its_identity() {
+    let world = world_on_demand(1, |app| app).await;
+    world.app.replace_member_key("m1", hotkey(7)).await.unwrap();
+    let answer = change(&world, Method::PUT, hotkey(7), &json!({ "reason": REASON })).await;
+    assert_eq!((answer.status, answer.text().contains(&address(1))), (409, true), "{}", answer.text());
+    ban(&world, hotkey(1)).await;
+    assert_banned(&pull(&world, 7).await);
+}
+
+#[tokio::test]
 async fn a_mistaken_request_changes_nothing() {
     let world = world_on_demand(1, |app| app).await;
     let keyless = world.app.adopt_keyless_member("hosted").await.unwrap();

@@ -72,6 +72,7 @@ impl From<BanError> for Refusal {
             BanError::Rejected(BanRejection::Full) => (StatusCode::CONFLICT, "bans_full"),
             BanError::Rejected(BanRejection::NotBanned) => (StatusCode::NOT_FOUND, "unknown_ban"),
             BanError::Keyless(_) => (StatusCode::CONFLICT, "keyless_miner"),
+            BanError::SigningKey(_) => (StatusCode::CONFLICT, "signing_key"),
         };
         Self::new(status, reason, message)
     }
