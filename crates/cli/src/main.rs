@@ -269,11 +269,13 @@ mod tests {
     }
 
     /// Commands whose output is no list for people: nothing, one line, a log, a script, or JSON in any case.
-    const WITHOUT_A_LIST: [&str; 41] = [
+    const WITHOUT_A_LIST: [&str; 43] = [
         "sn17 miners invite",
         "sn17 miners add",
         "sn17 miners remove",
         "sn17 miners price",
+        "sn17 miners ban",
+        "sn17 miners unban",
         "sn17 admin export",
         "sn17 admin metagraph get",
         "sn17 admin metagraph put",

@@ -59,7 +59,7 @@ fn is_route(path: &[&str]) -> bool {
     match path {
         ["v1", "generators" | "login" | "miners" | "rules" | "tasks" | "usage", ..]
         | ["v1", "assets" | "batches" | "lists" | "signed-urls", ..]
-        | ["admin", "dead-letters" | "dump" | "keys" | "metagraph" | "standings" | "status", ..]
+        | ["admin", "bans" | "dead-letters" | "dump" | "keys" | "metagraph" | "standings" | "status", ..]
         | ["admin", "invitations" | "library" | "miners" | "tasks" | "teams", ..]
         | ["duels" | "leaderboard" | "originals" | "problems", _, ..]
         | ["text-prompts", "get"] => true,
