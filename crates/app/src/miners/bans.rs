@@ -102,7 +102,8 @@ impl App {
 
 /// The cached bans. A failed read is an error, because it must not admit a banned miner.
 pub(crate) async fn current_bans(app: &App) -> PortResult<Arc<Bans>> {
-    let (now, (cached, until)) = (app.now(), app.bans.lock().clone());
+    let now = app.now();
+    let (cached, until) = app.bans.lock().clone();
     if is_fresh(until, BANS_CACHE_SECS * 1000, now) {
         return Ok(cached);
     }
