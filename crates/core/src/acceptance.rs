@@ -1,6 +1,5 @@
 //! Whether a measured result is accepted, and in words why not. The network and the programs of miners share this rule.
 
-use crate::language::by_quality;
 use crate::scoring::{MetricRules, Metrics, score};
 use crate::verdicts::beginning;
 
@@ -46,10 +45,6 @@ impl Assessment {
 /// Names the metric that costs the most, and what it would have to be for a score that is higher by `missing`.
 fn weakest(metrics: &Metrics, rules: &MetricRules, missing: f64) -> String {
     let Metrics { alignment, iqa, lpips, ssim } = *metrics;
-    // For a prompt that the models cannot read, the alignment only repeats the quality.
-    if by_quality(*metrics, rules).alignment.to_bits() == alignment.to_bits() {
-        return format!("low quality: {:.2}", down(iqa));
-    }
     if alignment < rules.alignment_min {
         let (found, least) = (down(alignment), rules.alignment_min);
         return format!("does not show the prompt: alignment {found:.2}, at least {least} is needed");
@@ -98,7 +93,6 @@ mod tests {
 
     #[test]
     fn sb_4_the_metric_at_fault_is_named() {
-        let unread = by_quality(metrics(0.0, 0.1), &MetricRules::default());
         let table = [
             (metrics(0.9, 0.9), 0.6, ""),
             (metrics(0.12, 0.9), 0.6, "does not show the prompt: alignment 0.12, at least 0.3 is needed"),
@@ -111,7 +105,6 @@ mod tests {
                 0.99,
                 "neighbouring views differ: ssim 0.20, lpips 1.00",
             ),
-            (unread, 0.6, "low quality: 0.10"),
         ];
         for (metrics, threshold, expected) in table {
             assert_eq!(fault(metrics, threshold), expected);

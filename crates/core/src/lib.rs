@@ -29,6 +29,7 @@ pub mod cooldown;
 pub mod disk;
 pub mod duel;
 pub mod fairness;
+pub mod flaw;
 pub mod gateways;
 pub mod glicko;
 pub mod health;

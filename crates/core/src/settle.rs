@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::acceptance::Assessment;
 use crate::clock_jumps::rollback_ms;
 use crate::cooldown::cooldown_until;
+use crate::flaw::Flaw;
 use crate::judging::Likeness;
 use crate::ledger::Effect;
 use crate::load::slowdown::Slowdown;
@@ -58,6 +59,9 @@ pub struct Remarks {
     /// The rule against tricks that the object breaks, in words for the miner. They are public, so they never quote the
     /// prompt.
     pub refusal: Option<String>,
+    /// The flaw that lowers the quality the most, if the models find one.
+    #[serde(default)]
+    pub flaw: Option<Flaw>,
     /// By what the object is recognised if it is handed in again. Only models with rules against tricks make one.
     pub profile: Option<Profile>,
     /// What the prompt asks for, if it is a text whose subject the models find.
@@ -75,6 +79,13 @@ impl Remarks {
     #[must_use]
     pub fn with_refusal(mut self, refusal: Option<String>) -> Self {
         self.refusal = refusal;
+        self
+    }
+
+    /// These remarks with another [`Remarks::flaw`].
+    #[must_use]
+    pub const fn with_flaw(mut self, flaw: Option<Flaw>) -> Self {
+        self.flaw = flaw;
         self
     }
 

@@ -141,6 +141,7 @@ mod tests {
                 agreement: 1.25,
                 quality: 0.5,
                 damage: None,
+                flaw: None,
                 doubts: Vec::new(),
             });
             let for_judge =

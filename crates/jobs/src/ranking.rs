@@ -32,8 +32,14 @@ fn without_doubts(found: &ForRanking, alignment: f64) -> Option<Ranking> {
     let agreement = alignment + found.details;
     #[expect(clippy::cast_precision_loss, reason = "an object has a few views")]
     let quality = f64::from(found.qualities.iter().sum::<f32>()) / found.qualities.len() as f64;
-    let ranking =
-        Ranking { alignment, agreement, quality, damage: found.damage.map(f64::from), doubts: Vec::new() };
+    let ranking = Ranking {
+        alignment,
+        agreement,
+        quality,
+        damage: found.damage.map(f64::from),
+        flaw: None,
+        doubts: Vec::new(),
+    };
     (agreement.is_finite() && quality.is_finite()).then_some(ranking)
 }
 
@@ -59,7 +65,14 @@ mod tests {
     fn a_match_is_doubtful_below_the_limit_if_the_prompt_was_read() {
         assert_eq!(
             ranked(0.5, 1.0, true),
-            Some(Ranking { alignment: 0.5, agreement: 1.5, quality: 0.5, damage: None, doubts: Vec::new() })
+            Some(Ranking {
+                alignment: 0.5,
+                agreement: 1.5,
+                quality: 0.5,
+                damage: None,
+                flaw: None,
+                doubts: Vec::new()
+            })
         );
         assert_eq!(ranked(0.499, 1.0, true).unwrap().doubts, [Doubt::WeakMatch]);
         assert_eq!(ranked(0.499, 0.0, false).unwrap().doubts, []);

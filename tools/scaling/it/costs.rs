@@ -32,8 +32,14 @@ impl Scorer for Good {
         let metrics = Metrics { alignment: 1.0, iqa: 0.9, lpips: 0.9, ssim: 0.9 };
         let [front, grid, neutral, turntable] = [const { Bytes::from_static(&[0; 64]) }; 4];
         let previews = job.wants_pictures.then_some(Previews { front, grid, neutral, turntable });
-        let ranking =
-            Ranking { alignment: 1.0, agreement: 1.0, quality: 0.5, damage: None, doubts: Vec::new() };
+        let ranking = Ranking {
+            alignment: 1.0,
+            agreement: 1.0,
+            quality: 0.5,
+            damage: None,
+            flaw: None,
+            doubts: Vec::new(),
+        };
         let measurement = Measurement { model_version: "open-5".to_owned(), ranking };
         Scored {
             finding: Finding::Measured {

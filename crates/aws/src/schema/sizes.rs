@@ -1,6 +1,7 @@
 //! Tests of the item sizes that the schema's documentation states.
 
 use sn17_core::cluster::GATEWAYS_MAX;
+use sn17_core::flaw::Flaw;
 use sn17_core::gateways::Gateway;
 use sn17_core::glicko::{Outcome, Rating};
 use sn17_core::index::OpenPosition;
@@ -116,7 +117,14 @@ fn delivery() -> Delivery {
 
 fn ranking() -> Ranking {
     let doubts = vec![Doubt::MissingColour("turquoise".to_owned()), Doubt::WeakMatch];
-    Ranking { alignment: LONG, agreement: LONG, quality: LONG, damage: Some(LONG), doubts }
+    Ranking {
+        alignment: LONG,
+        agreement: LONG,
+        quality: LONG,
+        damage: Some(LONG),
+        flaw: Some(Flaw::UpsideDown),
+        doubts,
+    }
 }
 
 fn submission() -> Item {
@@ -356,6 +364,7 @@ fn a_usual_task_stays_within_its_write_units() {
         agreement: MEASURED,
         quality: MEASURED,
         damage: Some(0.0),
+        flaw: Some(Flaw::UpsideDown),
         doubts: Vec::new(),
     };
     let result = TaskResult {

@@ -179,7 +179,7 @@ mod tests {
     }
 
     fn ranking(agreement: f64, quality: f64) -> Ranking {
-        Ranking { alignment: 1.0, agreement, quality, damage: None, doubts: Vec::new() }
+        Ranking { alignment: 1.0, agreement, quality, damage: None, flaw: None, doubts: Vec::new() }
     }
 
     /// By their metrics, the first result would lose.

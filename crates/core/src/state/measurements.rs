@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::flaw::Flaw;
+
 /// The measurements that compare a result with other results for the same prompt.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Ranking {
@@ -15,6 +17,9 @@ pub struct Ranking {
     /// [`CLEAR_DAMAGE`](crate::judging::ranking::CLEAR_DAMAGE). `None` for a model set without a damage detector.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub damage: Option<f64>,
+    /// The flaw that lowers the quality the most, if the models find one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub flaw: Option<Flaw>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub doubts: Vec<Doubt>,
 }

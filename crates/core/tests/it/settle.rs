@@ -273,7 +273,8 @@ fn only_a_finite_measurement_of_an_accepted_result_that_may_be_compared_is_store
         }
         let task = world.take(&alice);
         world.submit(&alice, task);
-        let ranking = Ranking { alignment: 1.0, agreement: 1.0, quality, damage: None, doubts: Vec::new() };
+        let ranking =
+            Ranking { alignment: 1.0, agreement: 1.0, quality, damage: None, flaw: None, doubts: Vec::new() };
         let settlement = Settlement {
             ranking: Some(ranking.clone()),
             measurement: Some(Measurement { model_version: "open-6".to_owned(), ranking }),

@@ -23,7 +23,10 @@ impl Scorer for Ranked {
 }
 
 fn ranked(metric: f64, agreement: f64, quality: f64) -> Ranked {
-    Ranked(metric, Some(Ranking { alignment: metric, agreement, quality, damage: None, doubts: Vec::new() }))
+    Ranked(
+        metric,
+        Some(Ranking { alignment: metric, agreement, quality, damage: None, flaw: None, doubts: Vec::new() }),
+    )
 }
 
 /// Runs a task in which miner 1 delivers the first result, and so on. Returns the task's id.
@@ -124,7 +127,10 @@ async fn a_doubtful_result_is_delivered_with_warnings() {
     let doubts = vec![Doubt::MissingColour("red".to_owned()), Doubt::WeakMatch];
     let id = run_task(
         &world,
-        &[Ranked(0.9, Some(Ranking { alignment: 0.9, agreement: 0.4, quality: 0.8, damage: None, doubts }))],
+        &[Ranked(
+            0.9,
+            Some(Ranking { alignment: 0.9, agreement: 0.4, quality: 0.8, damage: None, flaw: None, doubts }),
+        )],
     )
     .await;
     assert_eq!(order(&world, &id).await, [1]);

@@ -30,7 +30,8 @@ impl Scorer for Report {
         let metrics = Metrics { alignment: 1.0, iqa: 0.9, lpips: 0.9, ssim: 0.9 };
         let sketch = Sketch([u16::from(shape); 64]);
         let likeness = Some(Likeness { geometry: [shape; 32], sketch, picture: u64::from(shape), sides });
-        let ranking = Ranking { alignment: 1.0, agreement: 1.0, quality, damage: None, doubts: Vec::new() };
+        let ranking =
+            Ranking { alignment: 1.0, agreement: 1.0, quality, damage: None, flaw: None, doubts: Vec::new() };
         let [front, grid, neutral, turntable] = ["front", "grid", neutral, "turntable"].map(Bytes::from);
         Scored {
             for_judge: version.map(|version| Measurement { model_version: version.to_owned(), ranking }),
