@@ -122,22 +122,24 @@ async fn du_1_two_miners_meet_and_the_better_picture_wins() {
 
 #[tokio::test]
 #[ignore = "scores and draws both sides of a duel; `cargo xtask ci long` runs it"]
-async fn the_same_shape_in_another_colour_is_a_copy() {
+async fn the_same_shape_in_another_colour_goes_to_the_judge() {
+    let Fought { judge, task, duel, .. } = against_repainted(|[red, green, blue]| [green, red, blue]).await;
+    assert!(asked_about(&judge, &task) > 0, "{duel}");
+}
+
+async fn against_repainted(paint: fn([f32; 3]) -> [f32; 3]) -> Fought {
     binary::need_onnx_runtime();
     let green = object("a green robot", Quality::Intact, 0);
-    // Without each seventh splat it is another file, but the same shape.
-    let kept = (0..green.len()).filter(|index| index % 7 != 0);
-    let mut red = Splats::default();
-    for index in kept {
-        red.positions.push(green.positions[index]);
-        red.scales.push(green.scales[index]);
-        red.rotations.push(green.rotations[index]);
-        red.opacities.push(green.opacities[index]);
-        let [r, g, b] = green.colors[index];
-        red.colors.push([g, r, b]);
-    }
+    let copy = Splats { colors: green.colors.iter().copied().map(paint).collect(), ..green.clone() };
+    Fought::with([green, copy].map(|splats| payload::encoded(&splats))).await
+}
+
+#[tokio::test]
+#[ignore = "scores and draws both sides of a duel; `cargo xtask ci long` runs it"]
+async fn another_file_that_looks_the_same_is_a_copy() {
+    // One step of the file's colours, which is two levels of 255.
     let Fought { judge, task, duel, .. } =
-        Fought::with([green, red].map(|splats| payload::encoded(&splats))).await;
+        against_repainted(|[red, green, blue]| [red + 0.026, green, blue]).await;
     assert_eq!(duel["winner"], 0, "{duel}");
     assert_eq!(duel["explanation"], "both miners made the same object");
     assert_eq!(asked_about(&judge, &task), 0, "the judge was not needed");

@@ -111,24 +111,9 @@ impl Duel {
         is_open && self.sides().into_iter().any(|side| side.hotkey == *hotkey && side.pulled.is_none())
     }
 
-    /// The outcome, with its reason, if no judge is needed: a side without a result loses, two sides without one draw,
-    /// and so do two copies of the same file. None while a result is awaited, or if the judge must compare the two.
+    /// The [`plain_outcome`] of both sides.
     pub fn plain_outcome(&self) -> Option<(Outcome, &'static str)> {
-        match (&self.left.entry, &self.right.entry) {
-            (Entry::Awaited, _) | (_, Entry::Awaited) => None,
-            (Entry::Missing { .. }, Entry::Missing { .. }) => {
-                Some((Outcome::Draw, "neither miner has an accepted result"))
-            }
-            (Entry::Missing { .. }, Entry::Delivered { .. }) => {
-                Some((Outcome::Right, "the left miner has no accepted result"))
-            }
-            (Entry::Delivered { .. }, Entry::Missing { .. }) => {
-                Some((Outcome::Left, "the right miner has no accepted result"))
-            }
-            (Entry::Delivered { sha256: left, .. }, Entry::Delivered { sha256: right, .. }) => {
-                (left == right).then_some((Outcome::Draw, "both miners sent the same file"))
-            }
-        }
+        plain_outcome(&self.left.entry, &self.right.entry)
     }
 
     /// The reason of [`Duel::plain_outcome`], followed by why each side without a result has none.
@@ -141,6 +126,26 @@ impl Duel {
             (Some(left), Some(right)) => format!("{plain} (left: {left}) (right: {right})"),
             (Some(one), None) | (None, Some(one)) => format!("{plain} ({one})"),
             (None, None) => plain.to_string(),
+        }
+    }
+}
+
+/// The outcome, with its reason, if no judge is needed: a side without a result loses, two sides without one draw,
+/// and so do two copies of the same file. None while a result is awaited, or if the judge must compare the two.
+pub fn plain_outcome(left: &Entry, right: &Entry) -> Option<(Outcome, &'static str)> {
+    match (left, right) {
+        (Entry::Awaited, _) | (_, Entry::Awaited) => None,
+        (Entry::Missing { .. }, Entry::Missing { .. }) => {
+            Some((Outcome::Draw, "neither miner has an accepted result"))
+        }
+        (Entry::Missing { .. }, Entry::Delivered { .. }) => {
+            Some((Outcome::Right, "the left miner has no accepted result"))
+        }
+        (Entry::Delivered { .. }, Entry::Missing { .. }) => {
+            Some((Outcome::Left, "the right miner has no accepted result"))
+        }
+        (Entry::Delivered { sha256: left, .. }, Entry::Delivered { sha256: right, .. }) => {
+            (left == right).then_some((Outcome::Draw, "both miners sent the same file"))
         }
     }
 }

@@ -13,12 +13,17 @@ use serde::{Deserialize, Serialize};
 
 use crate::glicko::Outcome;
 
-pub use crate::likeness::{Likeness, SAME_PICTURE_BITS, SAME_SHAPE, Sketch};
+pub use crate::likeness::{Appearance, Likeness, SAME_PICTURE_BITS, SAME_SHAPE, Sketch};
 pub use health::{Health, Trouble};
 pub use metrics::{by_metrics, by_yes};
 
 /// Maximum number of characters kept of an explanation.
 pub const ISSUES_CHARS_MAX: usize = 1_000;
+/// Explains the draw of two results that [look the same](Likeness::looks_the_same).
+pub const SAME_OBJECT: &str = "both miners made the same object";
+/// Explains a win that [`unless_card`] has turned into a draw.
+pub const FLAT_WINNER: &str = "the better image shows a flat object";
+
 /// A judge's answer to one question: which of two results is the worse one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Answer {

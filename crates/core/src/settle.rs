@@ -27,6 +27,7 @@ use crate::{Hotkey, TaskId, UnixMs, duel};
 /// The result of an attempt to score a submission.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[expect(clippy::large_enum_variant, reason = "nearly every finding is the large one")]
 pub enum Finding {
     /// The splat was rendered and measured.
     Measured {

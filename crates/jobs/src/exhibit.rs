@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sn17_app::Previews;
-use sn17_core::judging::{Likeness, Sketch};
+use sn17_core::judging::{Appearance, Likeness, Sketch};
 use sn17_render::{DUEL_VIEWS, FRONT_VIEW, Surface, Views};
 
 use crate::close_up::close_up;
@@ -51,6 +51,7 @@ impl Exhibit {
             sketch: Sketch(sn17_render::geometry_sketch(surface, traits.salt)),
             picture: sn17_render::picture_hash(&front),
             sides: sn17_render::depth_of_sides(surface),
+            appearance: Some(Appearance(duel.each_ref().map(sn17_render::appearance))),
         };
         let likeness = || material.for_likeness.as_ref().map(likeness_of);
         let neutral = || material.wants_neutral.then(|| sn17_render::neutral_grid(duel.each_ref()).to_png());
@@ -96,7 +97,7 @@ mod tests {
         let original = encoded(&object("a red robot", Quality::Intact, 1));
         let (first, copy) = (exhibit(&original, 1), exhibit(&encoded(&original), 1));
         let other = exhibit(&object("a wooden chair", Quality::Intact, 1), 1);
-        assert!(first.likeness.unwrap().is_same(&copy.likeness.unwrap()));
+        assert!(first.likeness.unwrap().looks_the_same(&copy.likeness.unwrap()));
         assert!(!first.likeness.unwrap().is_same(&other.likeness.unwrap()));
         let salted = exhibit(&original, 2);
         assert!(first.likeness.unwrap().sketch.similarity(&salted.likeness.unwrap().sketch) < 0.1);

@@ -53,7 +53,7 @@ pub use camera::{Camera, FRONT_VIEW, SCORING_SIZE_PX, scoring_views};
 pub use cushion::Relief;
 pub use frame::{Frame, PngError};
 pub use framing::{Framed, OWN_VIEWS};
-pub use likeness::{SKETCH_VALUES, geometry_fingerprint, geometry_sketch, picture_hash, profile};
+pub use likeness::{SKETCH_VALUES, appearance, geometry_fingerprint, geometry_sketch, picture_hash, profile};
 pub use look::{Colour, Colours, Look};
 pub use neutral::{COLOR_BLUR, GAP, MID_GRAY, OUTLINE_BLUR, neutral_grid, neutral_view};
 pub use render::{RenderBudget, RenderError, View, WHITE, render, render_view, render_views};

@@ -193,6 +193,7 @@ impl Scorer for ByHotkey {
             sketch: Sketch([byte.into(); 64]),
             picture: u64::from_le_bytes([byte; 8]),
             sides: 0.5,
+            appearance: None,
         });
         Scored {
             finding: Finding::Measured { metrics, synthetic: true, models: ModelSet::Synthetic, likeness },

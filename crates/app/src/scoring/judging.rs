@@ -9,7 +9,9 @@ use bytes::Bytes;
 use futures_util::future::try_join;
 use sn17_core::duel::{self, Ruled, Ruling};
 use sn17_core::glicko::Outcome;
-use sn17_core::judging::{Answer, agreed, confirmed, ranking, unless_card};
+use sn17_core::judging::{
+    Answer, FLAT_WINNER, Likeness, SAME_OBJECT, agreed, confirmed, ranking, unless_card,
+};
 use sn17_core::ledger::{Contest, Effect, LoadSpec};
 use sn17_core::migrate::order::may_lack_rankings;
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, Key, Measurement, Prompt, Ranking, Verdict};
@@ -227,8 +229,8 @@ async fn compare_sides(
         Entry::Delivered { score, .. } => score,
         Entry::Awaited | Entry::Missing { .. } => 0.0,
     });
-    let Some(entrants) = load_entrants(app, duel.task, pair, scores).await? else {
-        return Ok(Ok(Weighing::draw(Ground::Same, "both miners made the same object")));
+    let Some(entrants) = load_entrants(app, duel.task, pair, scores, Likeness::looks_the_same).await? else {
+        return Ok(Ok(Weighing::draw(Ground::Same, SAME_OBJECT)));
     };
     let rounds = judge.map(|judge| Rounds { app, judge, seed: nonce.0, waiting_task: None });
     compare(app, duel.task, &duel.prompt, &entrants, [None, None], rounds).await
@@ -258,7 +260,8 @@ async fn weigh_results(
     let pair = contest.map(|result| result.hotkey);
     let scores = contest.map(|result| result.score);
     let is_awaited = judge.is_some_and(|judge| judge.kind() != JudgeKind::BuiltIn);
-    let (comparison, ground, outcome) = match load_entrants(app, id, pair, scores).await? {
+    // The earlier of two copies keeps the credit even if they look different, or a new colour would make a stolen result the thief's own.
+    let (comparison, ground, outcome) = match load_entrants(app, id, pair, scores, Likeness::is_same).await? {
         None => (Comparison::Same, Ground::Same, Outcome::Draw),
         Some(entrants) => {
             let seed = task.created.secs();
@@ -286,19 +289,20 @@ async fn weigh_results(
     Ok(Weighed::Found(Judgement { case, began, ground, outcome }))
 }
 
-/// Both results. None if they are duplicates: the same file, or the same splat with noise added.
+/// Both results. None if they are the same file, or copies.
 async fn load_entrants(
     app: &App,
     task: TaskId,
     pair: [Hotkey; 2],
     scores: [f64; 2],
+    are_copies: fn(&Likeness, &Likeness) -> bool,
 ) -> PortResult<Option<[Entrant; 2]>> {
     let load = LoadSpec::keys(pair.map(|hotkey| Key::Submission(task, hotkey)));
     let view = app.ports.ledger.read(app.now(), load).await?;
     let submissions = pair.map(|hotkey| view.submission(task, &hotkey).map(|(_, submission)| submission));
     let likeness = submissions.map(|submission| submission.and_then(|one| one.likeness.as_ref()));
     let is_one_file = matches!(submissions, [Some(first), Some(second)] if first.sha256 == second.sha256);
-    let is_alike = matches!(likeness, [Some(first), Some(second)] if first.is_same(second));
+    let is_alike = matches!(likeness, [Some(first), Some(second)] if are_copies(first, second));
     if is_one_file || is_alike {
         return Ok(None);
     }
@@ -450,7 +454,7 @@ impl Weighing {
     }
 
     fn flat() -> Self {
-        Self::draw(Ground::Sides, "the better image shows a flat object")
+        Self::draw(Ground::Sides, FLAT_WINNER)
     }
 }
 

@@ -18,7 +18,7 @@ use sn17_app::{
     App, Disposition, DuelSide, Ground, Judge, JudgeError, LoadedPrompt, Question, Reply, Weighed,
 };
 use sn17_core::glicko::Outcome;
-use sn17_core::judging::{Answer, Likeness, Sketch, Worst};
+use sn17_core::judging::{Answer, Appearance, Likeness, Sketch, Worst};
 use sn17_core::ledger::{Contest, Effect, Write};
 use sn17_core::policy::Policy;
 use sn17_core::state::{
@@ -154,6 +154,7 @@ impl World {
             sketch: Sketch([u16::from(likeness); 64]),
             picture: u64::from(likeness),
             sides,
+            appearance: Some(Appearance([[128; 4]; 4])),
         });
         let submission =
             Submission { sha256: hotkey.0, likeness, ..samples::submission(now, now.plus_secs(900)) };

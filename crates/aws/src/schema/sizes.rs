@@ -5,7 +5,7 @@ use sn17_core::flaw::Flaw;
 use sn17_core::gateways::Gateway;
 use sn17_core::glicko::{Outcome, Rating};
 use sn17_core::index::OpenPosition;
-use sn17_core::judging::{Likeness, Sketch};
+use sn17_core::judging::{Appearance, Likeness, Sketch};
 use sn17_core::leaderboard::{Leaderboard, Standings};
 use sn17_core::ledger::{Contest, DecisionId, Effect, Stored};
 use sn17_core::policy::Policy;
@@ -131,7 +131,8 @@ fn submission() -> Item {
     let metrics = Metrics { alignment: LONG, iqa: LONG, lpips: LONG, ssim: LONG };
     let verdict = Verdict { score: LONG, metrics, synthetic: false, models: ModelSet::Synthetic };
     let sketch = Sketch([u16::MAX; 64]);
-    let likeness = Likeness { geometry: [0xff; 32], sketch, picture: u64::MAX, sides: LONG };
+    let appearance = Some(Appearance([[u8::MAX; 4]; 4]));
+    let likeness = Likeness { geometry: [0xff; 32], sketch, picture: u64::MAX, sides: LONG, appearance };
     Item::Submission(Submission {
         kind: TaskKind::Duel(NONCE),
         prompt: prompt(),

@@ -110,8 +110,13 @@ pub(super) mod tests {
 
     /// A row with an object of its own, which has taken as many seconds as its number says.
     pub(in crate::bench) fn scored(number: u8, score: f64) -> Row {
-        let likeness =
-            Likeness { geometry: [number; 32], sketch: Sketch([number.into(); 64]), picture: 0, sides: 0.5 };
+        let likeness = Likeness {
+            geometry: [number; 32],
+            sketch: Sketch([number.into(); 64]),
+            picture: 0,
+            sides: 0.5,
+            appearance: None,
+        };
         let is_accepted = score >= 0.6;
         Row {
             number: number.into(),

@@ -19,7 +19,13 @@ fn ids_and_hashes_are_text_where_people_may_read_them() {
 
 #[test]
 fn a_likeness_is_readable_where_people_read_it() {
-    let likeness = Likeness { geometry: [1; 32], sketch: Sketch([0xabcd; 64]), picture: 5, sides: 0.5 };
+    let likeness = Likeness {
+        geometry: [1; 32],
+        sketch: Sketch([0xabcd; 64]),
+        picture: 5,
+        sides: 0.5,
+        appearance: None,
+    };
     let json = serde_json::to_string(&likeness).unwrap();
     assert!(json.contains(&"abcd".repeat(64)), "{json}");
     assert_eq!(serde_json::from_str::<Likeness>(&json).unwrap(), likeness);

@@ -10,7 +10,7 @@ const ALONG: usize = 5;
 const CONTENT: usize = 50;
 
 /// A pixel shows the object only if at least this share of the background is hidden there.
-const COVERED: f32 = 0.5;
+pub(super) const COVERED: f32 = 0.5;
 
 /// It must also have a channel darker than this, of 255: pale plates around the object are invisible over white.
 const PALE: u8 = 247;

@@ -1,12 +1,13 @@
 //! Fingerprints and sketches: copies are found, different objects are not confused.
 
-use sn17_core::judging::{Likeness, Sketch};
+use sn17_core::judging::{Appearance, Likeness, Sketch};
 use sn17_render::{
-    BBOX_DEFAULT, CpuRenderer, FRONT_VIEW, RenderBudget, Surface, WHITE, depth_of_sides,
-    geometry_fingerprint, geometry_sketch, normalise, picture_hash, render_view, scoring_views,
+    BBOX_DEFAULT, CpuRenderer, DUEL_VIEWS, FRONT_VIEW, RenderBudget, Surface, WHITE, appearance,
+    depth_of_sides, geometry_fingerprint, geometry_sketch, normalise, picture_hash, render_view,
+    scoring_views,
 };
 use sn17_splat::procedural::{Quality, object};
-use sn17_splat::{Limits, Splats, SpzDialect, decode, encode_spz};
+use sn17_splat::{Damage, Limits, Splats, SpzDialect, decode, encode_spz};
 
 use crate::fixtures;
 
@@ -80,6 +81,32 @@ fn copies_are_found() {
                 found != Found::No,
                 "{prompt}, {name}: {shape}, {picture} bits"
             );
+        }
+    }
+}
+
+#[test]
+#[ignore = "renders many pictures; `cargo xtask ci long` runs it"]
+fn a_copy_looks_the_same_unless_it_is_visibly_changed() {
+    for prompt in ["a red robot", "a green tree"] {
+        let original = through_spz(&object(prompt, Quality::Intact, 1));
+        let likeness = likeness(&original);
+        let grain = |colour, number| jitter(colour, number, 0.03);
+        let other_hue = |[red, green, blue]: [f32; 3], _| [green, red, blue];
+        for (name, copy, looks_the_same) in [
+            ("scaled and encoded", through_spz(&scaled(&original, 1.37)), true),
+            ("jittered", changed(&original, &|at, number| jitter(at, number, 0.001)), true),
+            ("with a grain of two levels", painted(&original, &grain), true),
+            ("blurred", Damage::Blur.of(&original, 0.25, 0), false),
+            ("faded", Damage::Faint.of(&original, 0.8, 0), false),
+            ("blotched", Damage::Colours.of(&original, 0.5, 0), false),
+            ("recoloured", painted(&original, &other_hue), false),
+        ] {
+            let of_copy = self::likeness(&copy);
+            let said = format!("{prompt}, {name}: {:?}, {:?}", likeness.appearance, of_copy.appearance);
+            eprintln!("{said}, picture {} bits", bits(&likeness, &of_copy));
+            assert!(likeness.is_same(&of_copy), "{said}");
+            assert_eq!(likeness.looks_the_same(&of_copy), looks_the_same, "{said}");
         }
     }
 }
@@ -167,6 +194,11 @@ fn changed(splats: &Splats, change: &dyn Fn([f32; 3], usize) -> [f32; 3]) -> Spl
         *position = change(*position, number);
     }
     copy
+}
+
+fn painted(splats: &Splats, change: &dyn Fn([f32; 3], usize) -> [f32; 3]) -> Splats {
+    let colors = splats.colors.iter().enumerate().map(|(number, colour)| change(*colour, number)).collect();
+    Splats { colors, ..splats.clone() }
 }
 
 fn scaled(splats: &Splats, factor: f32) -> Splats {
@@ -262,12 +294,14 @@ fn push(splats: &mut Splats, position: [f32; 3], scale: [f32; 3], opacity: f32, 
 fn likeness(splats: &Splats) -> Likeness {
     let scene = normalise(splats, BBOX_DEFAULT).unwrap();
     let surface = Surface::of(&scene, &mut CpuRenderer, &RenderBudget::default()).unwrap();
-    let view = &scoring_views()[FRONT_VIEW];
+    let view =
+        |at: usize| render_view(&scene, &scoring_views()[at], WHITE, &RenderBudget::default()).unwrap();
     Likeness {
         geometry: geometry_fingerprint(splats),
         sketch: Sketch(geometry_sketch(&surface, SALT)),
-        picture: picture_hash(&render_view(&scene, view, WHITE, &RenderBudget::default()).unwrap()),
+        picture: picture_hash(&view(FRONT_VIEW)),
         sides: depth_of_sides(&surface),
+        appearance: Some(Appearance(DUEL_VIEWS.map(|at| appearance(&view(at))))),
     }
 }
 

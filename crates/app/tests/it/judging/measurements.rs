@@ -15,21 +15,24 @@ struct Report {
     quality: f64,
     sides: f64,
     shape: u8,
+    sharpness: u8,
     neutral: &'static str,
 }
 
 const NEUTRAL: &str = "grey";
 const BETTER: Report =
-    Report { version: Some("open-5"), quality: 0.6, sides: 0.8, shape: 1, neutral: NEUTRAL };
+    Report { version: Some("open-5"), quality: 0.6, sides: 0.8, shape: 1, sharpness: 150, neutral: NEUTRAL };
 const WORSE: Report = Report { quality: 0.4, shape: 2, ..BETTER };
 
 #[async_trait]
 impl Scorer for Report {
     async fn score(&self, _: ScoringJob) -> Scored {
-        let Self { version, quality, sides, shape, neutral } = *self;
+        let Self { version, quality, sides, shape, sharpness, neutral } = *self;
         let metrics = Metrics { alignment: 1.0, iqa: 0.9, lpips: 0.9, ssim: 0.9 };
         let sketch = Sketch([u16::from(shape); 64]);
-        let likeness = Some(Likeness { geometry: [shape; 32], sketch, picture: u64::from(shape), sides });
+        let appearance = Some(Appearance([[128, 128, 128, sharpness]; 4]));
+        let likeness =
+            Some(Likeness { geometry: [shape; 32], sketch, picture: u64::from(shape), sides, appearance });
         let ranking =
             Ranking { alignment: 1.0, agreement: 1.0, quality, damage: None, flaw: None, doubts: Vec::new() };
         let [front, grid, neutral, turntable] = ["front", "grid", neutral, "turntable"].map(Bytes::from);
@@ -98,6 +101,23 @@ async fn a_card_or_a_copy_does_not_win_by_its_measurement() {
     for left in [Report { sides: 0.01, ..BETTER }, Report { shape: WORSE.shape, ..BETTER }] {
         assert_eq!(duel(&scored([left, WORSE]).await, JudgeKind::BuiltIn).await, Outcome::Draw);
     }
+}
+
+const BLURRED_COPY: Report = Report { shape: BETTER.shape, sharpness: 120, ..WORSE };
+
+#[tokio::test]
+async fn a_blurred_copy_loses_its_duel() {
+    assert_eq!(duel(&scored([BETTER, BLURRED_COPY]).await, JudgeKind::BuiltIn).await, Outcome::Left);
+}
+
+#[tokio::test]
+async fn a_changed_copy_of_a_clients_result_gets_no_credit() {
+    let world = scored([BLURRED_COPY, BETTER]).await;
+    results::add_task(&world, |_| {}).await;
+    world.deliver_about(Contest::Task(TASK), 1, &PrefersRight(JudgeKind::BuiltIn)).await;
+    let stored = samples::read(&*world.app.ports().ledger, world.clock.now(), Key::Task(TASK)).await.unwrap();
+    let Item::Task(task) = stored.item else { panic!("something else") };
+    assert_eq!((task.results[1].hotkey, task.results[1].standing), (RIGHT, TaskRank::Duplicate));
 }
 
 #[tokio::test]

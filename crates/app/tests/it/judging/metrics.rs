@@ -21,6 +21,7 @@ async fn outcome(measured: [Measured; 2], models: [ModelSet; 2]) -> (Outcome, St
             sketch: Sketch([own; 64]),
             picture: u64::from(own),
             sides,
+            appearance: None,
         };
         let submission = Submission {
             sha256: hotkey.0,

@@ -11,6 +11,12 @@ pub(super) async fn with_changed_task(change: impl FnOnce(&mut Task)) -> World {
     let world = World::new(|_| {}).await;
     world.submission(LEFT, "barn", Some("grey"), 1).await;
     world.submission(RIGHT, "good barn", Some("good grey"), 2).await;
+    add_task(&world, change).await;
+    world
+}
+
+/// The left miner's result is the earlier one.
+pub(super) async fn add_task(world: &World, change: impl FnOnce(&mut Task)) {
     let now = world.clock.now();
     let result = |hotkey, score| sn17_core::state::TaskResult {
         uid: Some(1),
@@ -29,7 +35,6 @@ pub(super) async fn with_changed_task(change: impl FnOnce(&mut Task)) -> World {
     samples::clock_of(&mut task).first_result_due = Some(now.plus_secs(30));
     change(&mut task);
     world.commit(vec![Write::create(Key::Task(TASK), Item::Task(task), None)]).await;
-    world
 }
 
 #[tokio::test]
