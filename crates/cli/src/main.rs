@@ -13,10 +13,13 @@ mod check_generators;
 mod check_prompts;
 mod demo;
 mod devices;
+mod duel;
+mod duel_picture;
 mod help;
 mod judge;
 mod keys;
 mod library;
+mod local_files;
 mod manual;
 mod miners;
 mod models;
@@ -106,6 +109,8 @@ enum Command {
     Render(render::RenderArgs),
     /// Score a splat or mesh file against its prompt, as a network would.
     Score(score::ScoreArgs),
+    /// Replay a duel between two splat or mesh files, and save a picture of both.
+    Duel(duel::DuelArgs),
     /// Measure the accuracy of a judge, which picks the better of two results.
     #[command(subcommand)]
     Judge(Box<judge::JudgeCommand>),
@@ -181,6 +186,7 @@ fn main() -> ExitCode {
         Command::Redirector(args) => sn17_listen::redirector::run(args),
         Command::Render(args) => render::run(&args),
         Command::Score(args) => score::run(&args),
+        Command::Duel(args) => duel::run(&args),
         Command::Judge(command) => judge::run(&command),
         Command::Spz(args) => spz::run(&args),
         Command::Prompts(args) => prompts::run(args),

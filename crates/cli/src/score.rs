@@ -1,19 +1,16 @@
 //! `sn17 score`: the four metrics and the score of a splat file.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
-use anyhow::Context as _;
 use clap::Args;
-use sn17_app::{LoadedPrompt, Scored, ScoringJob};
+use sn17_app::{Scored, ScoringJob};
 use sn17_core::acceptance::Assessment;
 use sn17_core::policy::{SubmissionRules, TaskRules};
 use sn17_core::scoring::{MetricRules, Metrics};
 use sn17_core::settle::Finding;
 use sn17_core::state::{Doubt, Ranking};
-use sn17_environment::file::{PICTURE_BYTES_MAX, read_within};
 use sn17_import::Up;
 use sn17_jobs::{DeviceArgs, JobError, measure};
-use sn17_lists::prompt_set::pictures::fitted;
 use sn17_miner::precheck;
 use sn17_models::Choice;
 use sn17_program::runtime;
@@ -21,7 +18,9 @@ use sn17_program::terminal::printable;
 use sn17_render::RenderError;
 use sn17_score::subject::Subject;
 use sn17_score::{PromptRef, Scorer};
-use sn17_splat::{Limits, Normals, inspect, transcode_to_ply};
+use sn17_splat::inspect;
+
+use crate::local_files::{PromptArgs, submission};
 
 /// Maximum number of splats that the network accepts, by its default policy.
 const SPLATS_MAX: usize = 2_000_000;
@@ -38,12 +37,8 @@ pub(crate) struct ScoreArgs {
     /// The up axis of the input file: y, -y, z, -z, x or -x [default: the file format's convention].
     #[arg(long, value_name = "AXIS", allow_hyphen_values = true, conflicts_with = "upside_down")]
     up: Option<Up>,
-    /// The text prompt that the object was generated from.
-    #[arg(long, value_name = "TEXT", required_unless_present = "image", conflicts_with = "image")]
-    prompt: Option<String>,
-    /// The image that the object was generated from (PNG, JPEG, WebP).
-    #[arg(long, value_name = "FILE")]
-    image: Option<PathBuf>,
+    #[command(flatten)]
+    prompt: PromptArgs,
     /// The scoring models to use. Accepts a folder, `open` (the openly licensed models),
     /// `original` (404-GEN's models) or `synthetic` (test stubs) [default: open].
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
@@ -59,29 +54,13 @@ pub(crate) struct ScoreArgs {
     json: bool,
 }
 
-fn picture_as_miners_get_it(file: &Path) -> anyhow::Result<Vec<u8>> {
-    let bytes = read_within(file, PICTURE_BYTES_MAX)?;
-    let picture = fitted(&bytes, &TaskRules::default());
-    Ok(picture.with_context(|| format!("{} cannot be used as a prompt", file.display()))?.into_owned())
-}
-
 /// Measures the file and prints the result.
 ///
 /// # Errors
 /// Fails if a file cannot be read, if it is no splat that can be scored, or if the models fail.
 pub(crate) fn run(args: &ScoreArgs) -> anyhow::Result<()> {
-    if let Some(file) = args.prompt.as_deref().filter(|text| Path::new(text).is_file()) {
-        let file = printable(file);
-        eprintln!(
-            "warning: --prompt takes text, so the file {file} is not read; for an image, use --image {file}"
-        );
-    }
+    let prompt = args.prompt.load(&TaskRules::default())?;
     let splat = submission(&args.file, args.upside_down, args.up)?;
-    let prompt = match (&args.prompt, &args.image) {
-        (Some(text), _) => LoadedPrompt::Text(text.clone()),
-        (None, Some(path)) => LoadedPrompt::Image(picture_as_miners_get_it(path)?.into()),
-        (None, None) => anyhow::bail!("give --prompt or --image"),
-    };
     let folder = runtime()?.block_on(sn17_models::for_scoring(args.models.as_ref()))?;
     let mut scorer = Scorer::load(&folder, &args.devices.scorer_options())?;
     let rules = MetricRules::default();
@@ -115,7 +94,7 @@ pub(crate) fn run(args: &ScoreArgs) -> anyhow::Result<()> {
     let (score, reason) = (assessment.score, assessment.reason());
     let Metrics { alignment, iqa, lpips, ssim } = metrics;
     let found =
-        args.prompt.as_deref().map(|text| scorer.subject(PromptRef::Text(text))).transpose()?.flatten();
+        args.prompt.text.as_deref().map(|text| scorer.subject(PromptRef::Text(text))).transpose()?.flatten();
     let subject = if let Some(Subject::Text(subject)) = found { Some(subject.phrase) } else { None };
     if args.json {
         let mut result = serde_json::json!({
@@ -185,50 +164,4 @@ fn with_advice(error: JobError) -> anyhow::Error {
     let is_late = matches!(error, JobError::Render(RenderError::TooLong { .. }));
     let error = anyhow::Error::from(error);
     if is_late { error.context("give it more time with --render-secs") } else { error }
-}
-
-/// The file as a miner would submit it.
-fn submission(file: &Path, is_upside_down: bool, up: Option<Up>) -> anyhow::Result<Vec<u8>> {
-    let splat = if is_upside_down || up.is_some() {
-        let mut splats = sn17_import::read_upright_and_tell(file, up)?.splats;
-        if is_upside_down {
-            splats.turn_upside_down();
-        }
-        sn17_import::encode_for_network(&splats)?
-    } else {
-        sn17_import::read_for_network(file)?
-    };
-    if splat.len() as u64 <= Limits::default().compressed_bytes_max {
-        return Ok(splat);
-    }
-    // Nobody could submit it, but the same splats in PLY can be measured, whatever their size.
-    let mut ply = Vec::new();
-    transcode_to_ply(&splat[..], &sn17_import::own_limits(), Normals::Omit, &mut ply)?;
-    Ok(ply)
-}
-
-#[cfg(test)]
-mod tests {
-    use sn17_splat::{Splats, decode, encode_ply};
-
-    use super::*;
-
-    #[test]
-    fn a_scan_can_be_turned_before_it_is_scored() {
-        let folder = tempfile::tempdir().unwrap();
-        let scan = folder.path().join("scan.ply");
-        let splats = Splats {
-            positions: vec![[1.0, 2.0, 3.0]],
-            scales: vec![[-3.0; 3]],
-            rotations: vec![[1.0, 0.0, 0.0, 0.0]],
-            opacities: vec![2.0],
-            colors: vec![[0.0; 3]],
-            ..Splats::default()
-        };
-        std::fs::write(&scan, encode_ply(&splats).unwrap()).unwrap();
-        for (is_upside_down, position) in [(false, [1.0, 2.0, 3.0]), (true, [1.0, -2.0, -3.0])] {
-            let submitted = submission(&scan, is_upside_down, None).unwrap();
-            assert_eq!(decode(&submitted, &Limits::default()).unwrap().positions, [position]);
-        }
-    }
 }

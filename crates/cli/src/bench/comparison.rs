@@ -1,10 +1,8 @@
 //! Compares the objects of two reports, prompt by prompt.
 
-use sn17_app::{Judge, JudgeError, JudgeKind, Question, advice};
+use sn17_app::{Judge, JudgeError, Question, advice};
 use sn17_core::glicko::Outcome;
-use sn17_core::judging::{ranking, unless_card};
 use sn17_core::policy::Policy;
-use sn17_core::state::{self, Ranking};
 use sn17_program::terminal::printable;
 
 use super::duel::{Duel, name};
@@ -12,7 +10,7 @@ use super::folder::{Folder, Part};
 use super::prompt::{Prompt, short_hash};
 use super::report::Report;
 use super::row::{Row, Verdict};
-use crate::judge::question::compare;
+use crate::judge::measured_pair::{Findings, decide};
 
 pub(super) struct Comparison<'a> {
     pub(super) prompts: &'a [Prompt],
@@ -75,36 +73,19 @@ impl Comparison<'_> {
             second: second.into(),
             seed: left.number as u64,
         };
-        let (mut outcome, mut reason) = match self.answer([left, right], &question).await {
+        let findings = [(folder, left), (other, right)].map(|(folder, row)| Findings {
+            likeness: row.measured.filter(|_| self.looks_for_tricks).map(|measured| measured.likeness),
+            ranked: folder.read_json(row.number, Part::Ranking),
+        });
+        let (outcome, reason) = match decide(self.judge, &question, findings, self.policy).await {
             Ok(answer) => answer,
             Err(error @ JudgeError::Invalid(_)) => return Ok((None, error.to_string())),
             Err(error) => {
                 anyhow::bail!("{error}. {} Run the command again to resume", advice(error.trouble()))
             }
         };
-        let [left_depth, right_depth] =
-            [left, right].map(|row| row.measured.map(|measured| measured.likeness.sides));
-        let is_won_by_a_card =
-            unless_card(outcome, left_depth, right_depth, self.policy.judge.sides_ratio_min) != outcome;
-        if self.looks_for_tricks && is_won_by_a_card {
-            (outcome, reason) = (Outcome::Draw, "the one that looks better is much flatter".to_owned());
-        }
         folder.write_json(left.number, Part::Duel, &(asked, outcome, &reason))?;
         Ok((Some(outcome), reason))
-    }
-
-    /// The views alone do not show the built-in judge all damage, so it compares the stored rankings, as in a network.
-    async fn answer(&self, rows: [&Row; 2], question: &Question) -> Result<(Outcome, String), JudgeError> {
-        let stored: [Option<(state::Verdict, Ranking)>; 2] =
-            [0, 1].map(|side| self.sides[side].0.read_json(rows[side].number, Part::Ranking));
-        match stored {
-            [Some(first), Some(second)] if self.judge.kind() == JudgeKind::BuiltIn => {
-                let answer =
-                    ranking::judge([&first.0, &second.0], [Some(&first.1), Some(&second.1)], self.policy);
-                Ok((answer.worst.outcome(), answer.issues))
-            }
-            _ => compare(self.judge, question).await,
-        }
     }
 }
 

@@ -4,7 +4,6 @@
 //! wait, and stops after one submission. No step depends on how long another takes.
 
 mod duel;
-mod duel_picture;
 mod miner;
 mod rules;
 
@@ -131,7 +130,7 @@ impl Story {
         let judged = matched.judged(&self.network, &self.client, miners, &before).await?;
         judged.print();
         let file = out.join(DUEL_PICTURE);
-        folder::write(&file, &duel_picture::draw(&judged)?)?;
+        folder::write(&file, &judged.picture()?)?;
         println!("   See the duel: {}", file.display());
         Ok(())
     }

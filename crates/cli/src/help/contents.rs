@@ -3,7 +3,7 @@
 /// Each reader's main commands, and the others.
 pub(super) const READERS: [(&str, &[&str], &[&str]); 4] = [
     ("For clients", &["make", "login"], &["batches", "assets", "objects", "votes", "generators", "mcp"]),
-    ("For miners", &["miner", "bench"], &["score"]),
+    ("For miners", &["miner", "bench"], &["score", "duel"]),
     (
         "For operators",
         &["demo", "serve", "miners", "status"],
@@ -26,13 +26,14 @@ pub(super) const READERS: [(&str, &[&str], &[&str]); 4] = [
 ];
 
 /// The options that `-h` shows of commands that have many.
-pub(super) const MAIN_OPTIONS: [(&str, &str); 10] = [
+pub(super) const MAIN_OPTIONS: [(&str, &str); 11] = [
     ("serve", "generator open listen data policy models"),
     ("make", "task name generator out mesh results wait yes dry-run url"),
     ("batches download", "out format wait url"),
     ("miner", "hotkey validator join generator"),
     ("miner doctor", "hotkey validator join generator splat prompt"),
     ("bench", "generator against prompts count out open"),
+    ("duel", "prompt image up output json policy models"),
     ("render", "output size up grid contact-sheet"),
     ("judge try", "votes pairs out policy judge-url judge-model"),
     ("prompts generate", "endpoint bundled count out submit key"),
@@ -70,7 +71,7 @@ pub(super) const TOPICS: [(&str, &str); 18] = [
     ("Language model", "model api-key plain-http timeout-secs extra-body"),
 ];
 
-pub(super) const EXAMPLES: [(&str, &[&str]); 19] = [
+pub(super) const EXAMPLES: [(&str, &[&str]); 20] = [
     (
         "",
         &["sn17 demo", "sn17 serve --generator builtin:procedural --open", "sn17 make 'a red wooden robot'"],
@@ -111,6 +112,7 @@ pub(super) const EXAMPLES: [(&str, &[&str]); 19] = [
     ("miner doctor", &["sn17 miner doctor --generator triposplat:http://gpu:7860"]),
     ("bench", &["sn17 bench --generator triposplat:http://gpu:7860 --against builtin:procedural --open"]),
     ("score", &["sn17 score robot.spz --prompt 'a red wooden robot'"]),
+    ("duel", &["sn17 duel mine.glb rival.spz --prompt 'a red wooden robot'"]),
     (
         "devices",
         &["sn17 devices --renderer gpu --provider cuda", "sn17 devices --renderer cpu --provider cpu"],

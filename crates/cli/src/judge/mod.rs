@@ -1,7 +1,8 @@
 //! `sn17 judge try`: measures a judge on pairs with a known answer.
 
 mod choices;
-pub(crate) mod question;
+pub(crate) mod measured_pair;
+mod question;
 mod report;
 
 use std::path::PathBuf;

@@ -12,7 +12,7 @@ use sn17_render::Frame;
 const PAUSE_SECS_MAX: u64 = 120;
 
 /// A judge that sees both objects at once is asked in both orders, since it favours one place.
-pub(crate) async fn compare(judge: &dyn Judge, question: &Question) -> Result<(Outcome, String), JudgeError> {
+pub(super) async fn compare(judge: &dyn Judge, question: &Question) -> Result<(Outcome, String), JudgeError> {
     let Answer { worst, issues } = ask(judge, question).await?;
     if judge.kind() != JudgeKind::Pair {
         return Ok((worst.outcome(), issues));

@@ -8,6 +8,8 @@ mod choices;
 #[cfg(unix)]
 mod devices;
 #[cfg(unix)]
+mod duel;
+#[cfg(unix)]
 mod failure_matrix;
 #[cfg(unix)]
 mod first_object;

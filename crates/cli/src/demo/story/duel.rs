@@ -14,6 +14,7 @@ use sn17_wire::leaderboard::LeaderboardReply;
 use super::miner::Miner;
 use crate::demo::client::Client;
 use crate::demo::waiting::until;
+use crate::duel_picture::{self, Card};
 
 pub(super) const PROMPT: &str = "a blue teapot";
 /// How many blobs float around the careless miner's entry: enough to lose, and few enough to be accepted. The open and the
@@ -154,6 +155,17 @@ impl std::fmt::Display for Rating {
 }
 
 impl Judged {
+    /// Returns a PNG.
+    pub(super) fn picture(&self) -> anyhow::Result<Vec<u8>> {
+        let cards = self.sides.each_ref().map(|side| Card {
+            name: side.name,
+            has_won: side.has_won,
+            views: side.picture.as_deref(),
+            footer: format!("rating  {}", side.rating_change()),
+        });
+        Ok(duel_picture::draw(&format!("duel: {PROMPT}"), &cards, self.is_synthetic)?.to_png()?)
+    }
+
     pub(super) fn print(&self) {
         match self.sides.iter().find(|side| side.has_won) {
             Some(winner) => println!("   The judge decides for {}:", winner.name),

@@ -1,4 +1,4 @@
-//! The picture of the duel: the views that the judge saw, side by side, with the verdict and the ratings.
+//! The picture of a duel: the views that the judge saw, side by side, with the verdict.
 
 mod canvas;
 mod lettering;
@@ -7,7 +7,6 @@ use anyhow::Context as _;
 use image::imageops::FilterType;
 use sn17_render::{Frame, SCORING_SIZE_PX};
 
-use super::duel::{Judged, PROMPT, Side};
 use canvas::{Area, Canvas, Colour};
 use lettering::Pen;
 
@@ -32,27 +31,34 @@ const CARD_HEIGHT: u32 = BAR_PX + LARGE_PX + 70;
 const WIDTH: u32 = 2 * CARD_WIDTH + 3 * MARGIN_PX;
 const HEIGHT: u32 = CARD_TOP + CARD_HEIGHT + 60;
 
-/// Returns a PNG.
-pub(super) fn draw(duel: &Judged) -> anyhow::Result<Vec<u8>> {
-    let mut canvas = Canvas::new(WIDTH, HEIGHT, PAPER);
-    let title = Pen { height_px: 26.0, colour: INK };
-    title.write_centred(&mut canvas, WIDTH / 2, 54, &format!("duel: {PROMPT}"));
+/// One side of the duel. Only small letters, digits and a few signs can be written.
+pub(crate) struct Card<'a> {
+    pub(crate) name: &'a str,
+    pub(crate) has_won: bool,
+    /// The PNG with the judge's four views.
+    pub(crate) views: Option<&'a [u8]>,
+    pub(crate) footer: String,
+}
 
-    let is_draw = !duel.sides.iter().any(|side| side.has_won);
-    for (column, side) in (0..).zip(&duel.sides) {
+pub(crate) fn draw(title: &str, cards: &[Card<'_>; 2], is_synthetic: bool) -> anyhow::Result<Frame> {
+    let mut canvas = Canvas::new(WIDTH, HEIGHT, PAPER);
+    Pen { height_px: 26.0, colour: INK }.write_centred(&mut canvas, WIDTH / 2, 54, title);
+
+    let is_draw = !cards.iter().any(|side| side.has_won);
+    for (column, side) in (0..).zip(cards) {
         draw_card(&mut canvas, MARGIN_PX + column * (CARD_WIDTH + MARGIN_PX), side, is_draw)?;
     }
 
-    let caption = if duel.is_synthetic {
+    let caption = if is_synthetic {
         "the four views that the judge saw. its models are synthetic, so the verdict shows the mechanism, not quality."
     } else {
         "the four views that the judge saw"
     };
     Pen { height_px: 14.0, colour: FAINT }.write_centred(&mut canvas, WIDTH / 2, HEIGHT - 24, caption);
-    Ok(canvas.to_png()?)
+    Ok(canvas.into_frame())
 }
 
-fn draw_card(canvas: &mut Canvas, left: u32, side: &Side, is_draw: bool) -> anyhow::Result<()> {
+fn draw_card(canvas: &mut Canvas, left: u32, side: &Card<'_>, is_draw: bool) -> anyhow::Result<()> {
     let card = Area { left, top: CARD_TOP, width: CARD_WIDTH, height: CARD_HEIGHT };
     let middle = left + CARD_WIDTH / 2;
     let colour = if side.has_won { GREEN } else { FAINT };
@@ -67,16 +73,20 @@ fn draw_card(canvas: &mut Canvas, left: u32, side: &Side, is_draw: bool) -> anyh
     Pen { height_px: 21.0, colour: CARD }.write_centred(canvas, middle, CARD_TOP + 36, &heading);
 
     let views_top = CARD_TOP + BAR_PX + PADDING_PX;
-    if let Some(png) = &side.picture {
+    if let Some(png) = side.views {
         draw_views(canvas, left + PADDING_PX, views_top, png)
-            .with_context(|| format!("cannot read the judge's image of miner {}", side.name))?;
+            .with_context(|| format!("cannot read the judge's image of `{}`", side.name))?;
     } else {
         let pen = Pen { height_px: 21.0, colour: FAINT };
         pen.write_centred(canvas, middle, views_top + LARGE_PX / 2, "no accepted result");
     }
 
-    let rating = format!("rating  {}", side.rating_change());
-    Pen { height_px: 19.0, colour: INK }.write_centred(canvas, middle, CARD_TOP + CARD_HEIGHT - 22, &rating);
+    Pen { height_px: 19.0, colour: INK }.write_centred(
+        canvas,
+        middle,
+        CARD_TOP + CARD_HEIGHT - 22,
+        &side.footer,
+    );
     Ok(())
 }
 

@@ -1,6 +1,6 @@
 //! A picture to draw on.
 
-use sn17_render::{Frame, PngError};
+use sn17_render::Frame;
 
 /// Red, green and blue.
 pub(super) type Colour = [u8; 3];
@@ -46,8 +46,8 @@ impl Canvas {
         }
     }
 
-    pub(super) fn to_png(&self) -> Result<Vec<u8>, PngError> {
-        self.0.to_png()
+    pub(super) fn into_frame(self) -> Frame {
+        self.0
     }
 
     /// The bytes from this pixel to the right edge; none for a pixel outside.
