@@ -319,7 +319,7 @@ pub(crate) fn run(args: MinersArgs) -> anyhow::Result<()> {
 }
 
 /// A table, and below it what keeps miners from working. A cause is too long for a column.
-fn list_lines(MinerList { ranking, invited, states, activity, costs }: &MinerList) -> Vec<String> {
+fn list_lines(MinerList { ranking, invited, states, activity, costs, banned }: &MinerList) -> Vec<String> {
     let ratings = ratings_of(ranking);
     // Scripts read these columns by position, so later additions go into tables of their own.
     let columns = [
@@ -342,12 +342,16 @@ fn list_lines(MinerList { ranking, invited, states, activity, costs }: &MinerLis
         .map(|cell| cell.unwrap_or_else(|| "-".to_owned()));
         let state = states.get(&row.hotkey);
         causes.extend(state.filter(|state| state.detail().is_some()).map(MinerState::words));
+        let ban = banned.get(&row.hotkey);
+        causes.extend(
+            ban.map(|reason| format!("{} is banned: {reason}", name.as_ref().unwrap_or(&row.hotkey))),
+        );
         if let Some(FailedAttempts { failed, of }) = work.and_then(|work| work.attempts) {
             let name = name.as_ref().unwrap_or(&row.hotkey);
             causes.push(format!("{name} returned no object in {failed} of its last {of} attempts"));
         }
         rows.push([
-            presence,
+            if ban.is_some() { "banned".to_owned() } else { presence },
             with_margin(row.rating, Some(row.deviation)),
             row.duels.to_string(),
             accepted,

@@ -46,6 +46,9 @@ pub struct MinerList {
     /// Prices and estimated costs, by hotkey.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub costs: BTreeMap<String, MinerCost>,
+    /// The reason of each banned miner's ban, by hotkey.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub banned: BTreeMap<String, String>,
 }
 
 impl App {
@@ -75,12 +78,17 @@ impl App {
         let states =
             load_lineup(self).await?.map(|lineup| lineup.states(Audience::Operator)).unwrap_or_default();
         let costs = miner_costs(self).await?;
+        let mut banned = BTreeMap::new();
+        for ban in self.ban_list().await? {
+            banned.extend(ban.hotkeys.into_iter().map(|hotkey| (hotkey, ban.reason.clone())));
+        }
         Ok(MinerList {
             ranking: ranking_of(self, current_leaderboard(self).await?).await?.0,
             invited,
             states,
             activity: activity_of_all(self).await?,
             costs,
+            banned,
         })
     }
 }

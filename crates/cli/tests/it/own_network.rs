@@ -85,6 +85,7 @@ fn au_8_a_banned_guest_logs_the_reason_and_waits_until_the_ban_is_lifted() {
     let join = format!("{} --procedural --submissions 0", line.strip_prefix("sn17 ").unwrap());
     guest.stdout(&join);
     operator.stdout("miners ban guest --reason 'no task was honest'");
+    operator.is_told("miners list", 0, &["\nbanned ", "guest is banned: no task was honest"]);
 
     let mut miner = guest.start(&join);
     miner.wait_for("no task was honest");
