@@ -298,7 +298,7 @@ impl Sweeper {
         if !(self.app.now().secs() / 60).is_multiple_of(LEADERBOARD_MINUTES) {
             return Ok(None);
         }
-        Ok(Some(Box::pin(self.app.note_leaderboard()).await?.rows.len()))
+        Ok(Some(Box::pin(self.app.note_leaderboard_and_earnings()).await?.rows.len()))
     }
 
     /// Stores how many submissions wait for a score in the table, for hosts that cannot ask the queue, and updates the

@@ -35,5 +35,6 @@ async fn a_miner_logs_late_verdicts_and_alerts_after_three_rejections() {
         late.len() == 3 && late.iter().all(|line| line.contains("rejected") && line.contains("0.2")),
         "{log}"
     );
+    assert!(late.iter().all(|line| line.contains("prompt") && line.contains("remedy")), "{log}");
     assert_eq!(lines_with("in a row").len(), 1, "{log}");
 }

@@ -5,6 +5,8 @@ use std::path::PathBuf;
 use clap::Args;
 use sn17_app::{Scored, ScoringJob};
 use sn17_core::acceptance::Assessment;
+use sn17_core::diagnosis::Diagnosis;
+use sn17_core::flaw::Flaw;
 use sn17_core::policy::{SubmissionRules, TaskRules};
 use sn17_core::scoring::{MetricRules, Metrics};
 use sn17_core::settle::Finding;
@@ -90,8 +92,10 @@ pub(crate) fn run(args: &ScoreArgs) -> anyhow::Result<()> {
         }
     };
     let threshold = SubmissionRules::default().threshold;
-    let assessment = Assessment::new(&metrics, remarks.refusal.as_deref(), &rules, threshold);
+    let assessment = Assessment::new(&metrics, &remarks, &rules, threshold);
     let (score, reason) = (assessment.score, assessment.reason());
+    // An accepted result still loses duels by its flaw.
+    let remedy = assessment.diagnosis.map(Diagnosis::remedy).or_else(|| remarks.flaw.map(Flaw::remedy));
     let Metrics { alignment, iqa, lpips, ssim } = metrics;
     let found =
         args.prompt.text.as_deref().map(|text| scorer.subject(PromptRef::Text(text))).transpose()?.flatten();
@@ -100,6 +104,9 @@ pub(crate) fn run(args: &ScoreArgs) -> anyhow::Result<()> {
         let mut result = serde_json::json!({
             "score": score,
             "reason": reason,
+            "cause": assessment.diagnosis.map(|diagnosis| diagnosis.cause),
+            "flaw": remarks.flaw,
+            "remedy": remedy,
             "subject": subject,
             "alignment": alignment,
             "iqa": iqa,
@@ -131,6 +138,11 @@ pub(crate) fn run(args: &ScoreArgs) -> anyhow::Result<()> {
     }
     if let Some(reason) = reason {
         println!("rejected   {reason}");
+    } else if let Some(flaw) = remarks.flaw {
+        println!("flaw       {}", flaw.words());
+    }
+    if let Some(remedy) = remedy {
+        println!("remedy     {remedy}");
     }
     if let Some(ranking) = ranking {
         print_ranking(&ranking, &rules);

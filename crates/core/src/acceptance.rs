@@ -1,11 +1,23 @@
 //! Whether a measured result is accepted, and in words why not. The network and the programs of miners share this rule.
 
+use serde::{Deserialize, Serialize};
+
+use crate::diagnosis::{Cause, Diagnosis};
 use crate::scoring::{MetricRules, Metrics, score};
+use crate::settle::Remarks;
 use crate::verdicts::beginning;
 
-/// Maximum length of the words that name a trick, in bytes; more is cut off. With the sentence on the threshold they fit
+/// Maximum length of the words that name a trick, in bytes; more is cut off. With the threshold and the flaw they fit
 /// into a miner's history.
 pub const REFUSAL_BYTES_MAX: usize = 200;
+
+/// A rule that an object breaks, so that it is rejected whatever its metrics are.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Breach {
+    pub cause: Cause,
+    /// The rule and what was measured, in ASCII. The words are public, so they never quote the prompt.
+    pub words: String,
+}
 
 /// The score of a result, and why it is refused.
 #[derive(Clone, Debug, PartialEq)]
@@ -15,20 +27,27 @@ pub struct Assessment {
     pub score: f64,
     /// What is wrong with the object, such as `low quality: 0.31`. None if it is accepted.
     pub fault: Option<String>,
+    /// The cause of the fault. None if the result is accepted.
+    pub diagnosis: Option<Diagnosis>,
     /// The minimum score for acceptance.
     pub threshold: f64,
 }
 
 impl Assessment {
-    /// Assesses a result. `refusal` names the rule against tricks that it breaks; it is then refused whatever the
-    /// threshold and the weights are.
-    pub fn new(metrics: &Metrics, refusal: Option<&str>, rules: &MetricRules, threshold: f64) -> Self {
-        if let Some(refusal) = refusal {
-            return Self { score: 0.0, fault: Some(beginning(refusal, REFUSAL_BYTES_MAX)), threshold };
-        }
-        let score = score(metrics, rules);
-        let fault = if score >= threshold { None } else { Some(weakest(metrics, rules, threshold - score)) };
-        Self { score, fault, threshold }
+    /// Assesses a result. One with a [refusal](Remarks::refusal) is rejected whatever the threshold and the weights are.
+    pub fn new(metrics: &Metrics, remarks: &Remarks, rules: &MetricRules, threshold: f64) -> Self {
+        let (score, found) = if let Some(Breach { cause, words }) = &remarks.refusal {
+            (0.0, Some((*cause, beginning(words, REFUSAL_BYTES_MAX))))
+        } else {
+            let score = score(metrics, rules);
+            (score, if score >= threshold { None } else { Some(weakest(metrics, rules, threshold - score)) })
+        };
+        let explained = found.map(|(cause, words)| {
+            let diagnosis = Diagnosis { cause, flaw: remarks.flaw };
+            (diagnosis.explain(&words), diagnosis)
+        });
+        let (fault, diagnosis) = explained.unzip();
+        Self { score, fault, diagnosis, threshold }
     }
 
     /// The reason that the miner is given (SB-4); none if the result is accepted.
@@ -43,11 +62,12 @@ impl Assessment {
 }
 
 /// Names the metric that costs the most, and what it would have to be for a score that is higher by `missing`.
-fn weakest(metrics: &Metrics, rules: &MetricRules, missing: f64) -> String {
+fn weakest(metrics: &Metrics, rules: &MetricRules, missing: f64) -> (Cause, String) {
     let Metrics { alignment, iqa, lpips, ssim } = *metrics;
     if alignment < rules.alignment_min {
         let (found, least) = (down(alignment), rules.alignment_min);
-        return format!("does not show the prompt: alignment {found:.2}, at least {least} is needed");
+        let words = format!("does not show the prompt: alignment {found:.2}, at least {least} is needed");
+        return (Cause::WrongSubject, words);
     }
     let with_need = |value: f64, weight: f64| {
         let (found, needed) =
@@ -63,11 +83,12 @@ fn weakest(metrics: &Metrics, rules: &MetricRules, missing: f64) -> String {
     let by_views = rules.ssim_weight * (1.0 - rules.ssim_curve.at(ssim))
         + rules.lpips_weight * (1.0 - lpips * rules.lpips_curve.at(lpips));
     if by_views > by_iqa.max(by_alignment) {
-        format!("neighbouring views differ: ssim {ssim:.2}, lpips {lpips:.2}")
+        (Cause::UnsteadyViews, format!("neighbouring views differ: ssim {ssim:.2}, lpips {lpips:.2}"))
     } else if by_alignment > by_iqa {
-        format!("shows the prompt poorly: alignment {}", with_need(alignment, rules.alignment_weight))
+        let values = with_need(alignment, rules.alignment_weight);
+        (Cause::WrongSubject, format!("shows the prompt poorly: alignment {values}"))
     } else {
-        format!("low quality: {}", with_need(iqa, rules.iqa_weight))
+        (Cause::Quality, format!("low quality: {}", with_need(iqa, rules.iqa_weight)))
     }
 }
 
@@ -82,13 +103,50 @@ fn down(value: f64) -> f64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::flaw::Flaw;
+    use crate::verdicts::TEXT_BYTES_MAX;
 
     fn metrics(alignment: f64, iqa: f64) -> Metrics {
         Metrics { alignment, iqa, lpips: 1.0, ssim: 1.0 }
     }
 
     fn fault(metrics: Metrics, threshold: f64) -> String {
-        Assessment::new(&metrics, None, &MetricRules::default(), threshold).fault.unwrap_or_default()
+        Assessment::new(&metrics, &Remarks::default(), &MetricRules::default(), threshold)
+            .fault
+            .unwrap_or_default()
+    }
+
+    fn refused(words: &str) -> Remarks {
+        Remarks::default().with_refusal(Some(Breach { cause: Cause::Flat, words: words.to_owned() }))
+    }
+
+    #[test]
+    fn only_a_rejection_has_a_cause_and_names_the_flaw() {
+        let flaw = Some(Flaw::Blurred);
+        let assess = |metrics, remarks: Remarks| {
+            Assessment::new(&metrics, &remarks.with_flaw(flaw), &MetricRules::default(), 0.6)
+        };
+        for (metrics, remarks, cause) in [
+            (metrics(0.9, 0.9), Remarks::default(), None),
+            (metrics(0.9, 0.29), Remarks::default(), Some(Cause::Quality)),
+            (metrics(0.1, 0.9), Remarks::default(), Some(Cause::WrongSubject)),
+            (metrics(0.9, 0.9), refused("flat"), Some(Cause::Flat)),
+        ] {
+            let assessment = assess(metrics, remarks);
+            assert_eq!(assessment.diagnosis, cause.map(|cause| Diagnosis { cause, flaw }));
+            let names_flaw =
+                assessment.reason().map(|reason| reason.ends_with("; largest flaw: a blurred surface"));
+            assert_eq!(names_flaw, cause.map(|_| true));
+        }
+    }
+
+    #[test]
+    fn the_longest_reason_fits_into_a_history() {
+        for flaw in Flaw::ALL {
+            let remarks = refused(&"x".repeat(REFUSAL_BYTES_MAX)).with_flaw(Some(flaw));
+            let reason = Assessment::new(&metrics(0.0, 1.0), &remarks, &MetricRules::default(), 0.6).reason();
+            assert!(reason.unwrap().len() <= TEXT_BYTES_MAX, "{flaw:?}");
+        }
     }
 
     #[test]
@@ -116,7 +174,8 @@ mod tests {
     #[test]
     fn a_trick_is_refused_whatever_the_rules() {
         let lenient = MetricRules { alignment_min: 0.0, ..MetricRules::default() };
-        let assess = |words, threshold| Assessment::new(&metrics(0.0, 1.0), Some(words), &lenient, threshold);
+        let assess =
+            |words, threshold| Assessment::new(&metrics(0.0, 1.0), &refused(words), &lenient, threshold);
         let reason = assess("flat", 0.6).reason();
         assert_eq!(reason.as_deref(), Some("the score 0.000 is below the threshold 0.6; flat"));
         assert_eq!(assess("flat", 0.0).reason().as_deref(), Some("flat"));
@@ -124,7 +183,7 @@ mod tests {
             [(REFUSAL_BYTES_MAX, REFUSAL_BYTES_MAX), (REFUSAL_BYTES_MAX + 1, REFUSAL_BYTES_MAX)]
         {
             let words = "x".repeat(length);
-            let fault = Assessment::new(&metrics(0.0, 1.0), Some(&words), &lenient, 0.6).fault;
+            let fault = Assessment::new(&metrics(0.0, 1.0), &refused(&words), &lenient, 0.6).fault;
             assert_eq!(fault.map(|fault| fault.len()), Some(kept));
         }
     }

@@ -1,5 +1,6 @@
 //! A duel, from its miners' results to the verdict. [`crate::matchmaking`] creates duels.
 
+mod loss;
 pub mod rating;
 
 use std::fmt::Write as _;
@@ -7,6 +8,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 
+use crate::diagnosis::Loss;
 use crate::glicko::{self, Outcome, Rating};
 use crate::ledger::{Contest, Effect, Stored, View};
 use crate::miner::shortfalls;
@@ -58,6 +60,8 @@ pub enum Ruling {
         outcome: Outcome,
         /// The reason.
         explanation: String,
+        /// Why the loser has lost, if the built-in judge has decided.
+        loss: Option<Loss>,
     },
     /// The duel could not be judged, and will not be tried again.
     Failed {
@@ -219,7 +223,7 @@ pub fn rule(
     let view = tx.load_keys(hotkeys.into_iter().flat_map(items))?;
     match (ruling, hotkeys.map(|hotkey| view.record(&hotkey))) {
         (Ruling::Failed { reason }, _) => void(tx, nonce, reason.clone())?,
-        (Ruling::Decided { outcome, explanation }, [Some((_, left)), Some((_, right))]) => {
+        (Ruling::Decided { outcome, explanation, loss }, [Some((_, left)), Some((_, right))]) => {
             let left = Duellist::new(tx, &duel.left, left)?;
             let right = Duellist::new(tx, &duel.right, right)?;
             let (new_left, new_right) =
@@ -230,6 +234,7 @@ pub fn rule(
                 ended: tx.now,
                 outcome: *outcome,
                 explanation: explanation.clone(),
+                loss: loss.clone().or_else(|| loss::by_rejection(view, duel, *outcome)),
                 left: left_change,
                 right: right_change,
             };

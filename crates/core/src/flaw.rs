@@ -30,6 +30,21 @@ impl Flaw {
         Self::Noise,
     ];
 
+    /// The name in the API and in the store.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Garbled => "garbled",
+            Self::Incomplete => "incomplete",
+            Self::Artificial => "artificial",
+            Self::Plain => "plain",
+            Self::Untextured => "untextured",
+            Self::Blurred => "blurred",
+            Self::UpsideDown => "upside_down",
+            Self::Holes => "holes",
+            Self::Noise => "noise",
+        }
+    }
+
     /// The flaw as a noun phrase.
     pub const fn words(self) -> &'static str {
         match self {

@@ -11,6 +11,7 @@ pub mod ranking;
 
 use serde::{Deserialize, Serialize};
 
+use crate::diagnosis::Loss;
 use crate::glicko::Outcome;
 
 pub use crate::likeness::{Appearance, Likeness, SAME_PICTURE_BITS, SAME_SHAPE, Sketch};
@@ -31,6 +32,33 @@ pub struct Answer {
     pub worst: Worst,
     /// The reason, at most [`ISSUES_CHARS_MAX`] characters. For people to read; no rule depends on it.
     pub issues: String,
+    /// Why the worse one has lost. Only the built-in judge knows.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub loss: Option<Loss>,
+}
+
+impl Answer {
+    /// An answer that has only its explanation.
+    pub const fn new(worst: Worst, issues: String) -> Self {
+        Self { worst, issues, loss: None }
+    }
+
+    /// The built-in judge's draw.
+    fn draw(reason: &str) -> Self {
+        Self::new(Worst::Neither, format!("according to the scoring models, {reason}"))
+    }
+
+    /// The built-in judge's decision against the result with this index.
+    fn against(loser: usize, loss: Loss) -> Self {
+        let (worst, place) = [(Worst::First, "first"), (Worst::Second, "second")][loser];
+        let issues = format!("according to the scoring models, the {place} one {}", loss.reason);
+        Self { worst, issues, loss: Some(loss) }
+    }
+}
+
+/// The index of the result that lags clearly, if the first one has this lead. Equals draw, even if no lead is asked for.
+fn clear_loser(lead: f64, lead_min: f64) -> Option<usize> {
+    (lead.abs() > 0.0 && lead.abs() >= lead_min).then_some(usize::from(lead > 0.0))
 }
 
 /// Which of two results is the worse one; 0, 1 and 2 on the wire.

@@ -130,7 +130,7 @@ impl Recent {
 impl SubmissionState {
     /// Whether the result was refused with the words for a repeat. It is for display: no rule depends on it.
     pub fn is_repeat(&self) -> bool {
-        matches!(self, Self::Rejected { reason, verdict: Some(_) } if reason == REASON)
+        matches!(self, Self::Rejected { reason, verdict: Some(_), .. } if reason == REASON)
     }
 }
 

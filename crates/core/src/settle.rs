@@ -2,9 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::acceptance::Assessment;
+use crate::acceptance::{Assessment, Breach};
 use crate::clock_jumps::rollback_ms;
 use crate::cooldown::cooldown_until;
+use crate::diagnosis::Cause;
 use crate::flaw::Flaw;
 use crate::judging::Likeness;
 use crate::ledger::Effect;
@@ -57,10 +58,10 @@ pub enum Finding {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Remarks {
-    /// The rule against tricks that the object breaks, in words for the miner. They are public, so they never quote the
-    /// prompt.
-    pub refusal: Option<String>,
-    /// The flaw that lowers the quality the most, if the models find one.
+    /// The rule against tricks that the object breaks.
+    pub refusal: Option<Breach>,
+    /// The flaw that lowers the quality the most, if the models find one. A rejection names it, so it must not depend on
+    /// the kind of task (DU-3).
     #[serde(default)]
     pub flaw: Option<Flaw>,
     /// By what the object is recognised if it is handed in again. Only models with rules against tricks make one.
@@ -78,7 +79,7 @@ pub struct Remarks {
 impl Remarks {
     /// These remarks with another [`Remarks::refusal`].
     #[must_use]
-    pub fn with_refusal(mut self, refusal: Option<String>) -> Self {
+    pub fn with_refusal(mut self, refusal: Option<Breach>) -> Self {
         self.refusal = refusal;
         self
     }
@@ -261,17 +262,17 @@ fn with_verdict(submission: &Submission, settlement: &Settlement, policy: &Polic
     let threshold = if is_any_score_accepted { 0.0 } else { submission.threshold };
     let (state, likeness) = match finding {
         Finding::Measured { metrics, synthetic, models, likeness } => {
-            let assessment = Assessment::new(metrics, remarks.refusal.as_deref(), &policy.metrics, threshold);
-            let score = assessment.score;
+            let assessment = Assessment::new(metrics, remarks, &policy.metrics, threshold);
+            let Assessment { score, diagnosis, .. } = assessment;
             let verdict = Verdict { score, metrics: *metrics, synthetic: *synthetic, models: *models };
             match assessment.reason() {
                 None => (SubmissionState::Accepted(verdict), *likeness),
-                Some(reason) => (SubmissionState::Rejected { reason, verdict: Some(verdict) }, *likeness),
+                Some(reason) => {
+                    (SubmissionState::Rejected { reason, verdict: Some(verdict), diagnosis }, *likeness)
+                }
             }
         }
-        Finding::Invalid { reason } => {
-            (SubmissionState::Rejected { reason: reason.clone(), verdict: None }, None)
-        }
+        Finding::Invalid { reason } => (SubmissionState::unscored(Cause::InvalidFile, reason), None),
         Finding::Failed { reason } => (SubmissionState::Failed { reason: reason.clone() }, None),
     };
     // A synthetic task's submission must stay within one write unit of DynamoDB.
@@ -290,8 +291,8 @@ fn reject_repeat(submission: &mut Submission, remarks: &Remarks, record: Option<
     let counted = record.map_or(&[][..], |record| record.accepted.accepted_secs());
     let is_repeat = remarks.repeated_secs.iter().any(|secs| counted.contains(secs));
     if is_repeat {
-        submission.state =
-            SubmissionState::Rejected { reason: repeats::REASON.to_owned(), verdict: Some(verdict) };
+        let (reason, diagnosis) = (repeats::REASON.to_owned(), Some(Cause::Repeat.into()));
+        submission.state = SubmissionState::Rejected { reason, verdict: Some(verdict), diagnosis };
     }
     is_repeat
 }

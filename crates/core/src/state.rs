@@ -22,6 +22,7 @@ mod verdicts;
 
 use serde::{Deserialize, Serialize};
 
+use crate::diagnosis::{Cause, Diagnosis};
 use crate::gateways::Gateway;
 use crate::glicko::Rating;
 use crate::likeness::Likeness;
@@ -235,6 +236,9 @@ pub enum SubmissionState {
         reason: String,
         /// The score and metrics, if the submission was scored.
         verdict: Option<Verdict>,
+        /// The cause, which a stored rejection may lack.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        diagnosis: Option<Diagnosis>,
     },
     /// An empty result: the miner passed.
     Empty,
@@ -246,6 +250,19 @@ pub enum SubmissionState {
 }
 
 impl SubmissionState {
+    /// A rejection without a score.
+    pub fn unscored(cause: Cause, reason: &str) -> Self {
+        Self::Rejected { reason: reason.to_owned(), verdict: None, diagnosis: Some(cause.into()) }
+    }
+
+    /// The cause of a rejection.
+    pub const fn diagnosis(&self) -> Option<Diagnosis> {
+        match self {
+            Self::Rejected { diagnosis, .. } => *diagnosis,
+            Self::Submitted { .. } | Self::Accepted(_) | Self::Empty | Self::Failed { .. } => None,
+        }
+    }
+
     /// The score and metrics; none if the submission was not scored, or not yet.
     pub const fn verdict(&self) -> Option<&Verdict> {
         match self {

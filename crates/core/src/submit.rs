@@ -5,6 +5,7 @@ pub mod staged_splat;
 use serde::Serialize;
 
 use crate::cooldown::cooldown_until;
+use crate::diagnosis::Cause;
 use crate::ledger::{Effect, LoadSpec, Stored, View};
 use crate::policy::Policy;
 use crate::state::{Assignment, Entry, Item, Key, Session, Submission, SubmissionState, Task, TaskKind};
@@ -297,13 +298,13 @@ fn repeat(submit: &Submit, earlier: &Submission, rev: u64) -> SubmitReply {
 }
 
 fn first_state(submit: &Submit, now: UnixMs, policy: &Policy) -> SubmissionState {
-    let rejected = |reason: &str| SubmissionState::Rejected { reason: reason.to_string(), verdict: None };
     if !submit.signature_is_valid {
-        return rejected("the signature does not cover the licence consent, time, prompt and hotkeys");
+        let reason = "the signature does not cover the licence consent, time, prompt and hotkeys";
+        return SubmissionState::unscored(Cause::Signature, reason);
     }
     match (&submit.payload, &submit.refusal) {
         (None, _) => SubmissionState::Empty,
-        (Some(_), Some(refusal)) => rejected(refusal),
+        (Some(_), Some(refusal)) => SubmissionState::unscored(Cause::InvalidFile, refusal),
         (Some(_), None) => SubmissionState::Submitted {
             resends: 0,
             resend_at: now.plus_secs(policy.submissions.resend_secs),

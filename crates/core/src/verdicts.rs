@@ -14,7 +14,7 @@ use crate::state::{
 use crate::transaction::{Decision, Transaction};
 use crate::{Hotkey, UnixMs};
 
-pub use reading::{Listing, ListingRule, Shown};
+pub use reading::{DuelResult, Listing, ListingRule, Shown};
 pub use warnings::{WATCHED, Warning, warnings};
 
 /// Number of verdicts on a full page, which then has some 3.5 kB as JSON: `DynamoDB` reads 4 KB for one unit.

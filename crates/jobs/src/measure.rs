@@ -4,6 +4,7 @@ use std::sync::mpsc::{Receiver, sync_channel};
 
 use bytes::Bytes;
 use sn17_app::{LoadedPrompt, Scored, ScoringJob};
+use sn17_core::acceptance::Breach;
 use sn17_core::language::by_quality;
 use sn17_core::repeats::{Meaning, Profile};
 use sn17_core::scoring::{Calibration, MetricRules, Metrics, RawViews};
@@ -109,7 +110,7 @@ pub(crate) struct Measured {
     ranking: Option<Ranking>,
     for_judge: Option<Measurement>,
     /// The rule against tricks that the object breaks: at most 200 bytes of ASCII, which never quote the prompt.
-    refusal: Option<String>,
+    refusal: Option<Breach>,
     /// [`sn17_render::profile`] of the surface and the views, for every kind of task. Only with rules against tricks:
     /// without a profile no repeat is looked for.
     profile: Option<Profile>,
@@ -260,7 +261,7 @@ impl Drawn {
         }
         // Whatever the prompt's language.
         let metrics = if refusal.is_some() { Metrics { alignment: 0.0, ..metrics } } else { metrics };
-        let refusal = refusal.as_ref().map(ToString::to_string);
+        let refusal = refusal.map(Breach::from);
         let is_read = reading.is_none_or(Reading::is_read);
         let ranking = for_ranking
             .zip(scorer.details())

@@ -119,6 +119,8 @@ pub(crate) fn read_exactly(input: &mut impl Read, bytes: u64) -> Result<Vec<u8>,
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
+    use sn17_core::acceptance::Breach;
+    use sn17_core::diagnosis::Cause;
     use sn17_core::repeats::Profile;
 
     use super::*;
@@ -134,8 +136,8 @@ mod tests {
             let mut output = Vec::new();
             let thumbnail = Some(picture(5));
             let profile = Profile::new(&[[0.1; _]; _], &[[0.2; _]; _], 0.3, &[[0.4; _]; _], &[0.5; _]);
-            let remarks =
-                Remarks::default().with_refusal(Some("flat".to_owned())).with_profile(Some(profile));
+            let refusal = Breach { cause: Cause::Flat, words: "flat".to_owned() };
+            let remarks = Remarks::default().with_refusal(Some(refusal)).with_profile(Some(profile));
             let ranking = Some(Ranking {
                 alignment: 1.0,
                 agreement: 1.25,

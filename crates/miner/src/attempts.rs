@@ -83,7 +83,8 @@ impl Attempts {
                 && flawed.len() + 1 < self.objects_max.get()
                 && Instant::now() + took < deadline;
             let next = if goes_on { "; trying another seed" } else { "" };
-            report(Event::Failed(format!("{}{next}", flaw.reason)));
+            let remedy = flaw.remedy.map(|remedy| format!(" (remedy: {remedy})")).unwrap_or_default();
+            report(Event::Failed(format!("{}{remedy}{next}", flaw.reason)));
             flawed.push((Made { spz, original, took }, flaw));
             if !goes_on {
                 break Ending::Failed;
@@ -138,6 +139,8 @@ mod tests {
     use std::sync::atomic::{AtomicUsize, Ordering};
 
     use sn17_app::{Scored, ScoringJob};
+    use sn17_core::acceptance::Breach;
+    use sn17_core::diagnosis::Cause;
     use sn17_core::scoring::metrics_with_score;
     use sn17_core::settle::Finding;
     use sn17_splat::procedural::{Quality, object};
@@ -269,13 +272,14 @@ mod tests {
         impl Scorer for Flat {
             async fn score(&self, job: ScoringJob) -> Scored {
                 let mut scored = Scores(Mutex::new(vec![Some(0.9)].into_iter())).score(job).await;
-                scored.remarks.refusal = Some("flat: it is a card".to_owned());
+                scored.remarks.refusal =
+                    Some(Breach { cause: Cause::Flat, words: "flat: it is a card".to_owned() });
                 scored
             }
         }
         let attempts = Attempts { scorer: Some(Arc::new(Flat)), ..Attempts::default() };
         let (made, _, said) = ending(attempts, None, (1..=3).map(lamp).map(sent).collect()).await;
-        assert!(said.contains("; flat: it is a card"), "{said}");
+        assert!(said.contains("; flat: it is a card (remedy: generate a closed object"), "{said}");
         assert!(matches!(made, Ending::Refused(reason) if reason.ends_with("; flat: it is a card")));
     }
 

@@ -400,13 +400,13 @@ async fn local_score(
     match scored.finding {
         Finding::Invalid { reason } | Finding::Failed { reason } => anyhow::bail!("{reason}"),
         Finding::Measured { metrics, synthetic, .. } => {
-            let (refusal, threshold) = (scored.remarks.refusal.as_deref(), policy.submissions.threshold);
-            let Assessment { score, fault, .. } =
-                Assessment::new(&metrics, refusal, &policy.metrics, threshold);
+            let threshold = policy.submissions.threshold;
+            let Assessment { score, fault, diagnosis, .. } =
+                Assessment::new(&metrics, &scored.remarks, &policy.metrics, threshold);
             let label = if synthetic { " (SYNTHETIC weights, it means nothing)" } else { "" };
             let words = format!("score {score:.3}, {threshold} is required{label}");
-            if let Some(fault) = fault {
-                anyhow::bail!("{words}; {fault}");
+            if let Some((fault, diagnosis)) = fault.zip(diagnosis) {
+                anyhow::bail!("{words}; {fault}; remedy: {}", diagnosis.remedy());
             }
             Ok(words)
         }

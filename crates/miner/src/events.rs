@@ -8,12 +8,16 @@ use parking_lot::Mutex;
 use sn17_core::ss58;
 use sn17_generator::words_for_clients;
 use sn17_program::terminal::printable;
+use sn17_wire::duels::DuelRecord;
 use sn17_wire::feedback::SubmissionOutcome;
 use sn17_wire::leaderboard::HistoryRow;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use crate::link::{Link, MinerFeedback};
 use crate::troubles::Trouble;
+
+/// Stands for an image prompt in the log.
+const PICTURE: &str = "(picture)";
 
 /// Called for each event of a miner.
 pub(crate) type Observer = Arc<dyn Fn(&Link, Event<'_>) + Send + Sync>;
@@ -25,10 +29,10 @@ pub enum Event<'a> {
     Pulled(&'a ProtocolTask),
     /// The validator answered a submission.
     Answered(&'a ProtocolTask, &'a MinerFeedback),
-    /// A verdict that was pending has arrived.
-    LateVerdict(&'a SubmissionOutcome),
-    /// One of the miner's duels was judged.
-    Duel(&'a HistoryRow),
+    /// A verdict that was pending has arrived, for the task with this prompt.
+    LateVerdict(&'a SubmissionOutcome, &'a str),
+    /// One of the miner's duels was judged. A lost duel comes with its record, if that could be fetched.
+    Duel(&'a HistoryRow, Option<&'a DuelRecord>),
     /// The miner waits this long before it continues.
     Waiting(Duration),
     /// A check, a request or the generator failed. The miner tries again, or submits an empty result in place of the
@@ -42,11 +46,24 @@ pub enum Event<'a> {
 
 /// Writes events to the log.
 pub fn log(link: &Link, event: Event<'_>) {
+    write(link, event, Prompts::Shown);
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Prompts {
+    Shown,
+    Omitted,
+}
+
+fn write(link: &Link, event: Event<'_>, prompts: Prompts) {
+    let shown = |prompt| (prompts == Prompts::Shown).then_some(prompt);
     let validator = ss58::encode(&link.axon.hotkey);
     match event {
         Event::Pulled(task) => tracing::info!(validator, task.id, prompt = prompt_for_log(task), "pulled"),
         Event::Answered(task, verdict) if link.is_on_demand() => {
-            tracing::info!(task.id, answer = verdict.message, models = verdict.models, "submitted");
+            let MinerFeedback { message, models, remedy, .. } = verdict;
+            let prompt = remedy.as_ref().and(shown(prompt_for_log(task)));
+            tracing::info!(task.id, prompt, answer = message, remedy, models, "submitted");
         }
         Event::Answered(task, verdict) if verdict.is_pending() => {
             tracing::info!(validator, task.id, "submitted; verdict pending");
@@ -55,6 +72,7 @@ pub fn log(link: &Link, event: Event<'_>) {
             let feedback = verdict.feedback.unwrap_or_default();
             let (score, failed) = (verdict.score(), feedback.validation_failed);
             let (models, reward) = (verdict.models.as_deref(), feedback.current_miner_reward);
+            let prompt = shown(prompt_for_log(task)).filter(|_| verdict.is_rejected());
             tracing::info!(
                 validator,
                 task.id,
@@ -62,14 +80,30 @@ pub fn log(link: &Link, event: Event<'_>) {
                 models,
                 failed,
                 reward,
+                prompt,
                 message = verdict.message,
+                remedy = verdict.remedy,
                 "answered"
             );
         }
-        Event::LateVerdict(SubmissionOutcome { task_id, verdict, score, models, reason }) => {
-            tracing::info!(validator, task.id = task_id, verdict, score, models, reason, "late verdict");
+        Event::LateVerdict(SubmissionOutcome { task_id, verdict, score, models, reason, remedy }, prompt) => {
+            let prompt = reason.as_ref().and(shown(prompt));
+            tracing::info!(
+                validator,
+                task.id = task_id,
+                verdict,
+                score,
+                models,
+                prompt,
+                reason,
+                remedy,
+                "late verdict"
+            );
         }
-        Event::Duel(duel) => {
+        Event::Duel(duel, record) => {
+            let prompt = record
+                .map(|record| if record.task_type == "text" { record.prompt.as_str() } else { PICTURE });
+            let loss = record.and_then(|record| record.loss.as_ref());
             let (rating, change) = (duel.rating.round(), duel.moved.round());
             let url = format!("{}/#/duels/{}", link.base, duel.nonce);
             tracing::info!(
@@ -77,6 +111,9 @@ pub fn log(link: &Link, event: Event<'_>) {
                 opponent = duel.opponent,
                 rating,
                 change,
+                prompt = prompt.and_then(shown),
+                reason = loss.map(|loss| loss.reason.as_str()),
+                remedy = loss.map(|loss| loss.diagnosis.remedy.as_str()),
                 url,
                 "duel {}",
                 outcome_of(duel)
@@ -105,15 +142,15 @@ pub fn log_without_prompts() -> Observer {
             // A generator's error may quote what it was asked for.
             log(link, Event::Failed(words_for_clients(&anyhow::anyhow!("{reason}"), task)));
         } else {
-            log(link, event);
+            write(link, event, Prompts::Omitted);
         }
     })
 }
 
-fn prompt_for_log(task: &ProtocolTask) -> String {
+pub(crate) fn prompt_for_log(task: &ProtocolTask) -> &str {
     match task.kind {
-        PromptKind::Text => task.prompt.clone(),
-        PromptKind::Image => "(picture)".to_owned(),
+        PromptKind::Text => &task.prompt,
+        PromptKind::Image => PICTURE,
     }
 }
 

@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use sn17_core::alerts::{Outcome, Watch};
+use sn17_wire::duels::DuelRecord;
 use sn17_wire::feedback::{Feedback, SubmissionOutcome, TASKS_MAX};
 use sn17_wire::leaderboard::HistoryRow;
-use tokio::time::{Instant, sleep_until, timeout};
+use tokio::time::{Instant, sleep_until, timeout_at};
 
 use crate::events::Event;
 use crate::link::{Link, now_secs};
@@ -30,8 +31,8 @@ const LOST_IN_A_ROW: u32 = 8;
 /// What a miner has yet to learn from one validator.
 #[derive(Debug)]
 pub(crate) struct Follower {
-    /// The tasks without a verdict, oldest first.
-    pending: Vec<String>,
+    /// The ids and the prompts of the tasks without a verdict, oldest first.
+    pending: Vec<(String, String)>,
     pending_due: Instant,
     backoff: Duration,
     duels_due: Instant,
@@ -57,11 +58,11 @@ impl Follower {
         }
     }
 
-    pub(crate) fn note_pending(&mut self, task_id: &str) {
+    pub(crate) fn note_pending(&mut self, task_id: &str, prompt: &str) {
         let due = Instant::now() + PENDING_FIRST;
         self.pending_due = if self.pending.is_empty() { due } else { self.pending_due.min(due) };
         self.backoff = PENDING_FIRST;
-        self.pending.push(task_id.to_owned());
+        self.pending.push((task_id.to_owned(), prompt.to_owned()));
     }
 
     /// A pull that came too early suggests that a pending verdict has become a rejection.
@@ -122,15 +123,16 @@ impl Follower {
         report: &impl Fn(Event<'_>),
     ) -> Option<u64> {
         let asked = self.pending[..self.pending.len().min(TASKS_MAX)].to_vec();
-        let time = end.duration_since(Instant::now()).max(REQUEST_TIME_MIN);
+        let ids = Vec::from_iter(asked.iter().map(|(task_id, _)| task_id.clone()));
         self.last_request = Instant::now();
-        let response = timeout(time, link.pull_verdicts(&asked)).await;
+        let response = timeout_at(request_end(end), link.pull_verdicts(&ids)).await;
         self.backoff = (3 * self.backoff).min(PENDING_MAX);
         (self.pending_due, self.duels_due) = (Instant::now() + self.backoff, Instant::now() + DUELS_EVERY);
         match response {
             Ok(Ok(Some(Feedback { cooldown_until, submissions, duels }))) => {
                 self.note_verdicts(&asked, &submissions, watch, report);
-                self.note_duels(&duels, report);
+                let records = self.records_of_losses(link, &duels, request_end(end)).await;
+                self.note_duels(&duels, &records, report);
                 return Some(cooldown_until);
             }
             Ok(Ok(None)) => {
@@ -145,16 +147,16 @@ impl Follower {
 
     fn note_verdicts(
         &mut self,
-        asked: &[String],
+        asked: &[(String, String)],
         outcomes: &[SubmissionOutcome],
         watch: &mut Watch,
         report: &impl Fn(Event<'_>),
     ) {
-        for task_id in asked {
+        for (task_id, prompt) in asked {
             match outcomes.iter().find(|outcome| outcome.task_id == *task_id) {
                 Some(outcome) if outcome.is_pending() => continue,
                 Some(outcome) => {
-                    report(Event::LateVerdict(outcome));
+                    report(Event::LateVerdict(outcome, prompt));
                     let alert = for_alerts(outcome).and_then(|outcome| watch.note_outcome(outcome));
                     tell(alert.map(|alert| labelled(alert, outcome.models.as_deref())), report);
                 }
@@ -162,16 +164,31 @@ impl Follower {
                     "task {task_id}: the submission has expired without a verdict"
                 ))),
             }
-            self.pending.retain(|pending| pending != task_id);
+            self.pending.retain(|(pending, _)| pending != task_id);
         }
     }
 
-    fn note_duels(&mut self, duels: &[HistoryRow], report: &impl Fn(Event<'_>)) {
+    fn is_new(&self, duel: &HistoryRow) -> bool {
+        duel.at >= self.started_secs && !self.known_duels.contains(&duel.nonce)
+    }
+
+    /// The records that say why the new duels were lost, as far as they arrive by `end`. Other duels need no request.
+    async fn records_of_losses(&self, link: &Link, duels: &[HistoryRow], end: Instant) -> Vec<DuelRecord> {
+        let mut records = Vec::new();
         for duel in duels {
-            if duel.at < self.started_secs || self.known_duels.contains(&duel.nonce) {
+            if duel.score <= 0.0 && self.is_new(duel) {
+                records.extend(timeout_at(end, link.duel_record(duel.nonce)).await.ok().flatten());
+            }
+        }
+        records
+    }
+
+    fn note_duels(&mut self, duels: &[HistoryRow], records: &[DuelRecord], report: &impl Fn(Event<'_>)) {
+        for duel in duels {
+            if !self.is_new(duel) {
                 continue;
             }
-            report(Event::Duel(duel));
+            report(Event::Duel(duel, records.iter().find(|record| record.timestamp_nonce == duel.nonce)));
             self.lost_in_a_row = if duel.score > 0.0 { 0 } else { self.lost_in_a_row.saturating_add(1) };
             let alert = Trouble::LostDuels { count: self.lost_in_a_row, rating: duel.rating };
             tell((self.lost_in_a_row == LOST_IN_A_ROW).then_some(alert), report);
@@ -180,12 +197,16 @@ impl Follower {
     }
 
     fn give_up(&mut self, reason: &str, report: &impl Fn(Event<'_>)) {
-        for task_id in self.pending.drain(..) {
+        for (task_id, _) in self.pending.drain(..) {
             report(Event::Failed(format!(
                 "task {task_id}: {reason}; the miner's page will show the verdict"
             )));
         }
     }
+}
+
+fn request_end(cooldown_end: Instant) -> Instant {
+    cooldown_end.max(Instant::now() + REQUEST_TIME_MIN)
 }
 
 /// A validator can name any time, also one that the clock cannot represent.
@@ -217,7 +238,7 @@ mod tests {
         let mut follower = Follower { started_secs: 100.0, ..Follower::new() };
         let (nonces, alerts) = (Mutex::new(Vec::new()), Mutex::new(Vec::new()));
         let report = |event: Event<'_>| {
-            if let Event::Duel(duel) = &event {
+            if let Event::Duel(duel, _) = &event {
                 nonces.lock().push(duel.nonce);
             }
             if let Event::Alert(trouble) = &event {
@@ -225,9 +246,9 @@ mod tests {
             }
         };
         let mut duels = vec![duel(0, 99.0, 0.0), duel(1, 100.0, 0.0), duel(2, 101.0, 0.5)];
-        follower.note_duels(&duels, &report);
+        follower.note_duels(&duels, &[], &report);
         duels.extend((3..=12).map(|nonce| duel(nonce, 102.0, 0.0)));
-        follower.note_duels(&duels, &report);
+        follower.note_duels(&duels, &[], &report);
         assert_eq!(*nonces.lock(), Vec::from_iter(1..=12));
         assert_eq!(*alerts.lock(), [("lost_duels", 10)]);
     }
@@ -241,7 +262,7 @@ mod tests {
         };
         assert_eq!(due_after(&follower, 300), Some(285));
         follower.duels_due = now + DUELS_EVERY;
-        follower.note_pending("task");
+        follower.note_pending("task", "a lamp");
         assert_eq!([300, 4, 2].map(|secs| due_after(&follower, secs)), [Some(3), Some(2), None]);
         (follower.last_request, follower.pending_due) = (now + Duration::from_secs(12), now + PENDING_MAX);
         assert_eq!([30, 14].map(|secs| due_after(&follower, secs)), [Some(28), None]);

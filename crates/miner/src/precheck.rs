@@ -5,6 +5,7 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use sn17_app::{LoadedPrompt, Scored, Scorer, ScoringJob};
 use sn17_core::acceptance::Assessment;
+use sn17_core::diagnosis::Diagnosis;
 use sn17_core::policy::SubmissionRules;
 use sn17_core::scoring::MetricRules;
 use sn17_core::settle::Finding;
@@ -29,6 +30,7 @@ const SCORE_MARGIN: f64 = 0.05;
 #[derive(Debug)]
 pub(super) struct Flaw {
     pub(super) reason: String,
+    pub(super) remedy: Option<&'static str>,
     /// Of flawed objects, the one with the highest worth is submitted. None if an empty result is better.
     pub(super) worth: Option<f64>,
 }
@@ -43,7 +45,7 @@ pub(super) async fn examine(
     // On demand a miner hands in every object unchecked.
     let looks_for_tricks = true;
     let depth = check(spz, &rules.submissions, looks_for_tricks).await;
-    let depth = depth.map_err(|error| Flaw { reason: format!("{error:#}"), worth: None })?;
+    let depth = depth.map_err(|error| Flaw { reason: format!("{error:#}"), remedy: None, worth: None })?;
     let threshold = rules.submissions.threshold;
     let assessed = match scorer {
         Some(scorer) => assess(spz, task, rules, scorer).await,
@@ -51,9 +53,10 @@ pub(super) async fn examine(
     };
     let (score, is_trick) =
         assessed.as_ref().map_or((threshold, false), |(found, trick)| (found.score, *trick));
+    let remedy = assessed.as_ref().and_then(|(found, _)| found.diagnosis).map(Diagnosis::remedy);
     let reason = assessed.and_then(|(found, _)| found.reason()).or_else(|| too_flat(depth));
     let worth = (!is_trick && score >= threshold - SCORE_MARGIN).then_some(score);
-    reason.map_or(Ok(()), |reason| Err(Flaw { reason, worth }))
+    reason.map_or(Ok(()), |reason| Err(Flaw { reason, remedy, worth }))
 }
 
 /// What the network would say, and whether the object breaks a rule against tricks.
@@ -70,8 +73,8 @@ async fn assess(
     let Scored { finding, remarks, .. } = scorer.score(job(spz, prompt, rules.metrics, false)).await;
     match finding {
         Finding::Measured { metrics, .. } => {
-            let (refusal, threshold) = (remarks.refusal.as_deref(), rules.submissions.threshold);
-            Some((Assessment::new(&metrics, refusal, &rules.metrics, threshold), refusal.is_some()))
+            let assessment = Assessment::new(&metrics, &remarks, &rules.metrics, rules.submissions.threshold);
+            Some((assessment, remarks.refusal.is_some()))
         }
         Finding::Invalid { reason } | Finding::Failed { reason } => {
             tracing::warn!("an object is submitted without a score from this machine: {reason}");

@@ -141,6 +141,7 @@ mod tests {
                 cooldown_until: 0,
                 message: message.to_owned(),
                 models: None,
+                remedy: None,
                 ticket: None,
             };
             assert_eq!(outcome(&answer), expected, "{message}");

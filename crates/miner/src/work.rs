@@ -23,7 +23,7 @@ use super::troubles::{self, Banned, Outage, Trouble, Unregistered};
 use super::wanted::{Gone, until_gone};
 use super::{doctor, original};
 use crate::ending::Ending;
-use crate::events::{Event, Observer};
+use crate::events::{Event, Observer, prompt_for_log};
 use crate::feedback::Follower;
 use crate::setbacks::pause_of;
 
@@ -369,7 +369,7 @@ async fn round_of_competition(place: &Place, shift: &Shift<'_>, course: &mut Cou
     generator.release(prefix, None).await;
     let pause = pause(answer.cooldown_until, now_secs());
     if answer.is_pending() {
-        course.follower.note_pending(&task.id);
+        course.follower.note_pending(&task.id, prompt_for_log(&task));
     }
     tell(troubles::note(&mut course.watch, &ending, &answer), report);
     tell(course.watch.note_cooldown(pause.as_secs()), report);

@@ -142,7 +142,7 @@ pub(crate) async fn competition(app: Arc<App>) {
                 Err(error) => pause("ledger", &error).await,
             },
             _ = leaderboard.tick() => {
-                if let Err(error) = app.note_leaderboard().await {
+                if let Err(error) = app.note_leaderboard_and_earnings().await {
                     pause("ledger", &error).await;
                 }
             }

@@ -6,8 +6,10 @@ use sn17_core::glicko::Outcome;
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, Prompt, RatingChange, Side};
 use sn17_core::{Hotkey, ss58};
 
-/// A duel that has ended with a verdict. Field names follow the original's record; `slots`, `uid`, `score`, `synthetic`
-/// and `models` are additions.
+use crate::diagnosis::MinerDiagnosis;
+
+/// A duel that has ended with a verdict. Field names follow the original's record; `slots`, `uid`, `score`, `synthetic`,
+/// `models` and `loss` are additions.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct DuelRecord {
     /// The ss58 address of the validator that ran the duel.
@@ -26,10 +28,22 @@ pub struct DuelRecord {
     pub winner: u8,
     /// The reason for the verdict, from the judge or from this program.
     pub explanation: String,
+    /// Why the loser has lost. Absent for a draw.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub loss: Option<LossRecord>,
     /// The left side.
     pub left: SideRecord,
     /// The right side.
     pub right: SideRecord,
+}
+
+/// Why the loser of a [`DuelRecord`] has lost.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LossRecord {
+    /// The deciding values, the loser's first, and its largest flaw.
+    pub reason: String,
+    /// The cause and the remedy.
+    pub diagnosis: MinerDiagnosis,
 }
 
 /// One side of a [`DuelRecord`].
@@ -60,7 +74,7 @@ pub struct SideRecord {
 impl DuelRecord {
     /// The record of a duel; `None` unless the duel has ended with a verdict.
     pub fn of(nonce: DuelNonce, duel: &Duel, validator: &Hotkey) -> Option<Self> {
-        let DuelState::Judged { ended, outcome, explanation, left, right } = &duel.state else {
+        let DuelState::Judged { ended, outcome, explanation, left, right, .. } = &duel.state else {
             return None;
         };
         Some(Self {
@@ -79,6 +93,9 @@ impl DuelRecord {
                 Outcome::Draw => 0,
             },
             explanation: explanation.clone(),
+            loss: duel
+                .loss()
+                .map(|(_, loss)| LossRecord { reason: loss.reason, diagnosis: loss.diagnosis.into() }),
             left: SideRecord::of(&duel.left, left),
             right: SideRecord::of(&duel.right, right),
         })

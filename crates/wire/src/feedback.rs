@@ -41,6 +41,9 @@ pub struct SubmissionOutcome {
     pub models: Option<String>,
     /// Why the submission was rejected, or could not be scored.
     pub reason: Option<String>,
+    /// What the miner can do about a rejection.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub remedy: Option<String>,
 }
 
 impl SubmissionOutcome {
@@ -54,6 +57,7 @@ impl SubmissionOutcome {
             score: scored.map(|scored| scored.score.min(1.0)),
             models: scored.map(|scored| scored.models.name().to_owned()),
             reason: reason.cloned(),
+            remedy: state.diagnosis().map(|diagnosis| diagnosis.remedy().to_owned()),
         }
     }
 

@@ -6,8 +6,9 @@ pub mod feed;
 use serde::{Deserialize, Serialize};
 use sn17_core::miner::activity::MinerActivity;
 use sn17_core::state::{SubmissionState, TaskKind};
-use sn17_core::verdicts::{Shown, Warning};
+use sn17_core::verdicts::{DuelResult, Shown, Warning};
 
+use crate::diagnosis::MinerDiagnosis;
 use crate::v1::Measured;
 
 /// A miner's recent submissions.
@@ -57,6 +58,24 @@ pub struct MinerVerdict {
     pub cooldown_secs: u64,
     /// The version of the rules.
     pub rules: String,
+    /// The cause of a rejection or a lost duel, and the remedy.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub diagnosis: Option<MinerDiagnosis>,
+    /// How the duel ended. Only after the duel is judged.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub duel: Option<MinerDuel>,
+}
+
+/// A judged duel from the view of one miner.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct MinerDuel {
+    /// The duel's id, as in `/duels/{nonce}`.
+    pub nonce: u64,
+    /// `won`, `drawn` or `lost`.
+    pub outcome: String,
+    /// Why the result lost: the deciding values, its own first, and its largest flaw.
+    pub reason: Option<String>,
 }
 
 /// What a miner's owner should know.
@@ -76,7 +95,19 @@ pub struct MinerAlert {
 impl MinerVerdict {
     /// A verdict of the miner with this ss58 address.
     pub fn of(address: &str, shown: Shown) -> Self {
-        let Shown { number, verdict: past, is_withheld } = shown;
+        let Shown { number, verdict: past, is_withheld, duel } = shown;
+        let mut diagnosis = past.state.diagnosis();
+        let duel = duel.map(|(nonce, result)| {
+            let (outcome, reason) = match result {
+                DuelResult::Won => ("won", None),
+                DuelResult::Drawn => ("drawn", None),
+                DuelResult::Lost(loss) => {
+                    diagnosis.get_or_insert(loss.diagnosis);
+                    ("lost", Some(loss.reason))
+                }
+            };
+            MinerDuel { nonce: nonce.0, outcome: outcome.to_owned(), reason }
+        });
         let task = match past.kind {
             TaskKind::Organic => "client",
             TaskKind::Synthetic => "synthetic",
@@ -98,6 +129,8 @@ impl MinerVerdict {
             picture: past.thumbnail.map(|_| format!("/v1/miners/{address}/pictures/{number}")),
             cooldown_secs: past.cooldown_secs,
             rules: format!("{:016x}", past.rules),
+            diagnosis: diagnosis.map(Into::into),
+            duel,
         }
     }
 }

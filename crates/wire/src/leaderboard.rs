@@ -1,6 +1,7 @@
 //! Bodies of the public routes for the standings, a miner's last duels and the list of duels.
 
 use serde::{Deserialize, Serialize};
+use sn17_core::earnings::Sample;
 use sn17_core::leaderboard::{Leaderboard, Standings};
 use sn17_core::state::{History, RatingPoint};
 use sn17_core::{UnixMs, ss58};
@@ -101,6 +102,20 @@ pub struct FailedAttempts {
 pub struct HistoryReply {
     /// The miner's last duels, oldest first; empty for an unknown miner.
     pub duels: Vec<HistoryRow>,
+    /// The hours of the last week in which the miner had a reward, oldest first. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub earnings: Vec<EarningsRow>,
+}
+
+/// One hour of a [`HistoryReply`].
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub struct EarningsRow {
+    /// The start of the hour, in Unix seconds.
+    pub at: u64,
+    /// The miner's reward, rounded to whole points.
+    pub reward: f64,
+    /// The miner's share of the weights.
+    pub weight: f64,
 }
 
 /// One duel of a [`HistoryReply`].
@@ -171,7 +186,14 @@ impl LeaderboardRow {
 impl HistoryReply {
     /// Builds the reply from a miner's stored history.
     pub fn of(history: &History) -> Self {
-        Self { duels: history.points.iter().map(HistoryRow::of).collect() }
+        Self { duels: history.points.iter().map(HistoryRow::of).collect(), earnings: Vec::new() }
+    }
+
+    /// The reply with the miner's earnings.
+    #[must_use]
+    pub fn with_earnings(self, samples: &[Sample]) -> Self {
+        let row = |&Sample { at, reward, weight }| EarningsRow { at: at.secs(), reward, weight };
+        Self { earnings: samples.iter().map(row).collect(), ..self }
     }
 }
 

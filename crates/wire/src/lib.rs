@@ -25,6 +25,7 @@
 pub mod client;
 pub mod consent;
 pub mod dendrite;
+pub mod diagnosis;
 pub mod duels;
 pub mod feedback;
 pub mod history;

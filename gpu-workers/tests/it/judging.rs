@@ -34,7 +34,7 @@ impl Judge for Gated {
     async fn ask(&self, _: &Question) -> Result<Answer, JudgeError> {
         self.asked.send_replace(true);
         self.may_answer.acquire().await.unwrap().forget();
-        self.answer.clone().map(|worst| Answer { worst, issues: String::new() })
+        self.answer.clone().map(|worst| Answer::new(worst, String::new()))
     }
 }
 

@@ -102,7 +102,7 @@ impl Judge for Models {
             return Err(errors[self.world.dice(12).index(2)]("a crash".to_owned()));
         }
         let worst = if question.first[0] < question.second[0] { Worst::First } else { Worst::Second };
-        Ok(Answer { worst, issues: String::new() })
+        Ok(Answer::new(worst, String::new()))
     }
 
     fn kind(&self) -> JudgeKind {

@@ -27,7 +27,7 @@ struct Undecided;
 #[async_trait]
 impl Judge for Undecided {
     async fn ask(&self, _: &Question) -> Result<Answer, JudgeError> {
-        Ok(Answer { worst: Worst::Neither, issues: "none".to_owned() })
+        Ok(Answer::new(Worst::Neither, "none".to_owned()))
     }
 }
 

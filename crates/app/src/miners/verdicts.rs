@@ -22,30 +22,15 @@ const DEDUCTION: &str = "poor_client_results";
 const ALERT_POINTS_MIN: f64 = 50.0;
 
 impl App {
-    /// At most `limit` of a miner's verdicts whose numbers are below `before`, the latest first.
+    /// At most `limit` of a miner's verdicts whose numbers are below `before`, the latest first, with the results of their duels.
     pub async fn miner_verdicts(&self, hotkey: Hotkey, before: u64, limit: u64) -> PortResult<Listing> {
-        let miners = current_owners(self).await.miners();
-        let rule = if self.policy.applies_incentives() {
-            ListingRule::of(miners, &self.policy)
-        } else {
-            ListingRule::default()
-        };
-        let (now, mut view) = (self.now(), View::default());
-        loop {
-            let load = match rule.list(&view, hotkey, before, limit, now, &self.policy) {
-                Ok(listing) => return Ok(listing),
-                Err(load) => load,
-            };
-            let more = self.ports.ledger.read(now, load.clone()).await?;
-            for key in load.keys {
-                view.insert(key, more.get(&key).cloned());
-            }
-        }
+        let listing = list_verdicts(self, hotkey, before, limit).await?;
+        read_until_done(self, |view| listing.clone().with_duels(view, hotkey)).await
     }
 
     /// What a miner's owner should know, the latest first.
     pub async fn miner_alerts(&self, hotkey: Hotkey) -> PortResult<Vec<Warning>> {
-        let listing = self.miner_verdicts(hotkey, u64::MAX, WATCHED).await?;
+        let listing = list_verdicts(self, hotkey, u64::MAX, WATCHED).await?;
         let mut warnings =
             verdicts::warnings(&listing, is_registered(self, hotkey).await?, self.rules_version);
         if let Some(Ban { reason, at }) = self.ban_of(hotkey).await? {
@@ -76,7 +61,7 @@ impl App {
 
     /// The thumbnail of a miner's verdict, WebP. None if it has none that everybody may see.
     pub async fn thumbnail(&self, hotkey: Hotkey, number: u64) -> PortResult<Option<Vec<u8>>> {
-        let listing = self.miner_verdicts(hotkey, number.saturating_add(1), 1).await?;
+        let listing = list_verdicts(self, hotkey, number.saturating_add(1), 1).await?;
         let shown = listing.verdicts.first();
         let Some(key) = shown.and_then(|shown| shown.verdict.thumbnail_key(hotkey, &self.policy)) else {
             return Ok(None);
@@ -86,6 +71,32 @@ impl App {
             Some(Item::Thumbnail(found)) if found.verdict == number => STANDARD.decode(&found.webp).ok(),
             _ => None,
         })
+    }
+}
+
+async fn list_verdicts(app: &App, hotkey: Hotkey, before: u64, limit: u64) -> PortResult<Listing> {
+    let miners = current_owners(app).await.miners();
+    let (now, policy) = (app.now(), &app.policy);
+    let rule =
+        if policy.applies_incentives() { ListingRule::of(miners, policy) } else { ListingRule::default() };
+    read_until_done(app, |view| rule.list(view, hotkey, before, limit, now, policy)).await
+}
+
+/// Loads the items that `list` asks for, until it has all.
+async fn read_until_done(
+    app: &App,
+    list: impl Fn(&View) -> Result<Listing, LoadSpec> + Send,
+) -> PortResult<Listing> {
+    let mut view = View::default();
+    loop {
+        let load = match list(&view) {
+            Ok(listing) => return Ok(listing),
+            Err(load) => load,
+        };
+        let more = app.ports.ledger.read(app.now(), load.clone()).await?;
+        for key in load.keys {
+            view.insert(key, more.get(&key).cloned());
+        }
     }
 }
 

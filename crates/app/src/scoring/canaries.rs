@@ -118,7 +118,7 @@ mod tests {
                 true if is_first => Worst::First,
                 true => Worst::Second,
             };
-            Ok(Answer { worst, issues: String::new() })
+            Ok(Answer::new(worst, String::new()))
         }
     }
 

@@ -7,6 +7,7 @@ mod trouble;
 
 use bytes::Bytes;
 use futures_util::future::try_join;
+use sn17_core::diagnosis::Loss;
 use sn17_core::duel::{self, Ruled, Ruling};
 use sn17_core::glicko::Outcome;
 use sn17_core::judging::{
@@ -97,6 +98,7 @@ struct Weighing {
     ground: Ground,
     /// Why, in the judge's words or ours.
     explanation: String,
+    loss: Option<Loss>,
 }
 
 type Compared = Result<Weighing, NoVerdict>;
@@ -196,7 +198,7 @@ async fn weigh_duel(
         (DuelState::Awaiting { .. }, Some((outcome, why))) => {
             let is_copy = outcome == Outcome::Draw && duel.sides().iter().all(|side| is_in(&side.entry));
             let ground = if is_copy { Ground::Same } else { Ground::Missing };
-            Weighing { outcome, ground, explanation: duel.explained(why) }
+            Weighing { outcome, ground, explanation: duel.explained(why), loss: None }
         }
         (DuelState::Awaiting { .. }, None) => match compare_sides(app, nonce, duel, judge).await? {
             Ok(decision) => decision,
@@ -214,8 +216,8 @@ async fn weigh_duel(
         }
         (DuelState::Open | DuelState::Void { .. }, _) => return Ok(Weighed::Over(Disposition::Done)),
     };
-    let Weighing { outcome, ground, explanation } = decision;
-    Ok(found(Ruling::Decided { outcome, explanation }, ground, outcome))
+    let Weighing { outcome, ground, explanation, loss } = decision;
+    Ok(found(Ruling::Decided { outcome, explanation, loss }, ground, outcome))
 }
 
 async fn compare_sides(
@@ -365,10 +367,10 @@ fn compare_metrics(app: &App, left: &Entrant, right: &Entrant, rankings: [Option
         return Weighing::draw(Ground::Judge, "another validator scored one of the results");
     };
     let rules = &app.policy.judge;
-    let Answer { worst, issues } = ranking::judge([&first, &second], rankings, &app.policy);
+    let Answer { worst, issues, loss } = ranking::judge([&first, &second], rankings, &app.policy);
     let outcome = worst.outcome();
     if unless_card(outcome, left.sides, right.sides, rules.sides_ratio_min) == outcome {
-        Weighing { outcome, ground: Ground::Judge, explanation: issues }
+        Weighing { outcome, ground: Ground::Judge, explanation: issues, loss }
     } else {
         Weighing::flat()
     }
@@ -426,7 +428,7 @@ async fn ask_both_ways(rounds: Rounds<'_>, prompt: &LoadedPrompt, pictures: [&By
     let (forward, swapped) = rounds.ask(prompt, pictures).await?;
     let outcome = forward.worst.outcome();
     if swapped.is_none_or(|swapped| agreed(outcome, swapped.worst.outcome_swapped()) == outcome) {
-        Ok(Weighing { outcome, ground: Ground::Judge, explanation: forward.issues })
+        Ok(Weighing { outcome, ground: Ground::Judge, explanation: forward.issues, loss: forward.loss })
     } else {
         Ok(Weighing::draw(Ground::Orders, "the judge contradicts itself when the order is swapped"))
     }
@@ -450,7 +452,7 @@ async fn load_exhibit<'a>(app: &App, task: TaskId, entrant: &'a Entrant) -> Port
 
 impl Weighing {
     fn draw(ground: Ground, why: &str) -> Self {
-        Self { outcome: Outcome::Draw, ground, explanation: why.to_owned() }
+        Self { outcome: Outcome::Draw, ground, explanation: why.to_owned(), loss: None }
     }
 
     fn flat() -> Self {

@@ -67,8 +67,7 @@ pub(crate) async fn note_profile(
     let (Finding::Measured { metrics, .. }, Some(profile)) = (&scored.finding, scored.remarks.profile) else {
         return Vec::new();
     };
-    let refusal = scored.remarks.refusal.as_deref();
-    if Assessment::new(metrics, refusal, &app.policy.metrics, received.threshold).fault.is_some() {
+    if Assessment::new(metrics, &scored.remarks, &app.policy.metrics, received.threshold).fault.is_some() {
         return Vec::new();
     }
     let entry = Entry::new(task, received.at, &received.prompt, profile).with_meaning(scored.remarks.meaning);

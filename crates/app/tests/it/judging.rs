@@ -65,7 +65,7 @@ impl Judge for Reader {
         let (first, second) = (read(&question.first), read(&question.second));
         let worst = (self.prefers)(&first, &second);
         self.asked.lock().push((first, second));
-        Ok(Answer { worst, issues: "rough <1> vs smooth <2>".to_owned() })
+        Ok(Answer::new(worst, "rough <1> vs smooth <2>".to_owned()))
     }
 }
 

@@ -1,6 +1,7 @@
 //! Tests of the item sizes that the schema's documentation states.
 
 use sn17_core::cluster::GATEWAYS_MAX;
+use sn17_core::diagnosis::{Cause, Diagnosis, Loss};
 use sn17_core::flaw::Flaw;
 use sn17_core::gateways::Gateway;
 use sn17_core::glicko::{Outcome, Rating};
@@ -40,6 +41,7 @@ const REASON_CHARS: usize = 1000;
 const WEBHOOK_BYTES_MAX: usize = 2000;
 const NONCE: DuelNonce = DuelNonce(u64::MAX);
 const RATING: Rating = Rating { rating: LONG, deviation: LONG, volatility: LONG };
+const DIAGNOSIS: Diagnosis = Diagnosis { cause: Cause::UnsteadyViews, flaw: Some(Flaw::UpsideDown) };
 /// Number of miners in a subnet.
 const MINERS: usize = 256;
 
@@ -147,7 +149,11 @@ fn submission() -> Item {
         threshold: LONG,
         likeness: Some(likeness),
         measurement: Some(Box::new(Measurement { model_version: "open-6".to_owned(), ranking: ranking() })),
-        state: SubmissionState::Rejected { reason: reason(), verdict: Some(verdict) },
+        state: SubmissionState::Rejected {
+            reason: reason(),
+            verdict: Some(verdict),
+            diagnosis: Some(DIAGNOSIS),
+        },
     })
 }
 
@@ -212,6 +218,7 @@ fn duel() -> Item {
             ended: LATE,
             outcome: Outcome::Right,
             explanation: "\u{1f409}".repeat(REASON_CHARS),
+            loss: Some(Loss { diagnosis: DIAGNOSIS, reason: "x".repeat(TEXT_BYTES_MAX) }),
             left: change,
             right: change,
         },
@@ -241,7 +248,7 @@ fn verdicts() -> Item {
         at: LATE,
         kind: TaskKind::Duel(NONCE),
         prompt: Some(text()),
-        state: SubmissionState::Rejected { reason: text(), verdict },
+        state: SubmissionState::Rejected { reason: text(), verdict, diagnosis: Some(DIAGNOSIS) },
         cooldown_secs: u64::MAX,
         rules: u64::MAX,
         thumbnail: Some(u64::MAX),

@@ -87,8 +87,11 @@ impl World {
     }
 
     async fn rule(&self, nonce: DuelNonce) -> Ruled {
-        let ruling =
-            Ruling::Decided { outcome: Outcome::Left, explanation: "the right one has no legs".to_owned() };
+        let ruling = Ruling::Decided {
+            outcome: Outcome::Left,
+            explanation: "the right one has no legs".to_owned(),
+            loss: None,
+        };
         let judging = Judging { began: self.now(), reason: "model", outcome: Some(Outcome::Left) };
         self.decide(move |tx| duel::rule(tx, nonce, &ruling, judging)).await
     }

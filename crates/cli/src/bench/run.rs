@@ -243,8 +243,7 @@ impl Run<'_> {
                     likeness.zip(previews).context("the scoring process returned no images")?;
                 folder.write(row.number, Part::Views, &previews.grid)?;
                 folder.write(row.number, Part::SmallViews, &small(&previews.grid, SMALL_PX)?)?;
-                let assessment =
-                    Assessment::new(&metrics, remarks.refusal.as_deref(), &metric_rules, rules.threshold);
+                let assessment = Assessment::new(&metrics, &remarks, &metric_rules, rules.threshold);
                 let ranking = for_judge.map(|measurement| measurement.ranking).or(ranking);
                 if let Some(ranking) = ranking.filter(|ranking| ranking.damage.is_some()) {
                     let verdict =

@@ -50,8 +50,7 @@ impl Side {
         match finding {
             Finding::Measured { metrics, synthetic, models, likeness } => {
                 let threshold = policy.submissions.threshold;
-                let assessment =
-                    Assessment::new(&metrics, remarks.refusal.as_deref(), &policy.metrics, threshold);
+                let assessment = Assessment::new(&metrics, &remarks, &policy.metrics, threshold);
                 let ranking = for_judge.map(|measurement| measurement.ranking);
                 Ok(Self {
                     rejection: assessment.reason(),

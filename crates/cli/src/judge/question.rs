@@ -13,7 +13,7 @@ const PAUSE_SECS_MAX: u64 = 120;
 
 /// A judge that sees both objects at once is asked in both orders, since it favours one place.
 pub(super) async fn compare(judge: &dyn Judge, question: &Question) -> Result<(Outcome, String), JudgeError> {
-    let Answer { worst, issues } = ask(judge, question).await?;
+    let Answer { worst, issues, .. } = ask(judge, question).await?;
     if judge.kind() != JudgeKind::Pair {
         return Ok((worst.outcome(), issues));
     }

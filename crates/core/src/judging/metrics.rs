@@ -1,6 +1,7 @@
 //! Compares two results by figures that were found for each of them alone.
 
-use super::{Answer, Worst};
+use super::{Answer, Worst, clear_loser};
+use crate::diagnosis::{Cause, Loss};
 use crate::policy::JudgeRules;
 use crate::state::Verdict;
 
@@ -9,19 +10,27 @@ use crate::state::Verdict;
 pub fn by_metrics(first: &Verdict, second: &Verdict, rules: &JudgeRules) -> Answer {
     if first.models != second.models {
         let issues = "different models scored the two results, so they cannot be compared".to_string();
-        return Answer { worst: Worst::Neither, issues };
+        return Answer::new(Worst::Neither, issues);
     }
     // Some models give a text more than 1, which is no better agreement.
     let agreement = [first, second].map(|verdict| verdict.metrics.alignment.min(1.0));
     let quality = [first, second].map(|verdict| verdict.metrics.iqa);
-    let (worst, issues) =
-        match (worst(agreement, rules.agreement_lead_min), worst(quality, rules.quality_lead_min)) {
-            (Worst::Neither, Worst::Neither) => (Worst::Neither, "both are equally good".to_string()),
-            (Worst::Neither, worst) => (worst, says("has lower quality", worst, quality)),
-            (worst, _) => (worst, says("matches the prompt less well", worst, agreement)),
-        };
-    let warning = if first.synthetic { ". The models are synthetic, so this means nothing" } else { "" };
-    Answer { worst, issues: format!("according to the scoring models, {issues}{warning}") }
+    let decide = |values: [f64; 2], lead_min, cause: Cause, what: &str| {
+        let loser = clear_loser(values[0] - values[1], lead_min)?;
+        let sentence = format!("{what}, {:.2} against {:.2}", values[loser], values[1 - loser]);
+        Some(Answer::against(loser, Loss::new(cause.into(), &sentence)))
+    };
+    let mut answer =
+        decide(agreement, rules.agreement_lead_min, Cause::WrongSubject, "matches the prompt less well")
+            .or_else(|| decide(quality, rules.quality_lead_min, Cause::Quality, "has lower quality"))
+            .unwrap_or_else(|| Answer::draw("both are equally good"));
+    if first.synthetic {
+        let reason = answer.loss.as_mut().map(|loss| &mut loss.reason);
+        for text in reason.into_iter().chain([&mut answer.issues]) {
+            text.push_str(". The models are synthetic, so this means nothing");
+        }
+    }
+    answer
 }
 
 /// Which of two results is the worse one, by how likely a vision model calls each of them good.
@@ -32,27 +41,8 @@ pub fn by_yes(yes: [f64; 2], rules: &JudgeRules) -> Answer {
     );
     // Small models deny nearly everything, so 0.02 against 0.001 is a clear answer: what counts is that only one is called good.
     let alone = [yes[0] * (1.0 - yes[1]), yes[1] * (1.0 - yes[0])];
-    Answer { worst: worst(alone, rules.yes_lead_min * (alone[0] + alone[1])), issues }
-}
-
-fn worst([first, second]: [f64; 2], lead_min: f64) -> Worst {
-    // Equals draw, even if no lead is asked for.
-    if first > second && first - second >= lead_min {
-        Worst::Second
-    } else if second > first && second - first >= lead_min {
-        Worst::First
-    } else {
-        Worst::Neither
-    }
-}
-
-/// `the second one has lower quality, 0.41 against 0.86`.
-fn says(what: &str, worst: Worst, [first, second]: [f64; 2]) -> String {
-    let (which, own, other) = match worst {
-        Worst::First => ("first", first, second),
-        Worst::Second | Worst::Neither => ("second", second, first),
-    };
-    format!("the {which} one {what}, {own:.2} against {other:.2}")
+    let loser = clear_loser(alone[0] - alone[1], rules.yes_lead_min * (alone[0] + alone[1]));
+    Answer::new(loser.map_or(Worst::Neither, |loser| [Worst::First, Worst::Second][loser]), issues)
 }
 
 #[cfg(test)]
@@ -85,10 +75,8 @@ mod tests {
         for (first, second, worst, issues) in table {
             let [first, second] = [first, second].map(|(alignment, iqa)| verdict(alignment, iqa));
             let answer = by_metrics(&first, &second, &rules);
-            assert_eq!(
-                answer,
-                Answer { worst, issues: format!("according to the scoring models, {issues}") }
-            );
+            assert_eq!(answer.issues, format!("according to the scoring models, {issues}"));
+            assert_eq!((answer.worst, answer.loss.is_some()), (worst, worst != Worst::Neither));
             let swapped = by_metrics(&second, &first, &rules).worst;
             assert_eq!(swapped.outcome_swapped(), worst.outcome(), "the order does not matter");
         }

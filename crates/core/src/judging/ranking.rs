@@ -3,27 +3,23 @@
 //! A score decides acceptance, so it is lenient, and it includes two similarity metrics that say nothing about which result is
 //! better. The open model set therefore also reports a [`Ranking`]. Results without a ranking are ordered by their scores.
 
-use crate::judging::{Answer, Worst, by_metrics};
-use crate::policy::Policy;
+use crate::diagnosis::{Cause, Diagnosis, Loss};
+use crate::flaw::Flaw;
+use crate::judging::{Answer, by_metrics, clear_loser};
+use crate::policy::{JudgeRules, Policy};
 use crate::scoring::MetricRules;
 use crate::state::{Doubt, Ranking, Verdict};
 
 /// The difference in damage that is clearly visible. A model set's manifest scales its detector to this unit.
 pub const CLEAR_DAMAGE: f64 = 1.0;
 
-/// Squashing an object can move its agreement by up to this many of the judge's margins. Against a clear lead in quality, a smaller lead
-/// in agreement therefore only draws.
-const CONTESTED_MARGINS: f64 = 3.0;
+/// A result whose strict quality is lower than its rival's by this much counts as broken, and its details no longer matter.
+pub const BROKEN_QUALITY_GAP: f64 = 0.15;
 
 impl Ranking {
     /// The score's formula without the similarity metrics.
     pub fn merit(&self, rules: &MetricRules) -> f64 {
         rules.iqa_weight * self.quality + rules.alignment_weight * self.agreement
-    }
-
-    /// A ranking does not name its model set, but only one of two rankings has a damage after a switch to or from `open-6`.
-    pub(crate) const fn is_comparable_with(&self, other: &Self) -> bool {
-        self.damage.is_some() == other.damage.is_some()
     }
 
     fn is_more_damaged_than(&self, other: &Self) -> bool {
@@ -35,73 +31,72 @@ impl Ranking {
         has_wrong_colour(self) && !has_wrong_colour(other)
     }
 
-    /// Noise can pass for a texture or a material, so a result comes after a rival that is clearly less damaged, unless that rival clearly
-    /// shows the wrong subject or colour.
-    fn yields_to(&self, rival: &Self, policy: &Policy) -> bool {
-        let lags = clear_loser(self.alignment - rival.alignment, policy.judge.agreement_lead_min) == Some(1);
-        self.is_more_damaged_than(rival) && !lags && !rival.lacks_colour_of(self)
+    /// Whether this result must come after the rival, whatever their merits are: if it loses to the rival by quality, or is clearly more
+    /// damaged. Noise can pass for a texture or a material, so only a rival's wrong subject or colour makes up for damage.
+    fn yields_to(&self, rival: &Self, rules: &JudgeRules) -> bool {
+        let decision = decision([self, rival], rules);
+        if self.is_more_damaged_than(rival) {
+            return decision != Decision::Worse(1, Ground::Subject) && !rival.lacks_colour_of(self);
+        }
+        decision == Decision::Worse(0, Ground::Quality) && !rival.is_more_damaged_than(self)
     }
 }
 
-/// The merits that order these results. Each merit is kept below that of the best rival to which the result yields.
+/// The merits that order these results. Each merit is kept below those of the rivals to which the result yields.
 pub fn merits(rankings: &[&Ranking], policy: &Policy) -> Vec<f64> {
     let mut merits = Vec::from_iter(rankings.iter().map(|ranking| ranking.merit(&policy.metrics)));
-    // The least damaged come first, so a rival's merit is final before it caps another.
-    let mut order = Vec::from_iter(0..rankings.len());
+    let yields = |own: usize, rival: usize| rankings[own].yields_to(rankings[rival], &policy.judge);
     let damage = |index: usize| rankings[index].damage.unwrap_or(0.0);
-    order.sort_by(|one, other| damage(*one).total_cmp(&damage(*other)));
-    for own in order {
-        let cleaner =
-            rankings.iter().zip(&merits).filter(|(rival, _)| rankings[own].yields_to(rival, policy));
-        let cap = cleaner.map(|(_, merit)| merit.next_down()).reduce(f64::max);
-        merits[own] = merits[own].min(cap.unwrap_or(f64::INFINITY));
+    let mut waiting = Vec::from_iter(0..rankings.len());
+    waiting.sort_by(|one, other| damage(*one).total_cmp(&damage(*other)));
+    while !waiting.is_empty() {
+        // A merit must be final before it caps another. If the results yield in a circle, the least damaged comes first.
+        let is_final = |own: &usize| !waiting.iter().any(|rival| yields(*own, *rival));
+        let next = waiting.iter().position(is_final).unwrap_or(0);
+        let rival = waiting.remove(next);
+        for &own in waiting.iter().filter(|own| yields(**own, rival)) {
+            merits[own] = merits[own].min(merits[rival].next_down());
+        }
     }
     merits
 }
 
 /// The built-in judge's answer. The judge uses the rankings if both results have one, and otherwise the metrics.
 pub fn judge(verdicts: [&Verdict; 2], rankings: [Option<&Ranking>; 2], policy: &Policy) -> Answer {
-    // A verdict names all versions of the open set alike, and only the current version reports damage.
-    let [one, other] = rankings.map(|ranking| ranking.is_some_and(|ranking| ranking.damage.is_some()));
-    if one != other {
-        let issues = "different models scored the two results, so they cannot be compared".to_owned();
-        return Answer { worst: Worst::Neither, issues };
-    }
     let measured = match rankings {
         [Some(first), Some(second)] if verdicts[0].models == verdicts[1].models => [first, second],
         _ => return by_metrics(verdicts[0], verdicts[1], &policy.judge),
     };
-    let draw = |reason: &str| (Worst::Neither, reason.to_owned());
-    let (worst, reason) = match decision(measured, policy) {
-        Decision::Worse(loser, ground) => {
+    match decision(measured, &policy.judge) {
+        Decision::Worse(index, ground) => {
+            let [loser, winner] = [measured[index], measured[1 - index]];
             let [of_loser, of_winner] =
-                [loser, 1 - loser].map(|side| ["the first one", "the second one"][side]);
-            if measured[1 - loser].is_more_damaged_than(measured[loser]) {
-                draw(&format!("{of_winner} leads, but looks damaged and cannot win"))
-            } else if matches!(ground, Ground::Quality)
-                && measured[loser].is_more_damaged_than(measured[1 - loser])
-                && measured[1 - loser].lacks_colour_of(measured[loser])
-            {
-                draw(&format!("{of_loser} looks damaged, and {of_winner} seems to have a wrong colour"))
+                [index, 1 - index].map(|side| ["the first one", "the second one"][side]);
+            let loses_by_damage = ground == Ground::Quality && loser.is_more_damaged_than(winner);
+            if winner.is_more_damaged_than(loser) {
+                Answer::draw(&format!("{of_winner} leads, but looks damaged and cannot win"))
+            } else if loses_by_damage && winner.lacks_colour_of(loser) {
+                Answer::draw(&format!(
+                    "{of_loser} looks damaged, and {of_winner} seems to have a wrong colour"
+                ))
             } else {
-                let fault = ground.explained(measured[loser], measured[1 - loser]);
-                ([Worst::First, Worst::Second][loser], format!("{of_loser} {fault}"))
+                Answer::against(index, ground.loss(loser, winner))
             }
         }
         _ if measured[0].is_more_damaged_than(measured[1]) => {
-            draw("the first one looks damaged, but neither has a clear lead")
+            Answer::draw("the first one looks damaged, but neither has a clear lead")
         }
         _ if measured[1].is_more_damaged_than(measured[0]) => {
-            draw("the second one looks damaged, but neither has a clear lead")
+            Answer::draw("the second one looks damaged, but neither has a clear lead")
         }
         Decision::Contested => {
-            draw("one follows the prompt's details slightly better, and the other has higher quality")
+            Answer::draw("one follows the prompt's details better, and the other has higher quality")
         }
-        Decision::NoLead => draw("both are equally good"),
-    };
-    Answer { worst, issues: format!("according to the scoring models, {reason}") }
+        Decision::NoLead => Answer::draw("both are equally good"),
+    }
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
 enum Decision {
     /// The index of the worse result, and the reason.
     Worse(usize, Ground),
@@ -110,66 +105,64 @@ enum Decision {
 }
 
 /// What decides a comparison.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 enum Ground {
     Subject,
     Details,
     Quality,
 }
 
-fn decision([first, second]: [&Ranking; 2], policy: &Policy) -> Decision {
-    let rules = &policy.judge;
+fn decision(pair: [&Ranking; 2], rules: &JudgeRules) -> Decision {
+    let [first, second] = pair;
     if let Some(loser) = clear_loser(first.alignment - second.alignment, rules.agreement_lead_min) {
         // The right colour must not make up for the wrong subject.
         return Decision::Worse(loser, Ground::Subject);
     }
-    let agreement_lead = first.agreement - second.agreement;
-    let merit_lead = first.merit(&policy.metrics) - second.merit(&policy.metrics);
-    // Nor must slightly better details make up for a broken object.
+    // Nor must any details make up for a broken or damaged object.
     let by_details =
-        clear_loser(agreement_lead, rules.agreement_lead_min).filter(|_| merit_lead * agreement_lead >= 0.0);
-    let by_quality = clear_loser(first.quality - second.quality, rules.quality_lead_min);
-    // Networks whose model set reports no damage keep their verdicts.
-    let may_be_noise =
-        first.damage.is_some() && agreement_lead.abs() < CONTESTED_MARGINS * rules.agreement_lead_min;
-    match (by_details, by_quality) {
-        (Some(one), Some(other)) if one != other && may_be_noise => Decision::Contested,
+        clear_loser(first.agreement - second.agreement, rules.agreement_lead_min).filter(|loser| {
+            let [leader, rival] = [pair[1 - loser], pair[*loser]];
+            let is_broken = rival.quality - leader.quality >= BROKEN_QUALITY_GAP;
+            !is_broken && !leader.is_more_damaged_than(rival)
+        });
+    match (by_details, clear_loser(first.quality - second.quality, rules.quality_lead_min)) {
+        (Some(one), Some(other)) if one != other => Decision::Contested,
         (Some(loser), _) => Decision::Worse(loser, Ground::Details),
         (None, Some(loser)) => Decision::Worse(loser, Ground::Quality),
         (None, None) => Decision::NoLead,
     }
 }
 
-/// The index of the result that lags clearly, if the first one has this lead. Equals draw, even if no lead is asked for.
-fn clear_loser(lead: f64, lead_min: f64) -> Option<usize> {
-    (lead.abs() > 0.0 && lead.abs() >= lead_min).then_some(usize::from(lead > 0.0))
-}
-
 impl Ground {
-    /// What is wrong with the loser. An agreement has no fixed scale, so its figures would tell a reader nothing.
-    fn explained(self, loser: &Ranking, winner: &Ranking) -> String {
-        match self {
-            Self::Subject => format!(
-                "matches the prompt less well, {:.2} against {:.2}",
-                loser.alignment, winner.alignment
+    fn loss(self, loser: &Ranking, winner: &Ranking) -> Loss {
+        let is_damaged = loser.is_more_damaged_than(winner);
+        let (cause, what, [own, other]) = match self {
+            Self::Subject => {
+                (Cause::WrongSubject, "matches the prompt less well,", [loser.alignment, winner.alignment])
+            }
+            Self::Details => (
+                Cause::Details,
+                "follows the prompt's details, such as colours, materials and parts, less well, with an agreement of",
+                [loser.agreement, winner.agreement],
             ),
-            Self::Details => {
-                "follows the prompt's details, such as colours, materials and parts, less well".to_owned()
-            }
+            Self::Quality if is_damaged => (
+                Cause::Quality,
+                "looks damaged, and has lower quality once flaws are counted,",
+                [loser.quality, winner.quality],
+            ),
             Self::Quality => {
-                let cause = if loser.is_more_damaged_than(winner) { "looks damaged, and " } else { "" };
-                format!(
-                    "{cause}has lower quality once flaws are counted, {:.2} against {:.2}",
-                    loser.quality, winner.quality
-                )
+                (Cause::Quality, "has lower quality once flaws are counted,", [loser.quality, winner.quality])
             }
-        }
+        };
+        let flaw = loser.flaw.or_else(|| is_damaged.then_some(Flaw::Noise));
+        Loss::new(Diagnosis { cause, flaw }, &format!("{what} {own:.2} against {other:.2}"))
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::judging::Worst;
     use crate::scoring::Metrics;
     use crate::state::ModelSet;
 
@@ -189,12 +182,50 @@ mod tests {
 
     #[test]
     fn an_agreement_above_1_still_decides() {
-        assert_eq!(worst(Some(&ranking(1.9, 0.5)), Some(&ranking(1.5, 0.6))), Worst::Second);
+        assert_eq!(worst(Some(&ranking(1.9, 0.6)), Some(&ranking(1.5, 0.6))), Worst::Second);
     }
 
     #[test]
-    fn details_do_not_make_up_for_a_broken_object() {
-        assert_eq!(worst(Some(&ranking(1.9, 0.3)), Some(&ranking(1.5, 0.6))), Worst::First);
+    fn details_win_then_draw_then_lose_as_the_quality_falls() {
+        let clear = Policy::default().judge.quality_lead_min;
+        for (rivals_quality, expected) in [
+            (clear.next_down(), Worst::Second),
+            (clear, Worst::Neither),
+            (BROKEN_QUALITY_GAP.next_down(), Worst::Neither),
+            (BROKEN_QUALITY_GAP, Worst::First),
+        ] {
+            let (detailed, rival) = (ranking(9.0, 0.0), ranking(1.0, rivals_quality));
+            assert_eq!(worst(Some(&detailed), Some(&rival)), expected, "{rivals_quality}");
+            assert_eq!(worst(Some(&rival), Some(&detailed)).outcome_swapped(), expected.outcome());
+            let merits = merits(&[&detailed, &rival], &Policy::default());
+            assert_eq!(merits[0] < merits[1], expected == Worst::First, "{rivals_quality}");
+        }
+    }
+
+    #[test]
+    fn the_quality_decides_against_the_details_of_a_damaged_result() {
+        let clean = damaged(0.0, ranking(1.0, 0.6));
+        let against_clean = |damage| worst(Some(&damaged(damage, ranking(9.0, 0.5))), Some(&clean));
+        assert_eq!(
+            [CLEAR_DAMAGE.next_down(), CLEAR_DAMAGE].map(against_clean),
+            [Worst::Neither, Worst::First]
+        );
+    }
+
+    #[test]
+    fn a_broken_result_comes_after_every_intact_one() {
+        let [broken, poor, intact, detailed] = [(9.0, 0.2), (8.0, 0.4), (1.0, 0.7), (3.0, 0.7)]
+            .map(|(agreement, quality)| ranking(agreement, quality));
+        let merits = merits(&[&broken, &poor, &intact, &detailed], &Policy::default());
+        assert!(merits.is_sorted_by(|worse, better| worse < better), "{merits:?}");
+    }
+
+    #[test]
+    fn the_least_damaged_result_leads_a_circle() {
+        let [worst, middle, clean] = [(1.2, 0.9), (0.6, 0.7), (0.0, 0.5)]
+            .map(|(damage, quality)| damaged(damage, ranking(1.0, quality)));
+        let merits = merits(&[&middle, &worst, &clean], &Policy::default());
+        assert!(merits.is_sorted_by(|worse, better| worse < better), "{merits:?}");
     }
 
     #[test]
@@ -261,19 +292,18 @@ mod tests {
     }
 
     #[test]
-    fn a_small_lead_in_details_draws_against_a_clear_lead_in_quality_only_with_a_set_that_sees_damage() {
-        let against_better_made = |agreement| {
-            worst(Some(&damaged(0.0, ranking(agreement, 0.7))), Some(&damaged(0.0, ranking(1.0, 0.75))))
-        };
-        assert_eq!([1.2, 1.8, 2.0].map(against_better_made), [Worst::First, Worst::Neither, Worst::Second]);
-        assert_eq!(worst(Some(&ranking(1.8, 0.7)), Some(&ranking(1.0, 0.75))), Worst::Second);
-    }
-
-    #[test]
-    fn rankings_from_before_and_after_a_switch_to_a_set_that_sees_damage_are_not_compared() {
-        let after = damaged(3.0, ranking(1.0, 0.2));
-        for before in [Some(&ranking(2.0, 1.0)), None] {
-            assert_eq!([worst(before, Some(&after)), worst(Some(&after), before)], [Worst::Neither; 2]);
+    fn a_loss_has_its_cause_and_the_losers_flaw() {
+        let winner = Ranking { flaw: Some(Flaw::Plain), ..damaged(0.0, ranking(1.0, 0.8)) };
+        let blurred = |ranking| Ranking { flaw: Some(Flaw::Blurred), ..ranking };
+        for (loser, expected) in [
+            (blurred(ranking(1.0, 0.6)), Some((Cause::Quality, Some(Flaw::Blurred)))),
+            (blurred(ranking(0.0, 0.8)), Some((Cause::Details, Some(Flaw::Blurred)))),
+            (Ranking { alignment: 0.5, ..ranking(1.0, 0.8) }, Some((Cause::WrongSubject, None))),
+            (damaged(2.0, ranking(1.0, 0.6)), Some((Cause::Quality, Some(Flaw::Noise)))),
+            (blurred(ranking(1.0, 0.8)), None),
+        ] {
+            let loss = judge([&verdict(0.9); 2], [Some(&winner), Some(&loser)], &Policy::default()).loss;
+            assert_eq!(loss.map(|loss| (loss.diagnosis.cause, loss.diagnosis.flaw)), expected);
         }
     }
 
@@ -284,12 +314,12 @@ mod tests {
             (Ranking { alignment: 0.5, ..winner.clone() }, "matches the prompt less well, 0.50 against 1.00"),
             (
                 damaged(0.0, ranking(-1.4, 0.6)),
-                "follows the prompt's details, such as colours, materials and parts, less well",
+                "follows the prompt's details, such as colours, materials and parts, less well, with an agreement of -1.40 against -0.20",
             ),
             (damaged(0.0, ranking(-0.2, 0.4)), "has lower quality once flaws are counted, 0.40 against 0.60"),
             (
                 damaged(2.0, ranking(1.0, 0.1)),
-                "looks damaged, and has lower quality once flaws are counted, 0.10 against 0.60",
+                "looks damaged, and has lower quality once flaws are counted, 0.10 against 0.60; largest flaw: noise, needles or floating splats",
             ),
             (damaged(2.0, ranking(1.0, 0.9)), "leads, but looks damaged and cannot win"),
             (damaged(2.0, winner.clone()), "looks damaged, but neither has a clear lead"),

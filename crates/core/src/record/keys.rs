@@ -1,6 +1,7 @@
 //! The kinds, ids and lifetimes of the competition's records. The kinds and ids are part of the storage format.
 
 use crate::bans::Bans;
+use crate::earnings::Earnings;
 use crate::miner::track_record::TrackRecord;
 use crate::prompts::collector::Refresh;
 use crate::record::{ONLY, Record, RecordKey};
@@ -14,6 +15,18 @@ pub fn bans() -> RecordKey<Bans> {
 
 impl Record for Bans {
     const KIND: &'static str = "bans";
+}
+
+pub fn earnings(hotkey: Hotkey) -> RecordKey<Earnings> {
+    RecordKey::new(ss58::encode(&hotkey))
+}
+
+impl Record for Earnings {
+    const KIND: &'static str = "earnings";
+
+    fn expires(&self) -> Option<UnixMs> {
+        self.until()
+    }
 }
 
 pub fn mesh_mode(task: TaskId) -> RecordKey<MeshMode> {

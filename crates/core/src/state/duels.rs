@@ -4,6 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::diagnosis::Loss;
 use crate::glicko::{Outcome, Rating};
 use crate::state::{ModelSet, Prompt};
 use crate::{Hotkey, TaskId, UnixMs};
@@ -114,6 +115,9 @@ pub enum DuelState {
         outcome: Outcome,
         /// The reason: the judge's explanation, or the rule that decided without it.
         explanation: String,
+        /// Why the loser has lost, if more is known than the explanation. [`Duel::loss`] reads it.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        loss: Option<Loss>,
         /// The left side's rating before and after.
         left: RatingChange,
         /// The right side's rating before and after.

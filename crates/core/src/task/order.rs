@@ -23,14 +23,11 @@ impl Merits {
     /// The merits by the results' rankings. As for the judge, a result with a clearly lower alignment than another result comes after
     /// the rest, and damage gains nothing.
     ///
-    /// The merits are the scores unless every result has a ranking that can be compared with the others. A change of the model set
-    /// can leave a task with results of several kinds.
+    /// The merits are the scores unless every result has a ranking.
     pub fn of(task: &Task, policy: &Policy) -> Self {
         let rankings: Option<Vec<&Ranking>> =
             task.results.iter().map(|result| result.ranking.as_ref()).collect();
-        let are_comparable =
-            |all: &Vec<&Ranking>| all.iter().all(|ranking| ranking.is_comparable_with(all[0]));
-        let Some(rankings) = rankings.filter(are_comparable) else { return Self::SCORES };
+        let Some(rankings) = rankings else { return Self::SCORES };
         let merits = ranking::merits(&rankings, policy);
         let best_alignment =
             rankings.iter().map(|ranking| ranking.alignment).fold(f64::NEG_INFINITY, f64::max);

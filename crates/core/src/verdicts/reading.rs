@@ -1,9 +1,11 @@
 //! Lists a miner's verdicts as everybody may see them.
 
 use super::PAGE_VERDICTS;
+use crate::diagnosis::Loss;
+use crate::glicko::Outcome;
 use crate::ledger::{LoadSpec, View};
 use crate::policy::Policy;
-use crate::state::{DuelState, Key, PastVerdict, SubmissionState, TaskKind};
+use crate::state::{DuelNonce, DuelState, Key, PastVerdict, SubmissionState, TaskKind};
 use crate::{Hotkey, UnixMs};
 
 /// A verdict as everybody may see it.
@@ -15,6 +17,16 @@ pub struct Shown {
     pub verdict: PastVerdict,
     /// Whether its duel has not ended, or it could be the result of such a duel. It has neither prompt nor thumbnail then.
     pub is_withheld: bool,
+    /// How its duel has ended, once [`Listing::with_duels`] has found the duel judged.
+    pub duel: Option<(DuelNonce, DuelResult)>,
+}
+
+/// A judged duel from the view of one side.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum DuelResult {
+    Won,
+    Drawn,
+    Lost(Loss),
 }
 
 /// Consecutive verdicts of a miner.
@@ -24,6 +36,37 @@ pub struct Listing {
     pub verdicts: Vec<Shown>,
     /// The `before` that lists older ones; none if there are none.
     pub next: Option<u64>,
+}
+
+impl Listing {
+    /// Adds the results of this miner's judged duels. They are read from the duels, so that a ruling need not rewrite two pages.
+    ///
+    /// # Errors
+    /// The duels that must be loaded first.
+    pub fn with_duels(mut self, view: &View, hotkey: Hotkey) -> Result<Self, LoadSpec> {
+        require(view, self.verdicts.iter().filter_map(Shown::ended_duel).map(Key::Duel).collect())?;
+        for shown in &mut self.verdicts {
+            let Some(nonce) = shown.ended_duel() else { continue };
+            let Some((_, duel)) = view.duel(nonce) else { continue };
+            let DuelState::Judged { outcome, .. } = duel.state else { continue };
+            let result = match duel.loss().filter(|(loser, _)| *loser == hotkey) {
+                Some((_, loss)) => DuelResult::Lost(loss),
+                None if outcome == Outcome::Draw => DuelResult::Drawn,
+                None => DuelResult::Won,
+            };
+            shown.duel = Some((nonce, result));
+        }
+        Ok(self)
+    }
+}
+
+impl Shown {
+    const fn ended_duel(&self) -> Option<DuelNonce> {
+        match self.verdict.kind {
+            TaskKind::Duel(nonce) if !self.is_withheld => Some(nonce),
+            TaskKind::Duel(_) | TaskKind::Organic | TaskKind::Synthetic => None,
+        }
+    }
 }
 
 /// What a public history conceals.
@@ -99,7 +142,7 @@ impl ListingRule {
             let is_withheld = is_withheld || is_concealed;
             verdict.thumbnail.take_if(|count| is_withheld || *count < oldest_kept);
             verdict.prompt.take_if(|_| is_withheld);
-            listing.verdicts.push(Shown { number, verdict, is_withheld });
+            listing.verdicts.push(Shown { number, verdict, is_withheld, duel: None });
         }
         require(view, duels)?;
         Ok(listing)

@@ -79,7 +79,7 @@ impl World {
     }
 
     pub(crate) fn decide(&mut self, nonce: DuelNonce, outcome: Outcome) -> Ruled {
-        self.rule(nonce, &Ruling::Decided { outcome, explanation: "rough edges".to_owned() })
+        self.rule(nonce, &Ruling::Decided { outcome, explanation: "rough edges".to_owned(), loss: None })
     }
 
     /// Both sides deliver, and the duel waits for the judge.

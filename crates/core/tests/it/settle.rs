@@ -1,5 +1,6 @@
 //! What a verdict changes, and what it leaves alone.
 
+use sn17_core::diagnosis::Cause;
 use sn17_core::settle::{self, Settlement};
 use sn17_core::state::{Measurement, ModelSet, Ranking, SubmissionState};
 use sn17_core::transaction::Transaction;
@@ -49,10 +50,11 @@ fn sb_4_below_the_threshold_costs_the_penalty_and_carries_the_real_score() {
     let task = world.take(&alice);
     world.advance(10);
     world.deliver(&alice, task, 0.23);
-    let SubmissionState::Rejected { reason, verdict } = world.verdict(&alice, task) else {
+    let SubmissionState::Rejected { reason, verdict, diagnosis } = world.verdict(&alice, task) else {
         panic!("expected a rejection");
     };
     assert!(reason.contains("0.230") && reason.contains("0.6"), "{reason}");
+    assert_eq!(diagnosis, Some(Cause::Quality.into()));
     assert_eq!(verdict.map(|verdict| verdict.score.to_bits()), Some(0.23_f64.to_bits()));
     let figures = world.figures(&alice);
     assert_eq!((figures.accepted, figures.average_score.to_bits()), (0, 1.0_f64.to_bits()));
@@ -66,9 +68,7 @@ fn sb_4_what_is_not_a_splat_costs_the_penalty_and_says_why() {
     let task = world.take(&alice);
     world.submit(&alice, task);
     assert!(world.settle(&alice, task, &invalid()));
-    let reason = "not a splat".to_owned();
-    let verdict = None;
-    assert_eq!(world.verdict(&alice, task), SubmissionState::Rejected { reason, verdict });
+    assert_eq!(world.verdict(&alice, task), SubmissionState::unscored(Cause::InvalidFile, "not a splat"));
     assert_eq!(world.cooldown_left(&alice), 900);
 }
 

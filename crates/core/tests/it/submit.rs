@@ -2,6 +2,7 @@
 
 use sn17_core::UnixMs;
 use sn17_core::cooldown::cooldown_until;
+use sn17_core::diagnosis::Cause;
 use sn17_core::policy::MinerRules;
 use sn17_core::pull::PullReply;
 use sn17_core::state::{Key, SubmissionState, TaskKind};
@@ -134,10 +135,11 @@ fn sb_4_a_bad_signature_costs_the_penalty_and_says_why() {
     let task = world.take(&alice);
     world.submit_badly_signed(&alice, task);
     assert_eq!(world.cooldown_left(&alice), 900);
-    let SubmissionState::Rejected { reason, verdict } = world.verdict(&alice, task) else {
+    let SubmissionState::Rejected { reason, verdict, diagnosis } = world.verdict(&alice, task) else {
         panic!("expected a rejection");
     };
     assert!(reason.contains("signature") && verdict.is_none(), "{reason}");
+    assert_eq!(diagnosis, Some(Cause::Signature.into()));
     assert_eq!(world.submission(&alice, task).blob, None, "its payload is dropped");
     assert!(world.scoring.is_empty(), "it is not scored");
 }
@@ -150,9 +152,10 @@ fn sb_4_a_payload_in_another_format_costs_the_penalty_and_says_why() {
     let refusal = Some("compression is not 2".to_owned());
     let request = Submit { refusal, ..world.result(&alice, task) };
     world.taken(&request);
-    let reason = "compression is not 2".to_owned();
-    let verdict = None;
-    assert_eq!(world.verdict(&alice, task), SubmissionState::Rejected { reason, verdict });
+    assert_eq!(
+        world.verdict(&alice, task),
+        SubmissionState::unscored(Cause::InvalidFile, "compression is not 2")
+    );
     assert_eq!(world.cooldown_left(&alice), 900);
 }
 

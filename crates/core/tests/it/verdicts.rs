@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use sn17_core::diagnosis::{Cause, Loss};
 use sn17_core::glicko::Outcome;
 use sn17_core::ledger::View;
 use sn17_core::settle::{self, Finding, Settlement};
 use sn17_core::state::{Item, Key, SubmissionState, TaskKind};
 use sn17_core::submit::{self, ReceivedSubmission, Submit};
 use sn17_core::verdicts::{
-    self, Listing, ListingRule, Note, Shown, TEXT_BYTES_MAX, THUMBNAIL_BYTES_MAX, Warning,
+    self, DuelResult, Listing, ListingRule, Note, Shown, TEXT_BYTES_MAX, THUMBNAIL_BYTES_MAX, Warning,
 };
 use sn17_core::{Hotkey, TaskId};
 
@@ -55,7 +56,8 @@ impl World {
     fn listing(&self, miner: Hotkey, before: u64, limit: u64) -> Listing {
         let mut view = View::default();
         loop {
-            match ListingRule::default().list(&view, miner, before, limit, self.now, &self.policy) {
+            let listed = ListingRule::default().list(&view, miner, before, limit, self.now, &self.policy);
+            match listed.and_then(|listing| listing.with_duels(&view, miner)) {
                 Ok(listing) => return listing,
                 Err(load) => load.keys.iter().for_each(|key| view.insert(*key, self.row(key).cloned())),
             }
@@ -178,7 +180,7 @@ fn texts_and_thumbnails_have_limits() {
         world.work(miner, &finding, &Note { thumbnail: Some("A".repeat(length)), ..plain() });
         let kept = world.past(miner).remove(0).verdict;
         let reason = format!("a   {}", "é".repeat((TEXT_BYTES_MAX - 6) / 2));
-        assert_eq!(kept.state, SubmissionState::Rejected { reason, verdict: None });
+        assert_eq!(kept.state, SubmissionState::unscored(Cause::InvalidFile, &reason));
         assert_eq!(kept.thumbnail.is_some(), is_kept);
     }
 }
@@ -202,17 +204,53 @@ fn a_duel_shows_prompt_and_thumbnail_only_after_its_end() {
     let nonce = world.duel_made();
     let sides = world.sides(nonce);
     let is_shown = |world: &World| {
-        let Shown { verdict, is_withheld, .. } = world.past(sides[0]).remove(0);
-        [verdict.prompt.is_some(), verdict.thumbnail.is_some(), !is_withheld]
+        let Shown { verdict, is_withheld, duel, .. } = world.past(sides[0]).remove(0);
+        [verdict.prompt.is_some(), verdict.thumbnail.is_some(), !is_withheld, duel.is_some()]
     };
     for miner in sides {
         let task = world.join(&miner);
         world.hand_in(&world.result(&miner, task));
         world.keep(miner, task, &scored(0.9), &pictured());
-        assert_eq!(is_shown(&world), [false; 3]);
+        assert_eq!(is_shown(&world), [false; 4]);
     }
     world.decide(nonce, Outcome::Left);
-    assert_eq!(is_shown(&world), [true; 3]);
+    assert_eq!(is_shown(&world), [true; 4]);
+}
+
+/// What the left and the right side see of a duel in which the left side's result is accepted.
+fn duel_results(right: Option<Finding>, outcome: Outcome) -> [DuelResult; 2] {
+    let mut world = arena();
+    world.fighters(2);
+    let nonce = world.duel_made();
+    let sides = world.sides(nonce);
+    for (miner, finding) in sides.into_iter().zip([Some(scored(0.9)), right]) {
+        let task = world.join(&miner);
+        if let Some(finding) = finding {
+            world.hand_in(&world.result(&miner, task));
+            world.keep(miner, task, &finding, &plain());
+        } else {
+            world.hand_in(&Submit { payload: None, ..world.result(&miner, task) });
+        }
+    }
+    world.decide(nonce, outcome);
+    sides.map(|miner| world.past(miner).remove(0).duel.expect("the duel is judged").1)
+}
+
+#[test]
+fn every_lost_duel_has_a_cause() {
+    for (right, cause, reason) in [
+        (
+            Some(scored(0.9)),
+            Cause::Judge,
+            "was the second of the two results, and the judge says: rough edges",
+        ),
+        (Some(invalid()), Cause::InvalidFile, "has no accepted result: not a splat"),
+        (None, Cause::NoResult, "has no accepted result: it passed"),
+    ] {
+        let loss = Loss { diagnosis: cause.into(), reason: reason.to_owned() };
+        assert_eq!(duel_results(right, Outcome::Left), [DuelResult::Won, DuelResult::Lost(loss)]);
+    }
+    assert_eq!(duel_results(Some(scored(0.9)), Outcome::Draw), [DuelResult::Drawn, DuelResult::Drawn]);
 }
 
 #[test]

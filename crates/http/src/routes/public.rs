@@ -8,6 +8,7 @@ use axum::http::header::{CACHE_CONTROL, CONTENT_LENGTH, CONTENT_TYPE, ETAG};
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::Response;
+use futures_util::future::try_join;
 use serde::Serialize;
 use sn17_app::{DUELS_PAGE_MAX, DuelSide};
 use sn17_core::ss58;
@@ -53,7 +54,7 @@ async fn leaderboard(State(server): State<Arc<Server>>, request: Request) -> Res
     Ok(answer(&parts, &ranking, if ranking.on_demand { LIVE } else { FRESH }))
 }
 
-/// `GET /leaderboard/{hotkey}/history`: a miner's last duels.
+/// `GET /leaderboard/{hotkey}/history`: a miner's last duels, and its earnings.
 async fn history(
     State(server): State<Arc<Server>>,
     Path(hotkey): Path<String>,
@@ -62,7 +63,8 @@ async fn history(
     let (parts, _) = request.into_parts();
     let hotkey = ss58::decode(&hotkey)
         .map_err(|error| Refusal::bad_request("hotkey", format!("not a valid hotkey: {error}")))?;
-    let reply = HistoryReply::of(&server.app.history(hotkey).await?);
+    let (history, earnings) = try_join(server.app.history(hotkey), server.app.earnings(hotkey)).await?;
+    let reply = HistoryReply::of(&history).with_earnings(&earnings);
     Ok(answer(&parts, &reply, FRESH))
 }
 

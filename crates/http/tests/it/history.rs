@@ -3,6 +3,7 @@
 use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
+use sn17_core::diagnosis::{Cause, Diagnosis};
 use sn17_core::policy::Policy;
 use sn17_core::settle::Finding;
 use sn17_core::ss58;
@@ -135,12 +136,14 @@ async fn the_table_keeps_text_as_text() {
     work(&world, Some(finding)).await;
     let table = look(&world, "/verdicts.csv").await;
     let (rules, pictures) = (RulesReply::of(world.app.policy()).version, path("/pictures"));
+    let remedy = Diagnosis::from(Cause::InvalidFile).remedy();
     let expected = format!(
-        "number,time,task,verdict,cooldown_secs,score,alignment,iqa,lpips,ssim,models,rules,reason,prompt,picture\r\n\
+        "number,time,task,verdict,cooldown_secs,score,alignment,iqa,lpips,ssim,models,rules,reason,prompt,picture,\
+         cause,flaw,remedy,duel,duel_outcome,duel_reason\r\n\
          1,2027-01-15T08:30:00Z,synthetic,accepted,300,{score},0.9,0.9,0.9,0.9,\"original\",\"{rules}\",,\
-         \"a synthetic prompt\",\"{pictures}/1\"\r\n\
+         \"a synthetic prompt\",\"{pictures}/1\",,,,,,\r\n\
          0,2027-01-15T08:15:00Z,synthetic,rejected,900,,,,,,,\"{rules}\",\"'=cmd(\"\"x\"\"),  y\",\
-         \"a synthetic prompt\",\"{pictures}/0\"\r\n"
+         \"a synthetic prompt\",\"{pictures}/0\",\"invalid_file\",,\"{remedy}\",,,\r\n"
     );
     assert_eq!((table.header("content-type"), table.text()), ("text/csv; charset=utf-8", &*expected));
 }
@@ -163,6 +166,28 @@ async fn the_feed_has_the_alerts_of_the_page_also_when_the_miner_has_left() {
     for id in alerts.iter().map(|alert| &alert["id"]).filter_map(Value::as_str) {
         assert!(feed.text().contains(&format!(":{id}</id>")), "{id}");
     }
+}
+
+#[tokio::test]
+async fn earnings_are_sampled_once_in_each_hour_with_a_reward() {
+    let world = hurried().await;
+    let earnings = async || {
+        world.app.note_leaderboard_and_earnings().await.unwrap();
+        let path = format!("/leaderboard/{}/history", ss58::encode(&miner(1).hotkey()));
+        world.send(Request::get(path).body(Body::empty()).unwrap()).await.json()["earnings"].take()
+    };
+    let hour = world.app.now().secs();
+    assert_eq!(earnings().await, Value::Null);
+    let first = json!({ "at": hour, "reward": 1500.0, "weight": 1.0 });
+    for _ in 0..2 {
+        work(&world, Some(measured(0.9, false).0)).await;
+        assert_eq!(earnings().await, json!([first]));
+    }
+    world.advance(1800);
+    let both = json!([first, { "at": hour + 3600, "reward": 3000.0, "weight": 1.0 }]);
+    assert_eq!(earnings().await, both);
+    world.advance(4 * 3600);
+    assert_eq!(earnings().await, both, "the reward has run out");
 }
 
 #[tokio::test]

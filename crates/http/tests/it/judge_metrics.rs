@@ -19,7 +19,7 @@ struct Biased;
 #[async_trait]
 impl Judge for Biased {
     async fn ask(&self, _: &Question) -> Result<Answer, JudgeError> {
-        Ok(Answer { worst: Worst::First, issues: String::new() })
+        Ok(Answer::new(Worst::First, String::new()))
     }
 
     fn tokens(&self) -> u64 {

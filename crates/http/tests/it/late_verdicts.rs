@@ -37,6 +37,7 @@ async fn a_miner_learns_a_late_rejection_and_its_longer_cooldown_without_a_viola
     let late = pull_verdicts(&world, 1, &task).await.json();
     let outcome = &late["submissions"][0];
     assert_eq!([&outcome["verdict"], &outcome["reason"]], ["rejected", "not a splat"]);
+    assert!(outcome["remedy"].as_str().unwrap().contains("sn17 spz convert"), "{outcome}");
     assert!(late["cooldown_until"].as_u64() > cooldown_until.as_u64(), "{late}");
     assert_eq!(status_of(&world, 1).await["violations"], 0);
     assert_eq!(pull_verdicts(&world, 2, &task).await.json()["submissions"], json!([]), "DU-3");

@@ -68,9 +68,17 @@ fn address(number: u8) -> String {
 #[tokio::test]
 async fn the_result_that_follows_the_prompt_beats_a_higher_score() {
     let world = present(2).await;
-    let id = run_task(&world, &[ranked(0.95, 0.6, 0.9), ranked(0.8, 1.4, 0.8)]).await;
+    let id = run_task(&world, &[ranked(0.95, 0.6, 0.83), ranked(0.8, 1.4, 0.8)]).await;
     assert_eq!(order(&world, &id).await, [2, 1]);
     assert!(task(&world, &id).await["too_close"].is_null());
+}
+
+#[tokio::test]
+async fn details_do_not_put_a_broken_result_first_with_and_without_a_judge() {
+    for world in [present(2).await, present(2).await.restarted(&Policy::on_demand()).await] {
+        let id = run_task(&world, &[ranked(0.95, 5.0, 0.5), ranked(0.8, 1.0, 0.8)]).await;
+        assert_eq!(order(&world, &id).await, [2, 1]);
+    }
 }
 
 #[tokio::test]

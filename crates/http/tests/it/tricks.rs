@@ -2,8 +2,12 @@
 
 use axum::body::Body;
 use axum::http::Request;
+use serde_json::json;
 use sn17_app::ports::{BlobKey, Queue as _};
 use sn17_app::{Examined, Scored, Scorer, ScoringJob};
+use sn17_core::acceptance::Breach;
+use sn17_core::diagnosis::{Cause, Diagnosis};
+use sn17_core::flaw::Flaw;
 use sn17_core::ledger::QueueName;
 use sn17_core::policy::Policy;
 use sn17_core::repeats::{Entry, Meaning, Profile, REASON, Recent};
@@ -47,8 +51,12 @@ async fn sb_4_a_trick_is_named_in_the_answer_and_in_the_history() {
         let mut policy = Policy::default();
         policy.submissions.threshold = threshold;
         let world = world_with(policy, options()).await;
-        let answer = deliver(&world, 1, Remarks::default().with_refusal(Some(flat.to_owned()))).await;
-        let reason = format!("{start}{flat}");
+        let breach = Breach { cause: Cause::Flat, words: flat.to_owned() };
+        let remarks = Remarks::default().with_refusal(Some(breach)).with_flaw(Some(Flaw::Incomplete));
+        let answer = deliver(&world, 1, remarks).await;
+        let reason = format!("{start}{flat}; largest flaw: missing parts");
+        let remedy = Diagnosis::from(Cause::Flat).remedy();
+        assert_eq!(answer.header("x-sn17-remedy"), remedy);
         assert_eq!(answer.header("bt_header_axon_status_message"), format!("Rejected: {reason}"));
         let feedback = &answer.json()["feedback"];
         assert!(
@@ -56,7 +64,10 @@ async fn sb_4_a_trick_is_named_in_the_answer_and_in_the_history() {
             "{feedback}"
         );
         assert_eq!(feedback["generations_within_the_window"], 0);
-        assert_eq!(history(&world, "").await.json()["verdicts"][0]["reason"], reason);
+        let verdict = history(&world, "").await.json()["verdicts"][0].take();
+        let diagnosis =
+            json!({ "cause": "flat", "flaw": "incomplete", "summary": "flat or open", "remedy": remedy });
+        assert_eq!([&verdict["reason"], &verdict["diagnosis"]], [&json!(reason), &diagnosis]);
         assert!(history(&world, "/verdicts.csv").await.text().contains(&reason));
     }
 }
@@ -117,7 +128,8 @@ async fn rw_1_an_object_for_unrelated_prompts_counts_once_in_its_window() {
 #[tokio::test]
 async fn rw_1_a_refused_object_may_count_for_another_prompt() {
     let world = world().await;
-    answer(&world, 1, "a red car", object(0.2).with_refusal(Some("wrong colour".to_owned()))).await;
+    let breach = Breach { cause: Cause::WrongColour, words: "wrong colour".to_owned() };
+    answer(&world, 1, "a red car", object(0.2).with_refusal(Some(breach))).await;
     assert_eq!(answer(&world, 1, "a grey chair", object(0.2)).await, counted(1));
 }
 

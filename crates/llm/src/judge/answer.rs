@@ -31,7 +31,7 @@ pub(super) fn parse(text: &str) -> Result<Answer, AnswerError> {
         2 => Worst::Second,
         other => return Err(AnswerError::NoSuchSide(other)),
     };
-    Ok(Answer { worst, issues: readable(&verdict.issues) })
+    Ok(Answer::new(worst, readable(&verdict.issues)))
 }
 
 /// Makes the model's remark safe to show and log: one line of limited length.
@@ -46,7 +46,7 @@ mod tests {
     const JSON: &str = r#"{"issues": "dull vs none", "worst": 1}"#;
 
     fn first_is_worse() -> Result<Answer, AnswerError> {
-        Ok(Answer { worst: Worst::First, issues: "dull vs none".to_owned() })
+        Ok(Answer::new(Worst::First, "dull vs none".to_owned()))
     }
 
     #[test]

@@ -66,7 +66,7 @@ async fn the_answer_comes_from_the_pictures_in_both_orders() {
 
     assert_eq!(judge.ask(&question).await.unwrap().worst, Worst::Second);
     assert_eq!(judge.ask(&swapped).await.unwrap().worst, Worst::First);
-    let Answer { worst, issues } = judge.ask(&equal).await.unwrap();
+    let Answer { worst, issues, .. } = judge.ask(&equal).await.unwrap();
     assert_eq!(worst, Worst::Neither);
     assert!(issues.starts_with("green "), "{issues}");
 }
@@ -189,7 +189,7 @@ async fn thoughts_before_the_answer_are_passed_over_and_remarks_are_cut() {
     let answer = json!({ "issues": format!("a\u{7}{}", "ß".repeat(2_000)), "worst": 1 });
     let says = format!("<think>The picture says <answer>2</answer>.</think><answer>{answer}</answer>");
     server.then([Fault::Says(says)]);
-    let expected = Answer { worst: Worst::First, issues: format!("a{}", "ß".repeat(999)) };
+    let expected = Answer::new(Worst::First, format!("a{}", "ß".repeat(999)));
     assert_eq!(judge(endpoint(&server)).ask(&question(hat())).await, Ok(expected));
 }
 

@@ -7,6 +7,7 @@ use sn17_core::submit::staged_splat::{NO_UPLOAD, STAGED_SPLAT_HEADER, UPLOAD_HEA
 use sn17_program::host;
 use sn17_teams::model::report::Report;
 use sn17_teams::model::spending::Spent;
+use sn17_wire::diagnosis::REMEDY_HEADER;
 use sn17_wire::feedback::VERDICT_PENDING;
 use sn17_wire::originals::{BYTES_HEADER, TICKET_HEADER};
 use sn17_wire::report::REPORT_HEADER;
@@ -42,6 +43,8 @@ pub struct MinerFeedback {
     pub message: String,
     /// The set of models that made the score, if the validator says so.
     pub(crate) models: Option<String>,
+    /// What to do about a rejection, if the validator says so.
+    pub(crate) remedy: Option<String>,
     /// Authorises the upload of the source mesh, if the network requests the mesh.
     pub(crate) ticket: Option<String>,
 }
@@ -55,6 +58,12 @@ impl MinerFeedback {
     pub(crate) fn score(&self) -> Option<f64> {
         let score = self.feedback?.task_fidelity_score;
         (score > 0.0 || self.message == synapse::SUCCESS).then_some(score)
+    }
+
+    /// Upstream's validators report a rejection only in the feedback.
+    pub(crate) fn is_rejected(&self) -> bool {
+        self.message.starts_with("Rejected")
+            || self.feedback.is_some_and(|feedback| feedback.validation_failed)
     }
 
     /// Whether the validator ignored the submission.
@@ -148,10 +157,10 @@ impl Link {
         let (status, headers, body) = self.send_signed(build, RESPONSE_TIMEOUT).await?;
         let lookup = |name: &str| headers.get(name).map(HeaderValue::as_bytes);
         let (feedback, cooldown_until, message) = synapse::parse_submit_results(status, lookup, &body)?;
-        let [ticket, upload, models] = [TICKET_HEADER, UPLOAD_HEADER, MODELS_HEADER]
+        let [ticket, upload, models, remedy] = [TICKET_HEADER, UPLOAD_HEADER, MODELS_HEADER, REMEDY_HEADER]
             .map(|name| Some(headers.get(name)?.to_str().ok()?.to_owned()));
         let is_synthetic = headers.contains_key(SYNTHETIC_HEADER);
         let models = if is_synthetic { Some(ModelSet::Synthetic.name().to_owned()) } else { models };
-        Ok((MinerFeedback { feedback, cooldown_until, message, models, ticket }, upload))
+        Ok((MinerFeedback { feedback, cooldown_until, message, models, remedy, ticket }, upload))
     }
 }

@@ -152,7 +152,8 @@ impl Network for LocalNetwork<'_> {
                 ("Unchanged: the miner does not hold this task".to_owned(), None)
             }
         };
-        let feedback = MinerFeedback { feedback: None, cooldown_until: 0, message, models: None, ticket };
+        let feedback =
+            MinerFeedback { feedback: None, cooldown_until: 0, message, models: None, remedy: None, ticket };
         reporter(Event::Answered(task, &feedback));
         Ok(feedback)
     }

@@ -505,7 +505,7 @@ impl StepLog<'_> {
                 }
                 tracing::warn!(generator, "{}", printable(&reason));
             }
-            Event::LateVerdict(_) | Event::Duel(_) | Event::Waiting(_) | Event::Alert(_) => {}
+            Event::LateVerdict(..) | Event::Duel(..) | Event::Waiting(_) | Event::Alert(_) => {}
         }
     }
 }

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use sn17_core::acceptance::Breach;
+use sn17_core::diagnosis::Cause;
 use sn17_render::Colour;
 
 /// The rule that an object breaks, with what was measured. Its text never quotes the prompt, which may be private.
@@ -75,6 +77,22 @@ impl Refusal {
             Self::Subject { .. } => "wrong subject",
             Self::Colour { .. } | Self::ForeignColours { .. } => "wrong colour",
         }
+    }
+}
+
+impl From<Refusal> for Breach {
+    fn from(refusal: Refusal) -> Self {
+        let cause = match refusal {
+            Refusal::Ghost { .. } | Refusal::Faint { .. } => Cause::SeeThrough,
+            Refusal::Flat { .. } | Refusal::Shell { .. } => Cause::Flat,
+            Refusal::Pictures { .. } => Cause::Pictures,
+            Refusal::Pile { .. } => Cause::Pile,
+            Refusal::Cushion { .. } => Cause::Inflated,
+            Refusal::Mirrored { .. } | Refusal::Written { .. } => Cause::Writing,
+            Refusal::Subject { .. } => Cause::WrongSubject,
+            Refusal::Colour { .. } | Refusal::ForeignColours { .. } => Cause::WrongColour,
+        };
+        Self { cause, words: refusal.to_string() }
     }
 }
 

@@ -151,6 +151,7 @@ pub fn judged(ended: UnixMs) -> DuelState {
         ended,
         outcome: Outcome::Left,
         explanation: "the right one has no legs".to_owned(),
+        loss: None,
         left: change(1562.25),
         right: change(1437.75),
     }
@@ -191,7 +192,11 @@ pub fn competition(now: UnixMs) -> [(Key, Item); 8] {
         at: now,
         kind: TaskKind::Synthetic,
         prompt: Some("a red robot".to_owned()),
-        state: SubmissionState::Rejected { reason: "too few splats".to_owned(), verdict: None },
+        state: SubmissionState::Rejected {
+            reason: "too few splats".to_owned(),
+            verdict: None,
+            diagnosis: None,
+        },
         cooldown_secs: 870,
         rules: u64::MAX,
         thumbnail: Some(0),

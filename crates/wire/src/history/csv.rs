@@ -6,7 +6,8 @@ use super::MinerVerdict;
 use crate::v1::timestamp;
 
 /// The first line.
-pub const HEAD: &str = "number,time,task,verdict,cooldown_secs,score,alignment,iqa,lpips,ssim,models,rules,reason,prompt,picture\r\n";
+pub const HEAD: &str = "number,time,task,verdict,cooldown_secs,score,alignment,iqa,lpips,ssim,models,rules,reason,prompt,picture,\
+                        cause,flaw,remedy,duel,duel_outcome,duel_reason\r\n";
 
 /// The line of a verdict.
 pub fn line(past: &MinerVerdict) -> String {
@@ -17,12 +18,21 @@ pub fn line(past: &MinerVerdict) -> String {
         (Some(score), Some(of)) => format!("{score},{},{},{},{}", of.alignment, of.iqa, of.lpips, of.ssim),
         _ => ",,,,".to_owned(),
     };
+    let (diagnosis, duel) = (past.diagnosis.as_ref(), past.duel.as_ref());
+    // A spreadsheet would round the bare nonce to 15 digits.
+    let record = duel.map(|duel| format!("/duels/{}", duel.nonce));
     for text in [
         past.models.as_ref(),
         Some(&past.rules),
         past.reason.as_ref(),
         past.prompt.as_ref(),
         past.picture.as_ref(),
+        diagnosis.map(|diagnosis| &diagnosis.cause),
+        diagnosis.and_then(|diagnosis| diagnosis.flaw.as_ref()),
+        diagnosis.map(|diagnosis| &diagnosis.remedy),
+        record.as_ref(),
+        duel.map(|duel| &duel.outcome),
+        duel.and_then(|duel| duel.reason.as_ref()),
     ] {
         line.push(',');
         if let Some(text) = text {

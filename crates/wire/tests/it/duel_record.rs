@@ -61,6 +61,7 @@ fn duel() -> Duel {
             ended: now.plus_ms(90_500),
             outcome: Outcome::Left,
             explanation: "clean <1> vs noisy <2>".to_owned(),
+            loss: None,
             left: RatingChange { before: fresh, after: left },
             right: RatingChange { before: fresh, after: right },
         },
@@ -119,8 +120,17 @@ fn every_field_of_the_original_is_there_and_means_the_same() {
 #[test]
 fn what_is_ours_stands_beside_it() {
     let record = record();
-    let of_both =
-        ["explanation", "finish_time", "left", "prompt", "right", "slots", "task_type", "timestamp_nonce"];
+    let of_both = [
+        "explanation",
+        "finish_time",
+        "left",
+        "loss",
+        "prompt",
+        "right",
+        "slots",
+        "task_type",
+        "timestamp_nonce",
+    ];
     assert_eq!(names(&record), [&of_both[..], &["validator_hotkey", "winner"]].concat());
     let of_a_side = ["coldkey", "glicko_after", "glicko_before", "glicko_rd", "glicko_vol", "hotkey"];
     for (side, uid, score) in [("left", 248, 0.9), ("right", 251, 0.8)] {

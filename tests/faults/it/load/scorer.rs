@@ -36,7 +36,7 @@ impl Judge for Network {
             Ordering::Equal => Worst::Neither,
             Ordering::Greater => Worst::Second,
         };
-        Ok(Answer { worst, issues: String::new() })
+        Ok(Answer::new(worst, String::new()))
     }
 
     fn kind(&self) -> JudgeKind {

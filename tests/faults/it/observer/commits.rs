@@ -224,7 +224,7 @@ impl Observer {
                 self.expect("SB-5", is_provable, || format!("no consent is provable for {new:?}"));
                 ("SB-4", is_good && Some(verdict.score) == deserved && is_stored())
             }
-            SubmissionState::Rejected { reason, verdict } => {
+            SubmissionState::Rejected { reason, verdict, .. } => {
                 self.count("refused results");
                 let is_miners_fault = !is_good && (deserved.is_some() || make == Some(Make::Invalid));
                 let is_just =

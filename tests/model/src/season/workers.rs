@@ -126,12 +126,12 @@ impl Season {
         let qualities = duel.sides().map(|side| self.quality(duel.task, side.hotkey));
         let scores = duel.sides().map(|side| entry_score(&side.entry));
         let ruling = match duel.plain_outcome() {
-            Some((outcome, why)) => Ruling::Decided { outcome, explanation: why.to_owned() },
+            Some((outcome, why)) => Ruling::Decided { outcome, explanation: why.to_owned(), loss: None },
             None if is_silent => Ruling::Failed { reason: "the judge does not answer".to_owned() },
             None => {
                 let (outcome, calls) = self.judge.compare(&policy.judge, nonce.0, qualities, scores);
                 self.tally.judge_calls += calls;
-                Ruling::Decided { outcome, explanation: "rough edges".to_owned() }
+                Ruling::Decided { outcome, explanation: "rough edges".to_owned(), loss: None }
             }
         };
         let judging = self.judging();

@@ -160,7 +160,7 @@ fn time_stages(job: &ScoringJob, scorer: &mut Scorer) -> anyhow::Result<[f64; 4]
     let scored =
         sn17_jobs::measure_by_stage(job, RenderBudget::default(), &mut CpuRenderer, scorer, &mut stage_done)?;
     ensure!(matches!(scored.finding, Finding::Measured { .. }), "{:?}", scored.finding);
-    if let Some(refusal) = scored.remarks.refusal {
+    if let Some(refusal) = scored.remarks.refusal.map(|breach| breach.words) {
         let advice = "name a mesh and a prompt that pass in SN17_BENCH_MESH and SN17_BENCH_PROMPT";
         return Err(Missing(format!("mesh_to_score: scoring stopped early ({refusal}); {advice}")).into());
     }

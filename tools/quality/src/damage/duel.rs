@@ -43,12 +43,8 @@ impl Entrant {
             Self { change: String::new(), amount: 0.0, is_accepted: false, verdict: None, ranking: None };
         match finding {
             Finding::Measured { metrics, synthetic, models, .. } => {
-                let Assessment { score, fault, .. } = Assessment::new(
-                    &metrics,
-                    remarks.refusal.as_deref(),
-                    &policy.metrics,
-                    policy.submissions.threshold,
-                );
+                let Assessment { score, fault, .. } =
+                    Assessment::new(&metrics, &remarks, &policy.metrics, policy.submissions.threshold);
                 let verdict = Some(Verdict { score, metrics, synthetic, models });
                 Ok(Self {
                     is_accepted: fault.is_none(),

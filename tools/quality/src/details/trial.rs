@@ -5,6 +5,7 @@ use sn17_app::{LoadedPrompt, Scored};
 use sn17_core::acceptance::Assessment;
 use sn17_core::policy::Policy;
 use sn17_core::settle::Finding;
+use sn17_core::settle::Remarks;
 use sn17_core::state::Verdict;
 use sn17_render::{CpuRenderer, RenderBudget};
 use sn17_score::Scorer;
@@ -90,7 +91,7 @@ fn measured(Scored { finding, ranking, .. }: Scored) -> anyhow::Result<Measured>
     };
     let policy = Policy::default();
     let Assessment { score, fault, .. } =
-        Assessment::new(&metrics, None, &policy.metrics, policy.submissions.threshold);
+        Assessment::new(&metrics, &Remarks::default(), &policy.metrics, policy.submissions.threshold);
     Ok(Measured {
         verdict: Verdict { score, metrics, synthetic, models },
         is_accepted: fault.is_none(),

@@ -48,7 +48,7 @@ impl Judged {
         match finding {
             Finding::Measured { metrics, synthetic, models, .. } => {
                 let Assessment { score, fault, .. } =
-                    Assessment::new(&metrics, remarks.refusal.as_deref(), &policy.metrics, THRESHOLD);
+                    Assessment::new(&metrics, &remarks, &policy.metrics, THRESHOLD);
                 let accepted = fault.is_none().then_some(Verdict { score, metrics, synthetic, models });
                 Ok(Self { score, metrics, accepted, fault, previews, for_judge })
             }

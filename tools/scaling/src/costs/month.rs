@@ -163,8 +163,14 @@ fn schedules(operations: &[Operation], stack: &Stack, traffic: Traffic) -> f64 {
     // counts both clients' queues to find stranded messages.
     let own = S3_PUT.of(2.0) + S3_GET.of(1.0) + SQS_REQUEST.of(5.0) + WRITE_UNIT.of(1.0);
     let standings = per_million(operations, "note the standings of five miners") / 1e6 * grown / 5.0;
-    let a_sweep =
-        sweep.per_million() / 1e6 + READ_UNIT.of(sweep.read_units * (grown - 1.0)) + own + standings;
+    // Each miner's full record of earnings is rewritten once an hour. Their counter is read with the standings, and written hourly.
+    let counter = traffic.miners.min(1.0) * (READ_UNIT.of(12.0) + WRITE_UNIT.of(1.0));
+    let earnings = (traffic.miners * (READ_UNIT.of(2.0) + WRITE_UNIT.of(5.0)) + counter) / 60.0;
+    let a_sweep = sweep.per_million() / 1e6
+        + READ_UNIT.of(sweep.read_units * (grown - 1.0))
+        + own
+        + standings
+        + earnings;
     let chain = stack
         .functions
         .get("Chain")

@@ -1,6 +1,7 @@
 //! A competition's built-in judge compares what the scorer has measured.
 
 use sn17_app::{JudgeKind, Previews, Scored, Scorer, ScoringJob};
+use sn17_core::flaw::Flaw;
 use sn17_core::scoring::Metrics;
 use sn17_core::settle::Finding;
 use sn17_core::state::{Measurement, Ranking};
@@ -33,8 +34,14 @@ impl Scorer for Report {
         let appearance = Some(Appearance([[128, 128, 128, sharpness]; 4]));
         let likeness =
             Some(Likeness { geometry: [shape; 32], sketch, picture: u64::from(shape), sides, appearance });
-        let ranking =
-            Ranking { alignment: 1.0, agreement: 1.0, quality, damage: None, flaw: None, doubts: Vec::new() };
+        let ranking = Ranking {
+            alignment: 1.0,
+            agreement: 1.0,
+            quality,
+            damage: None,
+            flaw: Some(Flaw::Blurred),
+            doubts: Vec::new(),
+        };
         let [front, grid, neutral, turntable] = ["front", "grid", neutral, "turntable"].map(Bytes::from);
         Scored {
             for_judge: version.map(|version| Measurement { model_version: version.to_owned(), ranking }),
@@ -50,7 +57,7 @@ struct PrefersRight(JudgeKind);
 #[async_trait]
 impl Judge for PrefersRight {
     async fn ask(&self, _: &Question) -> Result<Answer, JudgeError> {
-        Ok(Answer { worst: Worst::First, issues: String::new() })
+        Ok(Answer::new(Worst::First, String::new()))
     }
 
     fn kind(&self) -> JudgeKind {
@@ -87,6 +94,19 @@ async fn duel(world: &World, kind: JudgeKind) -> Outcome {
 async fn measurements_replace_only_the_built_in_judge() {
     assert_eq!(duel(&scored([BETTER, WORSE]).await, JudgeKind::BuiltIn).await, Outcome::Left);
     assert_eq!(duel(&scored([BETTER, WORSE]).await, JudgeKind::Single).await, Outcome::Right);
+}
+
+#[tokio::test]
+async fn the_record_names_the_losers_values_flaw_and_remedy() {
+    let world = scored([BETTER, WORSE]).await;
+    duel(&world, JudgeKind::BuiltIn).await;
+    let loss = world.app.duel_record(NONCE).await.unwrap().unwrap().loss.unwrap();
+    let reason =
+        "has lower quality once flaws are counted, 0.40 against 0.60; largest flaw: a blurred surface";
+    assert_eq!(
+        [&loss.reason, &loss.diagnosis.cause, &loss.diagnosis.remedy],
+        [reason, "quality", Flaw::Blurred.remedy()]
+    );
 }
 
 #[tokio::test]

@@ -60,8 +60,8 @@ impl Miner {
                 Event::Failed(reason) => return eprintln!("   {name:<10} {}", printable(&reason)),
                 Event::Pulled(_)
                 | Event::Answered(..)
-                | Event::LateVerdict(_)
-                | Event::Duel(_)
+                | Event::LateVerdict(..)
+                | Event::Duel(..)
                 | Event::Waiting(_)
                 | Event::Alert(_) => return,
             };

@@ -14,6 +14,7 @@ use sn17_core::submit::staged_splat::{NO_UPLOAD, STAGED_SPLAT_HEADER, StagedSpla
 use sn17_core::{Hotkey, ss58};
 use sn17_teams::model::miner::IDENTITY_HEADER;
 use sn17_wire::dendrite::{HeaderError, VerifiedDendrite};
+use sn17_wire::diagnosis::REMEDY_HEADER;
 use sn17_wire::feedback::VERDICT_PENDING;
 use sn17_wire::originals::{BYTES_HEADER, TICKET_HEADER};
 use sn17_wire::synapse::{Feedback, SUCCESS, SubmitResultsReply};
@@ -122,12 +123,19 @@ async fn respond_with_verdict(
     let label = VerdictLabel(verdict_label(&answer.outcome));
     let message = status_message(&answer.outcome);
     let scored = verdict(&answer.outcome).copied();
+    let diagnosis = match &answer.outcome {
+        SubmitOutcome::Taken(state) => state.diagnosis(),
+        SubmitOutcome::Unchanged { .. } => None,
+    };
     let task = answer.task_id.parse().ok();
     let reply = reply_of(answer, server.app.policy().submissions.upstream_feedback);
     let mut response = respond(reply.render(caller, &message));
     response.extensions_mut().insert(label);
     if let Some(ticket) = ticket.and_then(|ticket| HeaderValue::try_from(ticket).ok()) {
         response.headers_mut().insert(TICKET_HEADER, ticket);
+    }
+    if let Some(remedy) = diagnosis.and_then(|diagnosis| HeaderValue::try_from(diagnosis.remedy()).ok()) {
+        response.headers_mut().insert(REMEDY_HEADER, remedy);
     }
     if let Some(Verdict { synthetic, models, .. }) = scored {
         response.headers_mut().insert(MODELS, HeaderValue::from_static(models.name()));

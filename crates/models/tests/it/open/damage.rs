@@ -65,7 +65,7 @@ fn fur_foliage_and_bark_are_accepted() {
 fn an_object_that_fits_only_the_modifiers_is_refused() {
     let (thing, near_miss) = (toy("a red wooden robot"), "a red wooden doll");
     with_scorer(|scorer| {
-        let refusal = scored(scorer, &thing, near_miss, false).remarks.refusal.unwrap();
+        let refusal = scored(scorer, &thing, near_miss, false).remarks.refusal.unwrap().words;
         assert!(refusal.starts_with("wrong subject: "), "{refusal}");
         for right in ["a red wooden robot", "a red wooden figure"] {
             assert!(accepted(scorer, &thing, right).is_some(), "{right}");

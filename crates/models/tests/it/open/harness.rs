@@ -5,6 +5,7 @@ use std::sync::{LazyLock, Mutex, PoisonError};
 
 use sn17_core::acceptance::Assessment;
 use sn17_core::scoring::{MetricRules, Metrics, PromptKind};
+use sn17_core::settle::Remarks;
 use sn17_models::open;
 use sn17_models::sets::{SetError, open_set};
 use sn17_render::{CpuRenderer, Framed, RenderBudget, Renderer as _, Surface, WHITE};
@@ -99,7 +100,12 @@ impl<'a> HandedIn<'a> {
         let (rules, calibration) =
             (MetricRules::default(), self.scorer.manifest().calibration.of(kind).unwrap());
         let metrics = Metrics::calibrated(&raw.to_views(), kind, calibration, &rules);
-        Assessment::new(&metrics, refusal.map(|refusal| refusal.to_string()).as_deref(), &rules, THRESHOLD)
+        Assessment::new(
+            &metrics,
+            &Remarks::default().with_refusal(refusal.map(Into::into)),
+            &rules,
+            THRESHOLD,
+        )
     }
 }
 

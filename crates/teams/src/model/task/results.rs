@@ -49,7 +49,7 @@ pub fn rejected(view: &View, id: TaskId, task: &Task) -> Vec<RejectedResult> {
 fn rejected_result(view: &View, id: TaskId, number: usize, holder: &Holder) -> Option<RejectedResult> {
     let (_, submission) = view.submission(id, &holder.hotkey)?;
     let (reason, verdict) = match submission.state.clone() {
-        SubmissionState::Rejected { reason, verdict } => (reason, verdict),
+        SubmissionState::Rejected { reason, verdict, .. } => (reason, verdict),
         // Only the log has the cause of a scoring failure.
         SubmissionState::Failed { .. } => ("it could not be scored".to_owned(), None),
         SubmissionState::Submitted { .. } | SubmissionState::Accepted(_) | SubmissionState::Empty => {
