@@ -279,8 +279,8 @@ fn the_demo_shows_tasks_a_refusal_a_duel_and_rewards() {
     assert_eq!(figures(duel, "careful", "→"), [1500.0, 350.0, 1662.0, 290.0], "{words}");
     assert_eq!(figures(duel, "careless", "→"), [1500.0, 350.0, 1338.0, 290.0], "{words}");
     // Rating, accepted results, reward and share. The refused result does not count, and no other task was answered.
-    assert_eq!(figures(rewards, "careful", "×"), [1662.0, 3.0, 4987.0, 79.0], "{words}");
-    assert_eq!(figures(rewards, "careless", "×"), [1338.0, 1.0, 1338.0, 21.0], "{words}");
+    assert_eq!(figures(rewards, "careful", "×"), [1662.0, 3.0, 4987.0, 100.0], "{words}");
+    assert_eq!(figures(rewards, "careless", "×"), [1338.0, 1.0, 1338.0, 0.0], "{words}");
 
     assert!(!words.contains("pending"), "every verdict is waited for: {words}");
     assert_eq!(words.contains("This is a debug build"), cfg!(debug_assertions), "{words}");

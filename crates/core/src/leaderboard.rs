@@ -42,11 +42,12 @@ impl Leaderboard {
         let row = |neuron: &Neuron| {
             let (_, record) = view.record(&neuron.hotkey)?;
             let accepted = record.accepted.count(now, &policy.rewards);
-            let reward = record.accepted.reward(record.rating.rating, now, &policy.rewards);
+            let rating = record.paid_rating(now, policy);
+            let reward = record.accepted.reward(rating, now, &policy.rewards);
             Some(Standings {
                 hotkey: neuron.hotkey,
                 uid: neuron.uid,
-                rating: record.rating.rating,
+                rating,
                 deviation: record.rating.deviation,
                 accepted: u32::try_from(accepted).unwrap_or(u32::MAX),
                 reward: if bans.covers(neuron) { 0.0 } else { reward },

@@ -1,6 +1,7 @@
 //! Registering and deregistering miners, and the figures that a miner is shown.
 
 pub mod activity;
+pub mod excuses;
 pub mod sessions;
 pub mod shortfalls;
 pub mod track_record;
@@ -34,11 +35,12 @@ pub struct Figures {
 impl Figures {
     /// The figures of a miner at `now`.
     pub fn of(session: &Session, record: &Record, now: UnixMs, policy: &Policy) -> Self {
+        let rating = record.paid_rating(now, policy);
         Self {
             average_score: record.average_score,
             accepted: record.accepted.count(now, &policy.rewards),
-            rating: record.rating.rating,
-            reward: record.accepted.reward(record.rating.rating, now, &policy.rewards),
+            rating,
+            reward: record.accepted.reward(rating, now, &policy.rewards),
             cooldown_until: session.cooldown_until,
         }
     }

@@ -315,6 +315,7 @@ impl Policy {
             fair_play: FairPlayRules::upstream(),
             prompts: PromptRules::UPSTREAM,
             weights: WeightRules { scheme: WeightScheme::RankCurve, ..WeightRules::default() },
+            incentives: IncentiveRules { excused_share: 0.0, ..IncentiveRules::default() },
             ..Self::default()
         }
     }

@@ -10,7 +10,7 @@ use crate::flaw::Flaw;
 use crate::judging::Likeness;
 use crate::ledger::Effect;
 use crate::load::slowdown::Slowdown;
-use crate::miner::shortfalls;
+use crate::miner::{excuses, shortfalls};
 use crate::policy::Policy;
 use crate::repeats::{self, Meaning, Profile};
 use crate::scoring::Metrics;
@@ -148,7 +148,7 @@ pub struct Settled {
 ///
 /// * An accepted result is added to the miner's window of accepted results and to its average score.
 /// * A rejected result adds the penalty to the cooldown, computed from the time of receipt. A task that the miner has
-///   got since is not affected (SB-3).
+///   got since is not affected (SB-3). If the prompt was a client's, the lost time is excused (RW-4).
 /// * A trick is rejected, and the reason names the trick. A repeat of a result that counts in the miner's window is rejected too, but
 ///   without a penalty (RW-1).
 /// * A failure to score has no consequence for the miner beyond the plain cooldown (SB-4).
@@ -184,6 +184,9 @@ pub fn settle(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<Opt
         (SubmissionState::Rejected { .. }, _, Some(session)) => {
             penalty_secs = policy.miners.penalty_secs;
             penalise(tx, hotkey, session, &submission, is_slowed);
+            if let Some(record) = record.filter(|_| excuses::applies(tx, &submission)) {
+                excuses::add(tx, hotkey, record, &submission, penalty_secs);
+            }
         }
         _ => {}
     }
@@ -332,6 +335,7 @@ fn credit(
     let last_synthetic = if is_from_future { now.secs() } else { last_synthetic };
     let received = if verdict.synthetic { submission.submitted_at.secs() } else { 0 };
     updated.last_synthetic = Some(last_synthetic.max(received));
+    updated.prune_excuses(now, policy);
     updated.accepted.accept(submission.submitted_at, record.pruning_time(now), &policy.rewards);
     updated.average_score = policy.rewards.average_after(record.average_score, verdict.score.min(1.0));
     tx.put_item(Key::Record(hotkey), Item::Record(updated));

@@ -386,6 +386,16 @@ pub struct Record {
     /// None if nobody knows.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_synthetic: Option<u64>,
+    /// The times that the miner has recently lost on clients' prompts, oldest first (RW-4). They do not overlap.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub excuses: Vec<Excuse>,
+}
+
+/// A time in which a miner could earn no results, in Unix seconds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Excuse {
+    pub from: u64,
+    pub until: u64,
 }
 
 impl Record {
@@ -399,6 +409,7 @@ impl Record {
             wins: 0,
             draws: 0,
             last_synthetic: Some(0),
+            excuses: Vec::new(),
         }
     }
 }

@@ -7,6 +7,7 @@ use serde::Serialize;
 use crate::cooldown::cooldown_until;
 use crate::diagnosis::Cause;
 use crate::ledger::{Effect, LoadSpec, Stored, View};
+use crate::miner::excuses;
 use crate::policy::Policy;
 use crate::state::{Assignment, Entry, Item, Key, Session, Submission, SubmissionState, Task, TaskKind};
 use crate::task::parts::{self, Part};
@@ -162,10 +163,15 @@ pub fn receive(tx: &mut Transaction<'_>, received: &ReceivedSubmission) -> Decis
     }
 
     let submission = new_submission(submit, assignment, first_state(submit, now, policy), now, policy);
-    let session = after_receipt(tx, received, session, assignment, &submission.state);
+    let (session, penalty_secs) = after_receipt(tx, received, session, assignment, &submission.state);
     let (mut history, mut task) = (None, None);
     if is_final {
-        tx.load_keys(assignment.kind.item(id))?;
+        let is_excused = excuses::applies(tx, &submission);
+        let record = is_excused.then_some(Key::Record(hotkey));
+        tx.load_keys(assignment.kind.item(id).into_iter().chain(record))?;
+        if let Some((_, record)) = is_excused.then(|| view.record(&hotkey)).flatten() {
+            excuses::add(tx, hotkey, record, &submission, penalty_secs);
+        }
         history = Some(verdicts::add(tx, hotkey, &submission, session.cooldown_until, &received.note)?);
         task = end_without_result(tx, hotkey, assignment, Some(&submission))?;
     }
@@ -182,7 +188,7 @@ pub fn receive(tx: &mut Transaction<'_>, received: &ReceivedSubmission) -> Decis
     Ok(Receipt { reply, ended: Some(assignment.clone()), task })
 }
 
-/// CD-2 and SB-2: the session after a submission. The cooldown is the plain one, with a penalty added for a refused
+/// CD-2 and SB-2: the session after a submission, and its penalty. The cooldown is the plain one, with a penalty added for a refused
 /// result or for too many empty ones. A valid signature removes one violation.
 fn after_receipt(
     tx: &Transaction<'_>,
@@ -190,7 +196,7 @@ fn after_receipt(
     session: &Session,
     assignment: &Assignment,
     state: &SubmissionState,
-) -> Session {
+) -> (Session, u64) {
     let (submit, now, policy) = (&received.submit, tx.now, tx.policy);
     let (passes, passes_at) = session.passes_at(now, policy);
     let (penalty_secs, passes) = match state {
@@ -203,14 +209,15 @@ fn after_receipt(
             (0, passes)
         }
     };
-    Session {
+    let session = Session {
         assignment: None,
         cooldown_until: cooldown_after(tx, received, session, assignment, penalty_secs),
         violations: session.violations.saturating_sub(u32::from(submit.signature_is_valid)),
         passes,
         passes_at,
         ..session.clone()
-    }
+    };
+    (session, penalty_secs)
 }
 
 /// CD-2 to CD-4: the end of the cooldown that a submission starts. A longer cooldown that is already running is not shortened.

@@ -9,6 +9,15 @@ use crate::policy::{WeightRules, WeightScheme};
 pub fn weights(rewards: &[f64], rules: &WeightRules) -> Vec<f64> {
     let is_paid = |reward: f64| reward.is_finite() && reward > rules.floor;
     let mut weights = match rules.scheme {
+        WeightScheme::FifthPower => {
+            // The power of a reward itself could overflow. Unlike `pow`, products are certain to keep the order.
+            let greatest = rewards.iter().copied().filter(|&reward| is_paid(reward)).fold(0.0, f64::max);
+            let power = |share: f64| share * share * share * share * share;
+            rewards
+                .iter()
+                .map(|&reward| if is_paid(reward) { power(reward / greatest) } else { 0.0 })
+                .collect()
+        }
         WeightScheme::Reward => {
             rewards.iter().map(|&reward| if is_paid(reward) { reward } else { 0.0 }).collect()
         }
@@ -77,12 +86,25 @@ mod tests {
         [weights[0] + weights[1], weights[weights.len() / 2 - 1], weights[weights.len() - 1]]
     }
 
+    #[test]
+    fn by_default_twice_the_reward_gets_32_times_the_weight() {
+        for unit in [1500.0, f64::MAX / 2.0] {
+            assert_eq!(weights(&[unit, 2.0 * unit], &WeightRules::default()), [1.0 / 33.0, 32.0 / 33.0]);
+        }
+    }
+
+    #[test]
+    fn by_default_two_poor_hotkeys_earn_less_than_one_average_miner() {
+        for miners in [10, 256] {
+            let [two_poor, average, _] = two_poor_average_and_best(miners, &WeightRules::default());
+            assert!(two_poor < average, "{miners} miners: {two_poor} against {average}");
+        }
+    }
+
     /// The settings and figures of "Paying for quality" in `docs/operators/competition.md`.
     #[test]
     fn a_steep_rank_curve_pays_two_poor_hotkeys_less_than_one_average_miner() {
         for (miners, curve_slope, documented) in [(10, 0.5, "0.59 2.27"), (256, 0.02, "0.36 1.84")] {
-            let [two_poor, _, best] = two_poor_average_and_best(miners, &WeightRules::default());
-            assert!(two_poor > best, "the default's limit: {two_poor} against {best}");
             let scheme = WeightScheme::RankCurve;
             let steep = WeightRules { scheme, curve_base: 0.0001, curve_slope, ..WeightRules::default() };
             let [two_poor, average, best] = two_poor_average_and_best(miners, &steep);
@@ -93,7 +115,9 @@ mod tests {
     #[test]
     fn the_floor_itself_earns_nothing() {
         assert_eq!(by_rank(&[5.0, 5.1]), [0.0, 1.0]);
-        assert_eq!(weights(&[5.0, 10.0, 30.0], &WeightRules::default()), [0.0, 0.25, 0.75]);
+        let proportional = WeightRules { scheme: WeightScheme::Reward, ..WeightRules::default() };
+        assert_eq!(weights(&[5.0, 10.0, 30.0], &proportional), [0.0, 0.25, 0.75]);
+        assert_eq!(weights(&[5.0, 5.1], &WeightRules::default()), [0.0, 1.0]);
         assert_eq!(weights(&[f64::NAN, f64::INFINITY, 0.0], &WeightRules::default()), [0.0; 3]);
         assert!(by_rank(&[]).is_empty());
     }
@@ -101,7 +125,7 @@ mod tests {
     proptest! {
         #[test]
         fn weights_are_a_share_and_follow_the_rewards(rewards in prop::collection::vec(0.0..1e6_f64, 1..200)) {
-            for scheme in [WeightScheme::Reward, WeightScheme::RankCurve] {
+            for scheme in [WeightScheme::FifthPower, WeightScheme::Reward, WeightScheme::RankCurve] {
                 let rules = WeightRules { scheme, ..WeightRules::default() };
                 let weights = weights(&rewards, &rules);
                 let sum: f64 = weights.iter().sum();

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::ValueEnum;
+use sn17_chain::weights::Weights;
 use sn17_chain::{Endpoint, EndpointError, Snapshot};
 use sn17_core::policy::{WeightRules, WeightScheme};
 use sn17_core::{UnixMs, ss58};
@@ -14,6 +15,7 @@ use sn17_environment::file::json_error;
 use sn17_wire::leaderboard::LeaderboardReply;
 
 use crate::inputs::read_text;
+use crate::limits::fitted;
 
 /// Time limit for the network's answer.
 const ANSWER_WITHIN: Duration = Duration::from_secs(20);
@@ -39,6 +41,8 @@ pub(crate) enum Scheme {
     /// Use the weights that the leaderboard already lists.
     #[default]
     Network,
+    /// Make each miner's weight proportional to the fifth power of its reward.
+    FifthPower,
     /// Make each miner's weight proportional to its reward.
     Reward,
     /// Derive each miner's weight from its rank, using the formula of 404-GEN's validator.
@@ -120,13 +124,14 @@ impl Board {
     }
 
     /// The weights by uid under a scheme, for the uids that miners have on the chain now. A miner that has left the
-    /// subnet gets nothing.
-    pub(crate) fn paid(&self, scheme: Scheme, snapshot: &Snapshot) -> anyhow::Result<Vec<(u16, f64)>> {
+    /// subnet gets nothing, and no miner gets more than the subnet's limit.
+    pub(crate) fn paid(&self, scheme: Scheme, snapshot: &Snapshot) -> anyhow::Result<Weights> {
         let rewards: Vec<f64> = self.reply.rows.iter().map(|row| row.reward).collect();
         let by =
             |scheme| sn17_core::weights::weights(&rewards, &WeightRules { scheme, ..WeightRules::default() });
         let weights = match scheme {
             Scheme::Network => self.reply.rows.iter().map(|row| row.weight).collect(),
+            Scheme::FifthPower => by(WeightScheme::FifthPower),
             Scheme::Reward => by(WeightScheme::Reward),
             Scheme::RankCurve => by(WeightScheme::RankCurve),
         };
@@ -138,7 +143,7 @@ impl Board {
             }
         }
         anyhow::ensure!(!paid.is_empty(), "nobody on the leaderboard has earned anything");
-        Ok(paid)
+        Ok(fitted(&paid, snapshot.subnet.max_weights_limit)?)
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod inputs;
 mod leaderboard;
+mod limits;
 mod output;
 mod set;
 mod timelock;

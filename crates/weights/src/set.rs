@@ -26,8 +26,8 @@ pub struct SetArgs {
     #[arg(long, value_name = "URL|FILE", env = "SN17_LEADERBOARD", hide_env_values = true)]
     leaderboard: Option<Source>,
     /// How to derive the miners' weights from --leaderboard. `network` uses the weights that the leaderboard already
-    /// lists. `reward` makes each miner's weight proportional to its reward. `rank-curve` computes each miner's weight
-    /// from its rank, as 404-GEN does.
+    /// lists. `fifth-power` and `reward` make each miner's weight proportional to the fifth power of its reward, or to
+    /// the reward itself. `rank-curve` computes each miner's weight from its rank, as 404-GEN does.
     #[arg(long, value_enum, default_value_t, requires = "leaderboard")]
     scheme: Scheme,
     /// The validator version number to send with the weights (Bittensor's `version_key`). The chain rejects the weights
@@ -56,7 +56,7 @@ impl SetArgs {
         now: UnixMs,
         mode: Mode,
     ) -> anyhow::Result<Call> {
-        let relative = match (&self.leaderboard, &self.weights) {
+        let weights = match (&self.leaderboard, &self.weights) {
             (Some(source), _) => {
                 let board = source.read(now).await?;
                 print(&board)?;
@@ -65,10 +65,9 @@ impl SetArgs {
                 }
                 board.paid(self.scheme, snapshot)?
             }
-            (None, Some(file)) => inputs::weights(file)?,
+            (None, Some(file)) => Weights::relative(&inputs::weights(file)?)?,
             (None, None) => anyhow::bail!("there are neither weights nor a leaderboard"),
         };
-        let weights = Weights::relative(&relative)?;
         let plan = weights::preflight(snapshot, hotkey, weights, self.version_key)
             .context("the chain would reject them")?;
         print(&plan)?;

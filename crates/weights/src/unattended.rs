@@ -2,7 +2,7 @@
 
 use anyhow::Context as _;
 use sn17_chain::sending::{Mode, Sender};
-use sn17_chain::weights::{self, Obstacle, Weights};
+use sn17_chain::weights::{self, Obstacle};
 use sn17_chain::{Metagraph, Settings};
 use sn17_core::UnixMs;
 use sn17_wire::leaderboard::LeaderboardReply;
@@ -31,8 +31,8 @@ impl Unattended {
         if let Some(warning) = snapshot.mechanisms_warning() {
             tracing::warn!("{warning}");
         }
-        let relative = Weights::relative(&board.paid(Scheme::Network, &snapshot)?)?;
-        let plan = match weights::preflight(&snapshot, &self.keypair.hotkey(), relative, self.version_key) {
+        let paid = board.paid(Scheme::Network, &snapshot)?;
+        let plan = match weights::preflight(&snapshot, &self.keypair.hotkey(), paid, self.version_key) {
             Err(Obstacle::TooFast { .. }) => return Ok(None),
             plan => plan.context("the chain would reject them (docs/operators/weights.md)")?,
         };

@@ -95,6 +95,20 @@ mod tests {
     }
 
     #[test]
+    fn a_named_scheme_of_weights_holds() {
+        use sn17_core::policy::WeightScheme::{FifthPower, RankCurve, Reward};
+        for (text, scheme) in [
+            (r#"{"weights": {"floor": 1}}"#, FifthPower),
+            (r#"{"weights": {"scheme": "reward"}}"#, Reward),
+            (r#"{"weights": {"scheme": "rank-curve"}}"#, RankCurve),
+            (r#"{"on_demand": {}}"#, Reward),
+            (r#"{"on_demand": {}, "weights": {"scheme": "fifth-power"}}"#, FifthPower),
+        ] {
+            assert_eq!(from_json(text).unwrap().weights.scheme, scheme, "{text}");
+        }
+    }
+
+    #[test]
     fn an_error_in_any_section_has_its_line() {
         for text in [
             "{\"on_demand\": {\n\"idle\": 1}}",

@@ -238,6 +238,7 @@ impl MinerEntry {
                 duels: self.duels,
                 wins: self.wins,
                 draws: self.draws,
+                excuses: Vec::new(),
             },
             history: History { points: points.map_err(wrong)? },
             cooldown_until: self.cooldown_until,

@@ -21,7 +21,8 @@ pub(crate) fn weights(input: &[u8]) -> bool {
     let by =
         |scheme| sn17_core::weights::weights(&rewards, &WeightRules { scheme, ..WeightRules::default() });
     let given = rows.iter().map(|row| row.weight).collect();
-    for shares in [given, by(WeightScheme::Reward), by(WeightScheme::RankCurve)] {
+    for shares in [given, by(WeightScheme::FifthPower), by(WeightScheme::Reward), by(WeightScheme::RankCurve)]
+    {
         assert_eq!(shares.len(), rows.len());
         let paid: Vec<(u16, f64)> = rows.iter().map(|row| row.uid).zip(shares).collect();
         if let Ok(Weights { uids, values }) = Weights::relative(&paid) {

@@ -18,7 +18,7 @@ use crate::roster::{current_owners, is_registered};
 
 /// The kind of the alert about a deduction.
 const DEDUCTION: &str = "poor_client_results";
-/// A smaller deduction is usually the noise of an honest miner's scores.
+/// With proportional weights, a smaller deduction is usually the noise of an honest miner's scores. Steeper weights need fewer points.
 const ALERT_POINTS_MIN: f64 = 50.0;
 
 impl App {
@@ -56,7 +56,8 @@ impl App {
         );
         let id = format!("{DEDUCTION}-{}", latest.0);
         let kind = DEDUCTION.to_owned();
-        Ok((points >= ALERT_POINTS_MIN).then_some(MinerAlert { id, time: latest.secs(), kind, message }))
+        let is_notable = points * self.policy.weights.scheme.exponent() >= ALERT_POINTS_MIN;
+        Ok(is_notable.then_some(MinerAlert { id, time: latest.secs(), kind, message }))
     }
 
     /// The thumbnail of a miner's verdict, WebP. None if it has none that everybody may see.

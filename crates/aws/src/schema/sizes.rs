@@ -9,15 +9,16 @@ use sn17_core::index::OpenPosition;
 use sn17_core::judging::{Appearance, Likeness, Sketch};
 use sn17_core::leaderboard::{Leaderboard, Standings};
 use sn17_core::ledger::{Contest, DecisionId, Effect, Stored};
+use sn17_core::miner::excuses::EXCUSES_MAX;
 use sn17_core::policy::Policy;
 use sn17_core::prompts::shelf::{PromptBatch, PromptShelf, SUBMISSIONS_MAX};
 use sn17_core::scoring::Metrics;
 use sn17_core::state::{
-    Assignment, Block, BorrowedTask, Clock, Delivery, Doubt, Duel, DuelNonce, DuelState, Entry, History,
-    Holder, Item, Key, KeyHash, LibraryAdmission, Loan, Measurement, ModelSet, Neuron, Origin, PastVerdict,
-    PendingDuel, Priority, Prompt, Queued, Ranking, RatingChange, RatingPoint, Record, Retention, Roster,
-    Schedule, Session, ShareName, Shared, Side, Submission, SubmissionState, Task, TaskKind, TaskRank,
-    TaskResult, TaskState, Thumbnail, Try, Verdict, VerdictPage, Webhook,
+    Assignment, Block, BorrowedTask, Clock, Delivery, Doubt, Duel, DuelNonce, DuelState, Entry, Excuse,
+    History, Holder, Item, Key, KeyHash, LibraryAdmission, Loan, Measurement, ModelSet, Neuron, Origin,
+    PastVerdict, PendingDuel, Priority, Prompt, Queued, Ranking, RatingChange, RatingPoint, Record,
+    Retention, Roster, Schedule, Session, ShareName, Shared, Side, Submission, SubmissionState, Task,
+    TaskKind, TaskRank, TaskResult, TaskState, Thumbnail, Try, Verdict, VerdictPage, Webhook,
 };
 use sn17_core::task::NewTask;
 use sn17_core::verdicts::{TEXT_BYTES_MAX, THUMBNAIL_BYTES_MAX};
@@ -191,7 +192,17 @@ fn record() -> Item {
     assert_eq!(accepted.accepted_secs().len(), rules.results_max);
     let (duels, wins, draws) = (u32::MAX, u32::MAX, u32::MAX);
     let last_synthetic = Some(LATE.secs());
-    Item::Record(Record { rating: RATING, average_score: LONG, accepted, duels, wins, draws, last_synthetic })
+    let excuses = vec![Excuse { from: LATE.secs(), until: LATE.secs() }; EXCUSES_MAX];
+    Item::Record(Record {
+        rating: RATING,
+        average_score: LONG,
+        accepted,
+        duels,
+        wins,
+        draws,
+        last_synthetic,
+        excuses,
+    })
 }
 
 fn roster() -> Item {
@@ -325,7 +336,7 @@ fn the_largest_items_are_as_documented() {
         (bytes(&Key::Task(task_id), task()), 97),
         (bytes(&Key::Submission(task_id, HOTKEY), submission()), 5),
         (bytes(&Key::Session(HOTKEY), session()), 3),
-        (bytes(&Key::Record(HOTKEY), record()), 13),
+        (bytes(&Key::Record(HOTKEY), record()), 16),
         (bytes(&Key::Roster, roster()), 60),
         (bytes(&Key::Duel(NONCE), duel()), 8),
         (bytes(&Key::History(HOTKEY), history()), 16),

@@ -139,7 +139,7 @@ impl Story {
         println!("\n4. Rewards: rating × results accepted in the last four hours");
         for row in self.standings().await?.rows {
             println!(
-                "   {:<10} {:.0} × {} ≈ {:.0}   {:>3.0} % of all rewards",
+                "   {:<10} {:.0} × {} ≈ {:.0}   {:>3.0} % of the weights",
                 self.name_of(&row.hotkey)?,
                 row.rating,
                 row.accepted,

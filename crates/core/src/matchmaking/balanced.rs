@@ -1,8 +1,8 @@
 //! Balanced pairing: every active miner has the same chance of a duel, whatever its rating, uid or past duels.
 //!
-//! The matchmaker takes a random sample of the miners. In most duels, two miners of the sample's upper or lower half by rating
-//! meet, because a close duel says more about both. Every miner has equally many possible opponents in its half, so an extreme
-//! rating does not keep a miner out of duels. The other duels ignore ratings, and so correct a lucky rating quickly.
+//! The matchmaker takes a random sample of the miners. An *open* pair ignores ratings, and so corrects a lucky rating quickly. If
+//! the policy has fewer open pairs, the other duels stay within the sample's upper or lower half by rating. Every miner has equally
+//! many possible opponents in its half, so an extreme rating does not keep a miner out of duels.
 //!
 //! The prompt is drawn first, like a synthetic task's. The matchmaker then searches for a nonce whose hash gives one of the
 //! possible pairs (DU-2). The prompt therefore says nothing about the pair to somebody who lacks the nonce (DU-3).

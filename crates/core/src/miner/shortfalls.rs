@@ -6,16 +6,21 @@
 //! * Every charge needs a *witness*, another owner's result of its usual quality. A witness supports only a few charges, so a
 //!   miner that brings a perfect object for its own hard prompt can hardly harm its rivals.
 //!
+//! A rejected or empty result falls short as far as a result can, because its lost time is [excused](super::excuses).
+//!
 //! A charge lowers the rating from the miner's next duel on: see [`crate::duel::rule`].
 
+use crate::miner::excuses;
 use crate::miner::track_record::{Charge, Testimony, TrackRecord, is_in_window};
 use crate::record::keys;
-use crate::state::{Task, TaskRank, TaskResult, TaskState};
+use crate::state::{Key, Task, TaskRank, TaskResult, TaskState};
 use crate::transaction::{Decision, Transaction};
 use crate::{Hotkey, TaskId, UnixMs};
 
 /// A timer can fire this much early, if two hosts' clocks differ.
 const CLOCK_MARGIN_SECS: u64 = 5;
+/// The same for every miner, so that one failure explains another.
+const FAILURE_SHORTFALL: f64 = 1.0;
 
 /// A result whose miner has a usual score.
 #[derive(Clone, Copy)]
@@ -31,11 +36,11 @@ struct Entrant {
 pub fn task_to_review(tx: &Transaction<'_>, id: TaskId) -> Decision<Option<Task>> {
     let task = tx.latest_task(id)?;
     let has_closed = |task: &&Task| task.has_closed(tx.now.plus_secs(CLOCK_MARGIN_SECS));
-    let has_rivals = |task: &&Task| matches!(task.state, TaskState::Success { .. }) && task.results.len() > 1;
+    let has_rivals = |task: &&Task| matches!(task.state, TaskState::Success { .. }) && task.holders.len() > 1;
     Ok(task.filter(has_closed).filter(has_rivals).filter(|_| charges_shortfalls(tx)).cloned())
 }
 
-fn charges_shortfalls(tx: &Transaction<'_>) -> bool {
+pub(super) fn charges_shortfalls(tx: &Transaction<'_>) -> bool {
     tx.policy.applies_incentives() && tx.policy.incentives.shortfall_cost > 0.0
 }
 
@@ -44,7 +49,8 @@ pub fn review_task(tx: &mut Transaction<'_>, id: TaskId, task: &Task) -> Decisio
     let Some(ended) = task.state.ended().filter(|ended| is_in_window(*ended, tx.now, tx.policy)) else {
         return Ok(());
     };
-    let entrants = entrants(tx, scores(task).collect())?;
+    let failures = failures(tx, id, task)?.into_iter().map(|hotkey| (hotkey, None));
+    let entrants = entrants(tx, scores(task).chain(failures).collect())?;
     for entrant in entrants.iter().filter(|entrant| !is_cleared(task, entrant.hotkey)) {
         charge(tx, id, ended, entrant, &entrants)?;
     }
@@ -64,7 +70,7 @@ pub(crate) fn review_late_result(
     if !charges_shortfalls(tx) || !has_succeeded_by(task, tx.now) || task.has_loan(&hotkey) {
         return Ok(());
     }
-    let entrants = entrants(tx, scores(task).chain([(hotkey, score)]).collect())?;
+    let entrants = entrants(tx, scores(task).chain([(hotkey, Some(score))]).collect())?;
     let reviews_both = is_slowed && task.results.len() == 1;
     for accused in entrants.iter().filter(|entrant| reviews_both || entrant.hotkey == hotkey) {
         charge(tx, id, tx.now, accused, &entrants)?;
@@ -85,19 +91,34 @@ fn has_succeeded_by(task: &Task, now: UnixMs) -> bool {
 }
 
 /// A validator's result was made by a miner of another network.
-fn scores(task: &Task) -> impl Iterator<Item = (Hotkey, f64)> {
+fn scores(task: &Task) -> impl Iterator<Item = (Hotkey, Option<f64>)> {
     let own = task.results.iter().filter(|result| !task.has_loan(&result.hotkey));
-    own.map(|result| (result.hotkey, result.score))
+    own.map(|result| (result.hotkey, Some(result.score)))
 }
 
-/// The smallest shortfall comes first.
-fn entrants(tx: &Transaction<'_>, scores: Vec<(Hotkey, f64)>) -> Decision<Vec<Entrant>> {
+/// The miners whose failure is excused. A failure after the task's end counts too, or a miner could avoid the charge by waiting.
+fn failures(tx: &Transaction<'_>, id: TaskId, task: &Task) -> Decision<Vec<Hotkey>> {
+    let has_no_result = |hotkey: &Hotkey| task.results.iter().all(|result| result.hotkey != *hotkey);
+    let others = task.holders.iter().map(|holder| holder.hotkey).filter(has_no_result);
+    let view = tx.load_keys(others.clone().map(|hotkey| Key::Submission(id, hotkey)))?;
+    let is_excused = |hotkey: &Hotkey| {
+        view.submission(id, hotkey).is_some_and(|(_, submission)| excuses::applies(tx, submission))
+    };
+    Ok(others.filter(is_excused).collect())
+}
+
+/// The smallest shortfall comes first. A failure has no score.
+fn entrants(tx: &Transaction<'_>, scores: Vec<(Hotkey, Option<f64>)>) -> Decision<Vec<Entrant>> {
+    if scores.len() < 2 {
+        return Ok(Vec::new());
+    }
     tx.prefetch(scores.iter().map(|(hotkey, _)| keys::track_record(*hotkey).name()))?;
     let mut entrants = Vec::new();
     for (hotkey, score) in scores {
         let TrackRecord { usual, owner, .. } = track_record(tx, hotkey)?;
-        let owner = owner.unwrap_or(hotkey);
-        entrants.extend(usual.map(|usual| Entrant { hotkey, owner, shortfall: usual.score - score }));
+        let Some(usual) = usual else { continue };
+        let shortfall = score.map_or(FAILURE_SHORTFALL, |score| usual.score - score);
+        entrants.push(Entrant { hotkey, owner: owner.unwrap_or(hotkey), shortfall });
     }
     entrants.sort_by(|a, b| a.shortfall.total_cmp(&b.shortfall));
     Ok(entrants)

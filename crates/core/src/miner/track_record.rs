@@ -96,7 +96,8 @@ impl TrackRecord {
         if self.deduction.duels <= record.duels { self.deduction.points } else { 0.0 }
     }
 
-    /// The share of the rating to deduct, so that the charged results earn nothing.
+    /// The share of the rating to deduct, so that the charged results earn no weight. The witnesses' budgets thus limit the harm to
+    /// a rival's weight, however steep the weights are.
     pub fn charged_share(&self, record: &Record, now: UnixMs, policy: &Policy) -> f64 {
         let rules = &policy.incentives;
         let accepted = u32::try_from(record.accepted.count(now, &policy.rewards)).unwrap_or(u32::MAX);
@@ -106,7 +107,8 @@ impl TrackRecord {
         }
         // A witness's budget assumes a full window, which a new, returning or slow miner does not have.
         let charged: f64 = by_witness.values().map(|share| share.min(rules.witness_pair_share)).sum();
-        (rules.shortfall_cost * charged).min(1.0)
+        let kept_weight = 1.0 - (rules.shortfall_cost * charged).min(1.0);
+        1.0 - libm::pow(kept_weight, policy.weights.scheme.exponent().recip())
     }
 
     pub fn note_duel_result(&mut self, latest: UsualWork, rules: &IncentiveRules) {

@@ -236,11 +236,23 @@ impl FairPlayRules {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum WeightScheme {
-    /// In proportion to the reward.
+    /// In proportion to the fifth power of the reward. Ratings stay far above zero, so the reward alone hardly pays for quality.
     #[default]
+    FifthPower,
+    /// In proportion to the reward.
     Reward,
     /// By rank alone, on a curve, as the original does.
     RankCurve,
+}
+
+impl WeightScheme {
+    /// The power of the reward that a weight follows. A rank follows no power, and counts as 1.
+    pub const fn exponent(self) -> f64 {
+        match self {
+            Self::FifthPower => 5.0,
+            Self::Reward | Self::RankCurve => 1.0,
+        }
+    }
 }
 
 /// The computation of weights. The defaults of the curve are the original validator's.
@@ -262,7 +274,7 @@ pub struct WeightRules {
 impl Default for WeightRules {
     fn default() -> Self {
         Self {
-            scheme: WeightScheme::Reward,
+            scheme: WeightScheme::default(),
             floor: 5.0,
             curve_base: 0.003,
             curve_span: 0.005,

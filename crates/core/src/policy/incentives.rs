@@ -26,12 +26,14 @@ pub struct IncentiveRules {
     pub usual_alpha: f64,
     /// How far a result for a client may score below its miner's usual score, beyond what the task's other results explain.
     pub shortfall_tolerance: f64,
-    /// How many accepted results' reward a result costs that falls short by twice the tolerance. 0 for none.
+    /// How many accepted results' weight a result costs that falls short by twice the tolerance. 0 for none.
     pub shortfall_cost: f64,
     /// One miner's results can be the evidence for charges on at most this share of a reward window's results.
     pub witness_share: f64,
-    /// One owner's evidence costs one miner at most this share of its results.
+    /// One owner's evidence costs one miner at most this share of its weight.
     pub witness_pair_share: f64,
+    /// At most this share of the reward window is excused after failures on clients' prompts. 0 for none.
+    pub excused_share: f64,
     /// A task waits longer after a first result that scores below this.
     pub weak_score: f64,
     /// A task waits longer after a first result that took fewer seconds than this, or half of its other miners' usual time.
@@ -47,7 +49,7 @@ pub struct IncentiveRules {
 impl Default for IncentiveRules {
     fn default() -> Self {
         Self {
-            open_pairs_share: 0.1,
+            open_pairs_share: 1.0,
             concealed_secs: 600,
             change_deviations: 3.25,
             changed_rating_deviation: 110.0,
@@ -58,6 +60,7 @@ impl Default for IncentiveRules {
             shortfall_cost: 1.0,
             witness_share: 0.1,
             witness_pair_share: 0.04,
+            excused_share: 0.5,
             weak_score: 0.8,
             fast_result_secs: 15,
             extra_wait_secs: 60,
@@ -79,6 +82,7 @@ pub(super) fn check(policy: &Policy) -> Result<(), PolicyError> {
         setting!(policy, incentives.weak_score),
     ];
     shares.into_iter().try_for_each(|share| share.within(0.0, 1.0))?;
+    setting!(policy, incentives.excused_share).within(0.0, 0.9)?;
     setting!(policy, incentives.shortfall_tolerance).within(0.001, 1.0)?;
     setting!(policy, incentives.shortfall_cost).within(0.0, 10.0)?;
     setting!(policy, incentives.change_deviations).at_least(1.0)?;

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::checks::setting;
-use super::{Policy, PolicyError, SECS_MAX};
+use super::{Policy, PolicyError, SECS_MAX, WeightScheme};
 
 /// How miners are chosen and waited for if they work only for clients.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
@@ -94,12 +94,14 @@ impl Policy {
     /// The policy `on-demand`, for miners whom the operator trusts. `docs/teams/generators.md` describes such a network.
     pub fn on_demand() -> Self {
         let mut policy = Self { on_demand: Some(OnDemandRules::default()), ..Self::default() };
-        let Self { miners, tasks, submissions, fair_play, .. } = &mut policy;
+        let Self { miners, tasks, submissions, fair_play, weights, .. } = &mut policy;
         (miners.cooldown_secs, miners.throttle_secs, miners.penalty_secs) = (0, 0, 0);
         (tasks.assignable_secs, tasks.deadline_secs, tasks.first_result_secs) = (3000, 3600, 600);
         // A generator would stand still while its miner waits for a verdict.
         submissions.wait_secs = 0;
         fair_play.pass_penalty_secs = 0;
+        // The number of results follows the clients' orders, and a power would give the busiest generator nearly everything.
+        weights.scheme = WeightScheme::Reward;
         policy
     }
 }

@@ -9,7 +9,12 @@ impl Policy {
     /// `docs/reference/policy.md` gives the reason for each number.
     pub fn small() -> Self {
         Self {
-            miners: MinerRules { cooldown_secs: 60, penalty_secs: 60, ..MinerRules::default() },
+            miners: MinerRules {
+                cooldown_secs: 60,
+                throttle_secs: 60,
+                penalty_secs: 60,
+                ..MinerRules::default()
+            },
             tasks: TaskRules {
                 copies: 2,
                 assignable_secs: 1500,

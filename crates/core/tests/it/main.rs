@@ -6,6 +6,7 @@ mod cluster;
 mod comparisons;
 mod duels;
 mod early_end;
+mod excuses;
 mod fair_play;
 mod ledger;
 mod lending;

@@ -42,9 +42,10 @@ fn du_5_every_miner_meets_miners_of_its_half_by_rating() {
 }
 
 #[test]
-fn an_open_pair_ignores_the_ratings() {
-    let pairs = pairs(|world| world.policy.incentives.open_pairs_share = 1.0);
-    assert!(pairs.iter().any(|[left, right]| left % 2 != right % 2), "{pairs:?}");
+fn by_default_a_pair_ignores_the_ratings() {
+    let pairs = pairs(|_| {});
+    // Each miner has four possible opponents in the other half, and three in its own.
+    assert!(pairs.iter().filter(|[left, right]| left % 2 != right % 2).count() > 40, "{pairs:?}");
 }
 
 #[test]

@@ -87,6 +87,10 @@ fn a_message_names_the_settings_with_their_values() {
             "duels.open_max is 512, below 540, which duels.per_minute 9 and duels.open_secs 3600 need",
         ),
         (r#"{"judge":{"score_lead_min":-0.5}}"#, "judge.score_lead_min is -0.5, below 0"),
+        (
+            r#"{"incentives":{"excused_share":0.91}}"#,
+            "incentives.excused_share is 0.91, not within 0 and 0.9",
+        ),
         (r#"{"weights":{"curve_base":0}}"#, "weights.curve_base is 0, not above 0"),
         (r#"{"lending":{"copies":0}}"#, "lending.copies is 0, not within 1 and 16"),
         (r#"{"gateways":{"retry_secs":0}}"#, "gateways.retry_secs is 0, below 1"),

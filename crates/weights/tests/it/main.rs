@@ -163,6 +163,8 @@ async fn a_leaderboard_becomes_weights_on_the_chain() {
     let by_rank = ["--send", "set", "--leaderboard", &url, "--scheme", "rank-curve"];
     let (succeeded, printed) = run(&node, &by_rank).await;
     assert!(succeeded, "{printed}");
+    let (succeeded, printed) = run(&node, &["set", "--leaderboard", &url, "--scheme", "fifth-power"]).await;
+    assert!(succeeded && printed.contains("  uid   2  65535\n  uid   1   2048\n"), "{printed}");
     let calls = node.submitted();
     let calls = calls.iter().map(|extrinsic| {
         let (signer, call) = signer_and_call(extrinsic);

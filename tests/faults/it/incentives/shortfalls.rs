@@ -57,6 +57,12 @@ async fn rw_2_neither_a_hard_prompt_nor_a_rivals_perfect_object_costs_anything()
 }
 
 #[tokio::test]
+async fn rw_2_rw_4_a_rejected_result_is_charged_unless_most_others_fail_too() {
+    assert_eq!(charge_of_first([0.3, 0.9, 0.9, 0.3]).await, "1.00");
+    assert_eq!(charge_of_first([0.3, 0.4, 0.5, 0.99]).await, "0.00");
+}
+
+#[tokio::test]
 async fn rw_2_a_second_timer_charges_nothing_more() {
     let network = established(&[0, 1]).await;
     let id = serve_client(&network, &[0.81, 0.9]).await;
@@ -113,6 +119,12 @@ async fn draw_duel(network: &Network) -> (f64, f64) {
     (left.after.rating, network.app.figures(network.hotkey(0)).await.unwrap().unwrap().rating)
 }
 
+/// The share of its weight that miner 0 keeps after such a duel.
+async fn weight_after_draw(network: &Network) -> String {
+    let (rating, paid) = draw_duel(network).await;
+    format!("{:.3}", (paid / rating).powi(5))
+}
+
 #[tokio::test]
 async fn rw_2_a_charged_result_earns_nothing_until_it_leaves_the_window() {
     let network =
@@ -122,9 +134,9 @@ async fn rw_2_a_charged_result_earns_nothing_until_it_leaves_the_window() {
     assert_eq!(draw_duel(&network).await, (1500.0, 1500.0));
     network.play_round(0.9).await;
     serve_client(&network, &[0.62, 0.9]).await;
-    assert_eq!(draw_duel(&network).await, (1500.0, 1200.0), "four of five results are paid");
+    assert_eq!(weight_after_draw(&network).await, "0.800", "four of five results are paid");
     let alert = network.app.deduction_alert(network.hotkey(0)).await.unwrap().unwrap();
-    assert!(alert.message.starts_with("300 points are deducted"), "{alert:?}");
+    assert!(alert.message.starts_with("65 points are deducted"), "{alert:?}");
 
     network.pass(4 * 3600);
     network.play_round(0.9).await;
@@ -136,5 +148,5 @@ async fn rw_2_a_charged_result_earns_nothing_until_it_leaves_the_window() {
 async fn rw_2_one_coldkey_costs_a_new_miner_at_most_four_percent_too() {
     let network = established(&[0, 1]).await;
     serve_client(&network, &[0.62, 0.9]).await;
-    assert_eq!(draw_duel(&network).await, (1500.0, 1440.0));
+    assert_eq!(weight_after_draw(&network).await, "0.960");
 }
