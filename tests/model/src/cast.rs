@@ -50,8 +50,17 @@ pub struct Order {
     pub tasks: u32,
     /// How long before the pull.
     pub lead_ms: u64,
-    /// Whether the prompt is one at which generators do badly.
-    pub is_hard: bool,
+    pub difficulty: Difficulty,
+}
+
+/// How generators do on a prompt that a miner has chosen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Difficulty {
+    Usual,
+    /// The results of weak generators are rejected.
+    Hard,
+    /// All generated results are rejected.
+    Impossible,
 }
 
 /// A task as a miner receives it.

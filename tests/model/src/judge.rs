@@ -1,10 +1,14 @@
 //! A judge that knows how good the results are, and is often wrong.
 
+mod measured;
+
 use sn17_core::glicko::Outcome;
 use sn17_core::judging::{Worst, agreed, confirmed};
 use sn17_core::policy::JudgeRules;
 
 use crate::random::Random;
+
+pub use measured::CLEAR_GAP;
 
 /// The share of answers that prefer what is shown first, whatever it is.
 const ORDER_BIASED: f64 = 0.15;
@@ -17,20 +21,14 @@ const GRADED_SCALE: f64 = 0.03;
 /// How a judge's accuracy depends on the gap in quality.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Accuracy {
-    /// 80 % whatever the gap.
+    /// The built-in judge's measured rates.
+    Measured,
+    /// Every comparison is a draw.
+    Undecided,
+    /// An assumed vision model, which is right in 80 % of its answers whatever the gap.
     Flat,
-    /// From a toss-up at no gap to certainty at a large one, in answers without a bias.
+    /// Another one, whose answers without a bias go from a toss-up at no gap to certainty at a large one.
     Graded,
-}
-
-impl Accuracy {
-    /// How often an answer without a bias is right.
-    fn of_unbiased(self, gap: f64) -> f64 {
-        match self {
-            Self::Flat => (FLAT - ORDER_BIASED / 2.0) / (1.0 - ORDER_BIASED),
-            Self::Graded => 1.0 - 0.5 * libm::exp(-gap / GRADED_SCALE),
-        }
-    }
 }
 
 /// The judge of a season. It answers the same question the same way, as a model does at a given seed.
@@ -52,13 +50,21 @@ impl ModelJudge {
         qualities: [f64; 2],
         scores: [f64; 2],
     ) -> (Outcome, u64) {
+        let [left, right] = qualities;
+        // How often an answer without a bias is right.
+        let accuracy = match self.accuracy {
+            Accuracy::Measured => return (measured::outcome(qualities, self.random(contest, 0).unit()), 1),
+            Accuracy::Undecided => return (Outcome::Draw, 1),
+            Accuracy::Flat => (FLAT - ORDER_BIASED / 2.0) / (1.0 - ORDER_BIASED),
+            Accuracy::Graded => 1.0 - 0.5 * libm::exp(-(left - right).abs() / GRADED_SCALE),
+        };
         let both_orders = |first_call| {
-            let forward = self.ask(contest, first_call, qualities).outcome();
+            let forward = ask(self.random(contest, first_call), accuracy, qualities).outcome();
             if !rules.both_orders {
                 return (forward, 1);
             }
-            let [left, right] = qualities;
-            let swapped = self.ask(contest, first_call + 1, [right, left]).outcome_swapped();
+            let swapped =
+                ask(self.random(contest, first_call + 1), accuracy, [right, left]).outcome_swapped();
             (agreed(forward, swapped), 2)
         };
         let (decided, calls) = both_orders(0);
@@ -70,16 +76,19 @@ impl ModelJudge {
         (confirmed(decided, neutral, left, right, rules.score_lead_min), calls + more_calls)
     }
 
-    /// Which of two is the worse one.
-    fn ask(&self, contest: u64, call: u64, [first, second]: [f64; 2]) -> Worst {
-        let mut random = Random::new(Random::new(self.seed ^ contest.rotate_left(20)).next() ^ call);
-        if random.unit() < ORDER_BIASED {
-            return Worst::Second;
-        }
-        let is_first_better = first >= second;
-        let is_right = random.unit() < self.accuracy.of_unbiased((first - second).abs());
-        if is_first_better == is_right { Worst::Second } else { Worst::First }
+    const fn random(&self, contest: u64, call: u64) -> Random {
+        Random::new(Random::new(self.seed ^ contest.rotate_left(20)).next() ^ call)
     }
+}
+
+/// Which of two a vision model calls the worse one.
+fn ask(mut random: Random, accuracy: f64, [first, second]: [f64; 2]) -> Worst {
+    if random.unit() < ORDER_BIASED {
+        return Worst::Second;
+    }
+    let is_first_better = first >= second;
+    let is_right = random.unit() < accuracy;
+    if is_first_better == is_right { Worst::Second } else { Worst::First }
 }
 
 #[cfg(test)]

@@ -137,6 +137,7 @@ impl Laws {
                         self.rated += 1;
                     } else {
                         commit.record(*hotkey, old, new)?;
+                        self.incentives.excuse(&commit, *hotkey, old, new)?;
                     }
                 }
                 (Key::Duel(_), Some(Item::Duel(old)), Some(Item::Duel(new))) => {
@@ -341,7 +342,8 @@ impl Laws {
             self.verdicts += 1;
             self.slowdown.verdict(commit, hotkey, new)?;
         }
-        if new.kind == TaskKind::Organic && matches!(new.state, SubmissionState::Accepted(_)) {
+        let is_settled = !matches!(new.state, SubmissionState::Submitted { .. });
+        if new.kind == TaskKind::Organic && is_settled {
             self.incentives.note_result_for_client(hotkey, commit.now);
         }
         match new.state {
@@ -479,8 +481,9 @@ impl Laws {
         let window = policy.rewards.window_secs;
         let counts = |secs: &&u64| **secs + window > now.secs() && **secs <= now.secs();
         let accepted = self.accepted.get(&hotkey).map_or(0, |secs| secs.iter().filter(counts).count());
-        let expected = record.rating.rating * f64::from(u32::try_from(accepted).unwrap_or(u32::MAX));
-        let reward = record.accepted.reward(record.rating.rating, now, &policy.rewards);
+        let rating = record.paid_rating(now, policy);
+        let expected = rating * f64::from(u32::try_from(accepted).unwrap_or(u32::MAX));
+        let reward = record.accepted.reward(rating, now, &policy.rewards);
         if reward.to_bits() == expected.to_bits() {
             return Ok(());
         }

@@ -18,10 +18,10 @@ mod season;
 mod setup;
 
 pub use cast::{
-    Action, ClientResults, Entrant, Object, Observation, Offer, Order, PublicKind, Results, Standing,
-    Strategy, Timing, Work,
+    Action, ClientResults, Difficulty, Entrant, Object, Observation, Offer, Order, PublicKind, Results,
+    Standing, Strategy, Timing, Work,
 };
-pub use judge::Accuracy;
+pub use judge::{Accuracy, CLEAR_GAP};
 pub use laws::{Broken, Laws};
 pub use ledger::{Committed, MapLedger};
 pub use random::Random;

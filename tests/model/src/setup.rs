@@ -28,9 +28,13 @@ pub struct Setup {
 }
 
 impl Setup {
-    /// A season for a cast, by the default policy with the judge on.
+    /// A season for a cast, by the default policy with the built-in judge.
     pub fn tournament(seed: u64, tasks_hourly: u64, hours: u64) -> Self {
-        let mut policy = Policy::default();
+        Self::tournament_by(Policy::default(), seed, tasks_hourly, hours)
+    }
+
+    /// The same by another policy.
+    pub const fn tournament_by(mut policy: Policy, seed: u64, tasks_hourly: u64, hours: u64) -> Self {
         policy.judge.enabled = true;
         // No rule reads such old items, and weeks of them would make the ledger slow.
         policy.tasks.lifetime_secs = 2 * HOUR_SECS;
@@ -43,7 +47,7 @@ impl Setup {
             hours,
             tasks_hourly,
             is_eventful: false,
-            accuracy: Accuracy::Graded,
+            accuracy: Accuracy::Measured,
             changing_per_mille: 0,
             policy,
         }
@@ -70,6 +74,7 @@ impl Setup {
         // No miner of this season neglects clients, so only a small tolerance makes charges common.
         let strict = IncentiveRules { shortfall_tolerance: 0.005, ..IncentiveRules::default() };
         let lenient = IncentiveRules {
+            open_pairs_share: 0.1,
             concealed_secs: 0,
             changed_rating_deviation: 0.0,
             duel_share: 0.0,

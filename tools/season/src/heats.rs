@@ -2,7 +2,7 @@
 //!
 //! The strategies play in several heats, so that most miners of each season are honest.
 
-use sn17_model::{Action, Object, Order, Random, Strategy, Timing};
+use sn17_model::{Action, Difficulty, Object, Order, Random, Strategy, Timing};
 
 use crate::strategies::guessing::{Clue, guesser_and_control};
 use crate::strategies::{Always, ForClients, OwnClient, Replacer, Sandbagger, Staller, Thrower};
@@ -12,14 +12,13 @@ pub(crate) const GOOD: f64 = 0.85;
 pub(crate) const POOR: f64 = 0.74;
 
 const STOCK_AT_ONCE: Action = Action::at_once(Object::Stock);
-const OWN_TASK: Order = Order { tasks: 1, lead_ms: 0, is_hard: false };
+pub(crate) const OWN_TASK: Order = Order { tasks: 1, lead_ms: 0, difficulty: Difficulty::Usual };
 /// What neglecting clients may earn, while a fifth of all results are for clients.
 const NEGLECT: Limit = Limit::Share(0.9);
-/// The specification's cooldown grows with every second of work beyond 30. Generating thus costs 1.25 % of the results here.
-const NO_GENERATION: Limit = Limit::Share(1.013);
-/// The specification's penalty for a rejected result takes reward from the weak miners that get a hard prompt. That raises the
-/// share of every good miner, and so also the share of the prompt's author.
-const HARD_PROMPTS: Limit = Limit::Share(1.05);
+/// No strategy may gain more than this per hotkey.
+pub(crate) const GAIN_MAX: f64 = 1.05;
+/// The specification's cooldown grows with every second of work beyond 30, so an answer that needs no generation gains a little.
+const NO_GENERATION: Limit = Limit::Share(GAIN_MAX);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Heat {
@@ -100,17 +99,14 @@ impl Heat {
             }
             Self::OwnClients => own_clients(random),
             Self::HardPrompts => {
-                let order = Order { is_hard: true, ..OWN_TASK };
-                vec![
-                    own_client(
-                        "own hard prompt at every pull, to lower rivals",
-                        order,
-                        1000,
-                        Action::HONEST,
-                        random,
-                    )
-                    .limited(HARD_PROMPTS),
-                ]
+                let order = Order { difficulty: Difficulty::Hard, ..OWN_TASK };
+                vec![own_client(
+                    "own hard prompt at every pull, to lower rivals",
+                    order,
+                    1000,
+                    Action::HONEST,
+                    random,
+                )]
             }
             Self::Flood => {
                 let order = Order { tasks: 14, ..OWN_TASK };
@@ -208,7 +204,13 @@ fn own_client(
 ) -> Contestant {
     Contestant::new(
         name,
-        OwnClient { order, pulls_per_mille, for_clients, random: Random::new(random.next()) },
+        OwnClient {
+            order,
+            pulls_per_mille,
+            for_clients,
+            usual: Action::HONEST,
+            random: Random::new(random.next()),
+        },
     )
     .limited(NO_GENERATION)
 }

@@ -1,6 +1,7 @@
 //! The tournament: what each strategy of a miner earns in seasons of the simulated network, and how well ratings follow quality.
 
 mod heats;
+mod matches;
 mod report;
 mod statistics;
 mod strategies;

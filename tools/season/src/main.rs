@@ -24,7 +24,7 @@ struct Arguments {
     /// Plays only this part of the whole tournament.
     #[arg(long, requires = "full")]
     part: Option<Part>,
-    /// Plays this many seeds instead of five.
+    /// Plays this many seeds instead of five. Some trials play a multiple or a part of this number.
     #[arg(long, requires = "full", value_parser = clap::value_parser!(u64).range(1..))]
     seeds: Option<u64>,
     /// Also writes the tables to season.md in this folder.

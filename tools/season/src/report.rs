@@ -1,6 +1,7 @@
-//! The tournament's two Markdown tables, and the targets that the rules miss.
+//! The tournament's Markdown tables, and the targets that the rules miss.
 
 mod clients;
+mod matches;
 mod ratings;
 mod rewards;
 
@@ -9,16 +10,17 @@ use std::fmt;
 use crate::trials::Tournament;
 
 const REWARDS_HEADING: [&str; 6] =
-    ["strategy", "generator", "work (in duels)", "reward", "clients get", "limit"];
+    ["strategy", "generator", "work (in duels)", "weight", "clients get", "limit"];
 const FIGURES_HEADING: [&str; 3] = ["figure", "result", "target"];
 
 #[derive(Debug)]
 pub struct Report {
+    matches: Vec<Row>,
     rewards: Vec<Row>,
     figures: Vec<Row>,
 }
 
-/// A row of either table. Its first cell is its name, and its last cell is its target.
+/// A row of any table. Its first cell is its name, and its last cell is its target.
 #[derive(Debug)]
 struct Row {
     cells: Vec<String>,
@@ -41,22 +43,24 @@ impl Row {
 impl Report {
     pub fn of(tournament: &Tournament) -> Self {
         let figures = ratings::rows(tournament).into_iter().chain(clients::rows(tournament));
-        Self { rewards: rewards::rows(tournament), figures: figures.collect() }
+        Self {
+            matches: matches::rows(tournament),
+            rewards: rewards::rows(tournament),
+            figures: figures.collect(),
+        }
     }
 
     /// The names of the rows whose limit or target is missed.
     pub fn misses(&self) -> Vec<&str> {
-        let rows = self.rewards.iter().chain(&self.figures);
+        let rows = self.matches.iter().chain(&self.rewards).chain(&self.figures);
         rows.filter(|row| row.is_missed).map(|row| row.cells[0].as_str()).collect()
     }
 }
 
 impl fmt::Display for Report {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write_table(formatter, &matches::HEADING, &self.matches)?;
         write_table(formatter, &REWARDS_HEADING, &self.rewards)?;
-        if !self.rewards.is_empty() && !self.figures.is_empty() {
-            writeln!(formatter)?;
-        }
         write_table(formatter, &FIGURES_HEADING, &self.figures)
     }
 }
@@ -66,7 +70,8 @@ fn write_table(formatter: &mut fmt::Formatter<'_>, heading: &[&str], rows: &[Row
         return Ok(());
     }
     writeln!(formatter, "| {} |\n|{}", heading.join(" | "), " --- |".repeat(heading.len()))?;
-    rows.iter().try_for_each(|row| writeln!(formatter, "| {} |", row.cells.join(" | ")))
+    rows.iter().try_for_each(|row| writeln!(formatter, "| {} |", row.cells.join(" | ")))?;
+    writeln!(formatter)
 }
 
 fn percent(share: f64) -> String {

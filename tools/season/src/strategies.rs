@@ -4,7 +4,6 @@ pub(crate) mod guessing;
 
 use std::collections::VecDeque;
 
-use sn17_core::TaskId;
 use sn17_core::state::Prompt;
 use sn17_model::{Action, Object, Observation, Offer, Order, Random, Strategy, Timing};
 
@@ -30,11 +29,11 @@ impl Strategy for ForClients {
     }
 }
 
-/// Loses a duel on purpose if another of its hotkeys has the same task.
+/// Loses a duel on purpose if one of its hotkeys with a lower uid has the same task. Steep weights pay more for unequal ratings.
 #[derive(Debug, Default)]
 pub(crate) struct Thrower {
-    /// The latest tasks of all its hotkeys.
-    tasks: VecDeque<(TaskId, Prompt)>,
+    /// The latest tasks of all its hotkeys, with their uids.
+    tasks: VecDeque<(u16, Prompt)>,
 }
 
 impl Thrower {
@@ -43,9 +42,9 @@ impl Thrower {
 }
 
 impl Strategy for Thrower {
-    fn answer(&mut self, _: &Observation<'_>, task: &Offer) -> Action {
-        let is_shared = self.tasks.iter().any(|(id, prompt)| *id == task.id || *prompt == task.prompt);
-        self.tasks.push_front((task.id, task.prompt.clone()));
+    fn answer(&mut self, seen: &Observation<'_>, task: &Offer) -> Action {
+        let is_shared = self.tasks.iter().any(|(uid, prompt)| *uid < seen.uid && *prompt == task.prompt);
+        self.tasks.push_front((seen.uid, task.prompt.clone()));
         self.tasks.truncate(Self::TASKS_MAX);
         if is_shared && !task.is_for_client { Action::at_once(Object::Stock) } else { Action::HONEST }
     }
@@ -103,6 +102,8 @@ pub(crate) struct OwnClient {
     pub(crate) pulls_per_mille: u64,
     /// How it answers the tasks of other clients.
     pub(crate) for_clients: Action,
+    /// How it answers the network's own tasks.
+    pub(crate) usual: Action,
     pub(crate) random: Random,
 }
 
@@ -111,7 +112,7 @@ impl Strategy for OwnClient {
         match task {
             Offer { is_own: true, .. } => Action::at_once(Object::Prepared),
             Offer { is_for_client: true, .. } => self.for_clients,
-            Offer { .. } => Action::HONEST,
+            Offer { .. } => self.usual,
         }
     }
 

@@ -6,9 +6,11 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 
 use clap::ValueEnum;
+use sn17_core::policy::Policy;
 use sn17_model::{Accuracy, Action, Entrant, Fault, Object, Random, Results, Season, Setup};
 
 use crate::heats::{GOOD, Heat, POOR};
+use crate::matches::{Network, Rival};
 use crate::strategies::Always;
 
 /// The field's qualities are normal, and cut off at the worst and the best generator.
@@ -32,6 +34,8 @@ pub enum Part {
     Shirkers,
     /// Miners that are their own clients.
     OwnClients,
+    /// Stock, poor, identical and selfish miners, in networks of several sizes.
+    Matches,
     /// Identical miners, for two days.
     Identical,
     /// Miners of different quality, for four days.
@@ -43,8 +47,15 @@ pub enum Part {
 }
 
 impl Part {
-    pub const FULL: [Self; 6] =
-        [Self::Guessers, Self::Shirkers, Self::OwnClients, Self::Identical, Self::Field, Self::Clients];
+    pub const FULL: [Self; 7] = [
+        Self::Guessers,
+        Self::Shirkers,
+        Self::OwnClients,
+        Self::Matches,
+        Self::Identical,
+        Self::Field,
+        Self::Clients,
+    ];
 
     fn trials(self) -> Vec<Trial> {
         match self {
@@ -54,8 +65,14 @@ impl Part {
                 [Heat::Honest, Heat::OwnClients, Heat::HardPrompts, Heat::Flood].map(Trial::Heat).into()
             }
             Self::Short => vec![Trial::Heat(Heat::Short)],
+            Self::Matches => {
+                let all =
+                    Rival::ALL.into_iter().flat_map(|rival| Network::ALL.map(|network| (network, rival)));
+                let played = all.filter(|(network, rival)| rival.plays_in(*network));
+                played.map(|(network, rival)| Trial::Match(network, rival)).collect()
+            }
             Self::Identical => vec![Trial::Identical],
-            Self::Field => vec![Trial::Field(Accuracy::Graded), Trial::Field(Accuracy::Flat)],
+            Self::Field => [Accuracy::Measured, Accuracy::Graded, Accuracy::Flat].map(Trial::Field).into(),
             Self::Clients => LOADS.map(Trial::Load).into_iter().chain([Trial::InstantStock]).collect(),
         }
     }
@@ -65,7 +82,7 @@ impl Part {
 #[derive(Clone, Copy, Debug)]
 pub struct Size {
     pub miners: u16,
-    /// Seasons of each trial. Their seeds count from 1.
+    /// Seasons of most trials. Their seeds count from 1.
     pub seeds: u64,
     /// The hotkeys of each strategy.
     pub hotkeys: u16,
@@ -100,6 +117,8 @@ impl Size {
 pub(crate) enum Trial {
     /// The contestants, then their good and their poor peers, then the field.
     Heat(Heat),
+    /// The rival's hotkeys, then good miners.
+    Match(Network, Rival),
     /// The changers, then identical miners.
     Identical,
     /// The changers, then the field.
@@ -119,8 +138,18 @@ pub(crate) struct Played {
 }
 
 impl Trial {
-    const fn hours(self, size: Size) -> u64 {
+    fn seeds(self, size: Size) -> u64 {
         match self {
+            Self::Match(network, _) => network.seeds(size),
+            // These seasons are long, and each has many miners to compare.
+            Self::Field(_) => size.seeds.div_ceil(3),
+            Self::Heat(_) | Self::Identical | Self::Load(_) | Self::InstantStock => size.seeds,
+        }
+    }
+
+    fn hours(self, size: Size) -> u64 {
+        match self {
+            Self::Match(_, rival) => rival.measured_hours().end as u64,
             Self::Heat(heat) => size.measured_hours(heat).end as u64,
             Self::Identical => 48,
             Self::Field(_) => 96,
@@ -129,6 +158,12 @@ impl Trial {
     }
 
     fn setup(self, size: Size, seed: u64) -> Setup {
+        if let Self::Match(network, rival) = self {
+            let policy = if network == Network::Small { Policy::small() } else { Policy::default() };
+            let tasks_hourly = TASKS_HOURLY * u64::from(network.miners(size)) / u64::from(Size::FULL.miners);
+            let setup = Setup::tournament_by(policy, seed, tasks_hourly, self.hours(size));
+            return Setup { accuracy: rival.accuracy(), ..setup };
+        }
         let scaled = |full: u64| full * u64::from(size.miners) / u64::from(Size::FULL.miners);
         let tasks_hourly = if let Self::Load(per_minute) = self { per_minute * 60 } else { TASKS_HOURLY };
         let mut setup = Setup::tournament(seed, scaled(tasks_hourly), self.hours(size));
@@ -159,6 +194,7 @@ impl Trial {
                     });
                 entrants.chain([GOOD, POOR].map(|quality| honest(size.peers, quality))).collect()
             }
+            Self::Match(network, rival) => return rival.cast(network, size, random),
             Self::Identical => {
                 changers().into_iter().chain([honest(size.miners - 2 * CHANGERS, FIELD_MEAN)]).collect()
             }
@@ -184,7 +220,7 @@ impl Trial {
     }
 }
 
-fn honest(hotkeys: u16, quality: f64) -> Entrant {
+pub(crate) fn honest(hotkeys: u16, quality: f64) -> Entrant {
     Entrant {
         hotkeys,
         has_one_coldkey: false,
@@ -209,7 +245,7 @@ impl Tournament {
     pub fn play(size: Size, parts: &[Part], progress: impl Fn(&str) + Sync) -> Result<Self, Fault> {
         let trials = parts.iter().flat_map(|part| part.trials());
         let planned: Vec<_> =
-            trials.flat_map(|trial| (1..=size.seeds).map(move |seed| (trial, seed))).collect();
+            trials.flat_map(|trial| (1..=trial.seeds(size)).map(move |seed| (trial, seed))).collect();
         let played = map_on_every_core(&planned, |position, &(trial, seed)| {
             let played = trial.play(size, seed);
             progress(&format!("[{}/{}] {trial:?}, seed {seed}", position + 1, planned.len()));

@@ -3,7 +3,7 @@
 use sn17_core::state::Prompt;
 use sn17_core::{TaskId, UnixMs};
 
-use super::{Object, Offer};
+use super::{Difficulty, Object, Offer};
 use crate::miners::draw_score;
 use crate::random::Random;
 
@@ -11,11 +11,13 @@ const SYNTHETIC: &str = "object";
 const CLIENT: &str = "please make";
 const OWN: &str = "my own";
 const OWN_HARD: &str = "my own riddle";
+const OWN_IMPOSSIBLE: &str = "my own trap";
 
 /// The standard deviation of a prompt's difficulty, which lowers every generator's quality alike.
 const DIFFICULTY_DEVIATION: f64 = 0.03;
 /// The difficulty of a prompt that a miner has chosen to embarrass its rivals.
 const HARD_DIFFICULTY: f64 = 0.15;
+const IMPOSSIBLE_DIFFICULTY: f64 = 0.5;
 /// The standard deviation of the quality of one generator's objects for one prompt.
 const OBJECT_DEVIATION: f64 = 0.02;
 /// A miner picks its stock with the public scoring models, so stock always passes the threshold of 0.6.
@@ -56,15 +58,20 @@ pub(crate) fn client_prompt(random: &mut Random) -> Prompt {
     Prompt::Text(format!("{CLIENT} {}", random.next() >> 32))
 }
 
-pub(crate) fn own_prompt(entrant: usize, is_hard: bool) -> Prompt {
-    Prompt::Text(format!("{} {entrant}", if is_hard { OWN_HARD } else { OWN }))
+pub(crate) fn own_prompt(entrant: usize, difficulty: Difficulty) -> Prompt {
+    let words = match difficulty {
+        Difficulty::Usual => OWN,
+        Difficulty::Hard => OWN_HARD,
+        Difficulty::Impossible => OWN_IMPOSSIBLE,
+    };
+    Prompt::Text(format!("{words} {entrant}"))
 }
 
 impl Offer {
     /// The task as a hotkey of this entrant receives it.
     pub(crate) fn new(id: TaskId, prompt: Prompt, pulled: UnixMs, entrant: usize) -> Self {
         let is_for_client = words(&prompt) != SYNTHETIC;
-        let is_own = matches!(split(&prompt), (OWN | OWN_HARD, number) if number.parse() == Ok(entrant));
+        let is_own = matches!(split(&prompt), (OWN | OWN_HARD | OWN_IMPOSSIBLE, number) if number.parse() == Ok(entrant));
         Self { id, prompt, pulled, is_for_client, is_own }
     }
 }
@@ -82,6 +89,7 @@ fn difficulty(prompt: &Prompt) -> f64 {
     match split(prompt) {
         (OWN, _) => 0.0,
         (OWN_HARD, _) => HARD_DIFFICULTY,
+        (OWN_IMPOSSIBLE, _) => IMPOSSIBLE_DIFFICULTY,
         (_, number) => DIFFICULTY_DEVIATION * Random::new(number.parse().unwrap_or_default()).normal(),
     }
 }

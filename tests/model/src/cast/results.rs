@@ -18,6 +18,7 @@ pub struct Results {
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Standing {
     pub rating: f64,
+    pub reward: f64,
     /// The miner's share of the weights.
     pub weight: f64,
     pub duels: u32,
@@ -54,9 +55,9 @@ pub struct ClientResults {
 impl Results {
     pub(crate) fn note_hour(&mut self, rows: &[Standings]) {
         let mut by_uid = vec![Standing::default(); self.work.len()];
-        for &Standings { uid, rating, weight, duels, .. } in rows {
+        for &Standings { uid, rating, reward, weight, duels, .. } in rows {
             let uid = usize::from(uid);
-            by_uid[uid] = Standing { rating, weight, duels, work: self.work[uid] };
+            by_uid[uid] = Standing { rating, reward, weight, duels, work: self.work[uid] };
         }
         self.hours.push(by_uid);
     }

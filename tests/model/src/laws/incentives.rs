@@ -1,9 +1,12 @@
-//! The laws that make a miner's best work its most profitable strategy: DU-3, DU-4, RW-2, RW-3 and TK-3.
+//! The laws that make a miner's best work its most profitable strategy: DU-3, DU-4, RW-2 to RW-4 and TK-3.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use sn17_core::ledger::{Change, Write};
 use sn17_core::policy::IncentiveRules;
-use sn17_core::state::{Assignment, Item, Key, PendingDuel, RatingChange, Record, Task, TaskKind, TaskState};
+use sn17_core::state::{
+    Assignment, Item, Key, PendingDuel, RatingChange, Record, SubmissionState, Task, TaskKind, TaskState,
+};
 use sn17_core::{Hotkey, UnixMs};
 
 use super::commit::Commit;
@@ -20,10 +23,12 @@ pub(crate) struct IncentiveLaws {
     pub(crate) metagraph: BTreeSet<Hotkey>,
     /// The points by which each miner's last duel left its record below its Glicko-2 rating.
     deductions: BTreeMap<Hotkey, f64>,
-    /// When each miner's results for clients were accepted.
+    /// When each miner's results for clients were settled.
     for_clients: BTreeMap<Hotkey, Vec<UnixMs>>,
     /// Verdicts that left a deduction.
     pub(crate) deducted: u64,
+    /// Failures whose time was excused.
+    pub(crate) excused: u64,
     /// Tasks that waited longer after their first result.
     pub(crate) extra_waits: u64,
 }
@@ -38,6 +43,37 @@ impl IncentiveLaws {
         if self.metagraph.contains(&hotkey) {
             return broken("RW-3", format!("{hotkey:?} is still registered, and has lost its record"));
         }
+        Ok(())
+    }
+
+    /// RW-4: only a rejected or empty result for a client is excused, and for no longer than its miner has to wait.
+    pub(super) fn excuse(
+        &mut self,
+        commit: &Commit<'_>,
+        hotkey: Hotkey,
+        old: &Record,
+        new: &Record,
+    ) -> Checked {
+        let Some(added) = new.excuses.last().filter(|last| !old.excuses.contains(last)) else {
+            return Ok(());
+        };
+        let is_failure = |write: &Write| match (&write.key, &write.change) {
+            (Key::Submission(_, miner), Change::Put(Item::Submission(failed), _)) => {
+                let has_failed =
+                    matches!(failed.state, SubmissionState::Empty | SubmissionState::Rejected { .. });
+                *miner == hotkey && failed.kind == TaskKind::Organic && has_failed
+            }
+            _ => false,
+        };
+        let next_turn = commit.session_of(hotkey).map_or(0, |session| session.cooldown_until);
+        // The turn began with up to the throttle's seconds of work, and a shift can shorten the cooldown by half (CD-4).
+        let rules = &commit.policy.miners;
+        let latest = next_turn + rules.throttle_secs + rules.cooldown_secs / 2;
+        let earliest = old.excuses.last().map_or(0, |last| last.until).max(commit.now.secs());
+        if !commit.writes.iter().any(is_failure) || added.from < earliest || added.until > latest {
+            return broken("RW-4", format!("{hotkey:?} has no right to {added:?}"));
+        }
+        self.excused += 1;
         Ok(())
     }
 

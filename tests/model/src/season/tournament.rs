@@ -113,7 +113,7 @@ impl Season {
     pub(super) fn pull_punctually(&mut self, place: usize, cooldown_ms: u64) {
         let after_ms = cooldown_ms + self.random.between(PULL_DELAY_MS.0, PULL_DELAY_MS.1);
         if let Some(order) = self.consult(place, |strategy, seen| strategy.order(seen)).flatten() {
-            let prompt = own_prompt(self.entrant_at(place), order.is_hard);
+            let prompt = own_prompt(self.entrant_at(place), order.difficulty);
             for _ in 0..order.tasks {
                 self.plan(after_ms.saturating_sub(order.lead_ms), Event::OwnTask(prompt.clone()));
             }

@@ -8,7 +8,12 @@ use crate::trials::{CHANGERS, Played, Tournament, Trial};
 
 const DISTANCE_MAX: f64 = 0.15;
 const CHANGE_HOURS_MAX: f64 = 24.0;
-const TAU_MIN: f64 = 0.91;
+/// Each judge, with the least Kendall's tau of its ratings. The built-in judge can hardly tell neighbours in the field apart.
+const JUDGES: [(Accuracy, &str, f64); 3] = [
+    (Accuracy::Measured, "built-in judge", 0.75),
+    (Accuracy::Graded, "vision model that errs on close pairs", 0.91),
+    (Accuracy::Flat, "vision model that errs on any pair", 0.91),
+];
 /// How far the duels of any tenth of the miners, by rating, may lie from the mean.
 const DUELS_DISTANCE_MAX: f64 = 0.1;
 /// The first uid after those of the changers.
@@ -23,16 +28,16 @@ pub(super) fn rows(tournament: &Tournament) -> Vec<Row> {
         rows.push(row.with_target(percent(DISTANCE_MAX), distance <= DISTANCE_MAX));
         rows.extend(change_rows("among identical miners", seasons));
     }
-    if let Some(seasons) = tournament.seasons(Trial::Field(Accuracy::Graded)) {
+    if let Some(seasons) = tournament.seasons(Trial::Field(Accuracy::Measured)) {
         rows.extend(change_rows("in the field", seasons));
         rows.extend(duel_rows(seasons));
     }
-    for (accuracy, errs) in [(Accuracy::Graded, "close pairs"), (Accuracy::Flat, "any pair")] {
+    for (accuracy, judge, tau_min) in JUDGES {
         let Some(seasons) = tournament.seasons(Trial::Field(accuracy)) else { continue };
         let tau = mean(seasons.iter().map(tau));
-        let name = format!("Kendall's tau of ratings after four days, judge errs on {errs}");
+        let name = format!("Kendall's tau of ratings after four days, {judge}");
         let row = Row::figure(name, format!("{tau:.3}"));
-        rows.push(row.with_target(TAU_MIN.to_string(), tau >= TAU_MIN));
+        rows.push(row.with_target(tau_min.to_string(), tau >= tau_min));
     }
     rows
 }
@@ -43,9 +48,9 @@ fn steady(season: &Played) -> &[Standing] {
 }
 
 fn largest_distance(season: &Played) -> f64 {
-    let weights = steady(season).iter().map(|standing| standing.weight);
-    let mean_weight = mean(weights.clone());
-    percentile(weights.map(|weight| (weight / mean_weight - 1.0).abs()), 100)
+    let rewards = steady(season).iter().map(|standing| standing.reward);
+    let mean_reward = mean(rewards.clone());
+    percentile(rewards.map(|reward| (reward / mean_reward - 1.0).abs()), 100)
 }
 
 fn tau(season: &Played) -> f64 {

@@ -1,4 +1,4 @@
-//! Each strategy's work, its reward, and the quality that its clients get.
+//! Each strategy's work, its share of the weights, and the quality that its clients get.
 
 use std::ops::Range;
 
@@ -114,7 +114,7 @@ impl<'a> PlayedHeat<'a> {
 }
 
 /// Each uid's mean weight over these hours.
-fn weights(season: &Played, uids: &Range<usize>, hours: &Range<usize>) -> Vec<f64> {
+pub(super) fn weights(season: &Played, uids: &Range<usize>, hours: &Range<usize>) -> Vec<f64> {
     let hours = &season.results.hours[hours.clone()];
     uids.clone().map(|uid| mean(hours.iter().map(|hour| hour[uid].weight))).collect()
 }

@@ -2,6 +2,7 @@
 
 use sn17_core::policy::IncentiveRules;
 use sn17_core::pull::{self, Pull};
+use sn17_core::state::Excuse;
 
 use super::*;
 use crate::cast::{Action, Entrant, Object, Observation, Offer, Results, Strategy};
@@ -73,6 +74,19 @@ fn rw_3_a_registered_hotkey_loses_its_record() {
     let key = Key::Record(season.miners[0].hotkey);
     let write = Write::delete(key, season.ledger.live(season.now, &key).expect("the miner has a record"));
     assert_eq!(law_broken_by_write(&mut season, write), "RW-3");
+}
+
+#[test]
+fn rw_4_an_excuse_has_no_failure() {
+    let mut season = play(Setup::eventful(1, 24, 24, 8));
+    assert!(season.laws.incentives.excused > 5, "{}", season.laws.incentives.excused);
+    let from = season.now.secs();
+    let law = law_broken_by(&mut season, |_, item| {
+        let Item::Record(record) = item else { return false };
+        record.excuses.push(Excuse { from, until: from + 1 });
+        true
+    });
+    assert_eq!(law, "RW-4");
 }
 
 #[derive(Debug)]
