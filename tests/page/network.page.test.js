@@ -132,6 +132,40 @@ describe("the page of a running network", { skip }, () => {
         assert.equal(await page.getByText("Last pull").count(), 0);
     });
 
+    test("a miner's page totals its losses, marks rejections and draws its earnings", async () => {
+        const page = await open();
+        const time = Math.floor(Date.now() / 3_600_000) * 3600;
+        const past = { time, task: "duel", prompt: PROMPT, picture: null, cooldown_secs: 300 };
+        const lost = {
+            ...past,
+            verdict: "accepted",
+            score: 0.8,
+            diagnosis: { summary: "low quality: no texture", remedy: "check it with `sn17 score`" },
+            duel: { nonce: 1, outcome: "lost", reason: PROMPT },
+        };
+        const diagnosis = { summary: "an invalid file", remedy: "convert it" };
+        const rejected = { ...past, verdict: "rejected", score: null, reason: "no splats", diagnosis };
+        const history = { verdicts: [rejected, lost, lost], next: null, alerts: [] };
+        await page.route(/\/v1\/miners\//, (route) => route.fulfill({ json: history }));
+        const earnings = [{ at: time, reward: 3000, weight: 0.25 }];
+        await page.route(/\/history$/, (route) => route.fulfill({ json: { duels: [], earnings } }));
+        await page.evaluate((hotkey) => location.assign(`#/miners/${hotkey}`), network.miner);
+
+        const losses = page.getByRole("region", { name: "Losses by cause" });
+        await losses.waitFor();
+        assert.deepEqual(await losses.getByRole("cell").allTextContents(), [
+            ...["low quality: no texture", "0", "2", "check it with sn17 score"],
+            ...["an invalid file", "1", "0", "convert it"],
+        ]);
+        await page.getByText(`Duel lost: it ${PROMPT}`).first().waitFor();
+        const mark = page.getByRole("img", { name: /The last 3 scores/ }).locator("rect.pale");
+        assert.ok(Number(await mark.getAttribute("height")) > 50, "a rejection without a score is visible");
+        await page.getByRole("img", { name: "Reward, at most 3K" }).waitFor();
+        await page.getByRole("img", { name: "Weight, at most 25 %" }).waitFor();
+        await expectNoBarriers(page, "a miner's losses");
+        await page.context().close();
+    });
+
     test("words become an object, which can be turned, compared, downloaded and deleted", async () => {
         const page = await open();
         await page.getByLabel("What should it be?").fill("a blue boat");

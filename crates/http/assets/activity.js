@@ -11,7 +11,7 @@ import { alarm, facts, modelsLabel } from "./parts.js";
  *     violations_allowed: number, generation_secs: number | null
  * }} Activity
  */
-/** @typedef {import("./parts.js").Verdict} Verdict */
+/** @typedef {import("./history.js").Past} Past */
 
 /** @type {Record<string, string>} */
 const STATES = {
@@ -25,6 +25,8 @@ const STATES = {
 const TREND_SCORES = 10;
 /** A new miner's few bars stay narrow. */
 const SLOTS_MIN = 30;
+/** The least height of a rejected result's solid bar, as a score. */
+const REJECTED_HEIGHT_MIN = 0.06;
 
 /** @param {Activity} activity */
 export function activityOf({
@@ -88,41 +90,67 @@ function problemOf(state) {
     }
 }
 
-/** @param {Verdict[]} verdicts the latest first */
+/** @param {Past[]} verdicts the latest first */
 export function scoreTrend(verdicts) {
-    const scored = verdicts.filter((verdict) => typeof verdict.score === "number").toReversed();
-    const [first, last] = [scored[0], scored.at(-1)];
+    const shown = verdicts.filter(({ verdict }) => ["accepted", "rejected"].includes(verdict)).toReversed();
+    const [first, last] = [shown[0], shown.at(-1)];
     if (!first || !last || first === last) {
         return null;
     }
-    const bars = scored.map(({ score, verdict, time }, slot) => ({
-        slot,
-        values: verdict === "accepted" ? [score ?? 0, 0] : [0, score ?? 0],
-        title: `${clock(time)}: ${verdict}, ${score?.toFixed(2)}`,
-    }));
+    const highest = Math.max(1, ...shown.map(({ score }) => score ?? 0));
     const chart = barChart({
-        title: `The last ${scored.length} scores`,
+        title: `The last ${shown.length} scores`,
         series: [
             { name: "accepted", tone: "good" },
+            { name: "lost a duel", tone: "warm" },
             { name: "rejected", tone: "bad" },
+            { tone: "pale" },
         ],
-        bars,
-        slots: Math.max(SLOTS_MIN, scored.length),
-        ends: [clock(first.time), scored.length < SLOTS_MIN ? "" : clock(last.time)],
+        bars: shown.map((past, slot) => ({ slot, values: heightsOf(past, highest), title: titleOf(past) })),
+        slots: Math.max(SLOTS_MIN, shown.length),
+        ends: [clock(first.time), shown.length < SLOTS_MIN ? "" : clock(last.time)],
         format: (score) => score.toFixed(2),
     });
+    return section("Score trend", trendOf(shown.filter(({ score }) => typeof score === "number")), chart);
+}
+
+/**
+ * A rejected result often scores 0, so a pale bar marks its place up to the top.
+ * @param {Past} past
+ * @param {number} highest
+ */
+function heightsOf({ verdict, score, duel }, highest) {
+    const height = score ?? 0;
+    if (verdict === "rejected") {
+        const solid = Math.max(height, REJECTED_HEIGHT_MIN);
+        return [0, 0, solid, highest - solid];
+    }
+    return duel?.outcome === "lost" ? [0, height] : [height];
+}
+
+/** @param {Past} past */
+function titleOf({ time, verdict, score, duel, diagnosis }) {
+    const parts = [verdict, score?.toFixed(2), duel && `duel ${duel.outcome}`, diagnosis?.summary];
+    return `${clock(time)}: ${parts.filter(Boolean).join(", ")}`;
+}
+
+/** @param {Past[]} scored the oldest first */
+function trendOf(scored) {
+    const last = scored.at(-1);
+    if (!last) {
+        return null;
+    }
     const [latest, earlier] = [scored.slice(-TREND_SCORES), scored.slice(-2 * TREND_SCORES, -TREND_SCORES)];
     const before = earlier.length > 0 && `, and the ${earlier.length} before them ${meanScore(earlier)}`;
-    const trend = aside(
+    return aside(
         `The last ${latest.length} scores average ${meanScore(latest)}`,
         before,
         ". ",
         modelsLabel(last.models),
     );
-    return section("Score trend", trend, chart);
 }
 
-/** @param {Verdict[]} verdicts */
+/** @param {Past[]} verdicts */
 function meanScore(verdicts) {
     return (verdicts.reduce((sum, { score }) => sum + (score ?? 0), 0) / verdicts.length).toFixed(2);
 }

@@ -3,7 +3,7 @@
 import { element, shape, span } from "./dom.js";
 import { count } from "./format.js";
 
-/** @typedef {{ name: string, tone: "good" | "faint" | "warm" | "bad" }} Series */
+/** @typedef {{ name?: string, tone: "good" | "faint" | "warm" | "bad" | "pale" }} Series one without a name is not in the legend */
 /** @typedef {{ slot: number, values: number[], title: string }} Bar the values are stacked, in the order of the series */
 /**
  * @typedef {{
@@ -38,7 +38,7 @@ export function barChart({ title, series, bars, slots, ends, format = count }) {
         shape("text", { x: WIDTH, y: HEIGHT - 4, "text-anchor": "end" }, ends[1]),
         drawn,
     );
-    const legend = series.length > 1 && series.map(({ name, tone }) => span(`key ${tone}`, name));
+    const legend = series.length > 1 && series.map(({ name, tone }) => name && span(`key ${tone}`, name));
     const caption = element("figcaption", {}, element("strong", {}, title), legend);
     return element("figure", { class: "chart bars" }, caption, svg);
 }

@@ -15,6 +15,7 @@ import {
     span,
 } from "./dom.js";
 import { ago, change } from "./format.js";
+import { withCode } from "./losses.js";
 import { facts, failure, loading, miner, modelsLabel, note } from "./parts.js";
 
 /**
@@ -26,7 +27,8 @@ import { facts, failure, loading, miner, modelsLabel, note } from "./parts.js";
 /**
  * @typedef {{
  *     finish_time: number, timestamp_nonce: number, slots: number, prompt: string,
- *     task_type: "text" | "image", winner: 0 | 1 | 2, explanation: string, left: Side, right: Side
+ *     task_type: "text" | "image", winner: 0 | 1 | 2, explanation: string, left: Side, right: Side,
+ *     loss?: { diagnosis: { remedy: string } }
  * }} Duel
  */
 /** @typedef {{ duels: Duel[], next: number | null }} Page */
@@ -84,7 +86,11 @@ async function showDuel(place, signal, nonce) {
         title,
         aside(outcome, ", judged ", ago(duel.finish_time), "."),
         block("duel-sides", sideOf(duel, "left"), sideOf(duel, "right")),
-        section("Why", span("reason", duel.explanation || "The judge gave no reason.")),
+        section(
+            "Why",
+            span("reason", duel.explanation || "The judge gave no reason."),
+            duel.loss && aside("Remedy for the loser: ", ...withCode(duel.loss.diagnosis.remedy), "."),
+        ),
         drawing(duel),
     );
 }

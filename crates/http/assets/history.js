@@ -3,12 +3,15 @@
 import { json } from "./api.js";
 import { aside, block, button, element, fill, link, paragraph, section, span } from "./dom.js";
 import { ago, count } from "./format.js";
+import { withCode } from "./losses.js";
 import { IS_ON_DEMAND } from "./network.js";
 import { attempts, modelsLabel, table, verdictCell, verdictTable } from "./parts.js";
 
 /**
  * @typedef {import("./parts.js").Verdict & {
- *     task: string, prompt: string | null, picture: string | null, cooldown_secs: number
+ *     task: string, prompt: string | null, picture: string | null, cooldown_secs: number,
+ *     diagnosis?: { summary: string, remedy: string },
+ *     duel?: { nonce: number, outcome: string, reason: string | null }
  * }} Past
  */
 /**
@@ -77,11 +80,23 @@ function row(past) {
     const { picture, prompt, score } = past;
     const settings = { class: "plate", src: picture, alt: "The result", width: 96, height: 96 };
     return [
-        verdictCell(past),
+        outcomeCell(past),
         picture ? element("img", settings) : "–",
         prompt === null ? span("soft", unsaid(past)) : span("reason", prompt),
         typeof score === "number" ? [score.toFixed(2), " ", modelsLabel(past.models)] : "–",
         ...(IS_ON_DEMAND ? [] : [`${count(past.cooldown_secs)} s`]),
         ago(past.time),
+    ];
+}
+
+/** The verdict, the end of its duel, and the remedy for a loss. @param {Past} past */
+function outcomeCell(past) {
+    const { duel, diagnosis } = past;
+    // The reason of a rejection is also why its duel was lost.
+    const whyLost = duel?.reason && !past.reason && `: it ${duel.reason}`;
+    return [
+        ...verdictCell(past),
+        duel && span("reason", link(`#/duels/${duel.nonce}`, `Duel ${duel.outcome}`), whyLost),
+        diagnosis && span("reason soft", "Remedy: ", ...withCode(diagnosis.remedy)),
     ];
 }

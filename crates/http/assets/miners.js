@@ -4,8 +4,10 @@ import { activityOf, scoreTrend } from "./activity.js";
 import { json } from "./api.js";
 import { outcomeOf, ratingChart } from "./chart.js";
 import { aside, bar, block, element, fill, heading, link, paragraph, rename, section, span } from "./dom.js";
+import { earningsOf } from "./earnings.js";
 import { ago, change, count, counted, percent } from "./format.js";
 import { alertsOf, resultsOf } from "./history.js";
+import { lossesOf } from "./losses.js";
 import { IS_ON_DEMAND, MAKER, MAKER_TITLE } from "./network.js";
 import { facts, loading, miner, minerNames, note, syntheticLabel, table } from "./parts.js";
 
@@ -124,8 +126,8 @@ async function showMiner(place, signal, hotkey) {
     const address = !IS_ON_DEMAND && element("p", { class: "hotkey" }, hotkey);
     fill(place, back, title, address, loading());
     const path = encodeURIComponent(hotkey);
-    /** @type {[Standings, { duels: Past[] }, History, History | null]} */
-    const [standings, { duels }, history, longer] = await Promise.all([
+    /** @type {[Standings, { duels: Past[], earnings?: import("./earnings.js").Sample[] }, History, History | null]} */
+    const [standings, { duels, earnings = [] }, history, longer] = await Promise.all([
         loadStandings(signal),
         json(`/leaderboard/${path}/history`, { signal }),
         json(`/v1/miners/${path}`, { signal }),
@@ -148,7 +150,9 @@ async function showMiner(place, signal, hotkey) {
         row && figures(row, standings),
         // They tell strangers of their cooldowns and registration. A generator's trouble is in the form.
         !IS_ON_DEMAND && alertsOf(`/v1/miners/${path}`, history),
+        longer && lossesOf(longer.verdicts),
         longer && scoreTrend(longer.verdicts),
+        earningsOf(earnings),
         section(
             IS_ON_DEMAND ? "The judge's rating" : "Rating",
             duels.length > 1

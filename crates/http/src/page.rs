@@ -83,6 +83,7 @@ const ASSETS: &[Asset] = assets![
     "dom.js",
     "downloads.js",
     "duels.js",
+    "earnings.js",
     "example.js",
     "file-name.js",
     "file-transfer.js",
@@ -107,6 +108,7 @@ const ASSETS: &[Asset] = assets![
     "list-tasks.js",
     "listing.js",
     "login.js",
+    "losses.js",
     "mesh-file.js",
     "mesh-tools.js",
     "miners.js",
@@ -240,7 +242,7 @@ mod tests {
 
     /// The page stays small enough for a slow connection. It is sent in gzip, at about 40 % of this size, and a view loads only
     /// its own modules.
-    const BYTES_MAX: usize = 575_000;
+    const BYTES_MAX: usize = 585_000;
 
     #[test]
     fn every_file_is_sent() {
