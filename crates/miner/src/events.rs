@@ -161,3 +161,6 @@ fn outcome_of(duel: &HistoryRow) -> &'static str {
         Ordering::Less => "lost",
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -59,7 +59,32 @@ fn push_text(line: &mut String, text: &str) {
 
 #[cfg(test)]
 mod tests {
+    use sn17_core::diagnosis::{Cause, Diagnosis, Loss};
+    use sn17_core::flaw::Flaw;
+    use sn17_core::state::{DuelNonce, PastVerdict, SubmissionState, TaskKind};
+    use sn17_core::verdicts::{DuelResult, Shown};
+
     use super::*;
+
+    #[test]
+    fn a_lost_duel_fills_the_last_columns() {
+        let nonce = DuelNonce(1_800_000_000_123_456);
+        let verdict = PastVerdict {
+            at: UnixMs(0),
+            kind: TaskKind::Duel(nonce),
+            prompt: None,
+            state: SubmissionState::Empty,
+            cooldown_secs: 300,
+            rules: 1,
+            thumbnail: None,
+        };
+        let diagnosis = Diagnosis { cause: Cause::Quality, flaw: Some(Flaw::Blurred) };
+        let duel = Some((nonce, DuelResult::Lost(Loss { diagnosis, reason: "=1+1".to_owned() })));
+        let line = line(&MinerVerdict::of("a miner", Shown { number: 0, verdict, is_withheld: false, duel }));
+        let remedy = Flaw::Blurred.remedy();
+        let end = format!(",\"quality\",\"blurred\",\"{remedy}\",\"/duels/{nonce}\",\"lost\",\"'=1+1\"\r\n");
+        assert!(line.ends_with(&end), "{line}");
+    }
 
     #[test]
     fn text_stays_text() {
