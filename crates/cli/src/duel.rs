@@ -13,6 +13,7 @@ use clap::Args;
 use sn17_app::{LoadedPrompt, Question};
 use sn17_core::duel::plain_outcome;
 use sn17_core::glicko::Outcome;
+use sn17_core::judging::{Answer, Worst};
 use sn17_core::policy::Policy;
 use sn17_environment::file::policy_file;
 use sn17_import::Up;
@@ -79,11 +80,11 @@ pub(crate) fn run(args: &DuelArgs) -> anyhow::Result<()> {
         let models = sn17_models::for_scoring(args.models.as_ref()).await?;
         let process = ScoringProcess::new(models, &policy, args.devices)?.quiet();
         let ready = process.start().await?;
-        let sides = [
+        let mut sides = [
             Side::score(&args.first, first, &prompt, &process, &policy).await?,
             Side::score(&args.second, second, &prompt, &process, &policy).await?,
         ];
-        let (outcome, reason) = verdict(&sides, prompt, process, &policy).await?;
+        let (outcome, reason) = verdict(&mut sides, prompt, process, &policy).await?;
         anyhow::Ok(Report {
             sides,
             outcome,
@@ -96,8 +97,9 @@ pub(crate) fn run(args: &DuelArgs) -> anyhow::Result<()> {
     if args.json { print_json(&report.json(&picture)) } else { print(&report.text(&picture, &policy)) }
 }
 
+/// Returns the outcome with its reason, and gives the loser the judge's diagnosis.
 async fn verdict(
-    [left, right]: &[Side; 2],
+    [left, right]: &mut [Side; 2],
     prompt: LoadedPrompt,
     process: ScoringProcess,
     policy: &Policy,
@@ -109,7 +111,11 @@ async fn verdict(
     let (first, second) = views.context("the scoring process returned no images")?;
     let question = Question { prompt, first, second, seed: 0 };
     let judge = BuiltInJudge::new(Arc::new(process), *policy);
-    Ok(decide(&judge, &question, [left.findings(), right.findings()], policy).await?)
+    let Answer { worst, issues, loss } =
+        decide(&judge, &question, [left.findings(), right.findings()], policy).await?;
+    let loser = if worst == Worst::First { left } else { right };
+    loser.diagnosis = loss.map(|loss| loss.diagnosis);
+    Ok((worst.outcome(), issues))
 }
 
 /// Fails before the models are loaded if the picture cannot be saved.

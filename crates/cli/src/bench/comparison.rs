@@ -78,7 +78,7 @@ impl Comparison<'_> {
             ranked: folder.read_json(row.number, Part::Ranking),
         });
         let (outcome, reason) = match decide(self.judge, &question, findings, self.policy).await {
-            Ok(answer) => answer,
+            Ok(answer) => (answer.worst.outcome(), answer.issues),
             Err(error @ JudgeError::Invalid(_)) => return Ok((None, error.to_string())),
             Err(error) => {
                 anyhow::bail!("{error}. {} Run the command again to resume", advice(error.trouble()))

@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use serde_json::{Value, json};
-use sn17_core::flaw::Flaw;
 use sn17_core::glicko::Outcome;
 use sn17_core::judging::ranking::CLEAR_DAMAGE;
 use sn17_core::policy::Policy;
@@ -70,12 +69,10 @@ impl Report {
             Some(at) => format!("{} wins: {}", self.sides[at].file, self.reason),
             None => format!("draw: {}", self.reason),
         });
-        for Side { file, rejection, flaw, .. } in &self.sides {
+        for side @ Side { file, rejection, flaw, .. } in &self.sides {
             lines.extend(rejection.iter().map(|reason| format!("{file} is rejected: {reason}")));
-            if let Some(flaw) = flaw {
-                lines.push(format!("largest flaw of {file}: {}", flaw.words()));
-                lines.push(format!("  remedy: {}", flaw.remedy()));
-            }
+            lines.extend(flaw.map(|flaw| format!("largest flaw of {file}: {}", flaw.words())));
+            lines.extend(side.remedy().map(|remedy| format!("remedy for {file}: {remedy}")));
         }
         if self.is_synthetic {
             lines.push("SYNTHETIC models have scored, so the verdict says nothing about quality.".to_owned());
@@ -103,9 +100,9 @@ impl Report {
             let mut members = json!({
                 "file": side.file,
                 "rejection": side.rejection,
+                "cause": side.diagnosis.map(|diagnosis| diagnosis.cause),
                 "flaw": side.flaw,
-                "flaw_description": side.flaw.map(Flaw::words),
-                "remedy": side.flaw.map(Flaw::remedy),
+                "remedy": side.remedy(),
             });
             for (name, value) in figures(side) {
                 members[name] = value.into();

@@ -6,6 +6,7 @@ use bytes::Bytes;
 use sha2::{Digest as _, Sha256};
 use sn17_app::{LoadedPrompt, Scored, Scorer};
 use sn17_core::acceptance::Assessment;
+use sn17_core::diagnosis::{Cause, Diagnosis};
 use sn17_core::flaw::Flaw;
 use sn17_core::judging::Likeness;
 use sn17_core::policy::Policy;
@@ -22,6 +23,8 @@ pub(super) struct Side {
     sha256: [u8; 32],
     /// `None` if the object is accepted.
     pub(super) rejection: Option<String>,
+    /// Why it is rejected, or has lost.
+    pub(super) diagnosis: Option<Diagnosis>,
     pub(super) verdict: Option<Verdict>,
     pub(super) ranking: Option<Ranking>,
     pub(super) likeness: Option<Likeness>,
@@ -43,7 +46,7 @@ impl Side {
         let side =
             Self { file: file.display().to_string(), sha256: Sha256::digest(&spz).into(), ..Self::default() };
         if let Err(error) = precheck::check_size(&spz, &policy.submissions) {
-            return Ok(Self { rejection: Some(error.to_string()), ..side });
+            return Ok(side.invalid(error.to_string()));
         }
         let job = precheck::job(&spz, prompt.clone(), policy.metrics, true);
         let Scored { finding, remarks, for_judge, previews, .. } = scorer.score(job).await;
@@ -54,6 +57,7 @@ impl Side {
                 let ranking = for_judge.map(|measurement| measurement.ranking);
                 Ok(Self {
                     rejection: assessment.reason(),
+                    diagnosis: assessment.diagnosis,
                     verdict: Some(Verdict { score: assessment.score, metrics, synthetic, models }),
                     flaw: ranking.as_ref().and_then(|ranking| ranking.flaw).or(remarks.flaw),
                     ranking,
@@ -62,7 +66,7 @@ impl Side {
                     ..side
                 })
             }
-            Finding::Invalid { reason } => Ok(Self { rejection: Some(reason), ..side }),
+            Finding::Invalid { reason } => Ok(side.invalid(reason)),
             Finding::Failed { reason } => {
                 anyhow::bail!(
                     "{} could not be scored: {reason}. After a timeout, raise --render-secs",
@@ -70,6 +74,14 @@ impl Side {
                 )
             }
         }
+    }
+
+    fn invalid(self, reason: String) -> Self {
+        Self { rejection: Some(reason), diagnosis: Some(Cause::InvalidFile.into()), ..self }
+    }
+
+    pub(super) fn remedy(&self) -> Option<&'static str> {
+        self.diagnosis.map(Diagnosis::remedy).or_else(|| self.flaw.map(Flaw::remedy))
     }
 
     pub(super) fn entry(&self) -> Entry {

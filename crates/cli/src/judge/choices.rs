@@ -96,7 +96,8 @@ impl Trial<'_> {
                 continue;
             };
             let begun = Instant::now();
-            let answer = compare(judge, &question).await;
+            let answer =
+                compare(judge, &question).await.map(|answer| (answer.worst.outcome(), answer.issues));
             agreement.seconds += begun.elapsed().as_secs_f64();
             let judged = self.judged(&pair, number, answer);
             tell(judged.verdict.word());

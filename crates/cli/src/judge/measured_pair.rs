@@ -1,12 +1,11 @@
 //! Decides between two measured objects, with a network's rules in a network's order.
 
 use sn17_app::{Judge, JudgeError, JudgeKind, Question};
-use sn17_core::glicko::Outcome;
-use sn17_core::judging::{FLAT_WINNER, Likeness, SAME_OBJECT, ranking, unless_card};
+use sn17_core::judging::{Answer, FLAT_WINNER, Likeness, SAME_OBJECT, ranking, unless_card};
 use sn17_core::policy::Policy;
 use sn17_core::state::{Ranking, Verdict};
 
-use super::question::compare;
+use super::question::{compare, drawn};
 
 /// What the scorer has found of one object.
 pub(crate) struct Findings {
@@ -16,24 +15,23 @@ pub(crate) struct Findings {
     pub(crate) ranked: Option<(Verdict, Ranking)>,
 }
 
-/// The outcome and its reason.
 pub(crate) async fn decide(
     judge: &dyn Judge,
     question: &Question,
     [left, right]: [Findings; 2],
     policy: &Policy,
-) -> Result<(Outcome, String), JudgeError> {
+) -> Result<Answer, JudgeError> {
     if left.likeness.zip(right.likeness).is_some_and(|(left, right)| left.looks_the_same(&right)) {
-        return Ok((Outcome::Draw, SAME_OBJECT.to_owned()));
+        return Ok(drawn(SAME_OBJECT));
     }
-    let (outcome, reason) = match (&left.ranked, &right.ranked) {
+    let answer = match (&left.ranked, &right.ranked) {
         (Some(first), Some(second)) if judge.kind() == JudgeKind::BuiltIn => {
-            let answer = ranking::judge([&first.0, &second.0], [Some(&first.1), Some(&second.1)], policy);
-            (answer.worst.outcome(), answer.issues)
+            ranking::judge([&first.0, &second.0], [Some(&first.1), Some(&second.1)], policy)
         }
         _ => compare(judge, question).await?,
     };
     let [left, right] = [left, right].map(|side| side.likeness.map(|likeness| likeness.sides));
+    let outcome = answer.worst.outcome();
     let stands = unless_card(outcome, left, right, policy.judge.sides_ratio_min) == outcome;
-    Ok(if stands { (outcome, reason) } else { (Outcome::Draw, FLAT_WINNER.to_owned()) })
+    Ok(if stands { answer } else { drawn(FLAT_WINNER) })
 }

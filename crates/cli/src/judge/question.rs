@@ -4,26 +4,28 @@ use std::path::Path;
 use std::time::Duration;
 
 use sn17_app::{Judge, JudgeError, JudgeKind, Question};
-use sn17_core::glicko::Outcome;
-use sn17_core::judging::{Answer, agreed};
+use sn17_core::judging::{Answer, Worst};
 use sn17_render::Frame;
 
 /// The longest pause that a rate limit gets, in seconds. Such limits are usually per minute.
 const PAUSE_SECS_MAX: u64 = 120;
 
 /// A judge that sees both objects at once is asked in both orders, since it favours one place.
-pub(super) async fn compare(judge: &dyn Judge, question: &Question) -> Result<(Outcome, String), JudgeError> {
-    let Answer { worst, issues, .. } = ask(judge, question).await?;
+pub(super) async fn compare(judge: &dyn Judge, question: &Question) -> Result<Answer, JudgeError> {
+    let answer = ask(judge, question).await?;
     if judge.kind() != JudgeKind::Pair {
-        return Ok((worst.outcome(), issues));
+        return Ok(answer);
     }
     let swapped = ask(judge, &question.swapped()).await?.worst.outcome_swapped();
-    let reason = if swapped == worst.outcome() {
-        issues
+    Ok(if swapped == answer.worst.outcome() {
+        answer
     } else {
-        "the judge's verdict depends on the order".to_owned()
-    };
-    Ok((agreed(worst.outcome(), swapped), reason))
+        drawn("the judge's verdict depends on the order")
+    })
+}
+
+pub(super) fn drawn(reason: &str) -> Answer {
+    Answer::new(Worst::Neither, reason.to_owned())
 }
 
 /// Asks, and once more if a rate limit wants a short pause.

@@ -48,7 +48,14 @@ fn a_blurred_copy_goes_to_the_judge() {
 fn a_rejected_object_loses_and_no_picture_is_overwritten() {
     let user = user_with_copy(|robot| Splats { opacities: vec![-12.0; robot.len()], ..robot.clone() });
     user.write("duel.png", "mine");
-    let words = ["robot.spz wins", "copy.spz is rejected", "transparent", "SYNTHETIC", "picture: duel-2.png"];
+    let words = [
+        "robot.spz wins",
+        "copy.spz is rejected",
+        "transparent",
+        "remedy for copy.spz",
+        "SYNTHETIC",
+        "picture: duel-2.png",
+    ];
     user.is_told(&format!("duel copy.spz robot.spz {OPTIONS} --policy any.json"), 0, &words);
     assert_eq!(user.read_text("duel.png"), "mine");
     assert!(user.read("duel-2.png").starts_with(b"\x89PNG"));
