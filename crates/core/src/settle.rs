@@ -74,6 +74,9 @@ pub struct Remarks {
     /// synthetic too, but its caller has chosen the score.
     #[serde(default)]
     pub is_placeholder: bool,
+    /// Whether the prompt is a text that names nothing that the models know. The alignment is then not measured, and is 0.
+    #[serde(default)]
+    pub is_unchecked: bool,
 }
 
 impl Remarks {

@@ -27,7 +27,8 @@ impl Ranking {
     }
 
     fn lacks_colour_of(&self, other: &Self) -> bool {
-        let has_wrong_colour = |ranking: &Self| ranking.doubts.iter().any(|doubt| *doubt != Doubt::WeakMatch);
+        let is_of_colour = |doubt: &Doubt| matches!(doubt, Doubt::MissingColour(_) | Doubt::ForeignColours);
+        let has_wrong_colour = |ranking: &Self| ranking.doubts.iter().any(is_of_colour);
         has_wrong_colour(self) && !has_wrong_colour(other)
     }
 

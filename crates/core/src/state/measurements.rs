@@ -41,6 +41,8 @@ pub enum Doubt {
     ForeignColours,
     /// The alignment is just high enough for acceptance.
     WeakMatch,
+    /// The prompt names nothing that the models know, so the result is not compared with it.
+    Unchecked,
 }
 
 impl Doubt {
@@ -48,7 +50,7 @@ impl Doubt {
     pub const fn code(&self) -> &'static str {
         match self {
             Self::MissingColour(_) | Self::ForeignColours => "wrong_colour",
-            Self::WeakMatch => "doubtful_match",
+            Self::WeakMatch | Self::Unchecked => "doubtful_match",
         }
     }
 
@@ -60,6 +62,11 @@ impl Doubt {
             Self::ForeignColours => "the result's main colours are not in the prompt image".to_owned(),
             Self::WeakMatch => {
                 "the result matches the prompt only weakly, and may show something else".to_owned()
+            }
+            Self::Unchecked => {
+                "the prompt could not be checked, so the result may show something else; name an object, in a widely used \
+                 language"
+                    .to_owned()
             }
         }
     }
