@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use sn17_app::{Scored, ScoringJob};
-use sn17_core::acceptance::Assessment;
+use sn17_core::acceptance::{Assessment, UNCHECKED};
 use sn17_core::diagnosis::Diagnosis;
 use sn17_core::flaw::Flaw;
 use sn17_core::policy::{SubmissionRules, TaskRules};
@@ -91,6 +91,7 @@ pub(crate) fn run(args: &ScoreArgs) -> anyhow::Result<()> {
             anyhow::bail!("`{}` cannot be scored: {reason}", args.file.display())
         }
     };
+    anyhow::ensure!(args.on_demand || !remarks.prevents_verdict(), UNCHECKED);
     let threshold = SubmissionRules::default().threshold;
     let assessment = Assessment::new(&metrics, &remarks, &rules, threshold);
     let (score, reason) = (assessment.score, assessment.reason());
@@ -123,7 +124,8 @@ pub(crate) fn run(args: &ScoreArgs) -> anyhow::Result<()> {
         println!("{result}");
         return Ok(());
     }
-    println!("alignment  {alignment:.4}");
+    let note = if remarks.is_unchecked { "  not measured: the prompt cannot be checked" } else { "" };
+    println!("alignment  {alignment:.4}{note}");
     println!("iqa        {iqa:.4}");
     println!("lpips      {lpips:.4}");
     println!("ssim       {ssim:.4}");

@@ -11,6 +11,10 @@ use crate::verdicts::beginning;
 /// into a miner's history.
 pub const REFUSAL_BYTES_MAX: usize = 200;
 
+/// Why a competition scores no result for an [unchecked](Remarks::is_unchecked) prompt. Stored submissions are
+/// [recognised](crate::state::SubmissionState::is_unchecked) by this text.
+pub const UNCHECKED: &str = "the prompt cannot be checked; name an object, in a widely used language";
+
 /// A rule that an object breaks, so that it is rejected whatever its metrics are.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Breach {
@@ -35,7 +39,11 @@ pub struct Assessment {
 
 impl Assessment {
     /// Assesses a result. One with a [refusal](Remarks::refusal) is rejected whatever the threshold and the weights are.
+    ///
+    /// If the prompt is [unchecked](Remarks::is_unchecked), the other metrics decide. A competition
+    /// [gives no verdict](Remarks::prevents_verdict) instead.
     pub fn new(metrics: &Metrics, remarks: &Remarks, rules: &MetricRules, threshold: f64) -> Self {
+        let rules = &if remarks.is_unchecked { without_alignment(rules) } else { *rules };
         let (score, found) = if let Some(Breach { cause, words }) = &remarks.refusal {
             (0.0, Some((*cause, beginning(words, REFUSAL_BYTES_MAX))))
         } else {
@@ -58,6 +66,20 @@ impl Assessment {
             return Some(fault.clone());
         }
         Some(format!("the score {score:.3} is below the threshold {threshold}; {fault}"))
+    }
+}
+
+/// The rules by which the other metrics share the alignment's weight.
+fn without_alignment(rules: &MetricRules) -> MetricRules {
+    let others = rules.iqa_weight + rules.ssim_weight + rules.lpips_weight;
+    let scale = if others > 0.0 { 1.0 + rules.alignment_weight / others } else { 1.0 };
+    MetricRules {
+        iqa_weight: scale * rules.iqa_weight,
+        ssim_weight: scale * rules.ssim_weight,
+        lpips_weight: scale * rules.lpips_weight,
+        alignment_weight: 0.0,
+        alignment_min: 0.0,
+        ..*rules
     }
 }
 
@@ -169,6 +191,15 @@ mod tests {
         }
         assert_eq!(fault(metrics(0.9, 0.5), 0.6), "", "what was asked for is enough");
         assert_eq!(fault(metrics(0.69, 0.95), 0.9), "");
+    }
+
+    #[test]
+    fn without_an_alignment_the_other_metrics_decide() {
+        let (remarks, rules) = (Remarks { is_unchecked: true, ..Remarks::default() }, MetricRules::default());
+        let assess = |iqa| Assessment::new(&metrics(0.0, iqa), &remarks, &rules, 0.6);
+        assert_eq!(format!("{:.3}", assess(1.0).score), "1.000");
+        assert_eq!(assess(0.58).fault, None);
+        assert_eq!(assess(0.57).fault.as_deref(), Some("low quality: 0.57, at least 0.58 is needed"));
     }
 
     #[test]

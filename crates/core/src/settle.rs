@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::acceptance::{Assessment, Breach};
+use crate::acceptance::{Assessment, Breach, UNCHECKED};
 use crate::clock_jumps::rollback_ms;
 use crate::cooldown::cooldown_until;
 use crate::diagnosis::Cause;
@@ -80,6 +80,11 @@ pub struct Remarks {
 }
 
 impl Remarks {
+    /// Whether a competition neither accepts nor rejects the result: its prompt is unchecked, and it is no trick.
+    pub const fn prevents_verdict(&self) -> bool {
+        self.is_unchecked && self.refusal.is_none()
+    }
+
     /// These remarks with another [`Remarks::refusal`].
     #[must_use]
     pub fn with_refusal(mut self, refusal: Option<Breach>) -> Self {
@@ -155,6 +160,7 @@ pub struct Settled {
 /// * A trick is rejected, and the reason names the trick. A repeat of a result that counts in the miner's window is rejected too, but
 ///   without a penalty (RW-1).
 /// * A failure to score has no consequence for the miner beyond the plain cooldown (SB-4).
+/// * In a competition, a prompt that cannot be checked fails its task or voids its duel, and the miner's turn is excused (RW-4).
 pub fn settle(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<Option<Settled>> {
     let Settlement { task: id, hotkey, .. } = *settlement;
     let (now, policy) = (tx.now, tx.policy);
@@ -191,6 +197,9 @@ pub fn settle(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<Opt
                 excuses::add(tx, hotkey, record, &submission, penalty_secs);
             }
         }
+        (SubmissionState::Failed { .. }, Some(record), _) if excuses::applies(tx, &submission) => {
+            excuses::add(tx, hotkey, record, &submission, 0);
+        }
         _ => {}
     }
 
@@ -207,11 +216,15 @@ pub fn settle(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<Opt
         Some(_) => None,
         None => Some(verdicts::add(tx, hotkey, &submission, cooldown, &settlement.note)?),
     };
+    let is_prompt_refused = settlement.remarks.is_unchecked && policy.refuses_unchecked_prompts();
     let mut changed = None;
     match submission.kind {
         TaskKind::Organic => {
-            changed = parts::finish(tx, id, Part { hotkey, submission: Some(&submission), result, wait })?;
+            let failure = is_prompt_refused.then_some(UNCHECKED);
+            let part = Part { hotkey, submission: Some(&submission), result, wait, failure };
+            changed = parts::finish(tx, id, part)?;
         }
+        TaskKind::Duel(nonce) if is_prompt_refused => duel::void(tx, nonce, UNCHECKED.to_owned())?,
         TaskKind::Duel(nonce) => match entry_of(&submission) {
             Ok(entry) => duel::enter(tx, nonce, hotkey, submission.assigned_at, entry)?,
             Err(reason) => duel::void(tx, nonce, reason)?,
@@ -267,6 +280,9 @@ fn with_verdict(submission: &Submission, settlement: &Settlement, policy: &Polic
     let is_any_score_accepted = remarks.is_placeholder && !policy.rejects_by_placeholder_scores();
     let threshold = if is_any_score_accepted { 0.0 } else { submission.threshold };
     let (state, likeness) = match finding {
+        Finding::Measured { .. } if remarks.prevents_verdict() && policy.refuses_unchecked_prompts() => {
+            (SubmissionState::Failed { reason: UNCHECKED.to_owned() }, None)
+        }
         Finding::Measured { metrics, synthetic, models, likeness } => {
             let assessment = Assessment::new(metrics, remarks, &policy.metrics, threshold);
             let Assessment { score, diagnosis, .. } = assessment;

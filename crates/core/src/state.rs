@@ -255,6 +255,11 @@ impl SubmissionState {
         Self::Rejected { reason: reason.to_owned(), verdict: None, diagnosis: Some(cause.into()) }
     }
 
+    /// Whether the submission is not scored because its prompt cannot be checked.
+    pub fn is_unchecked(&self) -> bool {
+        matches!(self, Self::Failed { reason } if reason == crate::acceptance::UNCHECKED)
+    }
+
     /// The cause of a rejection.
     pub const fn diagnosis(&self) -> Option<Diagnosis> {
         match self {

@@ -23,7 +23,7 @@ pub struct Served {
     pub duration_ms: u64,
     /// Why the request was refused, if it was.
     pub refusal: Option<Refused>,
-    /// The verdict on a submission: `accepted`, `rejected`, `empty`, `failed`, `pending` or `unchanged`. None for any
+    /// The verdict on a submission: `accepted`, `rejected`, `empty`, `failed`, `unchecked`, `pending` or `unchanged`. None for any
     /// other request, and for a submission that was refused.
     pub verdict: Option<&'static str>,
 }

@@ -8,7 +8,7 @@ use clap::Args;
 use secrecy::ExposeSecret as _;
 use sn17_app::{LoadedPrompt, ScoringJob};
 use sn17_chain::wallet::address;
-use sn17_core::acceptance::Assessment;
+use sn17_core::acceptance::{Assessment, UNCHECKED};
 use sn17_core::bans::REFUSAL_PREFIX;
 use sn17_core::policy::Policy;
 use sn17_core::settle::Finding;
@@ -399,6 +399,9 @@ async fn local_score(
     let scored = measure(&job, budget, &mut CpuRenderer, &mut scorer)?;
     match scored.finding {
         Finding::Invalid { reason } | Finding::Failed { reason } => anyhow::bail!("{reason}"),
+        Finding::Measured { .. } if looks_for_tricks && scored.remarks.prevents_verdict() => {
+            anyhow::bail!(UNCHECKED)
+        }
         Finding::Measured { metrics, synthetic, .. } => {
             let threshold = policy.submissions.threshold;
             let Assessment { score, fault, diagnosis, .. } =

@@ -67,7 +67,8 @@ pub(crate) async fn note_profile(
     let (Finding::Measured { metrics, .. }, Some(profile)) = (&scored.finding, scored.remarks.profile) else {
         return Vec::new();
     };
-    if Assessment::new(metrics, &scored.remarks, &app.policy.metrics, received.threshold).fault.is_some() {
+    let assessment = Assessment::new(metrics, &scored.remarks, &app.policy.metrics, received.threshold);
+    if scored.remarks.is_unchecked || assessment.fault.is_some() {
         return Vec::new();
     }
     let entry = Entry::new(task, received.at, &received.prompt, profile).with_meaning(scored.remarks.meaning);

@@ -54,6 +54,7 @@ impl LastAddress {
 fn log_stage(app: &App, id: TaskId, kind: TaskKind, stage: &Stage, address: &mut LastAddress) {
     let now = app.now();
     let (name, _) = name_and_order(stage);
+    let has_own_prompt = kind != TaskKind::Organic;
     let (kind, duel) = match kind {
         TaskKind::Organic => ("client", None),
         TaskKind::Synthetic => ("synthetic", None),
@@ -73,6 +74,9 @@ fn log_stage(app: &App, id: TaskId, kind: TaskKind, stage: &Stage, address: &mut
             line!(duration_ms, miner.hotkey = address.of(by), bytes, "a result was submitted");
         }
         Stage::Scored { began, queue_ms, at, maker, state } => {
+            if has_own_prompt && state.is_unchecked() {
+                tracing::warn!(task.id = %id, "one of the network's own prompts cannot be checked; review its prompt sets");
+            }
             let Some(settled) = SettledSubmission::new(*at, id.to_string(), maker, state) else { return };
             let SettledSubmission { miner, verdict, score, models, reason, .. } = &settled;
             line!(

@@ -28,6 +28,9 @@ use crate::picture_file::PictureFormat;
 const SMALL_PX: u32 = 520;
 /// After so many misses in a row, a generator has to show that it still works.
 const MISSES_MAX: usize = 3;
+/// A row needs a verdict, so it gets that of an on-demand network.
+const UNCHECKED_REMARK: &str =
+    "the prompt cannot be checked, so only the other metrics count; a competition would not score the object";
 
 /// A generator does not work. All other errors of a run are not its fault.
 #[derive(Debug, thiserror::Error)]
@@ -252,6 +255,7 @@ impl Run<'_> {
                 }
                 row.measured = Some(Measured { score: assessment.score, metrics, likeness });
                 row.remarks.extend(precheck::too_flat(likeness.sides).filter(|_| self.looks_for_tricks));
+                row.remarks.extend(remarks.is_unchecked.then(|| UNCHECKED_REMARK.to_owned()));
                 assessment.reason()
             }
             Finding::Invalid { reason } => Some(reason),

@@ -5,7 +5,7 @@ use std::path::Path;
 use bytes::Bytes;
 use sha2::{Digest as _, Sha256};
 use sn17_app::{LoadedPrompt, Scored, Scorer};
-use sn17_core::acceptance::Assessment;
+use sn17_core::acceptance::{Assessment, UNCHECKED};
 use sn17_core::diagnosis::{Cause, Diagnosis};
 use sn17_core::flaw::Flaw;
 use sn17_core::judging::Likeness;
@@ -50,6 +50,7 @@ impl Side {
         }
         let job = precheck::job(&spz, prompt.clone(), policy.metrics, true);
         let Scored { finding, remarks, for_judge, previews, .. } = scorer.score(job).await;
+        anyhow::ensure!(!remarks.is_unchecked, "the duel is void: {UNCHECKED}");
         match finding {
             Finding::Measured { metrics, synthetic, models, likeness } => {
                 let threshold = policy.submissions.threshold;

@@ -4,6 +4,8 @@
 //! the weights magnify that loss. The rating is therefore raised until the lost time earns what the miner's other time earns.
 //! A failure is instead [charged](super::shortfalls) like a poor result, within the witnesses' budgets.
 //!
+//! A turn whose prompt cannot be checked is excused too, whoever wrote the prompt, and is never charged.
+//!
 //! The raise is computed whenever a reward is read, and is never stored in the rating. A miner could otherwise fail its own
 //! tasks, and then keep the raise by avoiding duels.
 
@@ -47,7 +49,9 @@ impl Record {
 
 /// Whether the network excuses this submission's turn. Where a failure cannot be charged, it must cost its time.
 pub(crate) fn applies(tx: &Transaction<'_>, submission: &Submission) -> bool {
-    submission.has_failed_client() && charges_shortfalls(tx) && tx.policy.incentives.excused_share > 0.0
+    let is_chargeable = submission.has_failed_client() && charges_shortfalls(tx);
+    let is_excusable = is_chargeable || submission.state.is_unchecked();
+    is_excusable && tx.policy.incentives.excused_share > 0.0
 }
 
 /// Excuses the turn of a submission to which excuses [apply](applies), with its penalty.
@@ -59,12 +63,16 @@ pub(crate) fn add(
     penalty_secs: u64,
 ) {
     let (now, policy) = (tx.now, tx.policy);
-    // A miner can work until its verdict comes, and no second is excused twice.
-    let from = record.excuses.last().map_or(0, |last| last.until).max(now.secs());
+    let is_unchecked = submission.state.is_unchecked();
     // The clock may have been set back since the receipt (CD-5).
-    let until = submission.submitted_at.min(now).plus_secs(policy.miners.cooldown_secs + penalty_secs).secs();
+    let received = submission.submitted_at.min(now);
+    // A miner can work until a penalty comes, and no second is excused twice.
+    let lost_since = if is_unchecked { received } else { now };
+    let from = record.excuses.last().map_or(0, |last| last.until).max(lost_since.secs());
+    let until = received.plus_secs(policy.miners.cooldown_secs + penalty_secs).secs();
     // A miner without duels has no usual score, and so cannot be charged.
-    if from >= until || record.duels == 0 {
+    let escapes_charge = record.duels == 0 && !is_unchecked;
+    if from >= until || escapes_charge {
         return;
     }
     let mut record = record.clone();

@@ -102,7 +102,8 @@ fn failures(tx: &Transaction<'_>, id: TaskId, task: &Task) -> Decision<Vec<Hotke
     let others = task.holders.iter().map(|holder| holder.hotkey).filter(has_no_result);
     let view = tx.load_keys(others.clone().map(|hotkey| Key::Submission(id, hotkey)))?;
     let is_excused = |hotkey: &Hotkey| {
-        view.submission(id, hotkey).is_some_and(|(_, submission)| excuses::applies(tx, submission))
+        view.submission(id, hotkey)
+            .is_some_and(|(_, submission)| submission.has_failed_client() && excuses::applies(tx, submission))
     };
     Ok(others.filter(is_excused).collect())
 }

@@ -59,6 +59,11 @@ impl Policy {
         self.is_competition()
     }
 
+    /// Whether a prompt is refused if the scorer cannot check it. Any good object would otherwise be paid for it.
+    pub const fn refuses_unchecked_prompts(&self) -> bool {
+        self.is_competition()
+    }
+
     /// Whether an object is refused if its miner has handed it in for another prompt.
     pub const fn searches_for_repeats(&self) -> bool {
         self.is_competition()

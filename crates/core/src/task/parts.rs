@@ -24,12 +24,14 @@ pub struct Part<'a> {
     /// The accepted result.
     pub result: Option<TaskResult>,
     pub wait: Wait,
+    /// Why no other miner can give the task a result either.
+    pub failure: Option<&'static str>,
 }
 
 impl Part<'_> {
     /// Of a miner or a validator that has submitted nothing.
     pub fn abandoned(hotkey: Hotkey) -> Self {
-        Self { hotkey, submission: None, result: None, wait: Wait::default() }
+        Self { hotkey, submission: None, result: None, wait: Wait::default(), failure: None }
     }
 }
 
@@ -71,7 +73,10 @@ pub fn finish(tx: &mut Transaction<'_>, id: TaskId, part: Part<'_>) -> Decision<
 
 fn finish_in_time(tx: &mut Transaction<'_>, id: TaskId, mut task: Task, part: Part<'_>) -> Decision<()> {
     let (now, policy) = (tx.now, tx.policy);
-    let Part { hotkey, submission, result, wait } = part;
+    let Part { hotkey, submission, result, wait, failure } = part;
+    if let Some(reason) = failure.filter(|_| task.results.is_empty()) {
+        return ending::end(tx, id, task, Ending::Failed(reason.to_owned()));
+    }
     let mut timer = None;
     if let Some(result) = result {
         task.results.push(result);

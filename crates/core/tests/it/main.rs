@@ -25,5 +25,6 @@ mod standings;
 mod submit;
 mod tasks;
 mod text;
+mod unchecked;
 mod verdicts;
 mod world;

@@ -5,6 +5,7 @@ use sn17_app::ports::Queue as _;
 use sn17_app::{Scored, Scorer, ScoringJob};
 use sn17_core::ledger::QueueName;
 use sn17_core::policy::Policy;
+use sn17_core::settle::Finding;
 use sn17_core::ss58;
 use sn17_core::state::{Doubt, Ranking};
 use sn17_store::conformance::work;
@@ -30,7 +31,7 @@ fn ranked(metric: f64, agreement: f64, quality: f64) -> Ranked {
 }
 
 /// Runs a task in which miner 1 delivers the first result, and so on. Returns the task's id.
-async fn run_task(world: &World, results: &[Ranked]) -> String {
+async fn run_task(world: &World, results: &[impl Scorer]) -> String {
     let id = ask(world, u8::try_from(results.len()).unwrap()).await;
     world.advance(world.app.on_demand().unwrap().reserve_secs);
     for (number, _) in (1..).zip(results) {
@@ -146,6 +147,34 @@ async fn a_doubtful_result_is_delivered_with_warnings() {
     assert_eq!([&warnings[0]["code"], &warnings[1]["code"]], ["wrong_colour", "doubtful_match"]);
     assert_eq!(warnings[0]["hotkey"], address(1));
     assert!(warnings[0]["message"].as_str().unwrap().contains("asks for red"), "{warnings}");
+}
+
+/// Finds a good object, and a prompt that names nothing.
+struct Unchecked;
+
+#[async_trait::async_trait]
+impl Scorer for Unchecked {
+    async fn score(&self, _: ScoringJob) -> Scored {
+        let mut finding = measured(0.9, false).0;
+        if let Finding::Measured { metrics, .. } = &mut finding {
+            metrics.alignment = 0.0;
+        }
+        let ranking =
+            ranked(0.0, 0.0, 0.9).1.map(|ranking| Ranking { doubts: vec![Doubt::Unchecked], ..ranking });
+        let mut scored = Scored { ranking, ..finding.into() };
+        scored.remarks.is_unchecked = true;
+        scored
+    }
+}
+
+#[tokio::test]
+async fn a_result_for_an_unchecked_prompt_is_delivered_with_a_warning() {
+    let world = present(1).await;
+    let id = run_task(&world, &[Unchecked]).await;
+    assert_eq!(order(&world, &id).await, [1]);
+    let warnings = world.warnings(&id).await;
+    assert_eq!(warnings[0]["code"], "doubtful_match");
+    assert!(warnings[0]["message"].as_str().unwrap().contains("could not be checked"), "{warnings}");
 }
 
 #[tokio::test]

@@ -82,6 +82,16 @@ async fn a_placeholder_score_rejects_a_result_in_a_competition() {
     assert!(answer.header("bt_header_axon_status_message").starts_with("Rejected"));
 }
 
+#[tokio::test]
+async fn sb_4_a_miner_is_told_that_the_prompt_cannot_be_checked() {
+    let mut remarks = Remarks::default();
+    remarks.is_unchecked = true;
+    let answer = deliver(&world().await, 1, remarks).await;
+    let message = "Not scored: the prompt cannot be checked, without penalty";
+    assert_eq!(answer.header("bt_header_axon_status_message"), message);
+    assert_eq!(answer.json()["feedback"]["validation_failed"], false);
+}
+
 /// The remarks on an object of this shade of grey.
 fn object(grey: f64) -> Remarks {
     let profile = Profile::new(&[[0.1; _]; _], &[[0.1; _]; _], 0.5, &[[grey; _]; _], &[0.1; _]);

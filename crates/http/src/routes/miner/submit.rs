@@ -223,11 +223,12 @@ const fn verdict(outcome: &SubmitOutcome) -> Option<&Verdict> {
     }
 }
 
-const fn verdict_label(outcome: &SubmitOutcome) -> &'static str {
+fn verdict_label(outcome: &SubmitOutcome) -> &'static str {
     match outcome {
         SubmitOutcome::Taken(SubmissionState::Accepted(_)) => "accepted",
         SubmitOutcome::Taken(SubmissionState::Rejected { .. }) => "rejected",
         SubmitOutcome::Taken(SubmissionState::Empty) => "empty",
+        SubmitOutcome::Taken(state) if state.is_unchecked() => "unchecked",
         SubmitOutcome::Taken(SubmissionState::Failed { .. }) => "failed",
         SubmitOutcome::Taken(SubmissionState::Submitted { .. }) => "pending",
         SubmitOutcome::Unchanged { .. } => "unchanged",
@@ -241,6 +242,9 @@ fn status_message(outcome: &SubmitOutcome) -> String {
         SubmitOutcome::Taken(SubmissionState::Submitted { .. }) => VERDICT_PENDING.to_owned(),
         SubmitOutcome::Taken(SubmissionState::Empty) => format!("{SUCCESS}; empty result"),
         SubmitOutcome::Taken(SubmissionState::Rejected { reason, .. }) => format!("Rejected: {reason}"),
+        SubmitOutcome::Taken(state) if state.is_unchecked() => {
+            "Not scored: the prompt cannot be checked, without penalty".to_owned()
+        }
         SubmitOutcome::Taken(SubmissionState::Failed { .. }) => {
             "Not scored: a failure of ours, without penalty".to_owned()
         }

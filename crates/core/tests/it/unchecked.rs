@@ -1,0 +1,91 @@
+//! A competition's prompts that the scorer cannot check.
+
+use sn17_core::acceptance::{Breach, UNCHECKED};
+use sn17_core::diagnosis::Cause;
+use sn17_core::settle::{self, Settlement};
+use sn17_core::state::SubmissionState;
+use sn17_core::{Hotkey, TaskId};
+
+use crate::arena::arena;
+use crate::world::{World, scored};
+
+/// Hands in a good object, whose verdict takes a minute.
+fn deliver_unchecked(world: &mut World, miner: &Hotkey, task: TaskId, refusal: Option<Breach>) {
+    world.submit(miner, task);
+    world.advance(60);
+    let mut settlement = Settlement::new(task, *miner, world.now, scored(0.9));
+    settlement.remarks.is_unchecked = true;
+    settlement.remarks.refusal = refusal;
+    assert!(world.transact(|tx| settle::settle(tx, &settlement)).is_some());
+}
+
+fn trick() -> Breach {
+    Breach { cause: Cause::Flat, words: "flat".to_owned() }
+}
+
+#[test]
+fn sb_4_the_task_fails_at_once_and_its_miners_get_no_penalty() {
+    let mut world = World::new();
+    let [alice, bob, carol] = [(); 3].map(|()| world.strong_miner());
+    let task = world.add_task("asdf qwer");
+    assert_eq!([world.take(&alice), world.take(&bob)], [task; 2]);
+    for miner in [alice, bob] {
+        deliver_unchecked(&mut world, &miner, task, None);
+        assert_eq!(world.task(task).state.failure(), Some(UNCHECKED));
+        assert!(world.verdict(&miner, task).is_unchecked());
+        assert!(world.cooldown_left(&miner) < world.policy.miners.cooldown_secs);
+        assert_eq!((world.figures(&miner).accepted, world.record(&miner).excuses.len()), (0, 1));
+    }
+    assert_ne!(world.take(&carol), task);
+}
+
+#[test]
+fn rw_4_the_turn_earns_neither_less_nor_more_than_any_other() {
+    for is_clients in [true, false] {
+        let mut world = World::new();
+        let alice = world.strong_miner();
+        let last_second = world.now.plus_secs(world.policy.rewards.window_secs - 1);
+        if is_clients {
+            world.add_task("asdf qwer");
+        }
+        let task = world.take(&alice);
+        deliver_unchecked(&mut world, &alice, task, None);
+        world.rest(&alice);
+        while world.now < last_second {
+            let task = world.take(&alice);
+            world.deliver(&alice, task, 0.8);
+            world.rest(&alice);
+        }
+        world.now = last_second;
+        let figures = world.figures(&alice);
+        assert_eq!(
+            format!("{} results earn {:.0}", figures.accepted, figures.reward),
+            "47 results earn 72000"
+        );
+    }
+}
+
+#[test]
+fn a_trick_is_rejected_and_the_task_still_fails() {
+    let mut world = World::new();
+    let alice = world.strong_miner();
+    let task = world.add_task("asdf qwer");
+    assert_eq!(world.take(&alice), task);
+    deliver_unchecked(&mut world, &alice, task, Some(trick()));
+    assert!(matches!(world.verdict(&alice, task), SubmissionState::Rejected { .. }));
+    assert!(world.cooldown_left(&alice) > world.policy.miners.cooldown_secs);
+    assert_eq!(world.task(task).state.failure(), Some(UNCHECKED));
+}
+
+#[test]
+fn the_duel_is_void() {
+    for refusal in [None, Some(trick())] {
+        let mut world = arena();
+        world.fighters(2);
+        let nonce = world.duel_made();
+        let [left, _] = world.sides(nonce);
+        let task = world.join(&left);
+        deliver_unchecked(&mut world, &left, task, refusal);
+        assert_eq!(world.void_reason(nonce), UNCHECKED);
+    }
+}
