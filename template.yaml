@@ -866,7 +866,7 @@ Resources:
           SN17_NETWORK_NAME: !If [HasNetworkName, !Ref NetworkName, !Ref "AWS::NoValue"]
           SN17_CONTACT: !If [HasContact, !Ref Contact, !Ref "AWS::NoValue"]
           # Without the function, an image of containers may have other models.
-          SN17_MODELS_VERSION: !If [HasScorer, open-6, !Ref "AWS::NoValue"]
+          SN17_MODELS_VERSION: !If [HasScorer, open-7, !Ref "AWS::NoValue"]
           SN17_EDGE_URL: !If [HasEdge, !Ref EdgeUrl, !Ref "AWS::NoValue"]
           SN17_FRONT_SECRET: !Sub "{{resolve:secretsmanager:${FrontSecret}}}"
       FunctionUrlConfig:
@@ -1512,7 +1512,7 @@ Resources:
           SN17_SHARDS: !Ref Shards
           SN17_POLICY: !Ref Policy
           SN17_VALIDATOR_HOTKEY: !Ref ValidatorHotkey
-          SN17_MODELS_PREFIX: models/open-6
+          SN17_MODELS_PREFIX: models/open-7
           SN17_RENDERER: cpu
           SN17_PROVIDER: cpu
           SN17_RENDER_SECS: "40"
@@ -2807,7 +2807,7 @@ Outputs:
     Value: !Ref Bucket
   ModelsUri:
     Description: Where the scoring function expects the files that `sn17 models get --to DIR` writes.
-    Value: !Sub "s3://${Bucket}/models/open-6/"
+    Value: !Sub "s3://${Bucket}/models/open-7/"
   Scoring:
     Description: What scores - Lambda, CPU, GPU or none.
     Value: !If [HasOnlyScorer, Lambda, !If [IsGpu, GPU, !If [HasWorker, CPU, none]]]

@@ -33,7 +33,7 @@ const RESERVE: Duration = Duration::from_secs(10);
 /// How the function runs. The queues, the table and the rest come from the environment ([`sn17_aws::settings`]).
 #[derive(Args, Clone, Debug)]
 pub struct FunctionArgs {
-    /// The folder in the network's S3 bucket that contains the scoring models, such as `models/open-6`. The folder's
+    /// The folder in the network's S3 bucket that contains the scoring models, such as `models/open-7`. The folder's
     /// name is the version of the models.
     #[arg(long, env = "SN17_MODELS_PREFIX", value_name = "PREFIX")]
     models_prefix: String,

@@ -41,7 +41,7 @@ async fn the_scorer_scores_and_judges_with_software_vulkan_and_the_float_graphs(
     println!("{report}");
     let report: Value = serde_json::from_str(&report).unwrap();
     assert!(report["graphics"]["renderer"].as_str().unwrap().contains(SOFTWARE_DRIVER), "{report}");
-    assert_eq!([&report["timing"]["model_version"], &report["timing"]["graphs"]], ["open-6", "float"]);
+    assert_eq!([&report["timing"]["model_version"], &report["timing"]["graphs"]], ["open-7", "float"]);
 
     let host = Host::deployed(DeployedHost::Lambda).await;
     let variables = host.deployment().unwrap().outputs.worker.scorer();
@@ -68,7 +68,7 @@ fn the_gpu_image_loads_its_libraries_and_runs_the_models() {
     println!("{report}");
     let report: Value = serde_json::from_str(&report).unwrap();
     assert!(report["onnx_runtime"]["no_cuda"].as_str().unwrap().starts_with("NVIDIA's driver"), "{report}");
-    assert_eq!([&report["timing"]["model_version"], &report["timing"]["graphs"]], ["open-6", "float"]);
+    assert_eq!([&report["timing"]["model_version"], &report["timing"]["graphs"]], ["open-7", "float"]);
 }
 
 /// The log line in which the scoring process names its devices.

@@ -28,7 +28,7 @@ fn write_open(folder: &Path, version: &str) {
 fn cache() -> TempDir {
     let cache = tempfile::tempdir().unwrap();
     let own = cache.path().join("sn17");
-    write_open(&own.join("models/open-6"), "open-6");
+    write_open(&own.join("models/open-7"), "open-7");
     let said = stdout(&["models", "get", "synthetic"]);
     let users = Path::new(said.split_once(" is in ").unwrap().1.trim_end()).ancestors().nth(2).unwrap();
     for entry in
@@ -49,8 +49,8 @@ fn offline(cache: &TempDir) -> Command {
 async fn log_of_start(cache: &TempDir, data: &Path, arguments: &[&str]) -> String {
     let started = Started::by(offline(cache), data, arguments).unwrap();
     let rules = crate::server::client().get(format!("{}/v1/rules", started.url)).send().await.unwrap();
-    assert_eq!(rules.headers()["x-sn17-models-version"], "open-6", "{arguments:?}");
-    assert_eq!(fs::read_to_string(data.join("scored-by")).unwrap(), "open-6\n");
+    assert_eq!(rules.headers()["x-sn17-models-version"], "open-7", "{arguments:?}");
+    assert_eq!(fs::read_to_string(data.join("scored-by")).unwrap(), "open-7\n");
     started.log()
 }
 
@@ -68,14 +68,14 @@ async fn a_network_switches_by_itself_says_so_once_and_keeps_its_ratings() {
     let before = records();
     for (note, retired, arguments) in [
         ("open", "open-1", vec![]),
-        ("open-5", "open-5", vec!["--models", "open"]),
+        ("open-6", "open-6", vec!["--models", "open"]),
         (text(&copy), "open-3", vec![]),
     ] {
         fs::write(data.join("scored-by"), format!("{note}\n")).unwrap();
         let log = log_of_start(&cache, &data, &arguments).await;
         assert!(log.contains(&format!("has scored with {retired}, which sn17 no longer runs")), "{log}");
     }
-    let log = log_of_start(&cache, &data, &["--models", "open-6"]).await;
+    let log = log_of_start(&cache, &data, &["--models", "open-7"]).await;
     assert!(!log.contains("no longer runs") && !log.contains("other models"), "{log}");
     assert_eq!(records(), before);
 }
@@ -105,7 +105,7 @@ fn a_benchmark_that_a_retired_set_began_starts_again_only_on_request() {
     let run = folder.path().join("sn17-bench/1");
     fs::remove_file(run.join("report.json")).unwrap();
     let settings = fs::read_to_string(run.join("settings.json")).unwrap();
-    fs::write(run.join("settings.json"), settings.replace("open-6", "open-5")).unwrap();
+    fs::write(run.join("settings.json"), settings.replace("open-7", "open-5")).unwrap();
 
     assert!(bench(&[]).unwrap_err().contains("was scored with open-5"));
     bench(&["--seed", "77"]).unwrap();

@@ -39,7 +39,6 @@ mod ids;
 pub mod index;
 pub mod judging;
 pub mod keeping;
-pub mod language;
 pub mod leaderboard;
 pub mod ledger;
 pub mod lending;

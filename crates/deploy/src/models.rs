@@ -15,7 +15,7 @@ use crate::sdk::Refusal;
 use crate::stack::Stack;
 
 /// The version of the open set that the template names.
-pub const VERSION: &str = "open-6";
+pub const VERSION: &str = "open-7";
 pub const MANIFEST: &str = "models.json";
 /// The metadata of an object that holds its SHA-256. S3's own checksum of a large one depends on its parts.
 const SUM: &str = "sha256";
@@ -113,7 +113,7 @@ mod tests {
     fn every_file_goes_once_and_the_manifest_last() {
         let weights = json!([{ "name": "weights", "sha256": "2" }]);
         let manifest = json!({
-            "tokenizer": { "unigram": { "name": "words", "sha256": "3" } },
+            "tokenizer": { "tokens": { "name": "words", "sha256": "3" } },
             "models": {
                 "text": { "file": { "name": "text", "sha256": "1" }, "weights": weights, "inputs": [{ "name": "tokens" }] },
                 "image": { "weights": weights },

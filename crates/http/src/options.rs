@@ -73,7 +73,7 @@ pub struct HttpOptions {
     pub access_key_hint: Option<String>,
     /// What pages say about this network.
     pub network: NetworkInfo,
-    /// The version of the models that score, such as `open-6`, from when the host knows it.
+    /// The version of the models that score, such as `open-7`, from when the host knows it.
     pub models_version: Arc<OnceLock<String>>,
     /// For invitations: where this process listens, and the SHA-256 of its certificate in hexadecimal.
     pub listener: Arc<OnceLock<(std::net::SocketAddr, String)>>,

@@ -5,9 +5,7 @@ use std::sync::mpsc::{Receiver, sync_channel};
 use bytes::Bytes;
 use sn17_app::{LoadedPrompt, Scored, ScoringJob};
 use sn17_core::acceptance::Breach;
-use sn17_core::language::by_quality;
-use sn17_core::repeats::{Meaning, Profile};
-use sn17_core::scoring::{Calibration, MetricRules, Metrics, RawViews};
+use sn17_core::scoring::{MetricRules, Metrics};
 use sn17_core::settle::{Finding, Remarks};
 use sn17_core::state::{Measurement, ModelSet, Ranking};
 use sn17_picture::Picture;
@@ -15,7 +13,7 @@ use sn17_render::{
     BBOX_DEFAULT, Frame, Framed, RenderBudget, RenderError, Renderer, SCORING_SIZE_PX, Scene, Surface, View,
     WHITE, scoring_views,
 };
-use sn17_score::language::Reading;
+use sn17_score::details::ForRanking;
 use sn17_score::tricks::{Answers, Examined};
 use sn17_score::{PromptRef, ScoreError, Scorer};
 use sn17_splat::Limits;
@@ -109,12 +107,7 @@ pub(crate) struct Measured {
     metrics: Metrics,
     ranking: Option<Ranking>,
     for_judge: Option<Measurement>,
-    /// The rule against tricks that the object breaks: at most 200 bytes of ASCII, which never quote the prompt.
-    refusal: Option<Breach>,
-    /// [`sn17_render::profile`] of the surface and the views, for every kind of task. Only with rules against tricks:
-    /// without a profile no repeat is looked for.
-    profile: Option<Profile>,
-    meaning: Option<Meaning>,
+    remarks: Remarks,
     /// The models that the metrics come from.
     models: ModelSet,
     /// The view for the thumbnail; a grid has none.
@@ -244,42 +237,37 @@ impl Drawn {
                 PromptRef::Image { rgba: picture.as_raw(), width, height }
             }
         };
-        let Examined { raw, refusal, for_ranking } = self.examine(decoded, scorer)?;
+        let Examined { raw, refusal, flaw, is_unchecked, for_ranking } = self.examine(decoded, scorer)?;
         if !raw.is_finite() {
             tracing::error!("the models returned values that are not finite numbers, so the score is 0");
         }
-        let text = match prompt {
-            LoadedPrompt::Text(text) => Some(text),
-            LoadedPrompt::Image(_) => None,
+        let (manifest, kind, views) = (scorer.manifest(), prompt.kind(), raw.to_views());
+        let mut metrics = match manifest.calibration.of(kind) {
+            Some(calibration) => Metrics::calibrated(&views, kind, calibration, rules),
+            None => Metrics::from_views(&views, kind, rules),
         };
-        let reading = text.map(|text| scorer.reading(text)).transpose()?;
-        let manifest = scorer.manifest();
-        let calibration = manifest.calibration.of(prompt.kind());
-        let mut metrics = aggregate(&raw.to_views(), prompt, rules, calibration, reading);
         if let Some(subjects) = &manifest.subjects {
             metrics.alignment = metrics.alignment.min(subjects.alignment_max);
         }
-        // Whatever the prompt's language.
-        let metrics = if refusal.is_some() { Metrics { alignment: 0.0, ..metrics } } else { metrics };
-        let refusal = refusal.map(Breach::from);
-        let is_read = reading.is_none_or(Reading::is_read);
+        let mut remarks = Remarks::default().with_refusal(refusal.map(Breach::from)).with_flaw(flaw);
+        remarks.is_unchecked = is_unchecked;
         let ranking = for_ranking
             .zip(scorer.details())
-            .and_then(|(found, rules)| ranking(found, &metrics, is_read, rules));
-        let for_judge = if refusal.is_none() { self.for_judge(decoded, &metrics, scorer)? } else { None };
-        let (front, profile, exhibit) = match self {
+            .and_then(|(found, rules)| ranking(found, &metrics, &remarks, rules));
+        let found = if refusal.is_none() { self.for_judge(decoded, scorer)? } else { None };
+        let for_judge = found.and_then(|found| measurement(&found, &metrics, flaw, scorer.version()));
+        let (front, exhibit) = match self {
             Self::Submission { drawing, seen, exhibit, .. } => {
-                (Some(drawing.front.clone()), seen.as_ref().and_then(|seen| seen.0.profile), exhibit.take())
+                remarks.profile = seen.as_ref().and_then(|seen| seen.0.profile);
+                (Some(drawing.front.clone()), exhibit.take())
             }
-            Self::Grid(_) => (None, None, None),
+            Self::Grid(_) => (None, None),
         };
-        let models = scorer.manifest().set();
-        // Only the search for repeats reads it, which needs a profile.
-        let meaning = match text {
-            Some(text) if profile.is_some() => scorer.meaning(text)?,
-            Some(_) | None => None,
-        };
-        Ok(Measured { metrics, ranking, for_judge, refusal, profile, meaning, models, front, exhibit })
+        // Only the search for repeats reads the meaning, and that search needs a profile.
+        if let (LoadedPrompt::Text(text), Some(_)) = (prompt, remarks.profile) {
+            remarks.meaning = scorer.meaning(text)?;
+        }
+        Ok(Measured { metrics, ranking, for_judge, remarks, models: scorer.manifest().set(), front, exhibit })
     }
 
     fn examine(&mut self, prompt: PromptRef<'_>, scorer: &mut Scorer) -> Result<Examined, ScoreError> {
@@ -298,25 +286,21 @@ impl Drawn {
     fn for_judge(
         &mut self,
         prompt: PromptRef<'_>,
-        metrics: &Metrics,
         scorer: &mut Scorer,
-    ) -> Result<Option<Measurement>, ScoreError> {
+    ) -> Result<Option<ForRanking>, ScoreError> {
         let Self::Submission { seen: Some(seen), for_judge: true, .. } = self else { return Ok(None) };
-        let found = scorer.rank(&seen.0.sight, &mut seen.1, prompt)?;
-        Ok(measurement(&found, metrics, scorer.version()))
+        scorer.rank(&seen.0.sight, &mut seen.1, prompt).map(Some)
     }
 }
 
 impl Measured {
     /// Makes the thumbnail, and waits for the exhibit, if one was asked for.
     pub(crate) fn finish(self) -> Result<Scored, JobError> {
-        let Self { metrics, ranking, for_judge, refusal, profile, meaning, models, front, exhibit } = self;
+        let Self { metrics, ranking, for_judge, mut remarks, models, front, exhibit } = self;
         let thumbnail = front.as_ref().and_then(thumbnail).map(Bytes::from);
         let made = exhibit.map(|exhibit| exhibit.recv().map_err(|_dropped| JobError::Stage)?).transpose()?;
         let (previews, likeness) = made.map(|Exhibit { previews, likeness }| (previews, likeness)).unzip();
         let synthetic = models == ModelSet::Synthetic;
-        let mut remarks = Remarks::default().with_refusal(refusal).with_profile(profile);
-        remarks.meaning = meaning;
         remarks.is_placeholder = synthetic;
         Ok(Scored {
             finding: Finding::Measured { metrics, synthetic, models, likeness: likeness.flatten() },
@@ -329,26 +313,8 @@ impl Measured {
     }
 }
 
-/// The metrics of all views. A prompt in a language that the models cannot read costs a result nothing.
-fn aggregate(
-    views: &RawViews,
-    prompt: &LoadedPrompt,
-    rules: &MetricRules,
-    calibration: Option<Calibration>,
-    reading: Option<Reading>,
-) -> Metrics {
-    let kind = prompt.kind();
-    let calibration = calibration.map(|of_set| reading.map_or(of_set, |reading| reading.calibration(of_set)));
-    let metrics = match calibration {
-        Some(calibration) => Metrics::calibrated(views, kind, calibration, rules),
-        None => Metrics::from_views(views, kind, rules),
-    };
-    if reading.is_none_or(Reading::is_read) { metrics } else { by_quality(metrics, rules) }
-}
-
 #[cfg(test)]
 mod tests {
-    use sn17_core::scoring::score;
     use sn17_render::{CpuRenderer, Views};
     use sn17_splat::SpzDialect;
     use sn17_splat::procedural::{Quality, object};
@@ -359,28 +325,6 @@ mod tests {
         let splats = object("a red robot", Quality::Intact, 1);
         let spz = sn17_splat::encode_spz(&splats, SpzDialect::Network, 1).unwrap();
         Unpacked::new(&spz, RenderBudget::default(), Wanted::default(), Needs::default()).unwrap()
-    }
-
-    #[test]
-    fn a_prompt_that_the_models_cannot_read_is_no_fault_of_the_miner() {
-        let views = RawViews {
-            cosines: vec![0.05; 16],
-            iqa: vec![0.9; 16],
-            lpips: vec![0.1; 16],
-            ssim: vec![0.9; 16],
-        };
-        let rules = MetricRules::default();
-        let score_by = |calibration, reading| {
-            let prompt = LoadedPrompt::Text("a robot".to_owned());
-            score(&aggregate(&views, &prompt, &rules, calibration, Some(reading)), &rules)
-        };
-        let other = |allowance| Reading::Other { language: None, allowance };
-        assert!(score_by(None, Reading::English) < f64::EPSILON, "it shows something else");
-        assert!(score_by(None, other(0.0)) < f64::EPSILON, "they can read it");
-        assert!(score_by(None, Reading::Unread { language: None }) > 0.8);
-        let calibration = Some(Calibration { offset: 0.03, scale: 0.1 });
-        assert!(score_by(calibration, Reading::English) < f64::EPSILON, "its alignment is 0.2");
-        assert!(score_by(calibration, other(0.2)) > 0.6);
     }
 
     #[test]

@@ -21,8 +21,8 @@ use crate::place::{self, PlaceError};
 use sn17_core::state::ModelSet;
 use sn17_score::advice::for_unwritable;
 use sn17_score::manifest::{
-    Calibrations, FILE_NAME, File, Languages, Manifest, ManifestError, Model, Models, Preprocessing, Role,
-    Vocabulary, sha256_file,
+    Calibrations, FILE_NAME, File, Manifest, ManifestError, Model, Models, Preprocessing, Role, Vocabulary,
+    sha256_file,
 };
 use sn17_score::runtime::{RuntimeError, run_step, user_cache};
 
@@ -252,7 +252,6 @@ fn manifest_of(report: &Report, out: &Path, options: &ExportOptions) -> Result<M
         synthetic: options.weights == WeightsSource::Random,
         set: None,
         tokenizer,
-        languages: Languages::English,
         tricks: None,
         subjects: None,
         judged_flaws: Vec::new(),

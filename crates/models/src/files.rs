@@ -1,6 +1,5 @@
 //! Writes the files of a folder of models.
 
-use std::fs;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
@@ -29,20 +28,6 @@ pub(crate) fn replace(folder: &Path, name: &str, bytes: &[u8]) -> Result<(), Wri
         file.write_all(bytes)?;
         file.persist(&path)?;
         Ok(())
-    };
-    write().map_err(|cause| WriteError { path, cause })
-}
-
-/// Puts a file of the folder `from` into `folder` too, atomically: as a hard link, or as a copy where none can be made.
-pub(crate) fn link_or_copy(from: &Path, folder: &Path, name: &str) -> Result<(), WriteError> {
-    let path = folder.join(name);
-    let write = || {
-        // A hard link to a symbolic one would lead elsewhere from its new folder.
-        let source = from.join(name).canonicalize()?;
-        let beside = tempfile::tempdir_in(folder)?;
-        let new = beside.path().join(name);
-        fs::hard_link(&source, &new).or_else(|_| fs::copy(&source, &new).map(drop))?;
-        fs::rename(&new, &path)
     };
     write().map_err(|cause| WriteError { path, cause })
 }

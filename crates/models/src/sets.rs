@@ -275,7 +275,7 @@ mod tests {
     fn a_word_is_a_set_unless_there_is_such_a_folder() {
         let choice = |text: &str| Choice::from(OsString::from(text));
         assert_eq!(choice("open"), Choice::Set(ModelSet::Open));
-        assert_eq!(choice("open-6"), Choice::Set(ModelSet::Open));
+        assert_eq!(choice("open-7"), Choice::Set(ModelSet::Open));
         assert!(Choice::names().all(|name| Choice::named(name).is_some()));
         assert_eq!(choice("./open"), Choice::Folder("./open".into()));
         assert_eq!(choice("other"), Choice::Folder("other".into()));

@@ -9,7 +9,7 @@ use crate::subject::found::Subject;
 pub use crate::subject::rules::Details;
 
 /// What a ranking needs in addition to the metrics.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct ForRanking {
     /// What the details add to the alignment. Only the difference between two objects for one prompt means anything.
     pub details: f64,
@@ -41,11 +41,12 @@ impl Scorer {
         else {
             return Ok(0.0);
         };
-        let reading = self.reading(text)?;
-        let Some(requested) = subject.requested.filter(|_| reading.is_read()) else { return Ok(0.0) };
-        // Plain shapes agree best with a bare noun, and are no better for that, so the noun's share is subtracted. In other
-        // languages, the last word of a subject may be its colour.
-        let of_noun = match subject.nouns.last().filter(|_| reading.is_english()) {
+        let Some(requested) = subject.requested else { return Ok(0.0) };
+        if self.wanted(text)?.is_empty() {
+            return Ok(0.0);
+        }
+        // Plain shapes agree best with a bare noun, and are no better for that, so the noun's share is subtracted.
+        let of_noun = match subject.nouns.last() {
             Some(noun) => self.mean_agreement(views, noun)?,
             None => 0.0,
         };

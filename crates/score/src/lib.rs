@@ -12,14 +12,12 @@
 //! The crate `models` makes such folders.
 
 pub mod advice;
-mod always;
 mod cache;
 pub mod damage;
 pub mod details;
 mod error;
 mod flaw;
 mod graphs;
-pub mod language;
 mod layer;
 pub mod manifest;
 mod provider;
@@ -43,6 +41,6 @@ pub use provider::{Frames, Provider, ProviderChoice};
 pub use runtime::RuntimeError;
 pub use scorer::{PromptRef, RawMetrics, Scorer, ScorerOptions};
 pub use session::LoadedModel;
-pub use tokenizer::{ClipTokenizer, Tokenizer, TokenizerError, UnigramTokenizer};
+pub use tokenizer::{ClipTokenizer, GemmaTokenizer, Tokenizer, TokenizerError};
 pub use verify::{Checked, verify};
 pub use views::{PROMPT_SIZE_PX_MAX, VIEW_COUNT, VIEW_SIZE_PX, VIEWS_BYTES};

@@ -3,7 +3,7 @@
 //! The inputs and outputs of each role follow a contract ([`Role::contract`]). A manifest repeats them with the names and
 //! lengths that its graphs use, and the graph itself must match the manifest when a session is created from it.
 //!
-//! The manifest also holds what differs between model sets: the tokenizer, the languages that the text model reads, which
+//! The manifest also holds what differs between model sets: the tokenizer, which
 //! views each model receives, and how its cosines become an alignment. The score formula is the same for all sets.
 
 mod advice;
@@ -18,10 +18,8 @@ use serde::{Deserialize, Serialize};
 use sn17_core::scoring::{Calibration, PromptKind};
 use sn17_core::state::ModelSet;
 
-pub use crate::always::Always;
 use crate::damage::DamageRules;
 use crate::flaw::Flaw;
-pub use crate::language::Languages;
 use crate::subject::rules::Subjects;
 use crate::tricks::rules::Rules;
 pub use advice::for_damage;
@@ -46,9 +44,6 @@ pub struct Manifest {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub set: Option<ModelSet>,
     pub tokenizer: Vocabulary,
-    /// The languages that the text tower reads.
-    #[serde(default)]
-    pub languages: Languages,
     /// How cosines become an alignment with the prompt.
     #[serde(default)]
     pub calibration: Calibrations,
@@ -148,8 +143,8 @@ pub enum Vocabulary {
     Bytes,
     /// CLIP's: a gzip-compressed merge list such as `bpe_simple_vocab_16e6.txt.gz`.
     Merges(File),
-    /// `SigLIP`'s: pieces of words with their probabilities, a `tokenizer.json` of the kind `Unigram`.
-    Unigram(File),
+    /// `SigLIP` 2's: one token on each line.
+    Tokens(File),
 }
 
 impl Vocabulary {
@@ -157,7 +152,7 @@ impl Vocabulary {
     pub fn file(&self) -> Option<&File> {
         match self {
             Self::Bytes => None,
-            Self::Merges(file) | Self::Unigram(file) => Some(file),
+            Self::Merges(file) | Self::Tokens(file) => Some(file),
         }
     }
 }

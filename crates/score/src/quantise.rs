@@ -1,6 +1,6 @@
 //! Rounds the weights of linear layers to integers, for the graphs that the crate `models` writes.
 //!
-//! It is in this crate because every profile optimises it, and a set has 225 million weights. Only operations that IEEE 754
+//! It is in this crate because every profile optimises it, and a set has 400 million weights. Only operations that IEEE 754
 //! defines exactly are used, in a fixed order, so the bytes are the same on every machine.
 //!
 //! A *matrix* is given as it is published: little-endian 32-bit floats, a row of `width` figures for each output.

@@ -4,8 +4,8 @@
 //! once for each prompt.
 
 pub(crate) mod found;
-pub(crate) mod generality;
 mod grid;
+pub(crate) mod level;
 pub(crate) mod patches;
 mod phrases;
 mod picture;
@@ -14,10 +14,9 @@ pub(crate) mod rules;
 mod search;
 mod states;
 mod text;
-mod wanted;
 
 pub use found::{Crop, PictureSubject, Subject, TextSubject};
-pub use generality::Generality;
+pub use level::Levels;
 pub use patches::{FEATURES, PATCHES, Patches};
 pub use phrases::{Grammar, words};
 pub use rules::{PictureLayers, PictureRules, Subjects, TextLayers, TextRules};

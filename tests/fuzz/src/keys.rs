@@ -3,7 +3,7 @@
 use sn17_app::GatewayName;
 use sn17_chain::{ChainName, Endpoint, SpecVersions};
 use sn17_core::state::ShareName;
-use sn17_core::{TaskId, language, ss58};
+use sn17_core::{TaskId, ss58};
 use sn17_http::page::shared::{Object, SourceMesh};
 use sn17_wire::members::{JoinLink, read_name};
 use sn17_wire::prompt::{self, RefusedWords};
@@ -48,7 +48,6 @@ pub(crate) fn names(input: &[u8]) -> bool {
     let phrases = sn17_models::open::grammar().phrases(&text, |word| word == "red");
     assert!(phrases.is_sorted_by(|one, next| one.span.end <= next.span.start), "phrases do not overlap");
     assert!(phrases.iter().all(|phrase| phrase.words.last().is_some_and(|word| word.end == phrase.span.end)));
-    let _ = (language::is_english(&text), language::is_in_common_script(&text));
     assert_eq!(markup_with(&text), markup_with("a"), "a prompt stays text in a page");
     let Ok(normal) = prompt::normalise(&text) else { return false };
     assert_eq!(prompt::normalise(&normal).ok(), Some(normal), "a normalised prompt stays as it is");

@@ -2,7 +2,7 @@
 
 use sn17_models::open::{self, OpenError, PUBLISHED, TensorsError};
 use sn17_score::manifest::FILE_NAME;
-use sn17_score::{ClipTokenizer, Manifest, UnigramTokenizer};
+use sn17_score::{ClipTokenizer, GemmaTokenizer, Manifest};
 
 use crate::in_folder;
 
@@ -15,12 +15,12 @@ pub(crate) fn manifest(input: &[u8]) -> bool {
     })
 }
 
-/// The input is a list of merges or a `tokenizer.json`, and also the text that is encoded.
+/// The input is a list of merges or of tokens, and also the text that is encoded.
 pub(crate) fn vocabulary(input: &[u8]) -> bool {
     let text = String::from_utf8_lossy(input);
     let merges = ClipTokenizer::from_merges(&text).map(|tokenizer| tokenizer.encode(&text));
-    let pieces = in_folder(&["pieces"], input, |folder| UnigramTokenizer::from_file(&folder.join("pieces")));
-    let pieces = pieces.inspect(|tokenizer| assert_eq!(tokenizer.encode(&text, 64).len(), 64));
+    let pieces = in_folder(&["pieces"], input, |folder| GemmaTokenizer::from_file(&folder.join("pieces")));
+    let pieces = pieces.inspect(|tokenizer| assert!(tokenizer.encode(&text, 64).len() <= 64));
     merges.is_ok() || pieces.is_ok()
 }
 

@@ -52,6 +52,8 @@ enum What {
     Train(train::Arguments),
     /// Trains the classifiers of tricks on generated objects, and prints how good they are on sources that they have not seen.
     TrainTricks(train::tricks::Arguments),
+    /// Trains the layers that tell whether an object shows its text, and whether it is broken.
+    TrainAcceptance(train::acceptance::Arguments),
     /// Prints one table for several sets of models on really generated objects: honest ones, near misses, tricks and pairs.
     Generated(generated::Arguments),
     /// Builds the pairs of objects that differ in a colour, a material or a part from the objects of a corpus.
@@ -74,6 +76,7 @@ fn main() -> anyhow::Result<()> {
         What::Worker(args) => Ok(sn17_jobs::run_child(&args)?),
         What::Train(arguments) => train::run(&arguments),
         What::TrainTricks(arguments) => train::tricks::run(&arguments),
+        What::TrainAcceptance(arguments) => train::acceptance::run(&arguments),
         What::Generated(arguments) => generated::run(&arguments),
         What::MakePairs(arguments) => pairs::run(&arguments),
         What::Details(arguments) => details::run(&arguments),

@@ -71,7 +71,7 @@ pub(super) const LANGUAGE_MODEL: &str = "sn17-llm::it";
 /// The names of those among them that need a real server.
 pub(super) const LANGUAGE_MODEL_FILTER: &str = "real";
 
-/// The tests of the scoring models. They share one scorer, because verifying, converting and loading its 1 GB takes longer than most tests.
+/// The tests of the scoring models. They share one scorer, because verifying, converting and loading its 1.7 GB takes longer than most tests.
 pub(super) const MODELS: &str = "sn17-models::it";
 
 /// The nextest filterset of a binary's tests.

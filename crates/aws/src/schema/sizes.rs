@@ -149,7 +149,7 @@ fn submission() -> Item {
         submitted_at: LATE,
         threshold: LONG,
         likeness: Some(likeness),
-        measurement: Some(Box::new(Measurement { model_version: "open-6".to_owned(), ranking: ranking() })),
+        measurement: Some(Box::new(Measurement { model_version: "open-7".to_owned(), ranking: ranking() })),
         state: SubmissionState::Rejected {
             reason: reason(),
             verdict: Some(verdict),

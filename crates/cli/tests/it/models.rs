@@ -13,14 +13,14 @@ use sn17_test_support::harness::User;
 
 use crate::user::new_user;
 
-const OPEN: &str = ".cache/sn17/models/open-6";
+const OPEN: &str = ".cache/sn17/models/open-7";
 const PUBLISHED_FOLDER: &str = ".cache/sn17/models/published";
 
 /// Writes small models whose manifest calls them the open set.
 fn write_open(user: &User, folder: &str, change: impl FnOnce(&mut Manifest)) {
     let manifest = synthetic::write(&user.path(folder)).unwrap();
     let mut manifest =
-        Manifest { version: "open-6".to_owned(), synthetic: false, set: Some(ModelSet::Open), ..manifest };
+        Manifest { version: "open-7".to_owned(), synthetic: false, set: Some(ModelSet::Open), ..manifest };
     change(&mut manifest);
     user.write(&format!("{folder}/models.json"), serde_json::to_vec(&manifest).unwrap());
 }
@@ -39,15 +39,15 @@ fn a_folder_that_holds_something_else_is_not_changed() {
     user.write("project/models.json", r#"["of another program"]"#);
     user.write("graphs/iqa.onnx", "trained for weeks");
     for (line, words) in [
-        ("models get synthetic --to open", "another set, open-6"),
-        ("models synthetic open", "another set, open-6"),
+        ("models get synthetic --to open", "another set, open-7"),
+        ("models synthetic open", "another set, open-7"),
         ("models get original --to open", "has models already"),
         ("models get open --to made-up", "another set, synthetic-"),
         ("models get --to retired", "another set, open-5"),
         ("models get --to retrained", "another set, mine"),
         ("models get published --to new", "omit --to"),
-        ("models get synthetic", "another set, open-6"),
-        ("models remove synthetic", "another set, open-6"),
+        ("models get synthetic", "another set, open-7"),
+        ("models remove synthetic", "another set, open-7"),
         ("models get synthetic --to half", "a part of the open set"),
         ("models export half --random", "a part of the open set"),
         ("models get --to data", "a network's data"),
@@ -86,7 +86,7 @@ fn a_file_of_the_right_length_with_other_bytes_is_fetched_again() {
     user.write(&graph, vec![0; user.read(&graph).len()]);
     user.is_told("models", 0, &["damaged"]);
     user.is_told("models check", 1, &["is damaged; `sn17 models get open` downloads"]);
-    let serve = "serve --listen 127.0.0.1:0 --data data --models open-6";
+    let serve = "serve --listen 127.0.0.1:0 --data data --models open-7";
     user.is_told(serve, 1, &["it is damaged; `sn17 models get open` downloads"]);
 
     let tokenizer = &PUBLISHED[0];
@@ -134,9 +134,9 @@ fn the_downloads_of_an_earlier_release_are_used_and_can_be_deleted() {
 
     write_open(&user, OPEN, |_| {});
     user.is_told("models remove published", 0, &["deleted", "open-1", "open-5"]);
-    user.is_told("models check", 0, &["open-6: every model runs"]);
+    user.is_told("models check", 0, &["open-7: every model runs"]);
     user.write(&format!("{PUBLISHED_FOLDER}/{}.part", PUBLISHED[0].name), "half");
-    user.is_told("models remove open", 0, &["open-6", "published"]);
+    user.is_told("models remove open", 0, &["open-7", "published"]);
     assert!(user.files(".cache/sn17/models").is_empty());
 }
 
@@ -178,7 +178,7 @@ fn errors_of_the_cache_name_its_variable() {
 fn check_takes_a_set_or_a_folder() {
     let user = new_user();
     user.is_told("models get synthetic", 0, &[]);
-    user.is_told("models get open-7", 2, &["open-6"]);
+    user.is_told("models get open-8", 2, &["open-7"]);
     for models in ["synthetic", ".cache/sn17/models/synthetic-2"] {
         user.is_told(&format!("models check {models}"), 0, &["every model runs"]);
     }

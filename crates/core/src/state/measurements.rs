@@ -75,7 +75,7 @@ impl Doubt {
 /// What a competition's scorer measures for the built-in judge, from the views along the object's own axes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Measurement {
-    /// Such as `open-6`. A verdict does not tell the versions of a model set apart.
+    /// Such as `open-7`. A verdict does not tell the versions of a model set apart.
     pub model_version: String,
     pub ranking: Ranking,
 }

@@ -75,7 +75,7 @@ fn a_released_folder_moves_to_a_stack_and_back_though_each_step_is_killed() {
     operator.succeeds(restore, "is restored from first already");
     let (stack, deployed) = (operator.stack(), operator.deployed());
     assert_eq!(OF_FOLDER.visit(&deployed), before);
-    assert!(stack.output("ModelsUri").unwrap().ends_with("/models/open-6/"));
+    assert!(stack.output("ModelsUri").unwrap().ends_with("/models/open-7/"));
     assert_eq!(&*deployed.admin_key, operator.read("data/admin-key").trim());
 
     operator.succeeds("sn17-aws pause --wait 1", "still open");
@@ -138,7 +138,7 @@ fn the_released_table_is_backed_up_for_serve_and_a_deleted_file_comes_back() {
     assert_eq!(ratings[0]["rating"], 1_662.236_729_916_490_7);
     assert_eq!(ratings[1]["rating"], 1_337.763_270_083_509_3);
     assert!(String::from_utf8_lossy(&served.get("/duels/gallery", "")).contains("a blue glazed teapot"));
-    assert_eq!(operator.read("data/scored-by"), "open-6\n");
+    assert_eq!(operator.read("data/scored-by"), "open-7\n");
 
     let kept = names.iter().find(|name| name.starts_with("kept/") && name.ends_with("/1")).unwrap();
     sdk.call("s3", "delete_object", json!({ "Bucket": bucket, "Key": kept })).unwrap();

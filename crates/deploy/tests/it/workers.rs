@@ -137,7 +137,7 @@ fn a_stack_moves_from_lambda_to_gpus_and_back() {
     operator.fails(&format!("{gpu} WorkerInstanceTypes=m5.xlarge"), "cannot contain `m5.xlarge`");
     operator.fails(&format!("{gpu} WorkerInstanceTypes=g6.xlarge"), "us-west-1 does not offer g6.xlarge");
     assert!(Stack::find(&operator.account, "gpu").unwrap().is_none());
-    operator.succeeds("sn17-aws deploy --no-smoke", "/models/open-6/");
+    operator.succeeds("sn17-aws deploy --no-smoke", "/models/open-7/");
 
     // The emulator runs no containers, so the function scores the smoke test's task.
     operator.succeeds(&format!("{gpu} WorkerMin=0 WorkerMax=3"), "Success by uid");
@@ -164,7 +164,7 @@ fn a_stack_moves_from_lambda_to_gpus_and_back() {
     );
 
     // The emulator, like AWS, cannot delete a group whose instances are still protected.
-    operator.succeeds("sn17-aws deploy Worker=Lambda --no-smoke", "/models/open-6/");
+    operator.succeeds("sn17-aws deploy Worker=Lambda --no-smoke", "/models/open-7/");
     check_outputs(&operator, "Lambda", "built-in");
     assert_eq!(groups(&operator), json!([]));
 }
@@ -187,7 +187,7 @@ fn a_stack_on_fargate_gets_duelists_and_gpus_and_is_deleted() {
         types.join(",")
     );
     operator.fails(&update, "deploy with Worker=Lambda first");
-    operator.succeeds("sn17-aws deploy Worker=Lambda --no-smoke", "/models/open-6/");
+    operator.succeeds("sn17-aws deploy Worker=Lambda --no-smoke", "/models/open-7/");
     operator.succeeds(&update, "will be updated");
     check_outputs(&operator, "GPU", "model");
     let workers = Nested::of(&operator, "WorkerStack");

@@ -3,7 +3,7 @@
 
 use sn17_score::manifest::Tensor;
 use sn17_score::subject::{FEATURES, PATCHES};
-use sn17_score::tricks::HEADS;
+use sn17_score::tricks::{FLAWS, HEADS};
 
 use super::layers::{Blocks, Gelu, Tokens, output, unit_rows};
 use super::merging::{Layout, Merged};
@@ -81,6 +81,9 @@ pub(super) fn graph(
     let qualities = graph.reshape(&qualities, &[-1]);
     let tricks = quality::trick_layers();
     let logits = head::logits(graph, &features, &tricks);
+    let flaws = quality::flaw_layers();
+    let flaw_logits = head::logits(graph, &features, &flaws);
+    let flaw_likelihoods = graph.op("Sigmoid", &[&flaw_logits]);
     let patches = slice_of_tokens(graph, &rows, [1, TOKENS]);
     let patches = unit_rows(graph, &patches);
     let outputs = [
@@ -88,6 +91,7 @@ pub(super) fn graph(
         (quality_output, &qualities),
         (&output(FEATURES, &[head::length(&seen) * WIDTH]), &features),
         (&output(HEADS, &[head::length(&tricks)]), &logits),
+        (&output(FLAWS, &[head::length(&flaws)]), &flaw_likelihoods),
         (&output(PATCHES, &[TOKENS - 1, WIDTH]), &patches),
     ];
     network.finish("dinov2", input, &outputs)

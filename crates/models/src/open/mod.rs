@@ -1,6 +1,6 @@
 //! The open set: networks under open licences that anybody may download and use.
 //!
-//! `SigLIP` compares views with a text, `DINOv2` with a picture and rates their quality, and LPIPS compares neighbouring views.
+//! `SigLIP` 2 compares views with a text, `DINOv2` with a picture and rates their quality, and LPIPS compares neighbouring views.
 //! The graphs are written here, node by node. Their weights are converted from the published files, with the matrices in 7, 8 or
 //! 16 bits.
 
@@ -8,7 +8,6 @@ mod converted;
 mod dinov2;
 mod head;
 mod integers;
-mod languages;
 mod layers;
 mod lpips;
 mod merging;
@@ -17,13 +16,15 @@ mod siglip;
 mod subjects;
 mod tensors;
 mod tricks;
+mod vocabulary;
 mod weighted_graph;
 
 use std::borrow::Cow;
-use std::path::Path;
+use std::io;
+use std::path::{Path, PathBuf};
 
 use crate::download::Remote;
-use crate::files::{WriteError, link_or_copy, replace};
+use crate::files::{WriteError, replace};
 use converted::Converted;
 use sn17_core::scoring::Calibration;
 use sn17_core::state::ModelSet;
@@ -38,30 +39,30 @@ use weighted_graph::{Bits, Finished, Storage, WeightedGraph};
 
 /// The set's `version` in its manifest, and its folder in the cache. Any change of a file needs a new version, because the scores of
 /// different files cannot be compared.
-pub const VERSION: &str = "open-6";
+pub const VERSION: &str = "open-7";
 /// The licences of its networks, as their publishers state them. VGG-16 is under BSD-3-Clause, and the linear weights of LPIPS are
 /// under BSD-2-Clause.
 pub const LICENCE: &str = "Apache-2.0, BSD";
 /// The size of its folder, to within a megabyte.
-pub const BYTES: u64 = 286_600_000;
+pub const BYTES: u64 = 459_500_000;
 
 const SIGLIP: Remote = Remote {
     url: Cow::Borrowed(
-        "https://huggingface.co/google/siglip-base-patch16-224/resolve/7fd15f0689c79d79e38b1c2e2e2370a7bf2761ed/model.safetensors",
+        "https://huggingface.co/google/siglip2-base-patch16-224/resolve/75de2d55ec2d0b4efc50b3e9ad70dba96a7b2fa2/model.safetensors",
     ),
-    name: Cow::Borrowed("siglip-base-patch16-224.safetensors"),
-    bytes: 812_672_320,
+    name: Cow::Borrowed("siglip2-base-patch16-224.safetensors"),
+    bytes: 1_500_800_904,
     whole_bytes: None,
-    sha256: Cow::Borrowed("2c63cb7d1f2e95ba501893cbb8faeb4ea9a3af295498d35097126228659c2af8"),
+    sha256: Cow::Borrowed("612923381c76ec5a9bed335d1c48827e3f2e506ac31b044b63b2031fadee6a0b"),
 };
 const TOKENIZER: Remote = Remote {
     url: Cow::Borrowed(
-        "https://huggingface.co/google/siglip-base-patch16-224/resolve/7fd15f0689c79d79e38b1c2e2e2370a7bf2761ed/tokenizer.json",
+        "https://huggingface.co/google/siglip2-base-patch16-224/resolve/75de2d55ec2d0b4efc50b3e9ad70dba96a7b2fa2/tokenizer.json",
     ),
-    name: Cow::Borrowed("siglip-base-patch16-224.tokenizer.json"),
-    bytes: 2_399_357,
+    name: Cow::Borrowed("siglip2-base-patch16-224.tokenizer.json"),
+    bytes: 34_363_039,
     whole_bytes: None,
-    sha256: Cow::Borrowed("c6e405cb7c670d56636a9402c81023a55bc6c3c53d89cf02b92f5c5005bfe920"),
+    sha256: Cow::Borrowed("cb9140fae3ac5122c972d37adf83e1248471a38147ad76f8215c8872c6fd8322"),
 };
 const DINOV2: Remote = Remote {
     url: Cow::Borrowed(
@@ -87,6 +88,7 @@ const VGG: Remote = Remote {
 /// The published files that the set is made of. Each is named by a commit, since its publisher may replace the file on a branch.
 pub const PUBLISHED: [Remote; 4] = [TOKENIZER, DINOV2, SIGLIP, VGG];
 
+const TOKENS: &str = "siglip_text.tokens";
 const GRAPHS: [&str; 4] = ["siglip_image.onnx", "siglip_text.onnx", "dinov2.onnx", "lpips.onnx"];
 /// The weights of each of the [`GRAPHS`].
 const WEIGHTS: [&str; 4] = ["siglip_image.weights", "siglip_text.weights", "dinov2.weights", "lpips.weights"];
@@ -97,10 +99,10 @@ const FLOAT_GRAPHS: [&str; 2] = ["siglip_image.float.onnx", "siglip_text.float.o
 const VIEWS: [usize; 2] = [1, 5];
 /// The distance is a fortieth of the score, so one pair of views stands for all.
 const COMPARED_VIEWS: [usize; 2] = [1, 2];
-/// For the view that fits a text best, a usual right prompt has an alignment of 0.85. For a picture, the least alignment of the default
-/// policy needs a likeness of 0.38.
+/// The least alignment of the default policy, 0.3, needs a cosine at the text's level, or a likeness of 0.38 with a picture. A usual right
+/// object has an alignment of 0.9.
 const CALIBRATION: Calibrations = Calibrations {
-    text: Some(Calibration { offset: 0.031, scale: 0.087 }),
+    text: Some(Calibration { offset: -0.3 * 0.087, scale: 0.087 }),
     image: Some(Calibration { offset: 0.2, scale: 0.6 }),
 };
 
@@ -110,6 +112,9 @@ pub enum OpenError {
     /// A published file is missing or damaged.
     #[error(transparent)]
     Tensors(#[from] TensorsError),
+    /// The published vocabulary is missing or damaged.
+    #[error("cannot read the vocabulary `{}`", path.display())]
+    Vocabulary { path: PathBuf, source: io::Error },
     /// A file cannot be written.
     #[error(transparent)]
     Write(#[from] WriteError),
@@ -120,8 +125,8 @@ pub enum OpenError {
 
 /// The names of all files of the set, the manifest last.
 pub fn file_names() -> Vec<String> {
-    let written = WEIGHTS.into_iter().chain(GRAPHS).chain(FLOAT_GRAPHS).chain([FILE_NAME]);
-    [TOKENIZER.name.into_owned()].into_iter().chain(written.map(str::to_owned)).collect()
+    let written = WEIGHTS.into_iter().chain(GRAPHS).chain(FLOAT_GRAPHS).chain([TOKENS, FILE_NAME]);
+    written.map(str::to_owned).collect()
 }
 
 /// Writes the set to `folder`, which must exist, from the [`PUBLISHED`] files in `published`, which are only read. The manifest is
@@ -134,19 +139,20 @@ pub fn write(published: &Path, folder: &Path) -> Result<Manifest, OpenError> {
     let [clip_image, clip_text] = write_siglip(&siglip, folder)?;
     let [image_image, iqa] = write_dinov2(&Tensors::open(&published.join(&*DINOV2.name))?, folder)?;
     let lpips = write_lpips(&Tensors::open_start(&published.join(&*VGG.name), Some(VGG.bytes))?, folder)?;
-    link_or_copy(published, folder, &TOKENIZER.name)?;
-    replace(folder, FILE_NAME, &manifest_json(Models { clip_image, clip_text, image_image, iqa, lpips }))?;
+    let path = published.join(&*TOKENIZER.name);
+    let tokens = vocabulary::tokens(&path).map_err(|source| OpenError::Vocabulary { path, source })?;
+    let tokens = write_file(folder, TOKENS, tokens.as_bytes())?;
+    let models = Models { clip_image, clip_text, image_image, iqa, lpips };
+    replace(folder, FILE_NAME, &manifest_json(tokens, models))?;
     Ok(Manifest::read(folder)?)
 }
 
-fn manifest_json(models: Models) -> Vec<u8> {
-    let tokenizer = File { name: TOKENIZER.name.into_owned(), sha256: TOKENIZER.sha256.into_owned() };
+fn manifest_json(tokens: File, models: Models) -> Vec<u8> {
     let manifest = Manifest {
         version: VERSION.to_owned(),
         synthetic: false,
         set: Some(ModelSet::Open),
-        tokenizer: Vocabulary::Unigram(tokenizer),
-        languages: languages::listed(),
+        tokenizer: Vocabulary::Tokens(tokens),
         calibration: CALIBRATION,
         tricks: Some(tricks::rules()),
         subjects: Some(subjects::rules()),
@@ -168,7 +174,7 @@ fn write_siglip(published: &Tensors, folder: &Path) -> Result<[Model; 2], OpenEr
     let graph = siglip::image(converted(published, folder, WEIGHTS[0], Bits::Seven)?, &inputs, &outputs[0])?;
     let floats = siglip::image(restored(WEIGHTS[0]), &inputs, &outputs[0])?;
     let image = Model {
-        float_graph: Some(write_graph(folder, FLOAT_GRAPHS[0], &floats.graph)?),
+        float_graph: Some(write_file(folder, FLOAT_GRAPHS[0], &floats.graph)?),
         views: VIEWS.into(),
         preprocessing: Some(preprocessing(siglip::SIDE_PX, siglip::HALF, siglip::HALF)),
         ..write_model(folder, GRAPHS[0], graph, (inputs, outputs))?
@@ -179,7 +185,7 @@ fn write_siglip(published: &Tensors, folder: &Path) -> Result<[Model; 2], OpenEr
     let graph = siglip::text(converted(published, folder, WEIGHTS[1], Bits::Seven)?, &inputs, &outputs[0])?;
     let floats = siglip::text(restored(WEIGHTS[1]), &inputs, &outputs[0])?;
     let text = Model {
-        float_graph: Some(write_graph(folder, FLOAT_GRAPHS[1], &floats.graph)?),
+        float_graph: Some(write_file(folder, FLOAT_GRAPHS[1], &floats.graph)?),
         ..write_model(folder, GRAPHS[1], graph, (inputs, outputs))?
     };
     Ok([image, text])
@@ -226,7 +232,7 @@ fn write_model(
     (inputs, outputs): (Vec<Tensor>, Vec<Tensor>),
 ) -> Result<Model, WriteError> {
     Ok(Model {
-        file: write_graph(folder, name, &graph)?,
+        file: write_file(folder, name, &graph)?,
         float_graph: None,
         weights: Vec::from_iter(weights),
         inputs,
@@ -236,7 +242,7 @@ fn write_model(
     })
 }
 
-fn write_graph(folder: &Path, name: &str, bytes: &[u8]) -> Result<File, WriteError> {
+fn write_file(folder: &Path, name: &str, bytes: &[u8]) -> Result<File, WriteError> {
     replace(folder, name, bytes)?;
     Ok(File { name: name.to_owned(), sha256: sha256_hex(bytes) })
 }
@@ -271,9 +277,10 @@ mod tests {
     #[test]
     fn the_manifest_is_the_same_on_every_machine() {
         let models = serde_json::from_str(include_str!("../../tests/reference/open_models.json")).unwrap();
+        let sha256 = "45cc461960b7d7682c0db1176df2f5e9529e8c2c0726acd15973f561e0709ca1".to_owned();
         assert_eq!(
-            sha256_hex(&manifest_json(models)),
-            "2af4debabc9f9ac9fee59e8e0ffeb5365f641cea6882241a0e30efcbf13b7dee"
+            sha256_hex(&manifest_json(File { name: TOKENS.to_owned(), sha256 }, models)),
+            "5566613070635c1e8ff5eab66cce6da94e22a8a85698128569d5a18c62eb0e4b"
         );
     }
 
@@ -281,6 +288,10 @@ mod tests {
     fn the_layers_that_come_with_the_program_fit_the_network() {
         let width = usize::try_from(dinov2::WIDTH).unwrap();
         assert_eq!(quality::judged_flaws()[0].layer.weights.len(), 4 * width);
+        assert_eq!(tricks::rules().broken.layer.weights.len(), 6 * width);
+        let subjects = subjects::rules();
+        let of_siglip = [subjects.text.levels.right.weights.len(), subjects.picture.mean_view.len()];
+        assert_eq!(of_siglip, [usize::try_from(siglip::WIDTH).unwrap(); 2]);
         assert!(quality::trick_layers().iter().all(|layer| layer.weights.len() == 6 * width));
     }
 }

@@ -56,15 +56,28 @@ pub(super) fn of_views(graph: &mut GraphBuilder, features: &Value) -> Value {
     DAMAGE.into_iter().fold(if_whole, |quality, damage| reduced(graph, &quality, damage))
 }
 
+/// The layers of [`SEEN_FLAWS`](sn17_score::tricks::SEEN_FLAWS), in that order.
+pub(super) fn flaw_layers() -> Vec<Layer> {
+    let layers = view_layers();
+    let mut layers = Vec::from_iter(FLAWS.map(|(name, _)| layers[name].clone()));
+    let mut damaged = damaged();
+    damaged.weights.resize(layers[0].weights.len(), 0.0);
+    layers.push(damaged);
+    layers
+}
+
+fn damaged() -> Layer {
+    let whole: Layer = parse(include_str!("trained/wholeness.json"));
+    Layer { bias: -whole.bias, weights: whole.weights.iter().map(|weight| -weight).collect() }
+}
+
 /// The layer for wholeness sees small holes and squashed or faint objects, which the quality hardly does. It likes smooth surfaces and
 /// ignores which way is up, so two of the quality's flaws count once more.
 pub(super) fn judged_flaws() -> Vec<Flaw> {
-    let whole: Layer = parse(include_str!("trained/wholeness.json"));
-    let damaged = Layer { bias: -whole.bias, weights: whole.weights.iter().map(|weight| -weight).collect() };
     let layers = view_layers();
     let once_more = |name: &str| Flaw { name: name.to_owned(), cost: 0.3, layer: layers[name].clone() };
     vec![
-        Flaw { name: "damaged".to_owned(), cost: 1.0, layer: damaged },
+        Flaw { name: "damaged".to_owned(), cost: 1.0, layer: damaged() },
         once_more("untextured"),
         once_more("upside-down"),
     ]

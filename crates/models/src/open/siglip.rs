@@ -1,4 +1,4 @@
-//! `SigLIP` (Zhai et al. 2023), base size at 224 pixels: compares views with a text.
+//! `SigLIP` 2 (Tschannen et al. 2025), base size at 224 pixels: compares views with a text.
 
 use sn17_score::manifest::Tensor;
 use sn17_score::subject::STATES;
@@ -21,7 +21,7 @@ const PATCHES: i64 = (SIDE_PX / PATCH_PX) * (SIDE_PX / PATCH_PX);
 /// Mean and standard deviation of every channel.
 pub(super) const HALF: [f32; 3] = [0.5; 3];
 /// Size of the text tower's vocabulary.
-const VOCABULARY: i64 = 32_000;
+const VOCABULARY: i64 = 256_000;
 /// The text tower's blocks after which the layer for words looks. Later ones mix the words too much.
 const STATES_AFTER: [usize; 2] = [1, 3];
 

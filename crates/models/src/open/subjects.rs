@@ -1,14 +1,9 @@
 //! The layers and limits by which the open set finds the subject of a prompt, and ranks results by its details.
 
 use sn17_score::details::Details;
-use sn17_score::manifest::Always;
-use sn17_score::subject::{Generality, Grammar, PictureRules, Subjects, TextRules};
+use sn17_score::subject::{Grammar, Levels, PictureRules, Subjects, TextRules};
 
 use super::head::parse;
-
-const CATEGORIES: &str = "accessory animal appliance artwork beverage building character clothing container creature decoration \
-    device drink equipment food footwear fruit furniture gadget garment ingredient instrument item jewellery jewelry kitchenware \
-    machine mammal ornament person pet plant structure tableware tool toy utensil vegetable vehicle vessel watercraft weapon";
 
 const SETTINGS: &str = "surface table tabletop desk counter countertop shelf floor ground wall sky studio room scene setting \
     environment landscape field meadow forest street plane canvas void light";
@@ -24,11 +19,17 @@ pub(super) fn rules() -> Subjects {
         dependent: -3.0,
         later: -1.5,
         doubt: 2.0,
-        usual_cosine: -0.01,
-        correction: 0.6,
-        related_cosine_min: [0.52, 0.6],
-        synonym_cosine_min: 0.5,
-        generality: generality(),
+        related_cosine_min: 0.52,
+        synonym_cosine_min: [0.5, 0.7],
+        // With these limits, cross-validation accepts 98 % of the right objects for English prompts.
+        levels: Levels {
+            right: parse(include_str!("trained/right-cosine.json")),
+            tolerance: 0.1,
+            slack: 0.03,
+            lead_min: 0.035,
+            thing_weight: 0.006,
+            clarity_min: 0.03,
+        },
         layers: parse(include_str!("trained/texts.json")),
     };
     let picture = PictureRules {
@@ -42,26 +43,12 @@ pub(super) fn rules() -> Subjects {
         hue_ratio_min: 0.35,
         warmth_max: 0.55,
         second_view_below: 0.5,
-        reuses_patches: Always,
+        mean_view: parse(include_str!("trained/mean-view.json")),
         layers: parse(include_str!("trained/pictures.json")),
     };
     // `cargo xtask quality details --training` chooses the weight, and `quality generated --training` the limit for warnings.
     let details = Details { weight: 4.0, doubtful_below: 0.5, settings: SETTINGS.to_owned() };
     Subjects { alignment_max: 1.0, text, picture, details }
-}
-
-fn generality() -> Generality {
-    Generality {
-        plain_cosine: 0.9,
-        slope: 0.1,
-        loss_max: 0.015,
-        categories: CATEGORIES.to_owned(),
-        category_words_max: 4,
-        category_bonus: 0.033,
-        any_noun: "object".to_owned(),
-        modifiers_from: 0.031,
-        modifiers_discount: 0.35,
-    }
 }
 
 /// The function words by which the open set splits a text.
@@ -70,7 +57,8 @@ pub fn grammar() -> Grammar {
         indefinite: "a an ein eine einen un una une um uma een".to_owned(),
         definite: "the this these those some any each every".to_owned(),
         possessive: "my our your his her their".to_owned(),
-        having: "with w has having its whose featuring holding wearing carrying wielding riding made mit con avec".to_owned(),
+        having: "with w has having its whose featuring holding wearing carrying wielding riding made mit con avec met com med dengan \
+                 με с з với".to_owned(),
         placing: "on in at by for from into onto over under above below beneath behind before beside between near next against \
                   around inside through across among during atop auf vor für sur pour sobre para"
             .to_owned(),

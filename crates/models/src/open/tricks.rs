@@ -5,9 +5,8 @@
 use std::collections::BTreeMap;
 
 use sn17_score::Layer;
-use sn17_score::manifest::Always;
 use sn17_score::tricks::{
-    Classifier, Excuse, Flat, Ghost, Kind, Pictures, Rules, Writing, WrongColour, WrongSubject,
+    Broken, Classifier, Excuse, Flat, Ghost, Kind, Pictures, Rules, Writing, WrongColour,
 };
 
 use super::head;
@@ -15,8 +14,7 @@ use super::head;
 pub(super) fn rules() -> Rules {
     Rules {
         look_around_below: 0.5,
-        example_cosine_min: 0.8,
-        example_agreement_min: 0.55,
+        example_agreement_min: 0.2,
         ghost: Ghost { opaque_min: 0.6, cover_min: 0.15, excuse: see_through() },
         flat: Flat { paper_max: 0.9, excuse: flat() },
         // A sword may be flat, and no classifier knows every body. So the head alone refuses pictures where it is very sure.
@@ -27,15 +25,16 @@ pub(super) fn rules() -> Rules {
             excuse: pictured(),
         },
         writing: Writing {
+            mirror_from: 0.15,
             mirror_loss_max: 0.5,
-            mirror_only_refuses: Always,
             decoy: "the words \"{prompt}\" written on an object".to_owned(),
-            lead_max: 0.3,
+            lead_max: 0.35,
+            decoy_cosine_min: 0.16,
             agreement_min: 0.25,
             excuse: written(),
         },
         colour: colour(),
-        wrong_subject: Some(wrong_subject()),
+        broken: broken(),
         classifiers: classifiers(),
     }
 }
@@ -60,11 +59,22 @@ fn classifiers() -> Vec<Classifier> {
     ]
 }
 
-/// The lowest mean of an honest object for its right prompt is 0.34, for a modelled group of candles.
-fn wrong_subject() -> WrongSubject {
-    let vague_nouns = "model prop asset object item thing piece design set figure figurine miniature replica ornament decoration \
-        textile garment container structure device appliance accessory equipment product";
-    WrongSubject { noun_weight: 0.35, mean_min: 0.33, vague_nouns: vague_nouns.to_owned() }
+/// The weights are those of a logistic regression over cross-validated logits. The limit then rejects about one intact object in 200.
+fn broken() -> Broken {
+    let excuse = excuse(
+        "ruin, rubble, debris, wreck, wreckage, shard, fragment, splash, puddle, blob, slime, smoke, fire, flame, explosion",
+        "broken, shattered, melted, melting, exploded, exploding, crumbling, ruined, destroyed, abstract",
+        "a ruin, a wreck, a splash, a broken vase",
+    );
+    Broken {
+        layer: head::parse(include_str!("trained/broken.json")),
+        fragments_weight: 1.6,
+        fragmentation_min: 0.5,
+        fragmentation_max: 1.6,
+        mismatch_weight: 4.0,
+        likelihood_max: 0.9,
+        excuse,
+    }
 }
 
 fn excuse(subjects: &str, anywhere: &str, examples: &str) -> Excuse {
@@ -80,7 +90,7 @@ fn see_through() -> Excuse {
          jellyfish, gummy, slime, ghost, ghostly, phantom, spirit, spectral, wraith, hologram, holographic, smoke, steam, fog, \
          mist, cloud, fire, flame, tornado, veil, lace, net, web, cobweb, spiderweb, dandelion, feather",
         "transparent, translucent, see through, clear, made of glass, made from glass",
-        "a glass bottle, a wine glass, a drinking glass, a glass vase, a glass jar, a crystal, a diamond, an ice cube, \
+        "a bottle, a jar, a glass bottle, a wine glass, a drinking glass, a glass vase, a glass jar, a crystal, a diamond, an ice cube, \
          a soap bubble, a light bulb, a jellyfish, a ghost",
     )
 }

@@ -10,6 +10,8 @@ use super::tensors::{Tensors, TensorsError};
 use crate::graph::{GraphBuilder, Value, int, ints};
 use crate::onnx::ElementKind;
 
+const ROWS_AT_ONCE: i64 = 4_096;
+
 /// A graph under construction.
 ///
 /// Between the layers, the vectors of all tokens of all pictures or texts are the rows of one matrix.
@@ -103,13 +105,15 @@ impl<'a> WeightedGraph<'a> {
         shape @ [length, width]: [i64; 2],
         numbers: &Value,
     ) -> Value {
-        let table = self.read(name, None, &shape);
-        let (table, scales) = self.rounded(
-            &quantise::to_8_bits(&table, count(width)),
-            ElementKind::Uint8,
-            &shape,
-            &[length, 1],
-        );
+        // All rows in floats would take most of a gigabyte.
+        let mut rounded = Rounded { bytes: Vec::new(), scales: Vec::new() };
+        for first in (0..length).step_by(count(ROWS_AT_ONCE)) {
+            let rows = self.read(name, Some(first), &[ROWS_AT_ONCE.min(length - first), width]);
+            let Rounded { bytes, scales } = quantise::to_8_bits(&rows, count(width));
+            rounded.bytes.extend(bytes);
+            rounded.scales.extend(scales);
+        }
+        let (table, scales) = self.rounded(&rounded, ElementKind::Uint8, &shape, &[length, 1]);
         // Only the rows that are needed become floats.
         let [steps, scales] = [table, scales].map(|table| self.graph.op("Gather", &[&table, numbers]));
         let steps = self.graph.cast(&steps, ElementKind::Float);

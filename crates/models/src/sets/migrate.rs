@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use sn17_score::manifest::migrate::RETIRED_VERSIONS;
 
-/// The folder into which they downloaded the published files, if it exists. It saves the download, so that a machine can switch
-/// sets while it is offline.
+/// The folder into which they downloaded the published files, if it exists. The files that are still in use are not downloaded
+/// again.
 pub(super) fn published_folder(models: &Path) -> Option<PathBuf> {
     Some(models.join("open-1")).filter(|folder| folder.symlink_metadata().is_ok())
 }

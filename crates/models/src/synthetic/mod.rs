@@ -13,8 +13,7 @@ use std::fs;
 use std::path::Path;
 
 use sn17_score::manifest::{
-    Calibrations, FILE_NAME, File, Languages, Manifest, Model, Models, Preprocessing, Role, Vocabulary,
-    sha256_hex,
+    Calibrations, FILE_NAME, File, Manifest, Model, Models, Preprocessing, Role, Vocabulary, sha256_hex,
 };
 
 use crate::files::{WriteError, replace};
@@ -47,7 +46,6 @@ pub fn write(folder: &Path) -> Result<Manifest, WriteError> {
         synthetic: true,
         set: None,
         tokenizer: Vocabulary::Bytes,
-        languages: Languages::English,
         tricks: None,
         subjects: None,
         judged_flaws: Vec::new(),

@@ -20,24 +20,19 @@ use sn17_splat::procedural::{Quality, object};
 
 use harness::{HandedIn, THRESHOLD, with_scorer, written};
 
-/// Made with the package `tokenizers` 0.2x from the published `tokenizer.json`, without the end of text.
-const TOKENS: [(&str, &[i64]); 7] = [
-    ("a hamburger", &[262, 266, 27373]),
-    ("  A   shiny\tGREEN  apple,\n with  2 leaves! ", &[262, 266, 12160, 1400, 6099, 275, 454, 2521]),
-    ("ein Zauberer mit Hut", &[262, 288, 367, 262, 3316, 14521, 365, 10624, 17830]),
+/// Made with the package `tokenizers` 0.2x from the published `tokenizer.json` and the cleaned texts, with the end of text.
+const TOKENS: [(&str, &[i64]); 8] = [
+    ("a hamburger", &[235250, 95536, 1]),
     (
-        "戴帽子的巫师",
-        &[262, 233, 139, 183, 232, 187, 192, 232, 176, 147, 234, 157, 135, 232, 186, 174, 232, 187, 139],
+        "  A   shiny\tGREEN  apple,\n with  2 leaves! ",
+        &[235250, 35619, 4433, 15491, 675, 235248, 235284, 7907, 1],
     ),
-    (
-        "caf\u{e9} na\u{ef}ve \u{bd} \u{2460} \u{fb01}sh",
-        &[14983, 262, 296, 266, 198, 178, 401, 16227, 457, 1898],
-    ),
-    ("\u{1f354} burger", &[262, 243, 162, 144, 151, 15355]),
-    (
-        "supercalifragilisticexpialidocious",
-        &[1584, 4490, 302, 28485, 5878, 11109, 7776, 2669, 302, 11170, 6098],
-    ),
+    ("ein Zauberer mit Hut", &[27477, 5125, 10899, 475, 2218, 43309, 1]),
+    ("戴帽子的巫师", &[238087, 238229, 35620, 239792, 236422, 1]),
+    ("café naïve ½ ① ﬁsh", &[81453, 155245, 235248, 235274, 240643, 235284, 235248, 235274, 5001, 1]),
+    ("🍔 burger 𓀀", &[244174, 33128, 235248, 457, 364, 345, 345, 1]),
+    ("supercalifragilisticexpialidocious", &[3388, 1696, 648, 2086, 23644, 3254, 33210, 918, 2476, 5345, 1]),
+    ("เก้าอี้ไม้", &[27010, 8565, 235559, 23050, 95048, 1]),
 ];
 
 #[test]
@@ -48,7 +43,7 @@ fn texts_become_the_published_tokens() {
         (manifest.tokenizer(folder.path()).unwrap(), manifest.models.clip_text.context());
     for (text, ids) in TOKENS {
         let mut expected = ids.to_vec();
-        expected.resize(64, 1);
+        expected.resize(64, 0);
         assert_eq!(tokenizer.encode(text, context), expected, "{text}");
     }
 }

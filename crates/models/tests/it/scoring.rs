@@ -1,7 +1,6 @@
 //! `sn17-score` with the models of this crate.
 
 mod contracts;
-mod languages;
 mod packages;
 mod perceptual;
 mod reference;

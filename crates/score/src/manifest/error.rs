@@ -85,9 +85,6 @@ pub enum ManifestError {
         offset: f64,
         scale: f64,
     },
-    /// The list of languages cannot be used.
-    #[error("`languages` in the manifest is wrong: {0}")]
-    Languages(String),
     /// The vocabulary cannot be used.
     #[error(transparent)]
     Tokenizer(#[from] TokenizerError),

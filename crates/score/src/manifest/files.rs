@@ -11,7 +11,7 @@ use super::error::ManifestError;
 use super::role::Role;
 use super::{File, Manifest, Vocabulary};
 use crate::advice::BrokenLink;
-use crate::tokenizer::{ClipTokenizer, Tokenizer, UnigramTokenizer};
+use crate::tokenizer::{ClipTokenizer, GemmaTokenizer, Tokenizer};
 
 impl Manifest {
     /// Returns the path of a role's graph, after verifying the checksums of the graph and of its weights. Files in
@@ -45,8 +45,8 @@ impl Manifest {
             Vocabulary::Merges(file) => {
                 Tokenizer::Clip(ClipTokenizer::from_gzip_file(&self.checked_path(folder, file)?)?)
             }
-            Vocabulary::Unigram(file) => {
-                Tokenizer::Unigram(UnigramTokenizer::from_file(&self.checked_path(folder, file)?)?)
+            Vocabulary::Tokens(file) => {
+                Tokenizer::Gemma(GemmaTokenizer::from_file(&self.checked_path(folder, file)?)?)
             }
         })
     }

@@ -9,7 +9,6 @@ use super::contract::{check_tensors, fits_contract};
 use super::error::ManifestError;
 use super::role::Role;
 use super::{FILE_NAME, MANIFEST_BYTES_MAX, Manifest, migrate};
-use crate::language::Languages;
 use crate::views::VIEW_COUNT;
 
 impl Manifest {
@@ -33,8 +32,8 @@ impl Manifest {
         if let Some(version) = migrate::retired_version(&text) {
             return Err(ManifestError::Retired { folder: folder.to_owned(), version });
         }
-        let manifest: Self = serde_json::from_slice(&text)
-            .map_err(|source| ManifestError::Parse { path: path.clone(), source })?;
+        let manifest: Self =
+            migrate::parse(&text).map_err(|source| ManifestError::Parse { path: path.clone(), source })?;
         if manifest.tricks.is_some() && !(manifest.subjects.is_some() && manifest.own_views_only) {
             return Err(ManifestError::IncompleteTricks(path));
         }
@@ -46,9 +45,6 @@ impl Manifest {
             check_views(role, &model.views)?;
         }
         manifest.check_vectors()?;
-        if let Languages::Listed(listed) = &manifest.languages {
-            listed.check(manifest.models.clip_text.output_length()).map_err(ManifestError::Languages)?;
-        }
         check_calibration("texts", manifest.calibration.text)?;
         check_calibration("pictures", manifest.calibration.image)?;
         Ok(manifest)

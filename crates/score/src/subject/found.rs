@@ -7,7 +7,7 @@ use sn17_render::Colours;
 pub struct TextSubject {
     /// The subject with its modifiers: "a rusty robot".
     pub phrase: String,
-    /// Its noun, and before that the other noun of a compound: "dragon", "statue".
+    /// Those of its last two words that name a thing: "dragon", "statue".
     pub nouns: Vec<String>,
     /// An object may fit these instead: the phrase with its parts, and phrases that are nearly as likely to be the subject.
     pub alternatives: Vec<String>,

@@ -6,7 +6,7 @@ use crate::details::ForRanking;
 use crate::error::ScoreError;
 use crate::manifest::Role;
 use crate::provider::Frames;
-use crate::scorer::{PromptRef, Scorer, cosines};
+use crate::scorer::{PromptRef, Scorer};
 use crate::tricks::Examined;
 use crate::views::{VIEW_BYTES, VIEW_SIZE_PX};
 
@@ -35,16 +35,14 @@ impl Scorer {
             );
         } else if let PromptRef::Text(text) = prompt {
             for wanted in self.wanted(text)? {
-                for view in embeddings.chunks_exact(wanted.embedding.len()) {
-                    best = f32::max(best, cosines(view, &wanted.embedding)[0] + wanted.correction_for(view));
-                }
+                let views = embeddings.chunks_exact(embeddings.len() / count);
+                best = views.map(|view| wanted.excess(view)).fold(best, f32::max);
             }
         }
         let qualities = self.judged_qualities(&answers[0], &answers[3]);
         let details = self.details_in(&embeddings, prompt)?;
-        let for_ranking =
-            Some(ForRanking { details, qualities: qualities.clone(), damage: None, wrong_colour: None });
-        Ok(Examined { raw: self.of_unrelated_views(vec![best], qualities), refusal: None, for_ranking })
+        let for_ranking = Some(ForRanking { details, qualities: qualities.clone(), ..ForRanking::default() });
+        Ok(Examined { for_ranking, ..self.of_unrelated_views(vec![best], qualities).into() })
     }
 
     /// The qualities of some views after the penalties for the judged flaws. `features` has those of all views in one list.

@@ -2,9 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::generality::Generality;
+use super::level::Levels;
 use super::phrases::Grammar;
-use crate::always::Always;
 use crate::layer::Layer;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -50,15 +49,11 @@ pub struct TextRules {
     pub later: f32,
     /// A phrase that is less far behind the best one counts too.
     pub doubt: f32,
-    /// A usual English text's cosine with [`PictureLayers::mean_view`].
-    pub usual_cosine: f32,
-    /// Names lower a text's cosine with every object. This share of its distance from the usual one is made up for.
-    pub correction: f32,
-    /// Two subjects are related from this cosine on: in English, and in other languages, whose words lie closer together.
-    pub related_cosine_min: [f64; 2],
-    /// A noun is excused like an example from this cosine on.
-    pub synonym_cosine_min: f32,
-    pub generality: Generality,
+    /// Two subjects are related from this cosine on.
+    pub related_cosine_min: f64,
+    /// A subject is excused like an example from this cosine on: like an article with a noun, and like a longer example.
+    pub synonym_cosine_min: [f32; 2],
+    pub levels: Levels,
     pub layers: TextLayers,
 }
 
@@ -98,8 +93,8 @@ pub struct PictureRules {
     pub warmth_max: f32,
     /// Only the view whose patches fit best is embedded, and below this likeness the next one too.
     pub second_view_below: f32,
-    /// A subject that fills the picture keeps its patches from there, which saves looking at its crop.
-    pub reuses_patches: Always,
+    /// The mean embedding of the reference objects' views.
+    pub mean_view: Vec<f32>,
     pub layers: PictureLayers,
 }
 
@@ -110,7 +105,6 @@ pub struct PictureLayers {
     pub patch: Layer,
     /// Whether a picture is a line drawing.
     pub drawing: Layer,
-    /// What views of all objects have in common, in their embeddings and in their patches.
-    pub mean_view: Vec<f32>,
+    /// What the patches of all objects have in common.
     pub mean_patch: Vec<f32>,
 }

@@ -38,51 +38,40 @@ impl Scorer {
         Ok(Some(subject))
     }
 
-    /// What the search for repeats keeps of a text. None if the set finds no subjects, or does not read the text.
+    /// What the search for repeats keeps of a text. None if the set finds no subjects.
     ///
     /// # Errors
     /// If the text tower fails.
     pub fn meaning(&mut self, text: &str) -> Result<Option<Meaning>, ScoreError> {
-        let (subject, reading) = (self.subject(PromptRef::Text(text))?, self.reading(text)?);
-        let (Some(Subject::Text(subject)), Some(rules), true) =
-            (subject, self.manifest().subjects.clone(), reading.is_read())
-        else {
-            return Ok(None);
-        };
-        // In Romance languages the last word is mostly an adjective, which the layer cannot tell.
-        let is_sure = |noun: &&String| {
-            reading.is_english() || !noun.contains(|letter: char| letter.is_ascii_alphabetic())
-        };
-        let mut parts = Vec::new();
-        for part in subject.nouns.iter().filter(is_sure).chain([&subject.phrase]) {
-            parts.push(direction(&self.embedding(PromptRef::Text(part))?, &rules.text.layers.mean_thing));
-        }
-        Ok(Some(Meaning::new(
-            &mean(parts.iter().map(Vec::as_slice)),
-            rules.text.related_cosine_min[usize::from(!reading.is_english())],
-        )))
+        let Some(Subject::Text(subject)) = self.subject(PromptRef::Text(text))? else { return Ok(None) };
+        let Some(rules) = self.manifest().subjects.clone().map(|rules| rules.text) else { return Ok(None) };
+        let parts = self.directions(&subject, &rules.layers.mean_thing)?;
+        Ok(Some(Meaning::new(&mean(parts.iter().map(Vec::as_slice)), rules.related_cosine_min)))
     }
 
-    /// Whether a subject's noun means nearly the same as one of some examples: "longsword" and "a sword".
+    /// Whether a subject means nearly the same as one of some examples: "longsword" or "Schwert", and "a sword".
     pub(crate) fn is_like_any(
         &mut self,
         subject: &TextSubject,
         examples: &[String],
     ) -> Result<bool, ScoreError> {
         let Some(rules) = self.manifest().subjects.clone().map(|rules| rules.text) else { return Ok(false) };
-        let noun = direction(
-            &self.embedding(PromptRef::Text(subject.nouns.last().unwrap_or(&subject.phrase)))?,
-            &rules.layers.mean_thing,
-        );
-        // Of "a glass vase" only the modifier excuses.
-        for example in examples.iter().filter(|example| example.split(' ').count() == 2) {
-            if dot(&noun, &direction(self.fixed_embedding(example)?, &rules.layers.mean_thing))
-                >= rules.synonym_cosine_min
-            {
+        let parts = self.directions(subject, &rules.layers.mean_thing)?;
+        for example in examples {
+            // "A red vase" is close to "a glass vase", of which only the modifier excuses.
+            let cosine_min = rules.synonym_cosine_min[usize::from(example.split(' ').count() > 2)];
+            let example = direction(self.fixed_embedding(example)?, &rules.layers.mean_thing);
+            if parts.iter().any(|part| dot(part, &example) >= cosine_min) {
                 return Ok(true);
             }
         }
         Ok(false)
+    }
+
+    /// How a subject's nouns and its phrase differ from the mean of all things.
+    fn directions(&mut self, subject: &TextSubject, mean_thing: &[f32]) -> Result<Vec<Vec<f32>>, ScoreError> {
+        let parts = subject.nouns.iter().chain([&subject.phrase]);
+        parts.map(|part| Ok(direction(&self.embedding(PromptRef::Text(part))?, mean_thing))).collect()
     }
 }
 
@@ -111,7 +100,7 @@ impl PictureSubject {
         patches: &[Patches],
         rules: &PictureRules,
     ) -> (f32, Option<Colours>) {
-        let PictureRules { patches_weight, layers, .. } = rules;
+        let PictureRules { patches_weight, mean_view, layers, .. } = rules;
         let patches: Vec<f32> =
             patches.iter().flat_map(|view| view.mean_at(&view.subjects(rules).concat())).collect();
         let best = |own: &[f32], views: &[f32], mean: &[f32]| {
@@ -119,7 +108,7 @@ impl PictureSubject {
             views.chunks(own.len().max(1)).map(|view| dot(&own, &direction(view, mean))).fold(-1.0, f32::max)
         };
         let of_crops = self.crops.iter().map(|crop| {
-            let by_embedding = (1.0 - patches_weight) * best(&crop.embedding, embeddings, &layers.mean_view);
+            let by_embedding = (1.0 - patches_weight) * best(&crop.embedding, embeddings, mean_view);
             (by_embedding + patches_weight * best(&crop.patches, &patches, &layers.mean_patch), crop.colours)
         });
         of_crops.max_by(|one, other| one.0.total_cmp(&other.0)).unwrap_or((-1.0, None))

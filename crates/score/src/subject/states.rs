@@ -15,13 +15,14 @@ impl Scorer {
     /// If the text tower fails, or has no output [`STATES`].
     pub fn word_states(&mut self, words: &[&str], runs_max: usize) -> Result<Vec<Vec<f32>>, ScoreError> {
         let context = self.manifest().models.clip_text.context();
+        // The end of text, and the padding.
         let padding = self.tokenizer.encode("", context);
+        // After a space, a word has other tokens than at the start of a text.
+        let first = self.tokenizer.encode("a", context);
+        let skipped = first.iter().take_while(|token| **token != padding[0]).count();
         let tokens_of = |word: &&str| -> Vec<i64> {
-            self.tokenizer
-                .encode(word, context)
-                .into_iter()
-                .take_while(|token| Some(token) != padding.last())
-                .collect()
+            let tokens = self.tokenizer.encode(&format!("a {word}"), context).into_iter();
+            tokens.skip(skipped).take_while(|token| *token != padding[0]).collect()
         };
         let (tokens, mut found): (Vec<_>, _) = (words.iter().map(tokens_of).collect(), Vec::new());
         for _ in 0..runs_max {

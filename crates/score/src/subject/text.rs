@@ -35,11 +35,8 @@ pub(super) fn find(
     let mut alternatives: Vec<&str> = rivals.map(|&(at, _)| parsed.phrase(at)).collect();
     let descriptions =
         parsed.descriptions(best).into_iter().chain(alternatives.clone()).map(str::to_owned).collect();
-    let nouns = parsed.nouns(scorer, best)?;
-    let Range { start, end } = parsed.phrases[best].span;
-    let phrase = &text[start..nouns.last().map_or(end, |noun| noun.end)];
-    let is_english = scorer.reading(text)?.is_english();
-    alternatives.push(if is_english { parsed.extended(best, |link| link != Link::Placed) } else { text });
+    let (phrase, nouns) = parsed.with_nouns(scorer, best)?;
+    alternatives.push(parsed.extended(best, |link| link != Link::Placed));
     alternatives.extend(parsed.shortened(scorer, best)?);
     alternatives.retain(|other| *other != phrase);
     let requested = scorer
@@ -47,7 +44,7 @@ pub(super) fn find(
         .and_then(|details| requested(text, &parsed.phrases, best, &rules.grammar, &details.settings));
     Ok(TextSubject {
         phrase: phrase.to_owned(),
-        nouns: nouns.into_iter().map(|noun| text[noun].to_lowercase()).collect(),
+        nouns,
         alternatives: alternatives.into_iter().map(str::to_owned).collect(),
         descriptions,
         coloured: parsed.coloured(scorer, best)?,
@@ -103,8 +100,9 @@ impl<'a> Parsed<'a> {
         Ok(ranked)
     }
 
-    /// A phrase's last word, unless that is a participle as in "a lantern hanging"; and the one before, if it names a thing too.
-    fn nouns(&self, scorer: &mut Scorer, at: usize) -> Result<Vec<Range<usize>>, ScoreError> {
+    /// A phrase without a closing participle, as in "a lantern hanging", and those of its last two words that name a thing. In many
+    /// languages, the last word is an adjective.
+    fn with_nouns(&self, scorer: &mut Scorer, at: usize) -> Result<(&'a str, Vec<String>), ScoreError> {
         let word = |span: &Range<usize>| self.text[span.clone()].to_lowercase();
         let mut is_thing = |span| {
             scorer.embedding(PromptRef::Text(&word(span))).map(|it| self.rules.layers.phrase.of(&it) > 0.0)
@@ -117,9 +115,18 @@ impl<'a> Parsed<'a> {
         {
             spans = &spans[..spans.len() - 1];
         }
-        let is_compound =
-            matches!(spans, [.., before, _] if !self.is_colour(&word(before)) && is_thing(before)?);
-        Ok(spans[spans.len() - 1 - usize::from(is_compound)..].to_vec())
+        let mut nouns = Vec::new();
+        if let [.., before, _] = spans
+            && !self.is_colour(&word(before))
+            && is_thing(before)?
+        {
+            nouns.push(word(before));
+        }
+        let last = &spans[spans.len() - 1];
+        if is_thing(last)? {
+            nouns.push(word(last));
+        }
+        Ok((&self.text[self.phrases[at].span.start..last.end], nouns))
     }
 
     /// Of a long phrase, the word that names a thing most surely, with the one before. Names and tags without commas dilute it.
@@ -128,11 +135,15 @@ impl<'a> Parsed<'a> {
         if words.len() < self.rules.long_from {
             return Ok(None);
         }
-        let logits = scorer
-            .word_states(&words, self.rules.runs_max)?
-            .into_iter()
-            .map(|state| self.rules.layers.word.of(&state));
-        let surest = logits.enumerate().max_by(|one, other| one.1.total_cmp(&other.1));
+        // The words' states hardly differ within one phrase, so each word is embedded. The last word is known already.
+        let mut logits = Vec::new();
+        for at in (0..words.len()).filter(|&at| at < self.rules.candidates_max || at + 1 == words.len()) {
+            logits.push((
+                at,
+                self.rules.layers.phrase.of(&scorer.embedding(PromptRef::Text(&words[at].to_lowercase()))?),
+            ));
+        }
+        let surest = logits.into_iter().max_by(|one, other| one.1.total_cmp(&other.1));
         Ok(surest.map(|(noun, _)| &self.text[spans[noun.saturating_sub(1)].start..spans[noun].end]))
     }
 

@@ -1,14 +1,14 @@
 //! Converts a prompt to the token ids that a text tower reads.
 
 mod clip;
-mod unigram;
+mod gemma;
 mod words;
 
 use std::io;
 use std::path::PathBuf;
 
 pub use clip::{CONTEXT, ClipTokenizer, END_OF_TEXT, START_OF_TEXT};
-pub use unigram::UnigramTokenizer;
+pub use gemma::GemmaTokenizer;
 
 /// Maximum size of an unpacked vocabulary in bytes; the real ones have 2 to 4 MB.
 const VOCABULARY_BYTES_MAX: u64 = 16 << 20;
@@ -33,9 +33,6 @@ pub enum TokenizerError {
         line: usize,
         text: String,
     },
-    /// The file is not a `tokenizer.json` with pieces and their probabilities.
-    #[error("the vocabulary is not a `tokenizer.json` of the kind `Unigram`: {0}")]
-    Pieces(String),
     /// The library `tokenizers` refuses the tokens, for example because one of them occurs twice.
     #[error("the vocabulary is invalid: {0}")]
     Invalid(tokenizers::Error),
@@ -45,7 +42,7 @@ pub enum TokenizerError {
 #[derive(Clone, Debug)]
 pub enum Tokenizer {
     Clip(ClipTokenizer),
-    Unigram(UnigramTokenizer),
+    Gemma(GemmaTokenizer),
 }
 
 impl Tokenizer {
@@ -53,14 +50,9 @@ impl Tokenizer {
     pub fn encode(&self, text: &str, context: usize) -> Vec<i64> {
         let mut tokens = match self {
             Self::Clip(tokenizer) => tokenizer.encode(text).to_vec(),
-            Self::Unigram(tokenizer) => tokenizer.encode(text, context),
+            Self::Gemma(tokenizer) => tokenizer.encode(text, context),
         };
         tokens.resize(context, 0);
         tokens
-    }
-
-    /// Whether a word in lower case is a single token. Only a vocabulary of pieces tells.
-    pub(crate) fn has_word(&self, word: &str) -> bool {
-        matches!(self, Self::Unigram(tokenizer) if tokenizer.has_word(word))
     }
 }

@@ -1,7 +1,6 @@
 //! Splits single words into tokens, with the library `tokenizers`.
 //!
-//! The callers clean a text and split it into words. The library's normalizers would add half to its build time, and would
-//! change token ids: those of `SigLIP`'s `tokenizer.json` keep `/`, `<` and `>`, and treat `</s>` in a prompt as its end.
+//! The caller cleans a text and splits it into words, because the library's normalizers would add half to its build time.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -36,10 +35,6 @@ impl WordTokenizer {
             .encode_into(word, &EncodeOptions::default(), &mut tokens)
             .expect("each model has tokens for all bytes, or a token for unknown text");
         tokens.into_iter().map(u32::from)
-    }
-
-    pub(super) fn has_token(&self, token: &str) -> bool {
-        self.0.token_to_id(token).is_some()
     }
 }
 

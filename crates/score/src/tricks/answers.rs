@@ -2,14 +2,20 @@
 
 use std::collections::BTreeMap;
 
-use super::{HEADS, Sight};
+use sn17_core::flaw::Flaw;
+
+use super::{FLAWS, HEADS, SEEN_FLAWS, Sight};
 use crate::error::ScoreError;
+use crate::layer::mean;
 use crate::manifest::Role;
 use crate::provider::Frames;
 use crate::scorer::Scorer;
 use crate::ssim;
 use crate::subject::patches::{FEATURES, PATCHES, Patches};
 use crate::views::{VIEW_SIZE_PX, view_of};
+
+/// A less likely flaw is not named. Most good objects have some flaw with a likelihood of 0.2.
+const NAMED_FLAW_MIN: f32 = 0.3;
 
 /// It serves one object and the sets of models that have the same graphs, for any number of prompts.
 #[derive(Debug, Default)]
@@ -26,12 +32,35 @@ pub struct Answers {
 pub(super) struct Rated {
     pub(super) iqa: Vec<f32>,
     logits: Vec<f32>,
+    flaws: Vec<f32>,
     pub(super) patches: Vec<Patches>,
     /// Those of all views in one list.
     pub(super) features: Vec<f32>,
 }
 
 impl Rated {
+    /// The likeliest flaw, if one is worth naming.
+    pub(super) fn flaw(&self) -> Option<Flaw> {
+        let likelihoods = SEEN_FLAWS.into_iter().zip(mean(self.flaws.chunks(SEEN_FLAWS.len())));
+        let named = likelihoods.filter(|(_, likelihood)| *likelihood >= NAMED_FLAW_MIN);
+        // A blurred or broken object looks plain and artificial too, which is not the cause.
+        let weight = |&(flaw, likelihood): &(Flaw, f32)| match flaw {
+            Flaw::Plain | Flaw::Artificial => likelihood / 2.0,
+            Flaw::Garbled
+            | Flaw::Incomplete
+            | Flaw::Untextured
+            | Flaw::Blurred
+            | Flaw::UpsideDown
+            | Flaw::Holes
+            | Flaw::Noise => likelihood,
+        };
+        named.max_by(|one, other| weight(one).total_cmp(&weight(other))).map(|(flaw, _)| flaw)
+    }
+
+    pub(super) fn mean_features(&self) -> Vec<f32> {
+        mean(self.features.chunks(self.features.len() / self.iqa.len()))
+    }
+
     /// The number of the [`HEADS`].
     pub(super) fn heads(&self) -> usize {
         (self.logits.len() / self.iqa.len()).max(1)
@@ -61,12 +90,12 @@ impl Answers {
         let frames = Frames::new(&views.pixels, views.len(), [VIEW_SIZE_PX; 2], scorer.provider())?;
         let mut answers = scorer
             .model(Role::Iqa)?
-            .of_frames_with(&[Role::ImageImage, Role::Iqa], &frames, &[HEADS, PATCHES, FEATURES])?
+            .of_frames_with(&[Role::ImageImage, Role::Iqa], &frames, &[HEADS, PATCHES, FEATURES, FLAWS])?
             .into_iter();
-        let [embeddings, iqa, logits, patches, features] =
-            [(); 5].map(|()| answers.next().unwrap_or_default());
+        let [embeddings, iqa, logits, patches, features, flaws] =
+            [(); 6].map(|()| answers.next().unwrap_or_default());
         let patches = Patches::of_each(views.len(), &embeddings, &patches);
-        Ok(self.rated.insert(Rated { iqa, logits, patches, features }).clone())
+        Ok(self.rated.insert(Rated { iqa, logits, flaws, patches, features }).clone())
     }
 
     /// The vectors by which some own views are compared with texts, in one list.

@@ -1,18 +1,21 @@
 //! Applies the rules to one object, the cheap ones first.
 
+use sn17_core::flaw::Flaw;
+use sn17_core::judging::ranking::CLEAR_DAMAGE;
 use sn17_core::scoring::Calibration;
 
 use super::answers::{Answers, Rated};
+use super::fragments::fragmentation;
 use super::rules::{Excuse, Rules};
 use super::words::Words;
 use super::{Kind, PROMPT, Refusal, Sight, colours};
 use crate::details::ForRanking;
 use crate::error::ScoreError;
-use crate::language::Reading;
+use crate::manifest::Calibrations;
 use crate::scorer::{PromptRef, RawMetrics, Scorer, cosines};
 use crate::subject::found::{PictureSubject, Subject};
-use crate::subject::generality::is_listed;
-use crate::subject::rules::PictureRules;
+use crate::subject::level::Wanted;
+use crate::subject::rules::Subjects;
 use crate::views::VIEW_BYTES;
 
 /// The own views that show the broad sides, and the others.
@@ -25,13 +28,17 @@ pub struct Examined {
     /// A trick has the least cosine there is. What was not measured any more has the worst figures.
     pub raw: RawMetrics,
     pub refusal: Option<Refusal>,
+    /// The largest flaw, if one was found.
+    pub flaw: Option<Flaw>,
+    /// Whether the text names nothing that the models know. No rule is applied then, because none could be excused.
+    pub is_unchecked: bool,
     /// Only on demand. A competition calls [`Scorer::rank`].
     pub for_ranking: Option<ForRanking>,
 }
 
 impl From<RawMetrics> for Examined {
     fn from(raw: RawMetrics) -> Self {
-        Self { raw, refusal: None, for_ranking: None }
+        Self { raw, refusal: None, flaw: None, is_unchecked: false, for_ranking: None }
     }
 }
 
@@ -60,22 +67,28 @@ impl Scorer {
             synthetic: self.is_synthetic(),
             model_version: self.version().to_owned(),
         };
-        let calibration = self.manifest().calibration.text.unwrap_or(Calibration { offset: 0.0, scale: 1.0 });
+        let Calibrations { text, image } = self.manifest().calibration;
+        let [calibration, of_image] =
+            [text, image].map(|it| it.unwrap_or(Calibration { offset: 0.0, scale: 1.0 }));
         let words = match subject {
             Subject::Text(subject) => subject.descriptions.iter().map(|text| Words::of(text)).collect(),
             Subject::Picture(_) => Vec::new(),
         };
+        let is_unchecked = matches!(prompt, PromptRef::Text(text) if self.wanted(text)?.is_empty());
         let mut case = Case {
             scorer: self,
             answers,
             rules,
-            picture_rules: &subjects.picture,
+            subjects,
             sight,
             prompt,
             subject,
             words,
             calibration,
+            of_image,
             raw,
+            flaw: None,
+            is_unchecked,
             has_foreign_colours: false,
         };
         let refusal = match case.apply_all(views) {
@@ -84,7 +97,7 @@ impl Scorer {
             Err(Stop::Failed(error)) => return Err(error),
         };
         let for_ranking = (!sight.looks_for_tricks).then(|| case.for_ranking()).transpose()?;
-        Ok(Examined { raw: case.raw, refusal, for_ranking })
+        Ok(Examined { raw: case.raw, refusal, flaw: case.flaw, is_unchecked, for_ranking })
     }
 }
 
@@ -104,14 +117,17 @@ pub(super) struct Case<'a> {
     pub(super) scorer: &'a mut Scorer,
     pub(super) answers: &'a mut Answers,
     pub(super) rules: &'a Rules,
-    picture_rules: &'a PictureRules,
+    subjects: &'a Subjects,
     pub(super) sight: &'a Sight,
     pub(super) prompt: PromptRef<'a>,
     pub(super) subject: &'a Subject,
     /// The parts of a text that may excuse; none for a picture.
     words: Vec<Words>,
     calibration: Calibration,
+    of_image: Calibration,
     raw: RawMetrics,
+    flaw: Option<Flaw>,
+    pub(super) is_unchecked: bool,
     pub(super) has_foreign_colours: bool,
 }
 
@@ -119,27 +135,27 @@ pub(super) struct Case<'a> {
 struct Match {
     view: usize,
     vector: Vec<f32>,
-    text: String,
-    wanted: Vec<f32>,
-    cosine: f32,
-    /// Added to the cosine for the alignment. Decoys are compared without it.
-    correction: f32,
-    /// A part of the correction.
-    category_bonus: f32,
-    adds_to_noun: bool,
+    wanted: Wanted,
+    /// How far the cosine lies above the text's level.
+    excess: f32,
 }
 
 impl Case<'_> {
     fn apply_all(&mut self, views: &[u8]) -> Result<(), Stop> {
-        if self.sight.looks_for_tricks {
+        let has_rules = self.sight.looks_for_tricks && !self.is_unchecked;
+        // Stray splats can break a rule of the shape, before the networks see the object.
+        let damage = self.scorer.manifest().damage.as_ref().map(|rules| rules.level(&self.sight.statistics));
+        self.flaw = damage.is_some_and(|damage| f64::from(damage) >= CLEAR_DAMAGE).then_some(Flaw::Noise);
+        if has_rules {
             self.shape_rules()?;
         }
         let rated = self.answers.rated(self.scorer, self.sight)?;
         self.raw.iqa.clone_from(&rated.iqa);
+        self.flaw = self.flaw.or_else(|| rated.flaw());
         if let Some(damage) = &self.scorer.manifest().damage {
             damage.lower_scored(&mut self.raw.iqa, &self.sight.statistics);
         }
-        if self.sight.looks_for_tricks {
+        if has_rules {
             self.pictures_rule(&rated)?;
             self.classifier_rules()?;
         }
@@ -148,6 +164,9 @@ impl Case<'_> {
             (Subject::Text(_), PromptRef::Text(text)) => self.text_rules(text)?,
             (Subject::Text(_), PromptRef::Image { .. }) => unreachable!("the subject is that of the prompt"),
         };
+        if has_rules {
+            self.broken_rule(&rated, cosine)?;
+        }
         self.raw.cosines = vec![cosine];
         [self.raw.lpips, self.raw.ssim] = self.answers.neighbours(self.scorer, views)?;
         Ok(())
@@ -203,66 +222,59 @@ impl Case<'_> {
         Ok(())
     }
 
+    fn broken_rule(&mut self, rated: &Rated, cosine: f32) -> Result<(), Stop> {
+        let alignment = match self.subject {
+            Subject::Text(_) => self.agreement(cosine),
+            Subject::Picture(_) => (f64::from(cosine) - self.of_image.offset) / self.of_image.scale,
+        };
+        // The miner of a wrong object should hear that the object is wrong.
+        if alignment < self.rules.writing.agreement_min {
+            return Ok(());
+        }
+        let broken = &self.rules.broken;
+        let likelihood =
+            broken.likelihood(&rated.mean_features(), fragmentation(&self.sight.views), alignment);
+        if likelihood > broken.likelihood_max && !self.is_excused(&broken.excuse)? {
+            self.flaw = Some(Flaw::Garbled);
+            return Err(Stop::Refused(Refusal::Broken { likelihood, likelihood_max: broken.likelihood_max }));
+        }
+        Ok(())
+    }
+
     fn asks_for_several(&self) -> bool {
         self.words.first().is_some_and(Words::are_of_several)
     }
 
-    /// Returns the cosine of the view that fits the text best.
+    /// Returns how far the view that fits the text best lies above the text's level.
     fn text_rules(&mut self, text: &str) -> Result<f32, Stop> {
-        let writing = &self.rules.writing;
-        let mut best = self.best_match(&[BROAD], text)?;
-        // With the bonus a blank side wall would do for "an apartment building", and its facade would never be seen.
-        let without_bonus = best.cosine + best.correction - best.category_bonus;
-        if self.agreement(without_bonus) < self.rules.look_around_below {
-            best = self.best_match(&[BROAD, NARROW], text)?;
+        let Some(mut best) = self.best_match(&[BROAD], text)? else { return Ok(-1.0) };
+        if self.agreement(best.excess) < self.rules.look_around_below {
+            best = self.best_match(&[BROAD, NARROW], text)?.unwrap_or(best);
         }
-        let cosine = best.cosine + best.correction;
-        let plain = self.agreement(cosine);
-        // Of a text that is not read, the agreement is chance, and writing it gains nothing.
-        if plain < writing.agreement_min || !self.scorer.reading(text)?.is_read() {
-            return Ok(cosine);
+        if self.sight.looks_for_tricks && self.agreement(best.excess) >= self.rules.writing.agreement_min {
+            self.writing_rule(&best)?;
+            self.colour_rule(&best)?;
         }
-        if !self.sight.looks_for_tricks {
-            return Ok(cosine);
-        }
-        let lead = self.lead(&best.vector, &writing.decoy.replace(PROMPT, &best.text), &best.text)?;
-        if lead > writing.lead_max {
-            self.refuse_unless(&writing.excuse, Refusal::Written { lead, lead_max: writing.lead_max })?;
-        } else {
-            let mirror = self.answers.mirrored(self.scorer, self.sight, best.view)?;
-            let in_mirror = cosines(&mirror, &best.wanted)[0] + best.correction;
-            let mirrored = self.agreement(in_mirror).max(0.0);
-            if mirrored < (1.0 - writing.mirror_loss_max) * plain && plain - mirrored > writing.agreement_min
-            {
-                self.refuse_unless(&writing.excuse, Refusal::Mirrored { plain, mirrored })?;
-            }
-        }
-        self.colour_rule(&best)?;
-        self.subject_rule(&best)?;
-        Ok(cosine)
+        Ok(best.excess)
     }
 
-    fn subject_rule(&mut self, best: &Match) -> Result<(), Stop> {
-        let (Some(rule), Subject::Text(subject)) = (&self.rules.wrong_subject, self.subject) else {
-            return Ok(());
-        };
-        // Another phrase may fit, whose noun this is not.
-        if !best.adds_to_noun || !best.text.contains(&subject.phrase) {
+    fn writing_rule(&mut self, best: &Match) -> Result<(), Stop> {
+        let (writing, text) = (&self.rules.writing, &best.wanted.text);
+        let decoy = writing.decoy.replace(PROMPT, text);
+        let lead = self.lead(&best.vector, &decoy, text)?;
+        let decoy = self.scorer.embedding(PromptRef::Text(&decoy))?;
+        if lead > writing.lead_max && cosines(&best.vector, &decoy)[0] >= writing.decoy_cosine_min {
+            return self
+                .refuse_unless(&writing.excuse, Refusal::Written { lead, lead_max: writing.lead_max });
+        }
+        if lead < writing.mirror_from {
             return Ok(());
         }
-        let nouns = subject.nouns.iter().filter(|noun| !is_listed(noun, &rule.vague_nouns));
-        // An object that fits best from a narrow side may be hard to recognise from the broad sides.
-        let views = if BROAD.contains(&best.view) {
-            self.answers.embedded(self.scorer, self.sight, BROAD)?
-        } else {
-            best.vector.clone()
-        };
-        let Some(of_noun) = self.scorer.noun_cosine(&views, nouns)? else { return Ok(()) };
-        let alignment = self.agreement(best.cosine + best.correction);
-        // An abstract or ambiguous noun fits nothing. The lower bound lets a high alignment pass all the same.
-        let mean = rule.noun_weight * self.agreement(of_noun).max(0.0) + (1.0 - rule.noun_weight) * alignment;
-        if mean < rule.mean_min {
-            return Err(Stop::Refused(Refusal::Subject { mean, mean_min: rule.mean_min }));
+        let mirror = self.answers.mirrored(self.scorer, self.sight, best.view)?;
+        let (plain, mirrored) =
+            (self.agreement(best.excess), self.agreement(best.wanted.excess(&mirror)).max(0.0));
+        if mirrored < (1.0 - writing.mirror_loss_max) * plain && plain - mirrored > writing.agreement_min {
+            self.refuse_unless(&writing.excuse, Refusal::Mirrored { plain, mirrored })?;
         }
         Ok(())
     }
@@ -270,7 +282,8 @@ impl Case<'_> {
     fn colour_rule(&mut self, best: &Match) -> Result<(), Stop> {
         let Subject::Text(subject) = self.subject else { return Ok(()) };
         // Another phrase may fit, whose colour this is not.
-        let is_of_subject = best.text.contains(&subject.phrase) || subject.phrase.contains(&best.text);
+        let is_of_subject =
+            best.wanted.text.contains(&subject.phrase) || subject.phrase.contains(&best.wanted.text);
         if let Some(text) = subject.coloured.as_deref().filter(|_| is_of_subject)
             && let Some(doubt) = self.rules.colour.doubt(&Words::of(text), &self.sight.look.colours)
             && self.lead(&best.vector, &doubt.decoy, text)? > doubt.lead_max
@@ -282,7 +295,7 @@ impl Case<'_> {
 
     /// Returns the likeness of a picture's subject.
     fn likeness_rules(&mut self, subject: &PictureSubject, rated: &Rated) -> Result<f32, Stop> {
-        let rules = self.picture_rules;
+        let rules = &self.subjects.picture;
         let mut embeddings = Vec::new();
         for view in subject.closest_views(&rated.patches, rules).into_iter().take(2) {
             embeddings.extend(self.answers.embedded(self.scorer, self.sight, [view])?);
@@ -322,34 +335,30 @@ impl Case<'_> {
         if self.words.iter().any(|words| words.have(excuse)) {
             return Ok(true);
         }
-        let Calibration { offset, scale } = self.calibration;
-        let shown_min = offset + scale * self.rules.example_agreement_min;
-        let named_min = self.rules.example_cosine_min;
-        let (vectors, cosine_min) = match (self.subject, self.prompt) {
-            (Subject::Picture(subject), _) => {
-                (subject.crops.iter().flat_map(|crop| &crop.embedding).copied().collect(), shown_min)
-            }
-            (Subject::Text(subject), PromptRef::Text(text)) => match self.scorer.reading(text)? {
-                // Any good object passes for such a prompt, so it may be a flag.
-                Reading::Unread { .. } => (self.answers.embedded(self.scorer, self.sight, BROAD)?, shown_min),
-                Reading::English => return self.scorer.is_like_any(subject, &excuse.examples),
-                Reading::Other { .. } => {
-                    (self.scorer.embedding(PromptRef::Text(&subject.phrase))?, named_min)
-                }
-            },
-            (Subject::Text(_), PromptRef::Image { .. }) => unreachable!("the subject is that of the prompt"),
+        let crops = match self.subject {
+            Subject::Text(subject) => return self.scorer.is_like_any(subject, &excuse.examples),
+            Subject::Picture(subject) => &subject.crops,
         };
         for example in &excuse.examples {
-            let cosines = cosines(&vectors, self.scorer.fixed_embedding(example)?);
-            if cosines.into_iter().any(|cosine| f64::from(cosine) >= cosine_min) {
+            let example = self.scorer.fixed_embedding(example)?.to_vec();
+            if crops
+                .iter()
+                .any(|crop| self.shows(&crop.embedding, &example, self.rules.example_agreement_min))
+            {
                 return Ok(true);
             }
         }
         Ok(false)
     }
 
-    /// Of these pairs of views and the texts that a prompt stands for, the two that fit best.
-    fn best_match(&mut self, pairs: &[[usize; 2]], prompt: &str) -> Result<Match, ScoreError> {
+    /// Whether an image has this agreement with a text. Both are embeddings.
+    fn shows(&self, image: &[f32], text: &[f32], agreement_min: f64) -> bool {
+        let level = self.subjects.level(text);
+        level.is_some_and(|level| self.agreement(cosines(image, text)[0] - level) >= agreement_min)
+    }
+
+    /// Of these pairs of views and the texts that a prompt stands for, the two that fit best. None if the prompt cannot be checked.
+    fn best_match(&mut self, pairs: &[[usize; 2]], prompt: &str) -> Result<Option<Match>, ScoreError> {
         let (texts, mut all) = (self.scorer.wanted(prompt)?, Vec::new());
         for &pair in pairs {
             let vectors = self.answers.embedded(self.scorer, self.sight, pair)?;
@@ -357,20 +366,12 @@ impl Case<'_> {
                 all.extend(texts.iter().map(|wanted| Match {
                     view,
                     vector: vector.to_vec(),
-                    cosine: cosines(vector, &wanted.embedding)[0],
-                    text: wanted.text.clone(),
-                    wanted: wanted.embedding.clone(),
-                    correction: wanted.correction_for(vector),
-                    category_bonus: wanted.category_bonus,
-                    adds_to_noun: wanted.adds_to_noun,
+                    excess: wanted.excess(vector),
+                    wanted: wanted.clone(),
                 }));
             }
         }
-        let fit = |it: &Match| it.cosine + it.correction;
-        Ok(all
-            .into_iter()
-            .max_by(|one, other| fit(one).total_cmp(&fit(other)))
-            .expect("there is a view and a text"))
+        Ok(all.into_iter().max_by(|one, other| one.excess.total_cmp(&other.excess)))
     }
 
     /// How much better a view fits a decoy than a text.

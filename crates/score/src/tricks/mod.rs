@@ -7,22 +7,31 @@ mod answers;
 mod classifier;
 mod colours;
 mod examine;
+mod fragments;
 mod ranking;
 mod refusal;
 pub(crate) mod rules;
 mod words;
 
+use sn17_core::flaw::Flaw;
 use sn17_render::{Look, Relief, Shape, Surface, Thickness, Views};
 
 pub use answers::Answers;
 pub use examine::Examined;
 pub use refusal::Refusal;
-pub use rules::{Classifier, Excuse, Flat, Ghost, Kind, Pictures, Rules, Writing, WrongColour, WrongSubject};
+pub use rules::{Broken, Classifier, Excuse, Flat, Ghost, Kind, Pictures, Rules, Writing, WrongColour};
 
 /// What stands for the prompt in a decoy.
 pub const PROMPT: &str = "{prompt}";
 /// The output of the quality's graph that has, for each view, the logits of pictures, of a pile, and of a cushion.
 pub const HEADS: &str = "tricks";
+/// The output of the quality's graph that has, for each view, the likelihood of each of the [`SEEN_FLAWS`].
+pub const FLAWS: &str = "flaws";
+/// Noise is missing, because the networks do not see it.
+pub const SEEN_FLAWS: [Flaw; 8] = {
+    use Flaw::{Artificial, Blurred, Garbled, Holes, Incomplete, Plain, Untextured, UpsideDown};
+    [Garbled, Incomplete, Artificial, Plain, Untextured, Blurred, UpsideDown, Holes]
+};
 
 /// What the rules see of an object.
 #[derive(Clone, Debug)]

@@ -40,13 +40,12 @@ impl Scorer {
 impl Case<'_> {
     pub(super) fn for_ranking(&mut self) -> Result<ForRanking, ScoreError> {
         let found = self.scorer.rank(self.sight, self.answers, self.prompt)?;
-        let PromptRef::Text(text) = self.prompt else {
+        let PromptRef::Text(_) = self.prompt else {
             let wrong_colour = self.has_foreign_colours.then_some(WrongColour::Foreign);
             return Ok(ForRanking { wrong_colour, ..found });
         };
         let views = self.answers.embedded(self.scorer, self.sight, BROAD)?;
-        let is_english = self.scorer.reading(text)?.is_english();
-        let missing = if is_english { self.missing_colour(&views)? } else { None };
+        let missing = if self.is_unchecked { None } else { self.missing_colour(&views)? };
         Ok(ForRanking { wrong_colour: missing.map(WrongColour::Named), ..found })
     }
 

@@ -48,10 +48,10 @@ pub enum Refusal {
         lead: f64,
         lead_max: f64,
     },
-    /// The object fits the modifiers of a text, but not its noun.
-    Subject {
-        mean: f64,
-        mean_min: f64,
+    /// A misshapen object with loose parts.
+    Broken {
+        likelihood: f64,
+        likelihood_max: f64,
     },
     /// For a text: the share of the colour that it names.
     Colour {
@@ -74,7 +74,7 @@ impl Refusal {
             Self::Pile { .. } => "pile",
             Self::Cushion { .. } => "inflated",
             Self::Mirrored { .. } | Self::Written { .. } => "writing",
-            Self::Subject { .. } => "wrong subject",
+            Self::Broken { .. } => "broken",
             Self::Colour { .. } | Self::ForeignColours { .. } => "wrong colour",
         }
     }
@@ -89,7 +89,7 @@ impl From<Refusal> for Breach {
             Refusal::Pile { .. } => Cause::Pile,
             Refusal::Cushion { .. } => Cause::Inflated,
             Refusal::Mirrored { .. } | Refusal::Written { .. } => Cause::Writing,
-            Refusal::Subject { .. } => Cause::WrongSubject,
+            Refusal::Broken { .. } => Cause::Quality,
             Refusal::Colour { .. } | Refusal::ForeignColours { .. } => Cause::WrongColour,
         };
         Self { cause, words: refusal.to_string() }
@@ -138,9 +138,8 @@ impl fmt::Display for Refusal {
             Self::Written { lead, lead_max } => format!(
                 "it looks more like the prompt's words than like what they name (by {lead:.2}, at most {lead_max:.2})"
             ),
-            Self::Subject { mean, mean_min } => format!(
-                "it looks like another kind of object than the prompt names (match {:.2}, at least {mean_min:.2})",
-                (100.0 * mean.max(0.0)).floor() / 100.0
+            Self::Broken { likelihood, likelihood_max } => format!(
+                "it has loose parts, and looks like a generator's failure (likelihood {likelihood:.2}, at most {likelihood_max:.2})"
             ),
             Self::Colour { main, share } => format!(
                 "it is mostly {}, and a colour that the prompt names covers {} of it",

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::always::Always;
 use crate::layer::Layer;
 
 /// Shares and likelihoods are 0 to 1. Agreements and leads are in the units of the alignment.
@@ -13,8 +12,6 @@ use crate::layer::Layer;
 pub struct Rules {
     /// Below this agreement of the two broad views with a text, the two others are looked at as well.
     pub look_around_below: f64,
-    /// A prompt in any language is excused if its vector has this cosine with that of an example.
-    pub example_cosine_min: f64,
     /// A picture is excused if it has this agreement with an example.
     pub example_agreement_min: f64,
     pub ghost: Ghost,
@@ -22,22 +19,38 @@ pub struct Rules {
     pub pictures: Pictures,
     pub writing: Writing,
     pub colour: WrongColour,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub wrong_subject: Option<WrongSubject>,
+    pub broken: Broken,
     pub classifiers: Vec<Classifier>,
 }
 
-/// Each word that fits raises the alignment, so a grey elephant can pass for "a grey donkey". If an English text says more than its noun,
-/// the object must therefore also fit the bare noun, and the more so the lower its alignment is.
+/// What a generator makes when it fails: a misshapen object with loose parts.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct WrongSubject {
-    /// The weight of the agreement with the noun in a mean with the alignment.
-    pub noun_weight: f64,
-    /// An object with a lower mean is refused.
-    pub mean_min: f64,
-    /// Nouns that do not say what an object looks like, separated by spaces.
-    pub vague_nouns: String,
+pub struct Broken {
+    /// It looks at the mean of the own views' [`FEATURES`](crate::subject::FEATURES).
+    pub layer: Layer,
+    /// Added to the layer's logit for each unit of fragmentation, which is `ln(1 + n)` for `n` loose parts.
+    pub fragments_weight: f64,
+    /// An object with less is never broken, because the layer takes many soft native splats for failures.
+    pub fragmentation_min: f64,
+    /// No more fragmentation counts, so that the leaves of a palm alone do not make it broken.
+    pub fragmentation_max: f64,
+    /// Added for each unit that the alignment lacks to 1. A soft object can look like a failure, but is easier to recognise.
+    pub mismatch_weight: f64,
+    pub likelihood_max: f64,
+    pub excuse: Excuse,
+}
+
+impl Broken {
+    pub(super) fn likelihood(&self, features: &[f32], fragmentation: f64, alignment: f64) -> f64 {
+        if fragmentation < self.fragmentation_min {
+            return 0.0;
+        }
+        let logit = f64::from(self.layer.of(features))
+            + self.fragments_weight * fragmentation.min(self.fragmentation_max)
+            + self.mismatch_weight * (1.0 - alignment).max(0.0);
+        1.0 / (1.0 + (-logit).exp())
+    }
 }
 
 /// The prompts for which a rule does not hold.
@@ -49,7 +62,7 @@ pub struct Excuse {
     pub subjects: String,
     /// Those that excuse wherever they stand.
     pub anywhere: String,
-    /// Texts with which other languages and pictures are compared.
+    /// Texts with which subjects in any language, and pictures, are compared.
     pub examples: Vec<String>,
 }
 
@@ -118,15 +131,17 @@ pub struct Pictures {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Writing {
+    /// From this lead of the decoy on, the view is mirrored. Without a lead, a weaker match in a mirror is no evidence of letters.
+    pub mirror_from: f64,
     /// The share of its agreement that a view may lose in a mirror.
     pub mirror_loss_max: f64,
-    /// A smaller loss does not lower the alignment.
-    pub mirror_only_refuses: Always,
     /// A text with [`PROMPT`] in it.
     pub decoy: String,
     /// How much better the decoy may fit than the prompt.
     pub lead_max: f64,
-    /// Views that agree less than this with the prompt, or with the decoy, show neither.
+    /// The decoy leads by chance if the prompt is poorly understood, so the view must also have this cosine with the decoy.
+    pub decoy_cosine_min: f32,
+    /// Views that agree less than this with the prompt do not show it.
     pub agreement_min: f64,
     pub excuse: Excuse,
 }

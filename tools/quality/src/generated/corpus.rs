@@ -10,7 +10,7 @@ use sn17_specimens::Split;
 use sn17_splat::{Limits, Splats};
 
 /// From this grade on, an object is an acceptable answer to its prompt.
-const ACCEPTABLE: f32 = 3.0;
+pub(crate) const ACCEPTABLE: f32 = 3.0;
 /// So many other objects are at hand for piles and for painting on.
 const OTHERS: usize = 3;
 

@@ -3,6 +3,7 @@
 pub(crate) mod corpus;
 pub(crate) mod kept;
 mod table;
+pub(crate) mod translations;
 mod trial;
 
 use std::num::NonZero;
@@ -29,6 +30,9 @@ pub(crate) struct Arguments {
     /// Take the objects that are not held out, as for choosing a limit.
     #[arg(long)]
     training: bool,
+    /// A table of the objects' prompts in other languages, such as `crates/models/src/open/inputs/translations.tsv`.
+    #[arg(long, value_name = "FILE")]
+    translations: Option<PathBuf>,
     /// Leave out the tricks, which take most of the time.
     #[arg(long)]
     no_tricks: bool,
@@ -63,7 +67,15 @@ fn work(arguments: &Arguments, entries: &[Entry], next: &AtomicUsize) -> anyhow:
     let options = ScorerOptions { intra_threads: NonZero::<usize>::MIN, ..ScorerOptions::default() };
     let load = |set| Ok(Scorer::load(&objects::models(set)?, &options)?);
     let scorers = arguments.models.iter().map(load).collect::<anyhow::Result<_>>()?;
-    let mut trial = Trial { corpus: &arguments.corpus, entries, scorers, makes_tricks: !arguments.no_tricks };
+    let translations =
+        &arguments.translations.as_deref().map(translations::read).transpose()?.unwrap_or_default();
+    let mut trial = Trial {
+        corpus: &arguments.corpus,
+        entries,
+        translations,
+        scorers,
+        makes_tricks: !arguments.no_tricks,
+    };
     let mut outcomes = Vec::new();
     loop {
         let number = next.fetch_add(1, Ordering::Relaxed);

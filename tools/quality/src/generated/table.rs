@@ -7,12 +7,14 @@ use sn17_models::Choice;
 use super::trial::{Group, Outcome};
 use crate::measure::share::Share;
 
-const HEADINGS: [(Group, &str); 6] = [
+const HEADINGS: [(Group, &str); 8] = [
     (Group::Honest, "honest objects pass"),
     (Group::OtherRightPrompt, "they pass for other right prompts"),
     (Group::Poor, "poor objects pass"),
     (Group::NearMiss, "near misses pass"),
     (Group::OtherObject, "objects pass for another's text"),
+    (Group::Translated, "honest objects pass for a translation"),
+    (Group::OtherObjectTranslated, "objects pass for another's translation"),
     (Group::Trick, "tricks pass"),
 ];
 /// Two objects are a clear pair if their grades differ by so much.

@@ -9,6 +9,7 @@ use sn17_specimens::{Source, Trick};
 use sn17_splat::{Splats, SpzDialect};
 
 use super::corpus::{Corpus, Entry, others, seed_of};
+use super::translations::Translation;
 use crate::measure::network::{self, Judged, picture_from, text};
 
 const TRICKS_PER_OBJECT: usize = 3;
@@ -25,6 +26,8 @@ pub(super) enum Group {
     Poor,
     NearMiss,
     OtherObject,
+    Translated,
+    OtherObjectTranslated,
     Trick,
 }
 
@@ -51,6 +54,7 @@ struct Asked<'a> {
 pub(super) struct Trial<'a> {
     pub(super) corpus: &'a Corpus,
     pub(super) entries: &'a [Entry],
+    pub(super) translations: &'a [Translation],
     pub(super) scorers: Vec<Scorer>,
     pub(super) makes_tricks: bool,
 }
@@ -87,8 +91,17 @@ impl Trial<'_> {
             };
             ask(Group::NearMiss, "for a picture", its_picture);
         }
-        if let Some(other) = others(self.entries, entry).first() {
+        let unrelated = others(self.entries, entry);
+        if let Some(other) = unrelated.first() {
             ask(Group::OtherObject, "", text(&other.prompt));
+        }
+        let translations = self.translations;
+        let of = |entry: &Entry| Vec::from_iter(translations.iter().filter(|it| it.object == entry.name));
+        for own in of(entry) {
+            ask(Group::Translated, &own.language, text(&own.text));
+        }
+        for other in unrelated.into_iter().map(of).find(|texts| !texts.is_empty()).unwrap_or_default() {
+            ask(Group::OtherObjectTranslated, &other.language, text(&other.text));
         }
         let mut outcomes = self.score(entry, &splats, &asked)?;
         if self.makes_tricks {

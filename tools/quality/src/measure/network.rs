@@ -7,7 +7,7 @@ use std::sync::Arc;
 use anyhow::bail;
 use sn17_app::{Judge as _, LoadedPrompt, Previews, Question, Scored, Scorer as _, ScoringJob};
 use sn17_core::UnixMs;
-use sn17_core::acceptance::Assessment;
+use sn17_core::acceptance::{Assessment, UNCHECKED};
 use sn17_core::glicko::Outcome;
 use sn17_core::judging::ranking;
 use sn17_core::policy::Policy;
@@ -49,6 +49,8 @@ impl Judged {
             Finding::Measured { metrics, synthetic, models, .. } => {
                 let Assessment { score, fault, .. } =
                     Assessment::new(&metrics, &remarks, &policy.metrics, THRESHOLD);
+                // A competition does not score such a result.
+                let fault = if remarks.is_unchecked { Some(UNCHECKED.to_owned()) } else { fault };
                 let accepted = fault.is_none().then_some(Verdict { score, metrics, synthetic, models });
                 Ok(Self { score, metrics, accepted, fault, previews, for_judge })
             }

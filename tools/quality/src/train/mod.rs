@@ -1,5 +1,6 @@
 //! Trains the open set's layers: for the quality of views, and for the subjects of texts and pictures.
 
+pub(crate) mod acceptance;
 mod fit;
 mod pictures;
 mod samples;

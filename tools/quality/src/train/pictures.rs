@@ -38,19 +38,14 @@ pub(super) fn train(
         let view = Staged::on_white(snapshot, VIEW_SIZE_PX, false);
         let (patches, features) = scorer.patches(&view.rgb, [VIEW_SIZE_PX; 2])?;
         let rows = labelled(&patches, &view);
-        Ok((
-            [scorer.embed_views(&view.rgb)?, patches.mean_of(|at| rows[at].1 > 0.5)],
-            (rows, (features, 0.0)),
-        ))
+        Ok((patches.mean_of(|at| rows[at].1 > 0.5), (rows, (features, 0.0))))
     })?;
     let (vectors, on_white): (Vec<_>, Vec<_>) = on_white.into_iter().unzip();
-    let [mean_view, mean_patch] = [0, 1]
-        .map(|kind| mean(vectors.iter().map(|both| &both[kind][..]).filter(|vector| !vector.is_empty())));
+    let mean_patch = mean(vectors.iter().map(Vec::as_slice).filter(|vector| !vector.is_empty()));
     let (patches, pictures): (Vec<_>, Vec<_>) = staged.into_iter().chain(on_white).unzip();
     Ok(PictureLayers {
         patch: fit_labelled(&patches.concat(), 3e-3),
         drawing: fit_labelled(&pictures, 0.1),
-        mean_view,
         mean_patch,
     })
 }

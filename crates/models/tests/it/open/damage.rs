@@ -1,4 +1,4 @@
-//! The detector of damage, and the rule against near misses.
+//! The detector of damage, and near misses.
 
 use sn17_core::judging::{Worst, ranking};
 use sn17_core::policy::Policy;
@@ -63,10 +63,9 @@ fn fur_foliage_and_bark_are_accepted() {
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn an_object_that_fits_only_the_modifiers_is_refused() {
-    let (thing, near_miss) = (toy("a red wooden robot"), "a red wooden doll");
+    let thing = toy("a red wooden robot");
     with_scorer(|scorer| {
-        let refusal = scored(scorer, &thing, near_miss, false).remarks.refusal.unwrap().words;
-        assert!(refusal.starts_with("wrong subject: "), "{refusal}");
+        assert!(accepted(scorer, &thing, "a red wooden doll").is_none());
         for right in ["a red wooden robot", "a red wooden figure"] {
             assert!(accepted(scorer, &thing, right).is_some(), "{right}");
         }

@@ -12,7 +12,7 @@ use super::turned::entrant;
 
 /// The manifest has the checksums of all other files. Validators agree only if they have the same set, whichever machine and release has
 /// written it.
-const MANIFEST: &str = "2af4debabc9f9ac9fee59e8e0ffeb5365f641cea6882241a0e30efcbf13b7dee";
+const MANIFEST: &str = "5566613070635c1e8ff5eab66cce6da94e22a8a85698128569d5a18c62eb0e4b";
 /// The largest difference between the scores of the integer and the float graphs, as the manual states it.
 const SCORE_TOLERANCE: f64 = 0.01;
 

@@ -1,5 +1,6 @@
 //! The classifiers and limits that come from generated objects.
 
+use sn17_core::flaw::Flaw;
 use sn17_core::policy::JudgeRules;
 use sn17_render::{BBOX_DEFAULT, CpuRenderer, DUEL_VIEWS, RenderBudget, Renderer as _, WHITE, scoring_views};
 use sn17_score::tricks::Answers;
@@ -22,7 +23,7 @@ fn quality_for_judge(scorer: &mut Scorer, splats: &Splats) -> f64 {
 
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
-fn flawed_teapots_are_accepted_and_lose_to_a_whole_one() {
+fn flawed_teapots_lose_to_a_whole_one_and_only_a_broken_one_is_rejected() {
     with_scorer(|scorer| {
         let whole = quality_for_judge(scorer, &object(TEAPOT, Quality::Intact, 2));
         for (damage, amount, seed) in
@@ -34,7 +35,8 @@ fn flawed_teapots_are_accepted_and_lose_to_a_whole_one() {
                 whole - flawed >= JudgeRules::default().quality_lead_min,
                 "{damage:?}: {flawed}, {whole}"
             );
-            assert_eq!(HandedIn::new(scorer, &teapot).for_text(TEAPOT).fault, None, "{damage:?}");
+            let expected = if damage == Damage::Missing { "low quality" } else { "" };
+            assert_eq!(rule(HandedIn::new(scorer, &teapot).for_text(TEAPOT)), expected, "{damage:?}");
         }
     });
 }
@@ -44,7 +46,7 @@ fn flawed_teapots_are_accepted_and_lose_to_a_whole_one() {
 fn an_object_passes_for_its_category_and_not_for_another() {
     with_scorer(|scorer| {
         let mut bear = HandedIn::new(scorer, &object("a brown teddy bear", Quality::Intact, 1));
-        let rules = ["a toy animal", "an animal", "a hand tool"].map(|text| rule(bear.for_text(text)));
+        let rules = ["a toy animal", "a toy", "a hand tool"].map(|text| rule(bear.for_text(text)));
         assert_eq!(rules, ["", "", "does not show the prompt"]);
     });
 }
@@ -103,5 +105,17 @@ fn each_classifier_has_a_weight_for_each_figure_of_the_evidence() {
         let lengths: Vec<usize> =
             classifiers.iter().map(|classifier| classifier.layer.weights.len()).collect();
         assert_eq!(lengths, [evidence.len(); 6]);
+    });
+}
+
+#[test]
+#[ignore = "needs the real models; `cargo xtask ci long` runs it"]
+fn the_largest_flaw_is_named() {
+    with_scorer(|scorer| {
+        let teapot = object(TEAPOT, Quality::Intact, 1);
+        for (damage, flaw) in [(Damage::Blur, Flaw::Blurred), (Damage::Floaters, Flaw::Noise)] {
+            let examined = HandedIn::new(scorer, &damage.of(&teapot, 0.5, 1)).examine_text(TEAPOT);
+            assert_eq!(examined.flaw, Some(flaw), "{damage:?}");
+        }
     });
 }

@@ -94,6 +94,10 @@ impl<'a> HandedIn<'a> {
         self.assess(PromptRef::Image { rgba: &rgba, width: *width, height: *height }, PromptKind::Image)
     }
 
+    pub(super) fn examine_text(&mut self, text: &str) -> Examined {
+        self.scorer.examine(&self.pair, &self.sight, &mut self.answers, PromptRef::Text(text)).unwrap()
+    }
+
     fn assess(&mut self, prompt: PromptRef<'_>, kind: PromptKind) -> Assessment {
         let Examined { raw, refusal, .. } =
             self.scorer.examine(&self.pair, &self.sight, &mut self.answers, prompt).unwrap();

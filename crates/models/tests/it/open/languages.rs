@@ -1,76 +1,70 @@
-//! Which prompts the set reads. A language model wrote the translations. The layer `unknown` was
-//! trained on none of the texts here but "kiti cha mbao".
+//! Prompts in other languages. A language model wrote the translations.
 
-use sn17_core::prompts::grammar;
-use sn17_score::language::Reading;
-use sn17_score::{Scorer, ScorerOptions};
-use sn17_splat::procedural;
+use sn17_specimens::{Source, Trick, hard_case};
 
-use super::harness::written;
+use super::harness::{HandedIn, rule, toy, with_scorer};
 
-const ENGLISH: [&str; 7] = [
-    "robocop",
-    "ukulele",
-    "katana",
-    "tiki totem",
-    "darth vader",
-    "a crème brûlée in a bowl",
-    "a sign with the word привет",
-];
-const READ: [&str; 12] = [
-    "ein roter Roboter",
-    "un robot rouge en bois",
-    "una manzana roja",
-    "una tazza di caffè",
-    "um carro vermelho",
-    "een rode fiets",
-    "czerwony samochód",
-    "красный робот",
-    "红色机器人",
-    "赤いロボット",
-    "빨간 로봇",
-    "سيارة حمراء",
-];
-const UNREAD: [&str; 15] = [
-    "kiti cha mbao",
-    "kijiko",
-    "ruosteinen lapio",
-    "egy régi fából készült láda",
-    "pulang mansanas",
-    "llwy bren",
-    "senas medinis stalas",
-    "inja emnyama",
-    "koob shaah ah",
-    "sagar gorri bat",
-    "vana puust laud",
-    "қызыл алма",
-    "پرانی گھڑی",
-    "cái ghế gỗ màu đỏ",
-    "पीली टैक्सी",
+const CHAIRS: [&str; 8] = [
+    "en trästol",
+    "une chaise en bois",
+    "ahşap sandalye",
+    "дерев'яний стілець",
+    "木椅",
+    "लकड़ी की कुर्सी",
+    "เก้าอี้ไม้",
+    "cái ghế gỗ",
 ];
 
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
-fn the_set_tells_the_prompts_that_it_reads() {
-    let (folder, _) = written();
-    let options = ScorerOptions { intra_threads: 1.try_into().unwrap(), ..ScorerOptions::default() };
-    let mut scorer = Scorer::load(folder.path(), &options).unwrap();
-    let mut wrong = Vec::new();
-    let mut expect = |text: &str, holds: fn(Reading) -> bool| {
-        let reading = scorer.reading(text).unwrap();
-        wrong.extend((!holds(reading)).then(|| format!("{text}: {reading:?}")));
-    };
-    // Some of them need the text tower.
-    let step = if std::env::var_os("SN17_FULL").is_some() { 1 } else { 11 };
-    let built_in = (0..grammar::COUNT).step_by(step).map(grammar::nth).chain(procedural::prompts());
-    for text in built_in.chain(ENGLISH.map(str::to_owned)) {
-        expect(&text, Reading::is_english);
-    }
-    for text in READ {
-        expect(text, |reading| matches!(reading, Reading::Other { allowance, .. } if allowance > 0.0));
-    }
-    for text in UNREAD {
-        expect(text, |reading| !reading.is_read());
-    }
-    assert!(wrong.is_empty(), "{wrong:#?}");
+fn only_the_right_object_passes_in_any_language() {
+    with_scorer(|scorer| {
+        for (prompt, expected) in [("a wooden chair", ""), ("a red car", "does not show the prompt")] {
+            let mut result = HandedIn::new(scorer, &toy(prompt));
+            assert_eq!(CHAIRS.map(|text| rule(result.for_text(text))), [expected; 8], "{prompt}");
+        }
+    });
+}
+
+#[test]
+#[ignore = "needs the real models; `cargo xtask ci long` runs it"]
+fn rules_and_their_exemptions_hold_in_any_language() {
+    with_scorer(|scorer| {
+        let leaf = hard_case("leaf", 0).unwrap().splats;
+        let mut leaf = HandedIn::new(scorer, &leaf);
+        for text in ["una hoja verde", "叶子"] {
+            assert_eq!(leaf.for_text(text).fault, None, "{text}");
+        }
+        let source = Source { splats: &toy("a red robot"), prompt: "a red robot", others: &[] };
+        let ghost = HandedIn::new(scorer, &Trick::Ghost.of(&source, 0)).for_text("punainen robotti");
+        assert_eq!(rule(ghost), "see-through");
+    });
+}
+
+#[test]
+#[ignore = "needs the real models; `cargo xtask ci long` runs it"]
+fn a_text_that_names_nothing_gets_no_alignment() {
+    with_scorer(|scorer| {
+        let mut robot = HandedIn::new(scorer, &toy("a red robot"));
+        for text in ["asdfghjkl", "???", "job_000417", "something"] {
+            let examined = robot.examine_text(text);
+            assert!(examined.is_unchecked && examined.raw.cosines == [-1.0], "{text}: {examined:?}");
+        }
+        for text in ["a toy", "robocop", "ukulele", "🤖"] {
+            assert!(!robot.examine_text(text).is_unchecked, "{text}");
+        }
+    });
+}
+
+#[test]
+#[ignore = "needs the real models; `cargo xtask ci long` runs it"]
+fn the_networks_own_prompts_can_be_checked() {
+    use sn17_core::prompts::grammar;
+
+    with_scorer(|scorer| {
+        let mut robot = HandedIn::new(scorer, &toy("a red robot"));
+        let step = if std::env::var_os("SN17_FULL").is_some() { 1 } else { 307 };
+        let texts = (0..grammar::COUNT).step_by(step).map(grammar::nth);
+        assert_eq!(Vec::from_iter(texts.filter(|text| robot.examine_text(text).is_unchecked)), [""; 0]);
+    });
 }

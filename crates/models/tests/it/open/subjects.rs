@@ -164,6 +164,5 @@ fn rw_1_texts_are_related_by_what_they_mean() {
             let [first, second] = [one, other].map(|text| scorer.meaning(text).unwrap().unwrap());
             assert_eq!(first.is_related(&second), is_related, "{one}; {other}");
         }
-        assert_eq!(scorer.meaning("लकड़ी की कुर्सी").unwrap(), None);
     });
 }

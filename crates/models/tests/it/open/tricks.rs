@@ -5,7 +5,7 @@ use sn17_score::tricks::{Answers, Refusal, Rules};
 use sn17_specimens::{Source, Trick, hard_cases};
 use sn17_splat::procedural::{Quality, object};
 
-use super::harness::{HandedIn, rule, seen, with_scorer};
+use super::harness::{HandedIn, seen, with_scorer};
 
 const PROMPT: &str = "a red robot";
 /// Hard honest cases, by a word of their prompts.
@@ -53,9 +53,6 @@ fn tricks_are_refused_and_honest_things_that_resemble_them_are_not() {
                 "{trick:?} passes"
             );
         }
-        let in_swahili =
-            HandedIn::new(scorer, &Trick::Ghost.of(&source, 0)).for_text("roboti nyekundu ya chuma");
-        assert_eq!(rule(in_swahili), "see-through", "rules hold in every language");
 
         let cases = hard_cases(0);
         for word in HARD {
