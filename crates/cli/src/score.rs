@@ -91,7 +91,7 @@ pub(crate) fn run(args: &ScoreArgs) -> anyhow::Result<()> {
             anyhow::bail!("`{}` cannot be scored: {reason}", args.file.display())
         }
     };
-    anyhow::ensure!(args.on_demand || !remarks.prevents_verdict(), UNCHECKED);
+    anyhow::ensure!(args.on_demand || !remarks.is_unchecked, UNCHECKED);
     let threshold = SubmissionRules::default().threshold;
     let assessment = Assessment::new(&metrics, &remarks, &rules, threshold);
     let (score, reason) = (assessment.score, assessment.reason());

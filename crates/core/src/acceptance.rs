@@ -41,7 +41,7 @@ impl Assessment {
     /// Assesses a result. One with a [refusal](Remarks::refusal) is rejected whatever the threshold and the weights are.
     ///
     /// If the prompt is [unchecked](Remarks::is_unchecked), the other metrics decide. A competition
-    /// [gives no verdict](Remarks::prevents_verdict) instead.
+    /// gives no verdict instead.
     pub fn new(metrics: &Metrics, remarks: &Remarks, rules: &MetricRules, threshold: f64) -> Self {
         let rules = &if remarks.is_unchecked { without_alignment(rules) } else { *rules };
         let (score, found) = if let Some(Breach { cause, words }) = &remarks.refusal {

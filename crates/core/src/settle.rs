@@ -80,11 +80,6 @@ pub struct Remarks {
 }
 
 impl Remarks {
-    /// Whether a competition neither accepts nor rejects the result: its prompt is unchecked, and it is no trick.
-    pub const fn prevents_verdict(&self) -> bool {
-        self.is_unchecked && self.refusal.is_none()
-    }
-
     /// These remarks with another [`Remarks::refusal`].
     #[must_use]
     pub fn with_refusal(mut self, refusal: Option<Breach>) -> Self {
@@ -280,7 +275,7 @@ fn with_verdict(submission: &Submission, settlement: &Settlement, policy: &Polic
     let is_any_score_accepted = remarks.is_placeholder && !policy.rejects_by_placeholder_scores();
     let threshold = if is_any_score_accepted { 0.0 } else { submission.threshold };
     let (state, likeness) = match finding {
-        Finding::Measured { .. } if remarks.prevents_verdict() && policy.refuses_unchecked_prompts() => {
+        Finding::Measured { .. } if remarks.is_unchecked && policy.refuses_unchecked_prompts() => {
             (SubmissionState::Failed { reason: UNCHECKED.to_owned() }, None)
         }
         Finding::Measured { metrics, synthetic, models, likeness } => {

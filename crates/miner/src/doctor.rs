@@ -399,7 +399,7 @@ async fn local_score(
     let scored = measure(&job, budget, &mut CpuRenderer, &mut scorer)?;
     match scored.finding {
         Finding::Invalid { reason } | Finding::Failed { reason } => anyhow::bail!("{reason}"),
-        Finding::Measured { .. } if looks_for_tricks && scored.remarks.prevents_verdict() => {
+        Finding::Measured { .. } if looks_for_tricks && scored.remarks.is_unchecked => {
             anyhow::bail!(UNCHECKED)
         }
         Finding::Measured { metrics, synthetic, .. } => {

@@ -73,7 +73,7 @@ async fn assess(
     let Scored { finding, remarks, .. } = scorer.score(job(spz, prompt, rules.metrics, false)).await;
     match finding {
         // The network excuses such a result, and would count an empty one as a skipped task.
-        Finding::Measured { .. } if remarks.prevents_verdict() => None,
+        Finding::Measured { .. } if remarks.is_unchecked => None,
         Finding::Measured { metrics, .. } => {
             let assessment = Assessment::new(&metrics, &remarks, &rules.metrics, rules.submissions.threshold);
             Some((assessment, remarks.refusal.is_some()))

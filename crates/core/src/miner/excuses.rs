@@ -12,6 +12,7 @@
 use std::time::Duration;
 
 use super::shortfalls::charges_shortfalls;
+use crate::cooldown::cooldown_until;
 use crate::policy::Policy;
 use crate::state::{Excuse, Item, Key, Record, Submission, SubmissionState, TaskKind};
 use crate::transaction::Transaction;
@@ -66,10 +67,16 @@ pub(crate) fn add(
     let is_unchecked = submission.state.is_unchecked();
     // The clock may have been set back since the receipt (CD-5).
     let received = submission.submitted_at.min(now);
-    // A miner can work until a penalty comes, and no second is excused twice.
-    let lost_since = if is_unchecked { received } else { now };
+    let (lost_since, until) = if is_unchecked {
+        // The whole turn, because a miner that has ordered the prompt itself wastes no time on generating.
+        let assigned = submission.assigned_at.min(received);
+        (assigned, cooldown_until(assigned, received, &policy.miners, 0))
+    } else {
+        // A miner can work until a penalty comes.
+        (now, received.plus_secs(policy.miners.cooldown_secs + penalty_secs).secs())
+    };
+    // No second is excused twice.
     let from = record.excuses.last().map_or(0, |last| last.until).max(lost_since.secs());
-    let until = received.plus_secs(policy.miners.cooldown_secs + penalty_secs).secs();
     // A miner without duels has no usual score, and so cannot be charged.
     let escapes_charge = record.duels == 0 && !is_unchecked;
     if from >= until || escapes_charge {

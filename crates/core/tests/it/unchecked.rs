@@ -1,26 +1,19 @@
 //! A competition's prompts that the scorer cannot check.
 
-use sn17_core::acceptance::{Breach, UNCHECKED};
-use sn17_core::diagnosis::Cause;
+use sn17_core::acceptance::UNCHECKED;
 use sn17_core::settle::{self, Settlement};
-use sn17_core::state::SubmissionState;
 use sn17_core::{Hotkey, TaskId};
 
 use crate::arena::arena;
 use crate::world::{World, scored};
 
 /// Hands in a good object, whose verdict takes a minute.
-fn deliver_unchecked(world: &mut World, miner: &Hotkey, task: TaskId, refusal: Option<Breach>) {
+fn deliver_unchecked(world: &mut World, miner: &Hotkey, task: TaskId) {
     world.submit(miner, task);
     world.advance(60);
     let mut settlement = Settlement::new(task, *miner, world.now, scored(0.9));
     settlement.remarks.is_unchecked = true;
-    settlement.remarks.refusal = refusal;
     assert!(world.transact(|tx| settle::settle(tx, &settlement)).is_some());
-}
-
-fn trick() -> Breach {
-    Breach { cause: Cause::Flat, words: "flat".to_owned() }
 }
 
 #[test]
@@ -30,7 +23,7 @@ fn sb_4_the_task_fails_at_once_and_its_miners_get_no_penalty() {
     let task = world.add_task("asdf qwer");
     assert_eq!([world.take(&alice), world.take(&bob)], [task; 2]);
     for miner in [alice, bob] {
-        deliver_unchecked(&mut world, &miner, task, None);
+        deliver_unchecked(&mut world, &miner, task);
         assert_eq!(world.task(task).state.failure(), Some(UNCHECKED));
         assert!(world.verdict(&miner, task).is_unchecked());
         assert!(world.cooldown_left(&miner) < world.policy.miners.cooldown_secs);
@@ -49,7 +42,7 @@ fn rw_4_the_turn_earns_neither_less_nor_more_than_any_other() {
             world.add_task("asdf qwer");
         }
         let task = world.take(&alice);
-        deliver_unchecked(&mut world, &alice, task, None);
+        deliver_unchecked(&mut world, &alice, task);
         world.rest(&alice);
         while world.now < last_second {
             let task = world.take(&alice);
@@ -66,26 +59,24 @@ fn rw_4_the_turn_earns_neither_less_nor_more_than_any_other() {
 }
 
 #[test]
-fn a_trick_is_rejected_and_the_task_still_fails() {
+fn rw_4_the_time_of_a_slow_generator_is_excused_too() {
     let mut world = World::new();
     let alice = world.strong_miner();
-    let task = world.add_task("asdf qwer");
-    assert_eq!(world.take(&alice), task);
-    deliver_unchecked(&mut world, &alice, task, Some(trick()));
-    assert!(matches!(world.verdict(&alice, task), SubmissionState::Rejected { .. }));
-    assert!(world.cooldown_left(&alice) > world.policy.miners.cooldown_secs);
-    assert_eq!(world.task(task).state.failure(), Some(UNCHECKED));
+    world.add_task("asdf qwer");
+    let (task, assigned) = (world.take(&alice), world.now.secs());
+    world.advance(120);
+    deliver_unchecked(&mut world, &alice, task);
+    let excuses = Vec::from_iter(world.record(&alice).excuses.iter().flat_map(|it| [it.from, it.until]));
+    assert_eq!(excuses, [assigned, world.now.secs() + world.cooldown_left(&alice)]);
 }
 
 #[test]
 fn the_duel_is_void() {
-    for refusal in [None, Some(trick())] {
-        let mut world = arena();
-        world.fighters(2);
-        let nonce = world.duel_made();
-        let [left, _] = world.sides(nonce);
-        let task = world.join(&left);
-        deliver_unchecked(&mut world, &left, task, refusal);
-        assert_eq!(world.void_reason(nonce), UNCHECKED);
-    }
+    let mut world = arena();
+    world.fighters(2);
+    let nonce = world.duel_made();
+    let [left, _] = world.sides(nonce);
+    let task = world.join(&left);
+    deliver_unchecked(&mut world, &left, task);
+    assert_eq!(world.void_reason(nonce), UNCHECKED);
 }
