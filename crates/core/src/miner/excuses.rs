@@ -70,7 +70,9 @@ pub(crate) fn add(
     let (lost_since, until) = if is_unchecked {
         // The whole turn, because a miner that has ordered the prompt itself wastes no time on generating.
         let assigned = submission.assigned_at.min(received);
-        (assigned, cooldown_until(assigned, received, &policy.miners, 0))
+        // A miner can hold a task for hours, and would then be paid for an outage in which its rivals earned nothing.
+        let earliest = UnixMs::from_secs(received.secs().saturating_sub(policy.tasks.deadline_secs));
+        (assigned.max(earliest), cooldown_until(assigned, received, &policy.miners, 0))
     } else {
         // A miner can work until a penalty comes.
         (now, received.plus_secs(policy.miners.cooldown_secs + penalty_secs).secs())

@@ -59,15 +59,18 @@ fn rw_4_the_turn_earns_neither_less_nor_more_than_any_other() {
 }
 
 #[test]
-fn rw_4_the_time_of_a_slow_generator_is_excused_too() {
-    let mut world = World::new();
-    let alice = world.strong_miner();
-    world.add_task("asdf qwer");
-    let (task, assigned) = (world.take(&alice), world.now.secs());
-    world.advance(120);
-    deliver_unchecked(&mut world, &alice, task);
-    let excuses = Vec::from_iter(world.record(&alice).excuses.iter().flat_map(|it| [it.from, it.until]));
-    assert_eq!(excuses, [assigned, world.now.secs() + world.cooldown_left(&alice)]);
+fn rw_4_the_time_of_a_slow_generator_is_excused_up_to_the_deadline() {
+    let deadline_secs = World::new().policy.tasks.deadline_secs;
+    for (worked_secs, unexcused_secs) in [(120, 0), (deadline_secs, 0), (deadline_secs + 1, 1)] {
+        let mut world = World::new();
+        let alice = world.strong_miner();
+        world.add_task("asdf qwer");
+        let (task, assigned) = (world.take(&alice), world.now.secs());
+        world.advance(worked_secs);
+        deliver_unchecked(&mut world, &alice, task);
+        let excuses = Vec::from_iter(world.record(&alice).excuses.iter().flat_map(|it| [it.from, it.until]));
+        assert_eq!(excuses, [assigned + unexcused_secs, world.now.secs() + world.cooldown_left(&alice)]);
+    }
 }
 
 #[test]
