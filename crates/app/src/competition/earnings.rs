@@ -9,8 +9,9 @@ use sn17_core::record::keys;
 use crate::ports::PortResult;
 use crate::{App, records};
 
-/// The number of miners whose records are updated concurrently.
-const UPDATES_AT_ONCE: usize = 16;
+/// The number of miners whose records are updated concurrently. On `DynamoDB`, the records share a partition, which takes 200 full
+/// records a second.
+const UPDATES_AT_ONCE: usize = 2;
 
 impl App {
     /// Saves the standings, and samples the earnings if this hour has no samples yet. An edge may not write them.
@@ -25,7 +26,13 @@ impl App {
         let counter = format!("earnings-{}", hour_of(now));
         if records::count_up(store, now, &counter, 1, now.plus_secs(SAMPLE_SECS)).await? {
             for some in earners.chunks(UPDATES_AT_ONCE) {
-                try_join_all(some.iter().map(|standings| add_sample(self, &leaderboard, standings))).await?;
+                let added =
+                    try_join_all(some.iter().map(|standings| add_sample(self, &leaderboard, standings)));
+                // A gap in a chart must not keep the leaderboard from its caller.
+                if let Err(error) = added.await {
+                    tracing::warn!(%error, "cannot save this hour's earnings of the remaining miners");
+                    break;
+                }
             }
         }
         Ok(leaderboard)
