@@ -109,7 +109,7 @@
 //! | --- | --- |
 //! | task | 22 KiB; 97 KiB with all its files to deliver |
 //! | submission | 5 KiB |
-//! | session | 3 KiB |
+//! | session | 4 KiB |
 //! | record (1,024 results in the window, 64 excuses) | 16 KiB |
 //! | roster of 256 neurons | 60 KiB |
 //! | duel | 8 KiB |

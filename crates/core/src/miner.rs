@@ -80,6 +80,7 @@ impl Session {
             passes_at: UnixMs(0),
             cursor: None,
             is_key_replaced: false,
+            respites: Vec::new(),
         }
     }
 

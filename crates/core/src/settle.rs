@@ -179,7 +179,7 @@ pub fn settle(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<Opt
     let mut submission = with_verdict(waiting, settlement, policy);
     let is_repeat = loan.is_none() && reject_repeat(&mut submission, &settlement.remarks, record);
     let is_slowed = settlement.slowdown.as_ref().is_some_and(Slowdown::delays_miners);
-    let mut penalty_secs = 0;
+    let (mut penalty_secs, client) = (0, task.map(|task| task.owner));
     match (&submission.state, record, session) {
         _ if loan.is_some() || is_repeat => {}
         (SubmissionState::Accepted(verdict), Some(record), _) => {
@@ -187,13 +187,16 @@ pub fn settle(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<Opt
         }
         (SubmissionState::Rejected { .. }, _, Some(session)) => {
             penalty_secs = policy.miners.penalty_secs;
-            penalise(tx, hotkey, session, &submission, is_slowed);
-            if let Some(record) = record.filter(|_| excuses::applies(tx, &submission)) {
-                excuses::add(tx, hotkey, record, &submission, penalty_secs);
-            }
+            let excused = record.filter(|_| excuses::applies(tx, &submission));
+            let respite = excused
+                .and_then(|record| excuses::add(tx, hotkey, record, &submission, penalty_secs, client));
+            penalise(tx, hotkey, &session.clone().with_respite(respite, now), &submission, is_slowed);
         }
         (SubmissionState::Failed { .. }, Some(record), _) if excuses::applies(tx, &submission) => {
-            excuses::add(tx, hotkey, record, &submission, 0);
+            let respite = excuses::add(tx, hotkey, record, &submission, 0, client);
+            if let Some(session) = session.filter(|_| respite.is_some()) {
+                tx.put_session(hotkey, session.clone().with_respite(respite, now));
+            }
         }
         _ => {}
     }

@@ -369,6 +369,18 @@ pub struct Session {
     /// Whether the miner's first key, which is its identity, can no longer sign. Every signed request reads the session anyway.
     #[serde(default, skip_serializing_if = "is_default")]
     pub is_key_replaced: bool,
+    /// The clients whose tasks the miner does not get, because no further failure could be excused (RW-4).
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub respites: Vec<Respite>,
+}
+
+/// A time in which a miner gets no tasks of a client.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Respite {
+    /// The client's API key. None stands for all clients.
+    pub client: Option<KeyHash>,
+    /// In Unix seconds.
+    pub until: u64,
 }
 
 /// A registered miner's rating and results.

@@ -163,14 +163,16 @@ pub fn receive(tx: &mut Transaction<'_>, received: &ReceivedSubmission) -> Decis
     }
 
     let submission = new_submission(submit, assignment, first_state(submit, now, policy), now, policy);
-    let (session, penalty_secs) = after_receipt(tx, received, session, assignment, &submission.state);
+    let (mut session, penalty_secs) = after_receipt(tx, received, session, assignment, &submission.state);
     let (mut history, mut task) = (None, None);
     if is_final {
         let is_excused = excuses::applies(tx, &submission);
         let record = is_excused.then_some(Key::Record(hotkey));
         tx.load_keys(assignment.kind.item(id).into_iter().chain(record))?;
         if let Some((_, record)) = is_excused.then(|| view.record(&hotkey)).flatten() {
-            excuses::add(tx, hotkey, record, &submission, penalty_secs);
+            let client = view.task(id).map(|(_, task)| task.owner);
+            let respite = excuses::add(tx, hotkey, record, &submission, penalty_secs, client);
+            session = session.with_respite(respite, now);
         }
         history = Some(verdicts::add(tx, hotkey, &submission, session.cooldown_until, &received.note)?);
         task = end_without_result(tx, hotkey, assignment, Some(&submission))?;

@@ -9,14 +9,14 @@ use sn17_core::index::OpenPosition;
 use sn17_core::judging::{Appearance, Likeness, Sketch};
 use sn17_core::leaderboard::{Leaderboard, Standings};
 use sn17_core::ledger::{Contest, DecisionId, Effect, Stored};
-use sn17_core::miner::excuses::EXCUSES_MAX;
+use sn17_core::miner::excuses::{EXCUSES_MAX, RESPITES_MAX};
 use sn17_core::policy::Policy;
 use sn17_core::prompts::shelf::{PromptBatch, PromptShelf, SUBMISSIONS_MAX};
 use sn17_core::scoring::Metrics;
 use sn17_core::state::{
     Assignment, Block, BorrowedTask, Clock, Delivery, Doubt, Duel, DuelNonce, DuelState, Entry, Excuse,
     History, Holder, Item, Key, KeyHash, LibraryAdmission, Loan, Measurement, ModelSet, Neuron, Origin,
-    PastVerdict, PendingDuel, Priority, Prompt, Queued, Ranking, RatingChange, RatingPoint, Record,
+    PastVerdict, PendingDuel, Priority, Prompt, Queued, Ranking, RatingChange, RatingPoint, Record, Respite,
     Retention, Roster, Schedule, Session, ShareName, Shared, Side, Submission, SubmissionState, Task,
     TaskKind, TaskRank, TaskResult, TaskState, Thumbnail, Try, Verdict, VerdictPage, Webhook,
 };
@@ -180,6 +180,7 @@ fn session() -> Item {
         passes_at: LATE,
         cursor: Some(OpenPosition { created: LATE, task }),
         is_key_replaced: true,
+        respites: vec![Respite { client: Some(KeyHash([0xff; 32])), until: u64::MAX }; RESPITES_MAX],
     })
 }
 
@@ -335,7 +336,7 @@ fn the_largest_items_are_as_documented() {
     let largest = [
         (bytes(&Key::Task(task_id), task()), 97),
         (bytes(&Key::Submission(task_id, HOTKEY), submission()), 5),
-        (bytes(&Key::Session(HOTKEY), session()), 3),
+        (bytes(&Key::Session(HOTKEY), session()), 4),
         (bytes(&Key::Record(HOTKEY), record()), 16),
         (bytes(&Key::Roster, roster()), 60),
         (bytes(&Key::Duel(NONCE), duel()), 8),

@@ -6,6 +6,9 @@
 //!
 //! A turn whose prompt cannot be checked is excused too, whoever wrote the prompt, and is never charged.
 //!
+//! Only a share of the reward window can be excused. A miner that has used up its share gets a *respite* from the client whose task it
+//! has failed, or a few impossible prompts an hour would take all of its turns.
+//!
 //! The raise is computed whenever a reward is read, and is never stored in the rating. A miner could otherwise fail its own
 //! tasks, and then keep the raise by avoiding duels.
 
@@ -13,20 +16,26 @@ use std::time::Duration;
 
 use super::shortfalls::charges_shortfalls;
 use crate::cooldown::cooldown_until;
+use crate::diagnosis::Cause;
 use crate::policy::Policy;
-use crate::state::{Excuse, Item, Key, Record, Submission, SubmissionState, TaskKind};
+use crate::state::{
+    Excuse, Item, Key, KeyHash, Record, Respite, Session, Submission, SubmissionState, TaskKind,
+};
 use crate::transaction::Transaction;
 use crate::{Hotkey, UnixMs};
 
 /// A record keeps this many excuses, the latest ones. Half of a default window has 24 turns.
 pub const EXCUSES_MAX: usize = 64;
+/// A session keeps this many respites. A further one holds for all clients.
+pub const RESPITES_MAX: usize = 4;
 
 impl Submission {
-    /// Whether the miner may have failed because of a client's prompt. An invalid file or signature is never the prompt's fault.
+    /// Whether the miner may have failed because of a client's prompt. An invalid file, a signature or a repeat is never the prompt's fault.
     pub(crate) fn has_failed_client(&self) -> bool {
         let has_failed =
             matches!(self.state, SubmissionState::Empty | SubmissionState::Rejected { verdict: Some(_), .. });
-        has_failed && self.kind == TaskKind::Organic
+        let is_repeat = self.state.diagnosis().is_some_and(|diagnosis| diagnosis.cause == Cause::Repeat);
+        has_failed && !is_repeat && self.kind == TaskKind::Organic
     }
 }
 
@@ -55,14 +64,17 @@ pub(crate) fn applies(tx: &Transaction<'_>, submission: &Submission) -> bool {
     is_excusable && tx.policy.incentives.excused_share > 0.0
 }
 
-/// Excuses the turn of a submission to which excuses [apply](applies), with its penalty.
+/// Excuses the turn of a submission to which excuses [apply](applies), with its penalty. Returns the respite that the miner then needs.
+///
+/// `client` is the owner of the task, unless the task has been deleted.
 pub(crate) fn add(
     tx: &mut Transaction<'_>,
     hotkey: Hotkey,
     record: &Record,
     submission: &Submission,
     penalty_secs: u64,
-) {
+    client: Option<KeyHash>,
+) -> Option<Respite> {
     let (now, policy) = (tx.now, tx.policy);
     let is_unchecked = submission.state.is_unchecked();
     // The clock may have been set back since the receipt (CD-5).
@@ -82,12 +94,54 @@ pub(crate) fn add(
     // A miner without duels has no usual score, and so cannot be charged.
     let escapes_charge = record.duels == 0 && !is_unchecked;
     if from >= until || escapes_charge {
-        return;
+        return None;
     }
     let mut record = record.clone();
     record.prune_excuses(now, policy);
     record.excuses.push(Excuse { from, until });
     let surplus = record.excuses.len().saturating_sub(EXCUSES_MAX);
     record.excuses.drain(..surplus);
+    let respite = excusable_from(&record.excuses, policy).map(|until| Respite { client, until });
     tx.put_item(Key::Record(hotkey), Item::Record(record));
+    respite.filter(|respite| respite.until > until && submission.kind == TaskKind::Organic)
+}
+
+/// When enough of these excuses will have left the reward window that another failure fits. None if it fits already.
+fn excusable_from(excuses: &[Excuse], policy: &Policy) -> Option<u64> {
+    let window_secs = policy.rewards.window_secs;
+    let failure_secs = policy.miners.cooldown_secs + policy.miners.penalty_secs;
+    let share = Duration::from_secs(window_secs).mul_f64(policy.incentives.excused_share);
+    let mut left_secs = share.as_secs().saturating_sub(failure_secs);
+    for (newer, excuse) in excuses.iter().rev().enumerate() {
+        let secs = excuse.until.saturating_sub(excuse.from);
+        if newer + 1 >= EXCUSES_MAX {
+            return Some(excuse.until + window_secs);
+        }
+        if secs > left_secs {
+            return Some((excuse.until - left_secs + window_secs).saturating_sub(failure_secs));
+        }
+        left_secs -= secs;
+    }
+    None
+}
+
+impl Session {
+    /// This session with one more respite.
+    pub(crate) fn with_respite(mut self, respite: Option<Respite>, now: UnixMs) -> Self {
+        let Some(respite) = respite else { return self };
+        self.respites.retain(|other| other.until > now.secs() && other.client != respite.client);
+        if self.respites.len() < RESPITES_MAX {
+            self.respites.push(respite);
+        } else {
+            self.respites = vec![Respite { client: None, ..respite }];
+        }
+        self
+    }
+
+    /// Whether the miner gets no task of this client. A respite that ends beyond the next window is from before the clock was set back.
+    pub(crate) fn has_respite_from(&self, client: KeyHash, now: UnixMs, policy: &Policy) -> bool {
+        let running = now.secs() + 1..=now.plus_secs(policy.rewards.window_secs.saturating_mul(2)).secs();
+        let holds = |respite: &Respite| respite.client.is_none_or(|key| key == client);
+        self.respites.iter().any(|respite| holds(respite) && running.contains(&respite.until))
+    }
 }

@@ -200,7 +200,11 @@ impl<'a> Search<'a> {
         let Self { now, hotkey, .. } = self;
         let is_reserved =
             now < task.created.plus_secs(self.policy.incentives.other_owners_secs) && !needs_first_copy(task);
+        // A miner without rivals loses no weight by failing, and its clients have nobody else.
+        let has_respite =
+            self.owners.miners() > 1 && self.session.has_respite_from(task.owner, now, self.policy);
         task.is_assignable(&hotkey, self.session.strong, now)
+            && !has_respite
             && !(is_reserved && self.owners.would_crowd_out(&hotkey, task))
     }
 

@@ -1,9 +1,10 @@
 //! What a failure on a client's prompt costs.
 
-use sn17_core::Hotkey;
 use sn17_core::miner::excuses::EXCUSES_MAX;
 use sn17_core::policy::Policy;
-use sn17_core::state::{Item, Key};
+use sn17_core::state::{Item, Key, KeyHash};
+use sn17_core::task::NewTask;
+use sn17_core::{Hotkey, TaskId};
 
 use crate::world::{World, invalid};
 
@@ -20,6 +21,10 @@ fn start(duels: u32, change: impl FnOnce(&mut Policy)) -> (World, Hotkey) {
 }
 
 fn fail_client(world: &mut World, miner: &Hotkey) {
+    // A respite would keep the task from the miner.
+    let stored = world.rows.get_mut(&Key::Session(*miner)).expect("the miner is registered");
+    let Item::Session(session) = &mut stored.item else { panic!("no session") };
+    session.respites.clear();
     let task = world.add_task("a riddle");
     assert_eq!(world.take(miner), task);
     world.deliver(miner, task, 0.3);
@@ -123,4 +128,45 @@ fn a_record_keeps_only_its_latest_excuses() {
         world.record(&alice).excuses.len()
     });
     assert_eq!(counts[EXCUSES_MAX - 1..], [EXCUSES_MAX; 2]);
+}
+
+fn add_task_of(world: &mut World, client: u8) -> TaskId {
+    let new = NewTask { owner: KeyHash([client; 32]), ..world.new_task("a riddle") };
+    world.add_task_at(&new, world.now);
+    new.id
+}
+
+/// Orders a task, and returns whether the miner gets it. The miner fails that task, and does well on any other.
+fn is_trapped(world: &mut World, miner: &Hotkey, client: u8) -> bool {
+    let trap = add_task_of(world, client);
+    let task = world.take(miner);
+    world.deliver(miner, task, if task == trap { 0.3 } else { 0.8 });
+    world.rest(miner);
+    task == trap
+}
+
+#[test]
+fn rw_4_a_miner_without_room_for_an_excuse_gets_a_respite_from_that_client() {
+    let (mut world, alice) = start(1, |_| {});
+    let began = world.now.secs();
+    assert_eq!(
+        [(); 9].map(|()| is_trapped(&mut world, &alice, 1)),
+        [true, true, true, true, true, true, true, true, false]
+    );
+    world.advance(1_000);
+    assert!(is_trapped(&mut world, &alice, 2), "another client is served");
+    world.advance(began + WINDOW_SECS - 1 - world.now.secs());
+    let session = world.session(&alice);
+    assert_eq!(session.respites[0].until, began + WINDOW_SECS);
+    world.advance(1);
+    assert!(is_trapped(&mut world, &alice, 1));
+}
+
+#[test]
+fn rw_4_more_keys_than_a_session_keeps_give_a_respite_from_all_clients() {
+    let (mut world, alice) = start(1, |_| {});
+    for client in [1; 8].into_iter().chain(2..=5) {
+        assert!(is_trapped(&mut world, &alice, client));
+    }
+    assert!(!is_trapped(&mut world, &alice, 6));
 }

@@ -303,7 +303,7 @@ impl World {
         self.transact(|tx| creation::create(tx, &request)).id
     }
 
-    fn new_task(&mut self, words: &str) -> NewTask {
+    pub(crate) fn new_task(&mut self, words: &str) -> NewTask {
         self.ids += 1;
         NewTask::new(TaskId::new(self.now, self.ids), Prompt::Text(words.to_owned()), KeyHash([1; 32]))
     }

@@ -151,7 +151,8 @@ impl IncentiveLaws {
     }
 
     /// DU-4: a miner that has just got a duel or a synthetic task could not have been the first to work on a client's task. Only a
-    /// young task may be left to the next miner, and only for a duel that has waited for half of `pull_secs`.
+    /// young task may be left to the next miner, and only for a duel that has waited for half of `pull_secs`. A respite (RW-4)
+    /// keeps any task from the miner.
     pub(crate) fn check_first_copies(
         &self,
         ledger: &MapLedger,
@@ -180,8 +181,12 @@ impl IncentiveLaws {
                 age(now) <= age(clock.assignable_until).mul_f64(self.rules.young_task_share)
             })
         };
-        let is_displaced =
-            |task: &&Task| needs_first_copy(task, hotkey, now) && !(may_leave_young && is_young(task));
+        let has_respite = |task: &Task| {
+            let mut running = session.respites.iter().filter(|respite| now.secs() < respite.until);
+            running.any(|respite| respite.client.is_none_or(|client| client == task.owner))
+        };
+        let may_leave = |task: &Task| has_respite(task) || (may_leave_young && is_young(task));
+        let is_displaced = |task: &&Task| needs_first_copy(task, hotkey, now) && !may_leave(task);
         match ledger.open_tasks(now).find(is_displaced) {
             Some(task) => broken("DU-4", format!("{hotkey:?} did not get the task of {}", task.created.0)),
             None => Ok(()),

@@ -32,7 +32,7 @@ const fn description(rival: Rival) -> (&'static str, Option<f64>) {
         Rival::Throwers => ("throws duels to its other hotkeys", Some(GAIN_MAX)),
         Rival::OwnClient(Difficulty::Usual) => ("own task at every pull", Some(GAIN_MAX)),
         Rival::OwnClient(Difficulty::Hard) => ("own hard prompt at every pull", Some(GAIN_MAX)),
-        Rival::OwnClient(Difficulty::Impossible) => ("own impossible prompt at every pull", None),
+        Rival::OwnClient(Difficulty::Impossible) => ("own impossible prompt at every pull", Some(GAIN_MAX)),
         Rival::SlowOwnClient => ("own task at every pull, all generators take 60 s", None),
         Rival::PoorOwnClient => {
             ("own task at every pull, poor generator, relative to a good miner", Some(POOR_MAX))
