@@ -42,6 +42,12 @@ impl Side {
         scorer: &dyn Scorer,
         policy: &Policy,
     ) -> anyhow::Result<Self> {
+        // The scorer reads PLY, but a miner submits only the network's SPZ.
+        let spz = if spz.starts_with(b"ply") {
+            sn17_import::encode_for_network(&sn17_splat::decode(&spz, &sn17_import::own_limits())?)?
+        } else {
+            spz
+        };
         let spz = precheck::fitted(spz, &policy.submissions).await;
         let side =
             Self { file: file.display().to_string(), sha256: Sha256::digest(&spz).into(), ..Self::default() };
