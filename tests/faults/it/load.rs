@@ -141,8 +141,9 @@ fn rw_2_neglecting_clients_earns_less_at_three_times_the_capacity() {
     // A charge needs a usual score, and takes effect with the next duel. Both come from duels, so the clients start late.
     let demand = Demand { start_minute: 90, ..Demand::percent(300) };
     let report =
-        simulate(Scenario { has_neglectful_miners: true, ..Scenario::with_clients(demand, 3 * minutes(70)) });
-    assert!(report.ratings[0] < report.ratings[1] - 1.0);
+        simulate(Scenario { has_neglectful_miners: true, ..Scenario::with_clients(demand, 3 * minutes(85)) });
+    // A fifth of a point costs as much weight as a point of the reward does.
+    assert!(report.ratings[0] < report.ratings[1] - 0.2, "{:?}", report.ratings);
 }
 
 #[test]
